@@ -38,7 +38,8 @@ type ConfigCommand = CommandOf<"run" | "cluster" | "check" | "install">;
 
 /**
  * Where each command that renders manifests looks for child stacks: in Git (`git`), in the state
- * ConfigMaps (`readsState`), or both. Commands that are not listed, except `plan`, use only the latter.
+ * ConfigMaps (`readsState`), or both. `plan` uses both, and is handled in `childSearchOf`. The
+ * other commands that are not listed read only the state ConfigMaps.
  */
 const CHILD_SEARCHES: Partial<Record<RunnableCommand["name"], ChildSearch>> = {
   sync: { git: {}, isOnlyForSelection: true },
@@ -131,17 +132,17 @@ function childSearchOf(command: RunnableCommand): ChildSearch {
   return { git: {}, readsState: true, preview };
 }
 
-async function runOnObjects(typedCommand: ObjectCommand, context: CommandContext): Promise<number> {
+async function runOnObjects(enteredCommand: ObjectCommand, context: CommandContext): Promise<number> {
   // With an id, --namespace is the object's namespace and does not filter the stacks.
   const namespace =
-    "ids" in typedCommand && typedCommand.ids.length === 0 ? typedCommand.namespace : undefined;
+    "ids" in enteredCommand && enteredCommand.ids.length === 0 ? enteredCommand.namespace : undefined;
   return withSelectedStacks(
-    { ...typedCommand, namespace },
-    childSearchOf(typedCommand),
+    { ...enteredCommand, namespace },
+    childSearchOf(enteredCommand),
     context,
     async (loaded) => {
-      const resolved = await withFullIds(typedCommand, loaded.config, context);
-      if (!resolved.ok) return showValidationErrors(typedCommand, resolved.problems, context);
+      const resolved = await withFullIds(enteredCommand, loaded.config, context);
+      if (!resolved.ok) return showValidationErrors(enteredCommand, resolved.problems, context);
       return runWithFullIds(resolved.value, loaded, context);
     },
   );

@@ -35,7 +35,8 @@ export async function showStatus(
   context: CommandContext,
 ): Promise<number> {
   const stacks = await readStatuses(loaded, context);
-  // Only a stored status has `watch`.
+  // `watch` (whether an agent keeps the status current) is set only if an agent has stored a
+  // status.
   const hint = stacks.every(({ watch }) => watch === undefined) ? NO_STATUS_HINT : "";
   showDocument(
     command,
@@ -53,7 +54,7 @@ export async function readStatuses(
 ): Promise<readonly StackStatus[]> {
   const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
   const calendar = new WindowCalendar();
-  const families = await withStacks(topmostSelection, context, async ({ stack }) => {
+  const statusesPerTopmostStack = await withStacks(topmostSelection, context, async ({ stack }) => {
     const status = (await readStatusWithLiveness(stack)) ?? (await statusBeforeFirstSync(stack));
     const children = loaded.stacks.flatMap((config) => {
       const live = loaded.childStates?.get(config.name)?.live;
@@ -62,5 +63,5 @@ export async function readStatuses(
     const windowFields = findClosedWindow(stack.setup, calendar);
     return [{ ...status, ...windowFields }, ...(await readChildStatuses(stack, children))];
   });
-  return withLaggingChildren(families.flat());
+  return withLaggingChildren(statusesPerTopmostStack.flat());
 }

@@ -33,9 +33,8 @@ interface Result {
 
 /**
  * `suspend --all` and `resume --all`: suspends or resumes every top-level stack. Children inherit that.
- * What was set for an individual stack is kept and listed:
  * `suspend --all` does not shorten a longer suspension, and `resume --all` ends neither a child's own
- * suspension nor a rollback.
+ * suspension nor a rollback. The output lists each suspension and rollback that is kept.
  * @throws {ClusterError} after the text output has listed the stacks that were changed.
  */
 export async function suspendOrResumeAll(
@@ -72,6 +71,7 @@ export async function suspendOrResumeAll(
   return EXIT_CODES.success;
 }
 
+/** @param request `undefined` to resume. */
 async function suspendOrResume(
   stack: Reconciler,
   request: SuspensionRequest | undefined,

@@ -74,7 +74,8 @@ async function resume(
       ({ commit, inputs }) => commit === ownRollback.from && inputs === ownRollback.fromInputs,
     );
     const failure = isEnded ? undoneRollout?.cause : undefined;
-    // Without Git, a child's own windows are known only from its stored status.
+    // This command does not read Git, where a child declares its deployment windows. So fall back
+    // to the window in the stored status.
     const { closedWindow = window } = findClosedWindow(stack.setup, new WindowCalendar());
     return {
       inherited,

@@ -33,8 +33,8 @@ export async function waitForStacks(
   selection: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  // Waiting for the top-level stacks is enough, because a parent is rolled out only when its children
-  // are.
+  // Waiting for the topmost selected stacks is enough, because a parent is rolled out only when its
+  // children are.
   const loaded = { ...selection, stacks: topmostStacks(selection.stacks) };
   const [first] = loaded.stacks;
   const mismatchedStack = first && loaded.stacks.find((each) => !haveSameCommits(first, each));

@@ -27,6 +27,7 @@ export async function buildAdHocConfig(
     agent: { workDir: workDir ?? (await commandContext.temporaryFolder()) },
     stacks: [stack],
   };
+  // In error messages, the last argument replaces the prefix `stacks[0].` of a key.
   const parsed = parseConfig(JSON.stringify(rawConfig), "", "the stack's ");
   if (parsed.ok) return { ok: true, value: withConnection(parsed.value.config, options) };
   const problems = parsed.problems.map((problem) => ({

@@ -38,8 +38,8 @@ export async function checkOutAllOffline(
 ): Promise<readonly CheckOutResult[]> {
   return Promise.all(
     stacks.map(async (stack) => {
-      // Do not warn for children declared by Flux or Argo CD objects. Nearly all of them may use
-      // variables, so `validate` merges their warnings into one.
+      // Do not warn here for children declared by Flux or Argo CD objects. Nearly all of them may
+      // have the same warning, so `validate` prints one merged warning instead.
       const warnings = stack.parent?.tool === undefined ? describeUnreadSources(stack) : [];
       for (const warning of warnings) context.log.warn(warning, { stack: stack.name });
       return checkOutOffline(stack, config, context, options);
@@ -47,7 +47,7 @@ export async function checkOutAllOffline(
   );
 }
 
-/** Warnings for the sources of variables and values that are not in Git. */
+/** Warnings that variables and Helm values from the cluster are missing in an offline render. */
 export function describeUnreadSources(stack: StackConfig): readonly string[] {
   const variableSources = clusterSourcesOf({ ...stack, helm: { ...stack.helm, valuesFrom: [] } });
   const valueSources = clusterSourcesOf({ ...stack, substitute: undefined });

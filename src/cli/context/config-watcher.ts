@@ -23,6 +23,7 @@ export class ConfigWatcher {
    * before every prune.
    */
   #lastFile: Parsed<string | undefined> | undefined;
+  /** The errors of the last read as text, or empty if the file was valid. */
   #lastRejection = "";
 
   constructor(options: CommandOptions, initial: LoadedConfig, context: Context) {

@@ -119,6 +119,7 @@ export function withConnection(
   };
 }
 
+/** Like `selectStacks`, but explains that `--stack` cannot name a child here. */
 function selectConfigured(
   configured: readonly StackConfig[],
   options: CommandOptions,

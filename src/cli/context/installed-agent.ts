@@ -96,7 +96,8 @@ async function findInstallations(
     const found = await listInstallations(inspector, "");
     if (found !== undefined) return { found, scope: contextText };
   }
-  // A user with rights in one namespace cannot list the whole cluster.
+  // Search single namespaces: the one that `--agent` names or, if the user may not list ConfigMaps
+  // cluster-wide, the likely ones.
   const likelyNamespaces = new Set([
     kubeContext.namespace || local.agent.namespace,
     local.agent.namespace,
@@ -155,7 +156,7 @@ function parseInstallation(
   const parsed = parseConfig(text, where);
   if (!parsed.ok) return parsed;
   const { config } = parsed.value;
-  // Otherwise a ConfigMap in one namespace could direct the user's writes to another.
+  // Without this check, a ConfigMap in one namespace could direct the user's writes to another.
   if (config.agent.namespace !== namespace) {
     const what = `has agent.namespace ${config.agent.namespace}, but is in ${namespace}`;
     return invalid(where, what, `the agent's own configuration, or ${EXPECTED_CONFIG_FILE}`);

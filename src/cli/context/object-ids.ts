@@ -19,9 +19,9 @@ export async function withFullIds(
   config: AgentConfig,
   context: Pick<CommandContext, "inspect">,
 ): Promise<Parsed<ObjectCommand>> {
-  const typedIds = "ids" in command ? command.ids : ["id" in command ? command.id : command.target];
+  const enteredIds = "ids" in command ? command.ids : ["id" in command ? command.id : command.target];
   const resolved = await Promise.all(
-    typedIds.map(async (text) => resolveId(text, command.namespace, config, context)),
+    enteredIds.map(async (text) => resolveId(text, command.namespace, config, context)),
   );
   const problems = resolved.flatMap((each) => (each.ok ? [] : each.problems));
   if (problems.length > 0) return { ok: false, problems };

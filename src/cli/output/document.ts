@@ -14,13 +14,13 @@ export function showDocument<Document extends object>(
 }
 
 /**
- * One JSON document for stdout. Invisible and control characters are escaped: they stay in the data and never reach a
- * terminal.
+ * One JSON document for stdout. Invisible and control characters are escaped, so that they stay in
+ * the data but cannot affect a terminal.
  */
 export function renderJson(document: object): string {
   const text = JSON.stringify(document, null, 2).replaceAll(
-    // JSON.stringify has escaped the characters below 0x20; the remaining line breaks are
-    // formatting.
+    // Characters below 0x20 are not matched. JSON.stringify has escaped those in strings, and the
+    // line breaks that it adds must stay.
     /[\u007F-\u009F\p{Cf}\p{Co}\u2028\u2029]/gu,
     escapeCharacter,
   );

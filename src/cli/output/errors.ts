@@ -59,8 +59,8 @@ export function renderApiError(
 }
 
 /**
- * The stack trace of an internal error, without its other fields, which may contain a cluster
- * object.
+ * The stack trace of an internal error. The error's other fields are left out, because they may
+ * contain a cluster object, such as a Secret.
  */
 export function stackTraceOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);

@@ -22,7 +22,7 @@ export interface ProgressDisplay {
    * ours.
    */
   show(status: StackStatus, otherLeader?: string, steps?: readonly PassStep[]): void;
-  /** Stops showing a stack. Its next status counts as its first. */
+  /** Stops showing a stack, and forgets its last status. */
   remove(stack: string): void;
   /** Prints a log line above the frame. */
   print(text: string): void;
@@ -95,8 +95,8 @@ function openLineProgress(screen: Screen, now: () => number): ProgressDisplay {
 }
 
 /**
- * The last status that was printed for each stack since this process began to lead it, so that
- * another agent's work is not printed.
+ * The last status that was printed for each stack. It is reset while another agent leads the stack,
+ * so that this process does not print that agent's work as its own.
  */
 interface StatusHistory {
   /**

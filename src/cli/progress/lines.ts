@@ -67,6 +67,7 @@ export function progressLines(
     name: createObjectNamer(next),
     appliedIds: new Set(steps.filter(appliesChange).map(({ id }) => id)),
   };
+  // `notEnforcing` is set during an outage, when the agent cannot compare the cluster with Git.
   if (next.notEnforcing !== undefined) return outageLines(transition);
   return [
     ...commitLines(transition),
@@ -158,12 +159,12 @@ function commitLines({ previous, next }: StatusTransition): readonly string[] {
 }
 
 function chartLines({ previous, next: { chart } }: StatusTransition): readonly string[] {
-  // The version of a chart in Git ends with its commit.
-  const [before, version] = [previous?.chart, chart].map((each) =>
+  // The version of a chart from Git ends with `@<commit>`. Shorten that commit.
+  const [previousVersion, version] = [previous?.chart, chart].map((each) =>
     each?.version.replace(/(?<=@)[0-9a-f]{40}$/, shortCommit),
   );
-  if (!before || !version || before === version) return [];
-  return [`syncing chart ${chart?.name} ${version} (previously ${before})`];
+  if (!previousVersion || !version || previousVersion === version) return [];
+  return [`syncing chart ${chart?.name} ${version} (previously ${previousVersion})`];
 }
 
 function errorLines({ previous, next }: StatusTransition): readonly string[] {
@@ -292,7 +293,7 @@ function wasApplied(
 ): boolean {
   // An object that was deleted to be recreated has no applied revision until it exists again.
   if (appliedRevision === "") return false;
-  // A suspended stack's status lists applies that have not happened.
+  // In a suspended stack, the action `apply` is only planned, and has not happened.
   if (previous === undefined && next.suspended !== undefined) return false;
   return previous === undefined
     ? action === "apply" && appliedRevision === next.revision
@@ -374,8 +375,8 @@ function orphanKey({ id, action }: OrphanStatus): string {
 }
 
 /**
- * Prints the stack's summary when it goes on hold, or starts to wait for `lockstep sync` or for another of
- * its `healthChecks`.
+ * The stack's summary, if it has started to wait for something new: for a rollback, window or
+ * hot-fix to end, for `lockstep sync`, or for the next of its `healthChecks`.
  */
 function waitLines({ previous, next }: StatusTransition): readonly string[] {
   const [previousKey, nextKey] = [previous, next].map((each) => each && waitKey(each));

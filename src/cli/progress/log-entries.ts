@@ -46,9 +46,10 @@ export function logPass(
       manager,
     });
   }
+  // Objects that only lack a permission are skipped, because `logFindings` logs that permission.
   const deniedIds = findDeniedObjects(next);
-  // `why` is the action, such as `prune`. The action `answer` removes the annotation that requested a
-  // revert.
+  // In a step, `kind` is the outcome and `why` is the action, such as `prune`. The action `answer`
+  // removes the annotation that requested a revert.
   for (const { id, why, kind } of steps) {
     if (kind === "refused" && deniedIds.has(id)) continue;
     log[kind === "refused" ? "warn" : "info"](`${why} ${OUTCOMES[kind]}`, {

@@ -59,7 +59,8 @@ export function describeDrift(
 }
 
 /**
- * The age of a drift. "Seen 0s ago" adds nothing, and is omitted.
+ * The age of a drift, as `, 2m ago`. If the cluster recorded no time, it is `, seen 2m ago`, for
+ * when the agent saw the drift. "Seen 0s ago" adds nothing, and is omitted.
  * @param qualifier Text to put before an age that the cluster recorded, such as "at least ".
  */
 export function driftAgeSuffix(

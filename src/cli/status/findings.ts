@@ -25,10 +25,13 @@ import { findingLine } from "./summary.ts";
 /** The most drifts in the text output. Current ones come first, then the latest reverted ones. */
 const DRIFTS_MAX = 10;
 
-/** The most fights in the text output. Contested ones (over their revert budget) come first, then the latest past ones. */
+/**
+ * The most fights in the text output. Contested ones, which have reached the limit on reverts, come
+ * first, then the latest past ones.
+ */
 const FIGHTS_MAX = 10;
 
-/** The most changes in the text output that users declined in a pull request. */
+/** The most declined changes in the text output. Users decline a change in a pull request. */
 const DECLINED_MAX = 10;
 
 /** The most restarts in the text output, newest first. */
@@ -59,7 +62,8 @@ export function listFindings(
       findingLine("drift", text, "wait"),
     ),
     ...stack.fights.slice(0, FIGHTS_MAX).flatMap((each) => [
-      // While every change is still reverted at once (`in-budget`), it is labelled as plain drift.
+      // A fight that is `in-budget` still has every change reverted at once, so it is labelled
+      // drift.
       findingLine(
         each.state === "in-budget" ? "drift" : "fight",
         describeFight(each, { ...view, name }),

@@ -85,7 +85,10 @@ function renderOverview(stacks: readonly StackStatus[], view: View): string {
   return paintSections(sections, view.palette);
 }
 
-/** Warns about the stacks whose status no agent keeps current, because the totals include them. */
+/**
+ * Warns about statuses that may be stale, because the totals include them.
+ * @param state `unwatched` if no agent holds the stack's Lease, `unknown` if it cannot be read.
+ */
 function warnOfStaleStatuses(
   stacks: readonly StackStatus[],
   state: Exclude<WatchStatus["state"], "watched">,

@@ -196,8 +196,8 @@ function isObservedByStackMode({ mode, modeFrom }: ObjectStatus): boolean {
 }
 
 /**
- * Whether observe mode suppresses the object's change. It allows only the writes that the user
- * requests with an annotation on the object.
+ * Whether observe mode suppresses the object's change. That mode allows only the writes that the
+ * user requests with an annotation on the object, and `writes` lists those.
  */
 function isSuppressedByObserveMode(object: ObjectStatus): boolean {
   return object.mode === "observe" && object.writes === undefined && verbOf(object) !== "skip";
@@ -314,8 +314,8 @@ function countsText(stack: StackStatus): string {
 }
 
 /**
- * The orphans that a sync would delete. One without `writes` is already being deleted, except in a
- * suspended stack, which never lists writes.
+ * The orphans that a sync would delete. An orphan without `writes` (planned requests) is already
+ * terminating, unless the stack is suspended: a suspended stack never lists writes.
  */
 function findOrphansToDelete({ orphans, suspended }: StackStatus): StackStatus["orphans"] {
   return orphans.filter(

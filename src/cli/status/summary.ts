@@ -59,7 +59,10 @@ export function findDeniedObjects({ objects, refusals }: StackStatus): ReadonlyS
   return new Set(denied.map(({ id }) => id));
 }
 
-/** The stack's API errors, validation errors and dependency cycles, one line each. */
+/**
+ * The stack's API errors, validation errors and dependency cycles, one line each.
+ * @param ref The `--ref` that is being planned, if any.
+ */
 export function listErrorsAndCycles(stack: StackStatus, ref?: string): readonly Line[] {
   const name = createObjectNamer(stack);
   return [

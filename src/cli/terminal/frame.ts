@@ -57,7 +57,7 @@ function linesText(lines: readonly string[]): string {
   return lines.map((line) => `${line}${CLEAR_REST_OF_LINE}\n`).join("");
 }
 
-/** Counts screen rows. Lines that were drawn before the window became narrower now wrap. */
+/** Counts screen rows. A line takes several if the window became narrower after it was drawn. */
 function rowsOf(lines: readonly string[], columns: number): number {
   return lines.reduce((sum, line) => {
     const width = textWidth(stripVTControlCharacters(line));

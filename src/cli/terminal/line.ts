@@ -30,7 +30,7 @@ export function paintLines(lines: readonly Line[], palette: Palette): string {
   return lines.map((line) => `${paintLine(line, palette)}\n`).join("");
 }
 
-/** The lines of each stack, with an empty line between two stacks. */
+/** Renders groups of lines, with an empty line between two groups. */
 export function paintSections(sections: readonly (readonly Line[])[], palette: Palette): string {
   return sections.map((lines) => paintLines(lines, palette)).join("\n");
 }

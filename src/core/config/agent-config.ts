@@ -122,8 +122,8 @@ interface NormalisedStackKeys {
 }
 
 /**
- * Where a child stack comes from. It holds no commit, because a child restarts whenever its settings
- * change.
+ * Where a child stack comes from. A child restarts whenever its settings change, so this holds no
+ * commit, which would restart the child on every push.
  */
 export interface ChildInfo {
   /** The parent's name. */
@@ -180,16 +180,17 @@ export interface ChildInfo {
   readonly invalid?: {
     readonly problems: readonly Problem[];
     /**
-     * Set while the declaration refers to a missing Flux or Argo CD object that a starting stack may
-     * still provide.
+     * Set while the declaration refers to a missing Flux or Argo CD object, which may be in a stack
+     * that has not read its first commit yet.
      */
     readonly isWaiting?: true;
     /** Whether the child runs with the settings of its last valid declaration. */
     readonly hasLastGood: boolean;
     /**
      * Set if the child's settings were restored from its state ConfigMap, which is enough to enforce
-     * the recorded revision. If `partial`, values, variables and patches are only in the inputs Secret.
-     * Without `hasLastGood` or `restored`, nothing is rendered.
+     * the recorded revision. `partial` means that they lack the values, variables and patches,
+     * which are stored in a separate Secret. Without `hasLastGood` or `restored`, nothing is
+     * rendered.
      */
     readonly restored?: "complete" | "partial";
   };

@@ -117,9 +117,9 @@ async function checkAll(
   if (contents.length === 0 || config.cluster.connect === "embedded") {
     return { ok: true, value: [clusterFinding, ...checks] };
   }
-  const names = new Set(selected.value.map(({ name }) => name));
+  const selectedNames = new Set(selected.value.map(({ name }) => name));
   const removedChildren = (await readRemovedChildren(allStacks, config, commandContext)).filter(
-    ({ stack }) => names.has(rootNameOf(stack)),
+    ({ stack }) => selectedNames.has(rootNameOf(stack)),
   );
   const permissionFindings = await checkPermissions(
     command,
@@ -130,7 +130,7 @@ async function checkAll(
   return { ok: true, value: [clusterFinding, ...checks, ...permissionFindings] };
 }
 
-/** @param isClusterReachable If false, only the repositories are checked. */
+/** Checks each stack's repository and, if the cluster is reachable, its manifests. */
 async function checkStacks(
   stacks: readonly StackConfig[],
   {
@@ -273,6 +273,10 @@ async function checkPermissions(
   return findings;
 }
 
+/**
+ * The user name of the installed agent's service account. `undefined` stands for the current user,
+ * who is checked if this runs in the cluster or if the account cannot be found.
+ */
 async function findInstalledAccount(
   config: AgentConfig,
   { cluster }: ClusterInspector,
@@ -299,6 +303,7 @@ async function reviewPermissions(
 ): Promise<CheckResult> {
   const needed = minimalPermissions(permissions);
   const manifests = contents.flatMap(({ desired }) => desired.manifests);
+  // RBAC requires no `escalate` or `bind` from a user who already has every permission in the role.
   const allowed = await Promise.all(
     needed.map(
       async (each) =>

@@ -135,7 +135,7 @@ async function describeCredentials(
   const keys =
     observed.kind === "present" ? Object.keys(objectAt(observed.object, "data") ?? {}) : [];
   if (credentials.every(({ key }) => keys.includes(key))) return [];
-  const sources = credentials.map(({ kind, key, from }) =>
+  const fromFlags = credentials.map(({ kind, key, from }) =>
     kind === "env"
       ? `--from-literal=${key}="$${key}"`
       : shellQuote(`--from-file=${key}=${resolve(dirname(command.config), from)}`),
@@ -144,6 +144,6 @@ async function describeCredentials(
     observed.kind === "present" ? " --dry-run=client -o yaml | kubectl replace -f -" : "";
   return [
     "The agent needs its credentials in a Secret:",
-    `  kubectl -n ${namespace} create secret generic ${name} ${sources.join(" ")}${replaceSuffix}`,
+    `  kubectl -n ${namespace} create secret generic ${name} ${fromFlags.join(" ")}${replaceSuffix}`,
   ];
 }

@@ -58,8 +58,8 @@ interface UnrenderedStack {
 
 /**
  * The render errors that prevent printing any roles: those of a top-level stack, or of a child that has
- * already run and would lose its permissions. A child that has never run is skipped instead. It may be
- * unable to render until the other stacks have run, as when one of them creates its Secret.
+ * already run and would lose its permissions. A child that has never run is skipped instead,
+ * because it may need something that another stack has yet to create, such as a Secret.
  * @throws {ClusterError}
  */
 async function findFatalProblems(

@@ -56,8 +56,10 @@ const ABSENT_CODES: ReadonlySet<string> = new Set(["no-such-branch", "lost-commi
 /**
  * Renders the commits that a stack's roles must cover. Without `refs`, that is the branch tip. With
  * `refs`, it is also the commit that the stack runs, and each of `refs` that its repository has.
- * A pull request may repair the branch tip or add the stack's folder. So with `refs`, the branch tip
- * may fail to render, as long as the running commit is covered.
+ *
+ * With `refs`, the branch tip may fail to render, because a ref may be a pull request that repairs
+ * the tip or adds the stack's folder. The running commit must then render, unless the stack is new
+ * or is a child.
  * @throws {AgentError}
  */
 export async function readStackContents(
@@ -291,6 +293,7 @@ function resourcesDefinedBy({ id, body }: Manifest): readonly ResourceNames[] {
   return [{ group, kind, plural, shortNames: [], isNamespaced }];
 }
 
+/** Guesses a kind's resource name by English plural rules: `ingresses`, `policies`. */
 function guessResource({ group, kind, namespace }: ObjectId): ResourceNames {
   const stem = kind
     .toLowerCase()

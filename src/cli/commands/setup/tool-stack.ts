@@ -57,7 +57,10 @@ export async function draftToolStack(
   return { ok: true, value: { ...resolved.value, settings, notes: [...origin, ...warnings] } };
 }
 
-/** The live object that applies the source's folder, or the reason why it is unknown. */
+/**
+ * Finds the root: the Kustomization or Application in the cluster that applies the source's folder.
+ * @returns the root, or a text that says why it is unknown.
+ */
 async function readLiveRoot(options: Options, context: CommandContext): Promise<LiveRoot | string> {
   const { location: url, path = "" } = options.source;
   if (!isRemoteUrl(url)) return "the repository is local";
@@ -86,7 +89,8 @@ async function resolveRevision(
   try {
     return (await context.locateSource({ ...source, ref: name }, "committed")).ref ?? ref;
   } catch (error) {
-    // A range stays a revision. If the repository cannot be read, the next request reports that.
+    // A version range is no branch, tag or commit, so it stays a `revision`. If the error is that
+    // the repository cannot be read, the next request reports it.
     if (error instanceof SourceError) return ref;
     throw error;
   }
@@ -111,12 +115,12 @@ async function resolveLikeRoot(
     context,
   );
   if (!resolved.ok) return resolved;
-  const own = resolved.value.settings;
+  const adHocSettings = resolved.value.settings;
   const merged = {
-    ...own,
+    ...adHocSettings,
     ...root.settings,
-    namespace: textAt(own, "namespace") ?? "default",
-    source: { ...objectAt(own, "source"), ...objectAt(root.settings, "source") },
+    namespace: textAt(adHocSettings, "namespace") ?? "default",
+    source: { ...objectAt(adHocSettings, "source"), ...objectAt(root.settings, "source") },
   };
   const settings = source.ref === undefined ? withRef(merged, root.ref) : merged;
   return { ok: true, value: { ...resolved.value, settings } };

@@ -16,8 +16,9 @@ import type { ProgressDisplay } from "../../progress/display.ts";
 
 /**
  * Removes the child stacks that `sync` does not start itself, because their running parent starts them
- * from the newest commit of its branch. If the user selected a child, the rest of its family (except its
- * descendants) stays in the configuration, and keeps the commits that were already read.
+ * from the newest commit of its branch. If the user selected a child, only its descendants are
+ * removed from its tree. The other stacks of that tree stay in the configuration, pinned to the
+ * commits that were already read.
  */
 export function withoutChildrenStartedByParents(loaded: LoadedConfig): LoadedConfig {
   const topmost = topmostStacks(loaded.stacks);

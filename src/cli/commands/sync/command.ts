@@ -87,12 +87,15 @@ async function syncWithChildren(
 ): Promise<readonly StackStatus[]> {
   const { command, context, progress } = run;
   const sync = await openManagedSync(command, loaded, context, progress);
-  /** @returns the final statuses if the stack cannot be synced or an agent synced it; otherwise none. */
-  async function start(each: OpenedStack): Promise<readonly StackStatus[]> {
-    const { stack, lease } = each;
+  /**
+   * Starts the stack in this process, unless it cannot be synced or a running agent syncs it.
+   * @returns the final statuses in those two cases, and otherwise an empty list.
+   */
+  async function start(openedStack: OpenedStack): Promise<readonly StackStatus[]> {
+    const { stack, lease } = openedStack;
     const failure = await recordRequests(stack, command);
     if (failure !== undefined) return [failure];
-    const status = await waitForAgent(stack, syncOptionsOf(each, run));
+    const status = await waitForAgent(stack, syncOptionsOf(openedStack, run));
     if (status !== undefined) {
       return [status, ...(await readFinalDescendantStatuses(stack, status, loaded, context))];
     }
@@ -111,7 +114,10 @@ async function syncWithChildren(
   }
 }
 
-/** Records the user's confirmations and requests. @returns a status if the stack must not be synced. */
+/**
+ * Records the user's confirmations and, for a stack that the user named, a request to sync it.
+ * @returns a status if the stack must not be synced.
+ */
 async function recordRequests(
   stack: Reconciler,
   { confirmedPrune, confirmedReset, timeoutMs, stack: selectedStack }: CommandOf<"sync">,
@@ -148,8 +154,8 @@ function syncOptionsOf(
 }
 
 /**
- * Whether the stack has no state in the cluster and its repository cannot be read. A wrong URL or
- * token must not create a Namespace, a Lease and a ConfigMap.
+ * Whether the stack has no state in the cluster and its repository cannot be read. Such a stack is
+ * not synced, so that a wrong URL or token leaves no Namespace, Lease or ConfigMap behind.
  */
 async function isNewAndUnreachable(
   { setup, source, errors }: Reconciler,

@@ -10,7 +10,7 @@ import type { Line } from "../../terminal/line.ts";
 
 /**
  * How many applications Lockstep can run. An application is a Flux or Argo CD object that becomes a
- * child stack, such as a Kustomization. The lists have names such as `HelmRelease shop/web`.
+ * child stack, such as a Kustomization. The lists identify one as `HelmRelease shop/web`.
  */
 export interface Applications {
   readonly total: number;
@@ -88,8 +88,8 @@ export function countApplications(
  */
 function mayHideApplications({ stack, checkout, needsDownload }: StackResult): boolean {
   const { parent, children } = stack;
-  const isParent = toolsIn(children?.from).length > 0 && parent?.tool?.id.kind !== "HelmRelease";
-  return isParent && !checkout.ok && !needsDownload;
+  const mayDeclareApplications = toolsIn(children?.from).length > 0 && parent?.tool?.id.kind !== "HelmRelease";
+  return mayDeclareApplications && !checkout.ok && !needsDownload;
 }
 
 export function listApplications(applications: Applications): readonly Line[] {

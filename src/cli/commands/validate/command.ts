@@ -59,8 +59,9 @@ export async function validateManifests(
     if (!loaded.ok) return showValidationErrors(command, loaded.problems, context);
     const search = { git: { isOffline: true, apiVersions }, preview: loaded.value.preview ?? {} };
     const options = { ...command, namespace: undefined };
-    // `loadToolRepository` also recorded stacks whose URL turned out to be this same repository. They
-    // need no download, so clear the set. The stacks that do need one are added again below.
+    // The renders in `loadToolRepository` have filled the set, including with stacks whose URL
+    // turned out to be this same repository. Those need no download, so clear the set. The renders
+    // below add the other stacks again.
     stacksNeedingDownload.clear();
     const contextWithoutKeys = withoutDecryptionKeys(context);
     return withChildrenOf(
@@ -90,8 +91,9 @@ export async function validateManifests(
 }
 
 /**
- * A context that renders SOPS files as placeholders if their key is missing. Without a configuration
- * file the user cannot name a key, and `loadToolRepository` has already warned about that.
+ * A context that renders SOPS files as placeholders if their key is missing, because without a
+ * configuration file the user cannot name a key. `loadToolRepository` has already warned of these
+ * files.
  */
 function withoutDecryptionKeys(context: CommandContext): CommandContext {
   return {

@@ -74,8 +74,8 @@ export async function findDeclaredStacks(
         failures.set(parent.name, result.problems);
       } catch (error) {
         if (!(error instanceof SourceError)) throw error;
-        // Store the error as the tip, so that later reads fail too. If one succeeded, the parent would
-        // be shown as if it had no children.
+        // Store the error as the tip, so that later reads of this parent fail too. If a later read
+        // succeeded, the parent would be shown as if it had no children.
         previews.set(parent.name, { ...previewInheritedBy(parent), tip: error });
         failures.set(parent.name, error);
       }
@@ -96,8 +96,8 @@ export async function findDeclaredStacks(
 
 /**
  * Adds the children that have a state ConfigMap but no declaration in Git, and marks them as removed.
- * A child that an unreadable file may still declare is marked as invalid instead, because its state
- * ConfigMap lacks the settings needed to render it.
+ * If an unreadable file may still declare such a child, it is not removed. It is marked as invalid,
+ * because its state ConfigMap lacks the settings needed to render it.
  * @param recorded The children that are known only from their state, each listed after its parent.
  */
 export function withUndeclaredChildren(

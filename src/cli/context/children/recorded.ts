@@ -50,6 +50,7 @@ export function findChildrenFromState(
   const byParent = groupBy(unknownStates, ({ parent }) => parent);
   const stacks = [...knownStacks];
   const children: ChildConfig[] = [];
+  // The loop appends to `stacks`, so it also visits the children that it finds.
   for (const parent of stacks) {
     for (const state of byParent.get(parent.name) ?? []) {
       const configured = configureRecorded(state, parent, agentNamespace);

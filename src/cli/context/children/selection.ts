@@ -104,8 +104,8 @@ export async function withChildrenOf(
       if (!selected.ok) return showValidationErrors(options, selected.problems, context);
       const selectedRootNames = new Set(selected.value.map(rootNameOf));
       const hasRefOrFolder = (preview.ref ?? preview.folder) !== undefined;
-      // The preview was also applied to a parent that turns out to have no selected stack. Search again
-      // with the preview limited to the selected stacks' roots.
+      // If the preview was applied to a top-level parent with no selected stack in its tree, search
+      // again and preview only the top-level stacks whose trees have one.
       if (
         hasRefOrFolder &&
         previewedStacks.some((each) => declaresChildren(each) && !selectedRootNames.has(each.name))
@@ -135,7 +135,10 @@ function withoutGitIfInstalled({ installed }: AgentConfig, search: ChildSearch):
   return installed === undefined ? search : { readsState: true };
 }
 
-/** Returns a function that gives what each configured stack reads while `previewedStacks` read `preview`. */
+/**
+ * Returns a function that chooses each configured stack's preview. `previewedStacks` get `preview`,
+ * a stack with the same source as one of them gets its ref, and the others read their branch tips.
+ */
 function previewFor(
   previewedStacks: readonly StackConfig[],
   preview: PreviewSource,
@@ -167,7 +170,7 @@ export function selectAmong(
   return { ok: false, problems: [...problems, ...selected.problems] };
 }
 
-/** The errors of the child declarations in the selected stacks that were rejected, and so produce no stack. */
+/** The errors of the selected stacks' rejected child declarations, which produce no stack. */
 export function findRejectedDeclarations({ stacks, children }: LoadedConfig): readonly Problem[] {
   return stacks.flatMap(({ name }) => children?.get(name)?.rejected ?? []);
 }

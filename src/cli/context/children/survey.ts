@@ -57,8 +57,8 @@ export async function surveyRepository(
     openRenderers: (config, stack) =>
       context.openRenderers(config, stack, {
         onDeniedHost: (host) => deniedHosts.add(host),
-        // A missing key must not fail the render: the object that names the root stack's decryption key
-        // may be in that stack's own folder.
+        // A missing decryption key must not fail the render. The object that names the top-level
+        // stack's key may be in that stack's own folder, and so is found only by rendering it.
         onMissingKey: (path) => undecryptedFileByStack.set(stack.name, path),
       }),
   };
@@ -74,9 +74,9 @@ export async function surveyRepository(
     // These stacks were rendered with placeholders for encrypted values. Drop the cached results, so
     // that no later render uses the placeholders as real values.
     for (const name of undecryptedFileByStack.keys()) context.renders?.delete(name);
-    const ownUrls = await findOwnUrls(tree, config.value, preview, context);
-    const hasNewAlias = ownUrls.some((url) => !aliases.has(url));
-    for (const url of ownUrls) aliases.add(url);
+    const foundAliases = await findRepositoryAliases(tree, config.value, preview, context);
+    const hasNewAlias = foundAliases.some((url) => !aliases.has(url));
+    for (const url of foundAliases) aliases.add(url);
     // A new alias changes which repositories the objects need, so ignore this round's tree and render
     // again.
     const needs = findNeeds(hasNewAlias ? undefined : tree, [...deniedHosts], options.secretHosts);
@@ -123,7 +123,7 @@ export async function loadToolRepository(
  * The remote URLs by which the Flux or Argo CD objects refer to the local repository that contains
  * them.
  */
-async function findOwnUrls(
+async function findRepositoryAliases(
   tree: StackTree,
   config: AgentConfig,
   preview: PreviewSource,

@@ -1,8 +1,8 @@
 import type { Integration } from "../schema/integration.ts";
 
 /**
- * Health for kinds with `status.applied`. False is not a failure: it also means that a required
- * role or database does not exist yet.
+ * Health for kinds with `status.applied`. There is no `failed` rule, because the field is also
+ * false while a required role or database does not exist yet.
  */
 const APPLIED_HEALTH = { ready: "status.applied" } as const;
 

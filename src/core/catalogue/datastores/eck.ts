@@ -102,7 +102,8 @@ export const ECK: Integration = {
       progressing: `status.phase != "Ready"`,
       failed: `status.phase in ["Invalid", "Stalled"]`,
     },
-    // No `failed` rule: Active is also false until the referenced Elasticsearch exists.
+    // There is no `failed` rule, because the Active condition is also false until the referenced
+    // Elasticsearch exists.
     {
       kind: AUTOSCALER,
       ready: "condition(Active) && condition(Healthy)",

@@ -1,9 +1,9 @@
 import type { Integration } from "../schema/integration.ts";
 
 /**
- * Health for backups, restores and SQL jobs. Complete is also true for a failed Job, so `failed` checks
- * the reason. A failed scheduled run has the same reason as a successful one (CronJobScheduled), so only
- * the message identifies it.
+ * Health for backups, restores and SQL jobs. The Complete condition is also true for a failed Job,
+ * so `failed` checks its reason. A failed scheduled run has the same reason as a successful one
+ * (CronJobScheduled), so only the message identifies it.
  */
 const TASK_HEALTH = {
   ready: `condition(Complete) || status.conditions[type=Complete].reason in ["CronJobScheduled", "CronJobRunning"]`,
@@ -30,7 +30,8 @@ export const MARIADB: Integration = {
     { kind: "PhysicalBackup.k8s.mariadb.com", ...TASK_HEALTH },
     { kind: "Restore.k8s.mariadb.com", ...TASK_HEALTH },
     { kind: "SqlJob.k8s.mariadb.com", ...TASK_HEALTH },
-    // These have no `failed` rule: the reason is also Failed while they wait for their MariaDB.
+    // These have no `failed` rule, because they also report the reason Failed while they only wait
+    // for their MariaDB.
     { kind: "Database.k8s.mariadb.com", ready: "condition(Ready)" },
     { kind: "User.k8s.mariadb.com", ready: "condition(Ready)" },
     { kind: "Grant.k8s.mariadb.com", ready: "condition(Ready)" },

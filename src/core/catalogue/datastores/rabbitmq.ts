@@ -35,8 +35,8 @@ export const RABBITMQ: Integration = {
       progressing: "!condition(ClusterAvailable)",
       failed: `status.conditions[type=ReconcileSuccess].reason in ["InvalidConfiguration", "FailedReconcilePVC", "UnsupportedOperation", "TLSError", "Error"]`,
     },
-    // All errors share one reason, including a virtual host that does not exist yet, so `failed`
-    // reads the message.
+    // The Ready condition has the same reason for every error, even a temporary one such as a
+    // virtual host that does not exist yet. So `failed` checks the message.
     {
       kind: "*.rabbitmq.com",
       ready: "condition(Ready)",

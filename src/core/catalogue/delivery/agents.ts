@@ -19,6 +19,7 @@ export interface Controller {
    * suffixes.
    */
   readonly name: string;
+  /** The name of its leader election Lease. */
   readonly lease?: string;
   /** The kinds that it reconciles, as `Kind.group`. */
   readonly kinds: readonly string[];
@@ -65,7 +66,7 @@ export const AGENTS: Readonly<Record<ToolName, AgentFacts>> = {
       "/metadata/annotations/argocd.argoproj.io~1installation-id",
       "/metadata/annotations/kubectl.kubernetes.io~1last-applied-configuration",
       "/metadata/labels/app.kubernetes.io~1instance",
-      // The usual value of `application.instanceLabelKey`.
+      // The label that users usually choose with Argo CD's setting `application.instanceLabelKey`.
       "/metadata/labels/argocd.argoproj.io~1instance",
     ],
   },

@@ -1,6 +1,6 @@
 import type { Integration } from "../schema/integration.ts";
 
-/** Health for kinds that are ready if they have no Ready condition at all. */
+/** Health for kinds that may have no Ready condition. Without one, they count as ready. */
 const OPTIONAL_READY_HEALTH = {
   ready: "!exists(status.conditions[type=Ready]) || condition(Ready)",
 } as const;

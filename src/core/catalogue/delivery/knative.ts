@@ -14,7 +14,8 @@ export const KNATIVE: Integration = {
   health: [
     // Ready is Unknown during a rollout, so False means failure.
     { kind: "*.serving.knative.dev", ready: "condition(Ready)", failed: "!condition(Ready)" },
-    // No `failed` rule: Ready is also False while the broker or sink is starting.
+    // These have no `failed` rule, because Ready is also False while the broker or sink is
+    // starting.
     { kind: "*.eventing.knative.dev", ...EVENTING_HEALTH },
     { kind: "*.messaging.knative.dev", ...EVENTING_HEALTH },
     { kind: "*.sources.knative.dev", ...EVENTING_HEALTH },

@@ -4,8 +4,8 @@ import { evaluateExpression } from "./evaluation.ts";
 import { type Expression, type ExpressionPath, fieldAt, type Operand } from "./expression.ts";
 
 /**
- * Limits on the fields in a description, and on the characters of a value and of an operator's
- * message.
+ * Limits on the number of fields in a description, and on the length of a value and of a status or
+ * condition message.
  */
 const FIELDS_MAX = 4;
 const VALUE_LENGTH_MAX = 60;
@@ -26,8 +26,8 @@ interface Scope {
 }
 
 /**
- * The fields that an expression reads: `status.phase is "Busy", status.replicas is missing`. Strings are quoted only
- * from the status, because the rest of an object may hold secrets.
+ * The fields that an expression reads: `status.phase is "Busy", status.replicas is missing`. A
+ * string's value is shown only if it is in the status, because other fields may hold secrets.
  */
 export function describeFields(expression: Expression, body: Json): string {
   return joinDescriptions(describe(expression, { body, prefix: "", style: "full" }));

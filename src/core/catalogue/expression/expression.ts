@@ -43,8 +43,8 @@ export interface ExpressionPath {
 }
 
 /**
- * The value at the path, or `undefined` if it is missing or null. The API server treats the two
- * alike.
+ * The value at the path. It is `undefined` for a missing field and also for null, because the API
+ * server treats null as missing.
  */
 export function fieldAt(body: Json, path: ExpressionPath): Json | undefined {
   let current: Json | undefined = body;

@@ -14,8 +14,9 @@ export const ISTIO: Integration = {
       ready: `status.status == "HEALTHY"`,
       failed: `status.status == "ERROR"`,
     },
-    // Istio writes no status by default. There is no `failed` rule, because an analysis error is
-    // often a reference to an object that is about to be created.
+    // Istio writes no status by default, so an object without one is ready. There is no `failed`
+    // rule, because a validation error is often only a reference to an object that is about to be
+    // created.
     {
       kind: "*.istio.io",
       ready: `!any(status.validationMessages, level in ["ERROR", "Error"])`,

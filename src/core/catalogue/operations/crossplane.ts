@@ -2,8 +2,8 @@ import type { Integration } from "../schema/integration.ts";
 import { POD_CONFIG_MAPS, POD_SECRETS } from "../schema/pod-fields.ts";
 
 /**
- * Health for packages. Healthy is false with the same reason while a package starts and when it has
- * failed, so `failed` checks the message.
+ * Health for packages. The Healthy condition is false, with the same reason, both while a package
+ * starts and when it has failed. So `failed` checks the message.
  */
 const PACKAGE_HEALTH = {
   ready: "condition(Installed) && condition(Healthy)",

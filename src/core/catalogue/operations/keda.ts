@@ -19,8 +19,8 @@ export const KEDA: Integration = {
     "https://github.com/kedacore/keda/tree/HEAD/controllers/keda",
   ],
   health: [
-    // The Active condition is not checked: it is false whenever there is no load. Ready is false
-    // until the scaled workload exists.
+    // The Active condition is not checked, because it is false whenever there is no load. The Ready
+    // condition is false until the scaled workload exists.
     { kind: "ScaledObject.keda.sh", ...SCALER_HEALTH },
     { kind: "ScaledJob.keda.sh", ...SCALER_HEALTH },
     { kind: "TriggerAuthentication.keda.sh", ...AUTHENTICATION_HEALTH },

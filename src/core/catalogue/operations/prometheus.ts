@@ -22,7 +22,8 @@ export const PROMETHEUS: Integration = {
   ],
   health: [
     ...SERVER_KINDS.map((kind) => ({ kind, ...SERVER_HEALTH })),
-    // Monitors, probes and rules have a status only behind a feature gate.
+    // Monitors, probes and rules count as ready at once, because they have a status only if a
+    // feature gate of the operator is on.
     {
       kind: "*.monitoring.coreos.com",
       ready: "true",

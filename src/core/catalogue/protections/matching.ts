@@ -2,7 +2,10 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { type Effect, PROTECTIONS, type Protection } from "./protections.ts";
 
-/** A protection that was found on an object. A mark is a label or an annotation. */
+/**
+ * A label or annotation (a "mark") that was found on an object, and by which another deployment
+ * tool protects it from deletion or change.
+ */
 export interface ProtectionMark extends Protection {
   readonly field: "labels" | "annotations";
 }

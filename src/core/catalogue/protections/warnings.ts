@@ -15,8 +15,10 @@ interface MarkWarning {
 }
 
 /**
- * Annotations that instruct another deployment tool, apart from the protections. The prefixes of Argo CD
- * and helm-controller are not matched as a whole, because most of their keys are for those tools' own resources.
+ * Annotations that instruct another deployment tool, apart from protections (keys such as
+ * `helm.sh/resource-policy`, which keep an object from being deleted or changed). The prefixes of
+ * Argo CD and helm-controller are not matched as a whole, because most of their keys are for those
+ * tools' own resources.
  */
 const OTHER_TOOL_KEY =
   /^(?:kustomize\.toolkit\.fluxcd\.io\/|kapp\.k14s\.io\/|kluctl\.io\/|client\.lifecycle\.config\.k8s\.io\/|config\.kubernetes\.io\/apply-time-mutation$|argocd\.argoproj\.io\/(?:compare-options|ignore-healthcheck)$|configmanagement\.gke\.io\/(?:cluster|namespace)-selector$|configsync\.gke\.io\/cluster-name-selector$)/;
@@ -29,7 +31,7 @@ const HARMLESS_KEY =
 const HARMLESS_VALUE =
   /^(?:|enabled|override|false|0|f|(?:Prune|Delete|ServerSideApply|SkipDryRunOnMissingResource|ApplyOutOfSyncOnly|ClientSideApplyMigration|Validate)=true|(?:Replace|Force)=false)$/i;
 
-/** Flux reads this key from labels as well as annotations. Otherwise it does so only for its protections. */
+/** Apart from its protections, this is the only key that Flux also reads from labels. */
 const FLUX_FORCE_KEY = "kustomize.toolkit.fluxcd.io/force";
 
 /** The labels and annotations of a manifest that instruct another tool and that Lockstep does not follow. */

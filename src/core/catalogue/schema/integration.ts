@@ -21,9 +21,13 @@ export interface Integration {
 export interface HealthEntry {
   /** `Kind.group`, `Kind.*.group` or `*.group`. */
   readonly kind: string;
+  /** `ready`, `progressing` and `failed` are expressions about the live object. */
   readonly ready?: string;
   readonly progressing?: string;
   readonly failed?: string;
+  /**
+   * How `status.observedGeneration` is checked. If `optional`, it may be absent but not outdated.
+   */
   readonly observedGeneration?: "required" | "optional" | "ignored";
   readonly version?: {
     /** The field with the desired version. */
@@ -45,7 +49,9 @@ export interface HealthEntry {
   };
 }
 
-/** An entry of `stacks[].associations`. */
+/**
+ * An entry of `stacks[].associations`: `field` of `kind` names a dependency of the kind `target`.
+ */
 export interface AssociationEntry {
   readonly kind: string;
   readonly field: string;
@@ -53,7 +59,9 @@ export interface AssociationEntry {
   readonly gate?: string;
   /** Shows the dependency without waiting for it. */
   readonly informational?: boolean;
-  /** Applies only to targets in the same stack, and is dropped if it forms a cycle. */
+  /**
+   * The dependency applies only to targets in the same stack, and is dropped if it forms a cycle.
+   */
   readonly optional?: boolean;
   /** The format of the value in `field`. See `REFERENCE_FORMATS`. */
   readonly selector?: (typeof REFERENCE_FORMATS)[number];

@@ -1,8 +1,8 @@
 import type { Integration } from "../schema/integration.ts";
 
 /**
- * Health for issuers. Only these reasons are failures: others also occur while a required Secret is
- * being issued.
+ * Health for issuers. Only these reasons count as failures, because the others also occur while a
+ * required Secret is still being issued.
  */
 const ISSUER_HEALTH = {
   ready: "condition(Ready)",

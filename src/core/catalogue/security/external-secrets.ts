@@ -1,8 +1,8 @@
 import type { Integration } from "../schema/integration.ts";
 
 /**
- * A store has no `failed` rule: its only error, InvalidProviderConfig, also covers credentials that
- * do not exist yet.
+ * A store has no `failed` rule, because its only error, InvalidProviderConfig, also covers
+ * credentials that do not exist yet.
  */
 const STORE_HEALTH = { ready: "condition(Ready)" } as const;
 

@@ -15,12 +15,16 @@ const STATE_KINDS: ReadonlySet<string> = new Set([
   "Lease.coordination.k8s.io",
 ]);
 
-/** `stacks` must not be cached, because stacks are added and removed while a policy is in use. */
+/**
+ * Read `stacks` anew on each use, because stacks are added and removed while a policy is in use.
+ */
 type PolicyConfig = Pick<AgentConfig, "agent" | "stacks">;
 
 /**
  * What the configuration lets one stack read and write. RBAC applies in addition. Each `deny`
  * method returns the reason for a denial, or `undefined` if access is allowed.
+ *
+ * A tenant is a stack that is limited by a service account, `allow.namespaces` or `allow.kinds`.
  */
 export class AccessPolicy {
   /** The allowed namespaces. Empty means all. */
@@ -74,8 +78,9 @@ export class AccessPolicy {
   }
 
   /**
-   * Checks a chart's `lookup`. It can copy what it reads into the stack's objects, so it has the
-   * limits of a write, and never reads the agent's Secrets. An empty name stands for a list.
+   * Checks a chart's `lookup`. A chart can copy what it reads into the stack's objects, so a lookup
+   * has the limits of a write, and may not read the agent's Secrets. An empty `id.name` means that
+   * the chart lists the kind.
    */
   denyLookup(id: ObjectId, isNamespaced: boolean): string | undefined {
     const spansNamespaces = isNamespaced
@@ -117,8 +122,9 @@ export class AccessPolicy {
   }
 
   /**
-   * The manifests that are denied or are in the agent's namespace. Only these are checked on every
-   * call, because the names reserved in that namespace change with the set of stacks.
+   * The manifests that `checkManifests` must check on every call: those that are denied, and those
+   * in the agent's namespace, where the reserved names change with the set of stacks. The others
+   * stay allowed, so the selection is memoized.
    */
   readonly #findPossiblyDenied = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(
@@ -143,7 +149,8 @@ export class AccessPolicy {
     if (id.namespace !== agent.namespace) return false;
     if (id.kind === "Lease" && isGroupLeaseName(id.name)) return true;
     if (isTenant(this.#stack)) return this.#hasAgentPrefix(id.name);
-    // A stack's inputs Secret has the name of its state ConfigMap and Lease, plus `-inputs`.
+    // A stack's state ConfigMap and Lease share one name. The Secret that stores its render inputs
+    // (values and variables) has that name plus `-inputs`.
     const suffix = id.kind === "Secret" ? "-inputs" : "";
     return (
       STATE_KINDS.has(kindKey(id)) &&

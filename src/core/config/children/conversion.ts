@@ -30,7 +30,7 @@ interface LeftOutObject {
   readonly declaresRunningStack?: true;
   /** Set if the object declares the top-level stack itself: the stack keys that the object converts to. */
   readonly selfSpec?: JsonObject;
-  /** Set if, in addition, the object is among the top-level stack's own manifests. */
+  /** Set if the object declares the top-level stack and is among that stack's own manifests. */
   readonly selfDeclaration?: SelfDeclaration;
 }
 
@@ -46,7 +46,9 @@ interface Conversion {
   readonly warnings: readonly Warning[];
 }
 
-/** What a parent's status says about the objects and fields that have no effect. */
+/**
+ * The warnings in a parent's status about Flux or Argo CD objects and fields that have no effect.
+ */
 export function listConversionWarnings({
   leftOut = [],
   warnings = [],

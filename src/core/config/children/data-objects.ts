@@ -26,7 +26,8 @@ export function withDataObjects(child: ChildConfig, tree: Tree): ChildConfig {
   if (inputSources.length === 0) return child;
   const ancestors = tree.stacks.filter(({ name }) => child.parent.lineage.includes(name));
   const { serviceAccount } = ancestors.at(-1) ?? {};
-  // A tenant's declaration must not reach a Secret of an ancestor with more rights.
+  // Use only the ancestors that have the parent's service account. A tenant's declaration must not
+  // be able to read a Secret of an ancestor with more rights.
   const ancestorObjects = ancestors
     .filter((each) => dequal(each.serviceAccount, serviceAccount))
     .flatMap((each) => tree.declarationsOf(each)?.dataObjects ?? []);

@@ -10,7 +10,7 @@ import type { ToolObject } from "../tools/tool.ts";
 const GROUP = "lockstep.dev";
 const API_VERSION = `${GROUP}/v1`;
 
-/** A request in Git for a child stack. Nothing in it is trusted, or validated yet. */
+/** A request in Git for a child stack. It is untrusted, and has not been validated yet. */
 export interface Declaration {
   readonly name: string;
   /** The keys of a stack, as in the configuration file. */
@@ -82,8 +82,8 @@ export function mayBeUnreadable(
 }
 
 /**
- * Whether a document declares a child stack. Every kind of the group counts, so that a misspelled
- * declaration is an invalid child and not a removed one.
+ * Whether a document declares a child stack. Every kind in Lockstep's API group counts, so that a
+ * misspelled kind makes the child invalid instead of removing it.
  */
 export function isDeclaration({ id }: ParsedManifest): boolean {
   return id.group === GROUP;

@@ -9,8 +9,8 @@ import { isLeftOut } from "./undeclared.ts";
  * that no child is removed. The cause is more likely a moved folder or a typo in a selector than a wish
  * to delete every child.
  *
- * @param recordedChildren The children whose state ConfigMap names this parent. Unlike the previous
- * declarations, these are still known after a restart.
+ * @param recordedChildren The children whose state ConfigMap names this parent. They are used
+ * instead of the previous commit's declarations, because those are lost when the agent restarts.
  */
 export function guardEmptiedApplicationSet<Result extends ConvertedDeclarations>(
   declarations: Result,

@@ -33,13 +33,16 @@ function compileFolderPattern(pattern: string, base: string): RegExp {
   const chunks = normalizeFolder(pattern)
     .split(/\*+/)
     .map((chunk, index, { length }) => {
-      const startsName = index < length - 1 && (chunk === "" || chunk.endsWith("/"));
-      return escapeRegex(chunk) + (startsName ? "(?!\\.)" : "");
+      const nextStarStartsName = index < length - 1 && (chunk === "" || chunk.endsWith("/"));
+      return escapeRegex(chunk) + (nextStarStartsName ? "(?!\\.)" : "");
     });
   return new RegExp(`^${prefix}${joinWithStars(chunks, "[^/]")}(?=/)`);
 }
 
-/** The source of a regular expression in which each `*` of the pattern repeats `starCharacter`. */
+/**
+ * Converts a glob to the source of a regular expression.
+ * @param starCharacter The character class that a `*` matches any number of times, such as `[^/]`.
+ */
 export function globToRegexSource(pattern: string, starCharacter: string): string {
   return joinWithStars(pattern.split(/\*+/).map(escapeRegex), starCharacter);
 }

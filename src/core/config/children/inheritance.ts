@@ -109,7 +109,8 @@ function buildChildInfo(
   sharesCommit: boolean,
 ): ChildInfo {
   const { file, tool } = declared.declaration;
-  // A child declared by Flux or Argo CD inherits no variables, and so none of the parent's secrets.
+  // `secrets` are the values to mask. A child declared by Flux or Argo CD has only those of its own
+  // object, because it inherits no variables. Any other child has its parent's.
   const { secrets } = declared.declaration.object ?? (tool ? {} : (parent.parent ?? {}));
   const isChartOnly = declared.own.helm.chart !== undefined && !setsKey(declared, "source", "path");
   const tools = toolsOf(parent).map(({ name }) => name);
@@ -203,8 +204,8 @@ function withSecretRefs(
 }
 
 /**
- * The keys in a child's `decryption.secretRef` add to the inherited ones. If the parent does not
- * decrypt, the child gets only that Secret's keys, and not the agent's.
+ * The decryption keys in a child's `decryption.secretRef` add to the inherited ones. If the parent
+ * does not decrypt, the child gets only that Secret's keys, and not the agent's.
  */
 function mergeDecryption(parent: StackConfig, own: StackConfig): Pick<StackConfig, "decryption"> {
   if (own.decryption?.secretRef === undefined) return {};
@@ -233,8 +234,8 @@ function declaredAccountOf(
 }
 
 /**
- * The child's variables override the parent's. The parent's ConfigMaps and Secrets are still read from
- * the parent's namespace, unless they name one.
+ * The child's variables override the parent's. An inherited `substitute.from` entry without a
+ * namespace is still read from the parent's namespace, not the child's.
  */
 function mergeVariables(parent: StackConfig, own: StackConfig): StackConfig["substitute"] {
   if (parent.substitute === undefined) return own.substitute;

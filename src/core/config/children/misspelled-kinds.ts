@@ -15,13 +15,13 @@ export function checkKindSpelling(
 ): readonly Problem[] {
   if (tools.some(({ tables }) => tables.has(kindKey(id)))) return [];
   const similar = findSimilarKind(id.kind, tools);
-  const meant =
+  const intendedKind =
     similar !== undefined && isSimilarGroup(id.group, similar.group)
       ? similar
       : declaringKindsOf(tools).find((each) => each.isOnlyKindOfGroup && each.group === id.group);
-  if (meant === undefined) return [];
+  if (intendedKind === undefined) return [];
   const what = `${apiVersion} has no kind ${id.kind}`;
-  return [{ where: formatLocation(location), what, expected: describeDeclaringKind(meant) }];
+  return [{ where: formatLocation(location), what, expected: describeDeclaringKind(intendedKind) }];
 }
 
 /** The kind of a Flux or Argo CD declaration with this name, or with a close one. */
@@ -42,7 +42,10 @@ function declaringKindsOf(tools: readonly Tool[]): readonly DeclaringKind[] {
   return tools.flatMap(({ declaringKinds }) => declaringKinds);
 }
 
-/** A group without a dot counts, because it is built in and so has no such kind. */
-function isSimilarGroup(group: string, meant: string): boolean {
-  return isFluxGroup(group) || !group.includes(".") || suggestKey(group, [meant]) !== undefined;
+/**
+ * Whether `group` may be a typo for `intendedGroup`. That includes any group without a dot, because
+ * only built-in groups have none, and they have no Flux or Argo CD kinds.
+ */
+function isSimilarGroup(group: string, intendedGroup: string): boolean {
+  return isFluxGroup(group) || !group.includes(".") || suggestKey(group, [intendedGroup]) !== undefined;
 }

@@ -9,14 +9,15 @@ import { isFolderDeclaration } from "./folders.ts";
 import { findRefMismatch } from "./self-declaration.ts";
 
 /**
- * For each stack name, the child that the ConfigMap `lockstep-<name>` records. `foreign` means that the
- * ConfigMap exists but is not a child's state.
+ * For each stack name, the child whose state is in the ConfigMap `lockstep-<name>`. `foreign` means
+ * that the ConfigMap exists but is not a child's state.
  */
 export type StateOwners = ReadonlyMap<string, RecordedChild | "foreign">;
 
 type FindStack = (name: string) => StackConfig | undefined;
 
 export interface NameInput {
+  /** The top-level stacks, from the configuration file. */
   readonly configured: readonly StackConfig[];
   /** `undefined` while the parent has no valid commit. */
   readonly declarationsOf: (parent: StackConfig) => Declarations | undefined;
@@ -146,7 +147,7 @@ export class StackNames {
     return undefined;
   }
 
-  /** Whether the name's previous or recorded parent is another stack, which may still declare it. */
+  /** Whether the child of this name belongs to another parent that may still declare it. */
   #isClaimedByAnotherParent(name: string, parent: StackConfig): boolean {
     const owner = this.#input.states?.get(name);
     const recordedParentName = owner === "foreign" ? undefined : owner?.parent;

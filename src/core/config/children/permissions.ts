@@ -123,8 +123,9 @@ function checkKinds({ parent, child }: ChildRequest): Denial | undefined {
 }
 
 /**
- * Checks `substitute.from` and `helm.valuesFrom` against `allow`. `AccessPolicy` exempts these reads,
- * because in a top-level stack an administrator chooses them. In a child, any committer can choose them.
+ * Checks `substitute.from` and `helm.valuesFrom` against `allow`. `AccessPolicy` does not limit
+ * these reads at run time, because in a top-level stack an administrator chooses them. In a child
+ * any committer can choose them, so they are checked here.
  */
 function checkInputSources({ child, declared, agentNamespace }: ChildRequest): Denial | undefined {
   const { namespaces = [], kinds = [] } = child.allow ?? {};
@@ -146,6 +147,9 @@ function checkInputSources({ child, declared, agentNamespace }: ChildRequest): D
   );
 }
 
+/**
+ * A parent with `allowSkip: false` forbids exemptions from reverts, and `selfHeal: false` is one.
+ */
 function checkSelfHeal({ parent, declared }: ChildRequest): Denial | undefined {
   const isAllowed = parent.allowSkip || parent.apply.selfHeal === false;
   if (isAllowed || declared.own.apply.selfHeal !== false) return undefined;

@@ -28,9 +28,9 @@ const toolSchema = z.object({
 });
 
 /**
- * Builds the record of a child that its state ConfigMap stores, from which the child is pruned once Git
- * no longer declares it. The record includes inherited rights, so that this prune cannot use rights
- * that the parent gains later.
+ * Builds the record that a child's state ConfigMap stores. Once Git no longer declares the child,
+ * it is pruned with the settings in this record. The record includes inherited rights, so that this
+ * prune cannot use rights that the parent gains later.
  *
  * @param validSpec The `spec` of the child's declaration, if that is valid.
  */
@@ -66,7 +66,10 @@ export function recordOf(child: ChildConfig, validSpec: JsonObject | undefined):
   return { parent: parent.name, root, settings: JSON.stringify(settings) };
 }
 
-/** A child that is restored from its record stays manual, even if its parent's settings are lost. */
+/**
+ * Copies an inherited `apply.manual` into the spec, so that a child that is restored from its
+ * record stays manual even if its parent's settings are lost.
+ */
 function withInheritedManual(spec: JsonObject, { apply }: ChildConfig): JsonObject {
   if (apply.manual !== true) return spec;
   return { ...spec, apply: { ...objectAt(spec, "apply"), manual: true } };
@@ -74,8 +77,8 @@ function withInheritedManual(spec: JsonObject, { apply }: ChildConfig): JsonObje
 
 /**
  * The part of the record that `restoreDeclaration` reads. It leaves out values, variables and patches,
- * which may be large or private and are in the child's inputs Secret. `isPartial` says that the child
- * has such inputs.
+ * which may be large or private and are stored in a separate Secret. `isPartial` says that the
+ * child has such inputs.
  */
 function storedDeclarationOf(spec: JsonObject): JsonObject {
   // An ApplicationSet's declaration is not stored at all, because its template contains its Applications' values.

@@ -87,8 +87,8 @@ function rightsOf(stack: StackConfig): Pick<StackConfig, "allow" | "serviceAccou
 }
 
 /**
- * Whether `referrer` may use the objects of `other`. A tenant must not be able to choose the source of
- * a stack that has more rights.
+ * Whether `referrer` may use the objects of `other`, which must have at least the same rights.
+ * Otherwise a tenant could define the source of a stack that has more rights than the tenant.
  */
 function trusts(referrer: StackConfig, other: StackConfig): boolean {
   const [referrerRights, otherRights] = [rightsOf(referrer), rightsOf(other)];

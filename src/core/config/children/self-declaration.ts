@@ -140,8 +140,8 @@ function selectsOtherFiles(
   { source }: StackConfig,
 ): boolean {
   const [wanted = {}, actual] = [declaredSource.directory, source.directory];
-  // `recurse` is compared only if both set `directory`. A stack without it reads subfolders only if the
-  // Application does.
+  // `recurse` is compared only if both set `directory`, because a stack without `directory` already
+  // follows the `recurse` setting of the Application that declares it.
   const differsInRecursion =
     actual !== undefined &&
     declaredSource.directory !== undefined &&
@@ -154,9 +154,9 @@ function selectsOtherFiles(
 
 /** Compares Helm values. The release name is ignored, because Argo CD sets one for every Application. */
 function hasOtherValues({ helm: wanted }: StackConfig, { helm }: StackConfig): boolean {
-  const isSet = wanted.valuesFiles.length + Object.keys(wanted.values).length > 0;
+  const declaresValues = wanted.valuesFiles.length + Object.keys(wanted.values).length > 0;
   return (
-    (isSet || wanted.parameters !== undefined) &&
+    (declaresValues || wanted.parameters !== undefined) &&
     !dequal(
       [wanted.valuesFiles, wanted.values, wanted.parameters],
       [helm.valuesFiles, helm.values, helm.parameters],

@@ -75,7 +75,7 @@ export function parseSpec(
     ...spec,
     name,
     source: { url: parentUrl, ...objectAt(spec, "source") },
-    // Manifests are YAML 1.1, in which `off` is false.
+    // Manifests are YAML 1.1, in which an unquoted `mode: off` is read as false.
     ...(spec["mode"] === false && { mode: "off" }),
   };
   const parsed = configFileSchema.shape.stacks.element.safeParse(stack);

@@ -132,6 +132,7 @@ class TreeBuilder {
   build(): StackTree {
     const stacks = this.#stacks;
     let visitedCount = 0;
+    // Both loops append children to `stacks`, and go on to visit them.
     for (const parent of stacks) {
       // Add all declared children before undeclared ones, because a child may have moved to another
       // parent.
@@ -350,8 +351,8 @@ function resolveChild(
 }
 
 /**
- * Whether the declaration only waits for starting stacks. Once it has been reported as an error, it
- * does not go back to waiting when another stack starts.
+ * Whether the declaration only lacks an object that may be in a stack that has not been read yet.
+ * Once it has been reported as an error, it does not go back to waiting when another stack starts.
  */
 function isWaiting(declaration: Declaration, previous: StackTree | undefined): boolean {
   const { invalid } = previous?.byName.get(declaration.name)?.parent ?? {};
@@ -436,7 +437,10 @@ function placeholderChildOf(parent: StackConfig, invalid: Declaration): ChildCon
   return withRecord({ ...child, prune }, undefined);
 }
 
-/** Not a method, because the result would keep its builder in memory, and through it every earlier tree. */
+/**
+ * Builds `Children.isUndeclared`. This is not a method of `TreeBuilder`, because the returned
+ * closure would keep the builder in memory, and through it every earlier tree.
+ */
 function buildUndeclaredCheck(
   declarations: Declarations,
   rejected: readonly Declaration[],

@@ -112,7 +112,9 @@ function readObject(body: JsonObject, tool: Tool): ToolObject | undefined {
   return object && { ...object, where };
 }
 
-/** A dummy parent without limits or a repository, because `Tool.map` converts objects only to children. */
+/**
+ * A dummy parent without limits or a repository. `Tool.map` needs one, because it builds children.
+ */
 function placeholderParent({ name }: Tool): StackConfig {
   const settings = { name: "stack", source: { url: "." }, children: { from: [name] } };
   const parsed = parseDraft(settings);
@@ -175,6 +177,7 @@ function convert(object: ToolObject, { tool, objects, parent }: ImportContext): 
   if (textAt(mapping.spec, "source", "url") === undefined) {
     return `it names no Git repository; ${advice}`;
   }
+  // The conversion sets `mode` only for a suspended object.
   if (mapping.spec["mode"] !== undefined) {
     notes.push(`suspend: ${tool.title} is not applying it, so Git may be ahead of the cluster`);
   }
