@@ -2,15 +2,15 @@ import { createTask } from "node-cron";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 
 /**
- * The longest wait before the next run time is computed again. The system clock can jump, and
- * machines can sleep.
+ * The next run time is recomputed at least this often, because a long timer would be wrong after
+ * the system clock jumps or the machine sleeps.
  */
 const RECHECK_MS_MAX = 60_000;
 
 /**
- * Cron schedules in UTC, which has no repeated hour. node-cron only parses the expressions: its own
- * timer would replay every missed run, and would stall after the clock is set back. Here, missed
- * runs collapse into one.
+ * Runs cron schedules in UTC, so that daylight saving time never repeats an hour. node-cron only
+ * computes the run times. Its timer is not used, because it would replay every missed run, and
+ * would stall after the clock is set back. Here, missed runs collapse into one.
  */
 export const cronSchedule: SchedulePort = {
   repeat(expression, callback) {

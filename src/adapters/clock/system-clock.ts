@@ -13,6 +13,7 @@ export function createSystemClock(): ClockPort {
   return {
     now: () => Date.now(),
     after,
+    // Callers queue up, so that each one resumes in its own iteration of the event loop.
     takeTurn: async () => oneAtATime(async () => setImmediate()),
     random: () => Math.random(),
   };

@@ -41,12 +41,12 @@ function parse(pem: string): ParsedCertificate {
   return { x509, subject: fields[4] ?? encode(SEQUENCE), extensions: childrenOf(extensions) };
 }
 
-function hasOid(extension: Buffer, id: Buffer): boolean {
-  return childrenOf(extension)[0]?.equals(id) === true;
+function hasOid(extension: Buffer, oid: Buffer): boolean {
+  return childrenOf(extension)[0]?.equals(oid) === true;
 }
 
-function extensionValue({ extensions }: ParsedCertificate, id: Buffer): Buffer | undefined {
-  const value = childrenOf(extensions.find((each) => hasOid(each, id))).at(-1);
+function extensionValue({ extensions }: ParsedCertificate, oid: Buffer): Buffer | undefined {
+  const value = childrenOf(extensions.find((each) => hasOid(each, oid))).at(-1);
   return value && contentOf(value);
 }
 
@@ -132,6 +132,7 @@ export function issue(request: CertificateRequest): string | undefined {
   );
   const signature = encode(
     BIT_STRING,
+    // A BIT STRING starts with the number of unused bits in its last byte.
     Buffer.of(0),
     sign(algorithm.digest, signedContent, issuerKey),
   );

@@ -10,7 +10,7 @@ const CACHED_RESULTS_MAX = 10_000;
 
 /**
  * The highest bcrypt cost that is computed. Helm's hashes have cost 10, and each step doubles the
- * time. A hash with a higher cost never matches a password.
+ * time. A hash with a higher cost is treated as not matching any password.
  */
 const BCRYPT_COST_MAX = 12;
 
@@ -54,7 +54,7 @@ function cached<Args extends readonly unknown[], Result>(
 ): (...args: Args) => Result | undefined {
   // The cache is created on first use, because most stacks never need it. It is limited by
   // `maxSize`, because `max` would allocate room for all entries in advance.
-  const openCache = once(
+  const getCache = once(
     () =>
       new LRUCache<string, { readonly value?: Result }>({
         maxSize: CACHED_RESULTS_MAX,
@@ -70,7 +70,7 @@ function cached<Args extends readonly unknown[], Result>(
   }
   return (...args) => {
     const key = createHash("sha256").update(JSON.stringify(args)).digest("base64");
-    const results = openCache();
+    const results = getCache();
     const result = results.get(key) ?? attempt(args);
     results.set(key, result);
     return result.value;

@@ -28,9 +28,9 @@ const KEY_NAME = /^k([1-9][0-9]{0,8})$/;
 const FINGERPRINT_BYTES = 4;
 
 /**
- * HMAC-SHA-256 over the kind, type and sorted data of a Secret or ConfigMap. Each part is
- * length-prefixed, so that parts cannot be confused. The key prevents guessing the contents from a
- * digest.
+ * Reads and generates the keys for content digests. A digest is an HMAC-SHA-256 over the kind, type
+ * and sorted data of a Secret or ConfigMap. Each part is length-prefixed, so that parts cannot be
+ * confused. The key prevents guessing the contents from a digest.
  */
 export const contentKeys: ContentKeysPort = {
   open(secret) {

@@ -172,7 +172,8 @@ const TLS_FAILED = /CERT|^UNABLE_TO_|^ERR_TLS|^EPROTO$|^ERR_SSL|^ERR_OSSL|^HOSTN
 const NOT_CONNECTED = /^(?:UND_ERR_|HPE_|ERR_STREAM_)/;
 
 /**
- * Maps a network error of Node or undici to its code. Returns `undefined` for an internal error.
+ * Maps a network error of Node or undici to an `ExternalErrorCode`. Returns `undefined` for an
+ * internal error.
  */
 export function classifyError(error: unknown): ExternalErrorCode | undefined {
   if (isAbort(error)) return "timed-out";
@@ -199,8 +200,8 @@ function hasErrno(error: unknown): boolean {
 }
 
 /**
- * The error's code, or else that of its cause. If several addresses failed, the first one's is
- * used.
+ * The error's code. The cause's code is preferred if the error has none, or only undici's generic
+ * socket code. If connecting failed for several addresses, the first error is used.
  */
 function codeOf(error: unknown): string | undefined {
   if (error instanceof AggregateError) return codeOf(error.errors[0]);

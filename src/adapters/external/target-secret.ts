@@ -24,7 +24,8 @@ const URL_LENGTH_MAX = 2_048;
 const HEADER_VALUE = /^[\x21-\x7e]{1,4096}$/;
 
 /**
- * Reads the keys that the Elastic operator documents: `url`, then `api-key` or `username` with `password`, and `ca.crt`.
+ * Reads the URL and credentials from a Secret. The keys are those that the Elastic operator
+ * documents: `url`, either `api-key` or `username` with `password`, and optionally `ca.crt`.
  *
  * @see https://www.elastic.co/docs/deploy-manage/deploy/cloud-on-k8s/connect-to-external-elastic-resources
  */

@@ -18,7 +18,7 @@ import { findFolder } from "./paths.ts";
 const CONCURRENT_READS_MAX = 16;
 const SKIPPED_FOLDERS: ReadonlySet<string> = new Set([".git", "node_modules"]);
 
-/** The texts of the `.gitignore` files above a path, by folder. */
+/** The texts of the `.gitignore` files in a path's parent folders, keyed by folder. */
 type IgnoreFiles = ReadonlyMap<string, string>;
 
 /**
@@ -180,8 +180,8 @@ async function withFileErrors<Result>(file: string, read: () => Promise<Result>)
 }
 
 /**
- * The data to hash for a file's id. For a file over the size limit, which is never read, that is
- * its name and size.
+ * The data to hash for a file's id. A file over the size limit is never read, so its path and size
+ * are hashed instead of its content.
  */
 async function hashInputOf(file: string, stats: Stats): Promise<Uint8Array | string> {
   if (stats.isSymbolicLink()) return await readlink(file);
@@ -238,8 +238,8 @@ export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
 }
 
 /**
- * The root of the Git working tree that contains the folder. Symlinks and kustomize bases may point
- * anywhere in it.
+ * The root of the Git working tree that contains the folder. A source is opened at this root,
+ * because symlinks and kustomize bases may point anywhere in the working tree.
  */
 export function findWorkTree(folder: string): string | undefined {
   if (existsSync(join(folder, ".git"))) return folder;
@@ -256,7 +256,7 @@ const GIT_ID_LENGTH = 40;
  * `source`.
  */
 export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePort {
-  /** `id` names a commit or a blob. Only Git's own ids belong to the repository. */
+  /** Routes a commit or blob id: a Git object id to the repository, any other to the folder. */
   function sourceFor(id: string): SourcePort {
     return /^[0-9a-f]+$/.test(id) && id.length === GIT_ID_LENGTH ? source : folder;
   }

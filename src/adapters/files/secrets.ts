@@ -46,10 +46,11 @@ export class TokenFile {
 const KEY_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Reads a text file of keys. Keys pasted into a Secret often have CRLF line ends or no final newline, which OpenSSH
- * rejects, so both are repaired.
+ * Reads a text file of keys. Keys pasted into a Secret often have CRLF line ends or no final
+ * newline, which OpenSSH rejects, so both are repaired.
  *
  * @param setting The configuration key that names the file.
+ * @param code The code of the `SourceError` that is thrown if the file is unreadable or too large.
  */
 export async function readKeyFile(
   path: string,

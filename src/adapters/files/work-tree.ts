@@ -25,6 +25,7 @@ export async function chooseWorkTree(
     : found;
 }
 
+/** The folder of a source URL that is a local path with a `.git` in it, or else `undefined`. */
 async function findCheckout(url: string, configFolder: string): Promise<string | undefined> {
   if (/^[a-z][a-z0-9+.-]*:/i.test(url)) return undefined;
   const folder = resolve(configFolder, url);

@@ -67,7 +67,7 @@ interface CachedResponse {
 /** A response exceeded the size limit. The caller may retry with a smaller page. */
 export class ResponseTooLargeError extends ForgeError {}
 
-/** The total length of the responses that are cached for conditional requests. */
+/** The maximum total length of the responses that are cached for conditional requests. */
 const CACHED_LENGTH_MAX = 16 * 1024 * 1024;
 
 const REDIRECTS_MAX = 3;
@@ -185,6 +185,7 @@ export class ForgeClient {
     const body = await response.read(responseBytesMax);
     if (body !== undefined) return body.toString("utf8");
     const message = `${this.#access.api}: the response exceeds ${responseBytesMax} bytes`;
+    // A smaller page can help only if the response is JSON. Anything else suggests a wrong URL.
     if (response.joinedHeaders()["content-type"]?.includes("json") ?? true) {
       throw new ResponseTooLargeError("bad-answer", message);
     }
@@ -216,8 +217,8 @@ export class ForgeClient {
 }
 
 /**
- * Parses the API's URL, or throws `ForgeError`. Configuration validation lets some malformed IPv6
- * addresses through.
+ * Parses the API's URL, or throws `ForgeError`. The URL can still be invalid here, because
+ * configuration validation lets some malformed IPv6 addresses through.
  */
 function parseUrl(text: string, section: string): URL {
   if (URL.canParse(text)) return new URL(text);
@@ -229,7 +230,7 @@ function parseUrl(text: string, section: string): URL {
 
 /**
  * The redirects that are followed for any method. 302 is followed only for GET, because most
- * clients turn a POST into a GET on it.
+ * clients follow a 302 by turning a POST into a GET.
  */
 const METHOD_PRESERVING_REDIRECTS = new Set([301, 307, 308]);
 

@@ -3,6 +3,7 @@ import { type Json, listAt, numberAt, textAt } from "../../core/model/object/jso
 import type { CommitComparison, CommitPair } from "../../ports/preview-forge.ts";
 import { type ForgeClient, ResponseTooLargeError } from "./client.ts";
 
+/** A full commit id. */
 export const COMMIT = /^[0-9a-f]{40}$/;
 
 /** The largest page size of GitHub and GitLab. */
@@ -13,8 +14,8 @@ const ACTION = "compare two commits";
 /**
  * Compares two commits on GitHub. The first page of the comparison includes the diffs of `head`, so
  * it may exceed the size limit. The merge base is then taken from the reverse comparison, which has
- * the diffs of `base` instead. The last resort is the second page, which has no diffs, but which
- * GitHub does not document for a comparison with a single commit.
+ * the diffs of `base` instead. The second page has no diffs, but is the last resort, because GitHub
+ * does not document what it returns there if the comparison has only one commit.
  *
  * @see https://docs.github.com/en/rest/commits/commits#compare-two-commits
  */
@@ -82,8 +83,8 @@ function ignoreTooLarge(error: unknown): undefined {
   throw error;
 }
 
-function checkMergeBase(found: string | undefined, head: string): string {
-  if (found !== undefined && COMMIT.test(found)) return found;
+function checkMergeBase(mergeBase: string | undefined, head: string): string {
+  if (mergeBase !== undefined && COMMIT.test(mergeBase)) return mergeBase;
   throw missingMergeBaseError(head);
 }
 

@@ -108,8 +108,8 @@ const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 
 /**
- * The header `RateLimit-Reset` holds either a Unix time or a delay in seconds. A value of at least
- * this is taken as a Unix time.
+ * The header `RateLimit-Reset` holds either a Unix time or a delay in seconds. Values at or above
+ * this threshold are taken as a Unix time.
  */
 const EPOCH_SECONDS_MIN = 1_000_000_000;
 
@@ -172,7 +172,10 @@ function resetDelayMs(
 }
 
 const ERROR_TEXT_LENGTH_MAX = 200;
-/** Masking a quoted value of several megabytes would overflow the stack. */
+/**
+ * The message is cut to this length before it is masked, because the masking patterns would
+ * overflow the call stack on a quoted value of several megabytes.
+ */
 const MASKED_LENGTH_MAX = 65_536;
 
 /**

@@ -24,8 +24,8 @@ export function createGiteaForge(
     http,
     api: target.api,
     root,
-    // In characters. Gitea accepts longer bodies, so that limit is Lockstep's own. `description` is
-    // the text of a commit status.
+    // The longest texts, in characters. The `body` limit is Lockstep's own; Gitea accepts more.
+    // `description` is the text of a commit status.
     limits: { title: 255, body: 262_144, description: 255 },
     filePathPrefix: "src/branch",
     pageSizeParameter: "limit",
@@ -51,9 +51,9 @@ interface SearchContext {
 const LIST_REQUEST = { method: "GET", action: "list pull requests" } as const;
 
 /**
- * Finds the pull request of a branch. Gitea cannot filter a list by head branch. Its lookup by
- * `base/head` is cheap but returns an arbitrary match, so that lookup is only used to decide
- * whether the closed pull requests must be listed.
+ * Finds the pull request of a branch. Gitea cannot filter a list by head branch, so a search may
+ * read many pages. Its lookup by `base/head` is cheap but returns an arbitrary match. The closed
+ * pull requests are therefore searched for the newest match only if that lookup finds any.
  */
 async function findPullRequest(
   search: SearchContext,

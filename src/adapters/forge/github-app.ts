@@ -35,7 +35,7 @@ export class GitHubApp {
   #token: Promise<string> | undefined;
   #renewAtMs = 0;
 
-  constructor(access: AppAccess, openClient = (each: ForgeAccess) => new ForgeClient(each)) {
+  constructor(access: AppAccess, openClient = (config: ForgeAccess) => new ForgeClient(config)) {
     this.#openClient = openClient;
     this.#access = access;
   }

@@ -29,7 +29,7 @@ export function createGitHubForge(
     root,
     filePathPrefix: "blob",
     pageSizeParameter: "per_page",
-    // In characters. `description` is the text of a commit status.
+    // The longest texts, in characters. `description` is the text of a commit status.
     limits: { title: 256, body: 65_536, description: 140 },
     async find(criteria, parse) {
       const query = new URLSearchParams({
@@ -43,7 +43,7 @@ export function createGitHubForge(
         path: `${root}/pulls?${query.toString()}`,
         action: "list pull requests",
       };
-      // GitHub ignores a `head` filter that it cannot resolve, and then lists everything.
+      // Filter again, because GitHub lists everything if it cannot resolve the `head` filter.
       return await searchPullRequests(http, listRequest, criteria, (page) =>
         page.filter((each) => isFromBranch(each, criteria.head)).map(parse),
       );

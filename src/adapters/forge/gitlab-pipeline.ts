@@ -30,7 +30,8 @@ export async function findHeadPipeline(
   const [id, commit, ref] = [numberAt(json, "id"), textAt(json, "sha"), textAt(json, "ref")];
   if (id === undefined || commit === undefined || ref === undefined) return undefined;
   if (commit === headCommit) return { id, commit, ref };
-  // The commit becomes a segment of a path.
+  // Only a merged results pipeline can still count. Its commit id is validated, because it goes
+  // into the path of the next request.
   if (ref !== `refs/merge-requests/${number}/merge` || !/^[\w-]+$/.test(commit)) return undefined;
   const path = `${projectPath}/repository/commits/${commit}`;
   const parents = textsAt(await http.request({ ...request, path }), "parent_ids");

@@ -38,6 +38,7 @@ const MERGE_REQUEST_STATES: ReadonlyMap<string, PullRequest["state"]> = new Map(
   ["closed", "closed"],
 ]);
 
+/** GitLab's name for each of our commit status states. */
 const COMMIT_STATUS_STATES = {
   pending: "pending",
   success: "success",
@@ -210,7 +211,7 @@ async function findStatus(
   for await (const page of readPages(http, { path, action })) {
     pages.push(page.filter((each) => textAt(each, "name") === context));
   }
-  // Each pipeline of the commit may have its own status.
+  // Each pipeline of the commit may have its own status, so take the newest.
   const [newest] = pages
     .flat()
     // Filter again, because GitLab before version 17.9 ignores `pipeline_id` in the query.

@@ -75,6 +75,7 @@ export class PreviewApi implements PreviewForge {
   }
 
   async compare(commits: CommitPair): Promise<CommitComparison> {
+    // Gitea reports the merge base in the pull request itself, so no comparison is implemented.
     if (this.#forge === "gitea") throw missingMergeBaseError(commits.head);
     const compare = this.#forge === "github" ? compareAtGitHub : compareAtGitLab;
     return await compare(this.#http, this.#repositoryPath, commits);
@@ -152,9 +153,10 @@ export class PreviewApi implements PreviewForge {
   }
 
   /**
-   * Whether a comment may have been written with our token. An installation token, and a Gitea token
-   * without `read:user`, cannot read their own user id. In that case, any comment may be ours, except
-   * that on GitHub it must come from a bot, and not from an app other than the configured one.
+   * Whether a comment may have been written with our token. Normally its author must be the token's
+   * user. GitHub installation tokens and Gitea tokens without `read:user` cannot look up their
+   * user, so the check is weaker. On GitHub, the author must then be a bot, and must not be an app
+   * other than the configured one. On other forges, any comment counts.
    */
   async #mayBeOurs(comment: Json): Promise<boolean> {
     const isFromBot = textAt(comment, "user", "type") === "Bot";

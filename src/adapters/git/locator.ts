@@ -97,7 +97,7 @@ async function locateLocal(
   };
 }
 
-/** The `source` setting that selects a name: `{ commit }`, `{ tag }` or `{ branch }`. */
+/** Turns a ref or commit id into the `source` setting `{ commit }`, `{ tag }` or `{ branch }`. */
 async function toRefSetting(
   url: string,
   name: string,

@@ -16,8 +16,8 @@ export interface RepositorySource extends SourcePort {
 type RepositoryOpener = (config: SourceConfig, options: SourceOptions) => RepositorySource;
 
 /**
- * The settings that must be equal for stacks to share a clone. Every setting counts, except those
- * listed here as not affecting the clone, so a stack never fetches with another stack's credentials.
+ * The settings that must be equal for stacks to share a clone. Only settings that do not affect the
+ * clone are cleared here. All others count, so a stack never fetches with another's credentials.
  */
 export function sharedSettingsOf(config: SourceConfig): object {
   return {
@@ -72,9 +72,9 @@ export class SourcePool {
   }
 
   /**
-   * Opens a new shared clone. The stack's work folder may still hold the clone from its previous
-   * settings, in use by other stacks. The new clone then goes into a subfolder, so that no clone
-   * has two writers or two sets of credentials.
+   * Opens a new shared clone. If the stack's settings have changed, its work folder may still hold
+   * the old clone, which other stacks use. The new clone then goes into a subfolder, so that no
+   * clone has two writers or two sets of credentials.
    */
   #openShared(key: string, config: SourceConfig, options: SourceOptions): SharedRepository {
     let { workDir } = options;
@@ -130,7 +130,10 @@ class SharedRepository {
     this.#onClose = onClose;
   }
 
-  /** One stack's source, which lists `path`. The repository closes when the last of these does. */
+  /**
+   * Opens one stack's source, whose `readTree` lists `path`. The repository is closed when the last
+   * stack closes its source.
+   */
   openForStack(path: string): SourcePort {
     const repository = this.#repository;
     const callbacks = new Set<() => void>();
@@ -161,8 +164,8 @@ class SharedRepository {
   }
 
   /**
-   * Finds the tip. Concurrent callers share the next queued request, never the running one, which
-   * may have started before the push that triggered them.
+   * Finds the tip. Concurrent callers share the next queued request. They never join the running
+   * request, because it may have started before the push that they are reacting to.
    */
   async #findTip(): Promise<string> {
     this.#queuedTipRequest ??= this.#tipQueue(async () => {

@@ -12,8 +12,8 @@ import { CommitVerifier } from "./signing/commit-verifier.ts";
 export interface SourceOptions extends RepositoryOptions {
   readonly clock: ClockPort;
   /**
-   * Set only for the example repository: the folder of manifests from which the first start creates
-   * it.
+   * Set only for the example repository: the folder of manifests from which the agent creates that
+   * repository on its first start.
    */
   readonly seedFolder?: string | undefined;
   /** The allowed hosts and their credentials, if the source is an OCI artifact. */

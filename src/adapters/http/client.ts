@@ -15,8 +15,8 @@ interface HttpRequest {
   readonly rawPath?: string;
   readonly method: "GET" | "HEAD" | "POST" | "PATCH" | "PUT";
   /**
-   * The headers, or a function that is called for each redirect, so that credentials can depend on
-   * the target.
+   * The headers, or a function that is called for the first URL and for each redirect, so that
+   * credentials can depend on the target.
    */
   readonly headers: RequestHeaders | ((url: URL) => Promise<RequestHeaders>);
   readonly body?: Buffer | string | undefined;
@@ -25,8 +25,9 @@ interface HttpRequest {
   /** The longest wait for the headers, and between two chunks of the body. */
   readonly idleTimeoutMs?: number;
   /**
-   * Called for every response. To follow a redirect, it consumes the body and returns the target, which receives the same
-   * method and body. It must also limit the number of redirects. By default, none is followed.
+   * Called for every response. To follow a redirect, it must consume the response's body and return
+   * the target URL. The request is then repeated there with the same method and body. The callback
+   * must also limit the number of redirects. By default, none is followed.
    */
   readonly followRedirect?: (
     response: HttpResponse,
@@ -43,8 +44,9 @@ export class ClientClosedError extends Error {
 }
 
 /**
- * The HTTP client for everything except the Kubernetes API: Git, forges, downloads, notifications and external targets.
- * It connects on first use. Credentials, limits, the redirect policy and error messages are up to each caller.
+ * The HTTP client for everything except the Kubernetes API: Git, forges, downloads, notifications
+ * and external targets. It connects on first use. Credentials, limits, the redirect policy and
+ * error messages are up to each caller.
  */
 export class HttpClient {
   readonly #settings: ConnectionSettings;

@@ -4,8 +4,8 @@ const MASK = "***";
 const SECRET_LENGTH_MIN = 4;
 
 /**
- * Masks user info in URLs, tokens in query strings and `Authorization` values, and each given
- * secret in plain, URL-encoded and base64 form. It errs on the side of masking too much.
+ * Masks each given secret in plain, URL-encoded and base64 form. It also masks user info in URLs,
+ * tokens in query strings, and `Authorization` values. It errs on the side of masking too much.
  */
 export function maskCredentials(text: string, secrets: readonly string[] = []): string {
   return secrets

@@ -95,8 +95,9 @@ function errorCodeOf(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
   if (error.name === "TimeoutError") return error.name;
   if ("code" in error && typeof error.code === "string") {
-    const inner = error.code === "UND_ERR_SOCKET" ? errorCodeOf(error.cause) : undefined;
-    return inner ?? error.code;
+    // undici's socket code is generic, so prefer the code of its cause.
+    const causeCode = error.code === "UND_ERR_SOCKET" ? errorCodeOf(error.cause) : undefined;
+    return causeCode ?? error.code;
   }
   // Every address of the host failed. Report the first error.
   if (error instanceof AggregateError) return errorCodeOf(error.errors[0]);

@@ -78,6 +78,7 @@ export class ServerSecrets {
 
   /** The certificates in the Secret `certSecretRef`, or in `secretRef` if that is not set. */
   async readCertificates(origin: string): Promise<Certificates | undefined> {
+    // The list has `secretRef` before `certSecretRef`.
     const secret = this.#referencedSecrets.at(-1);
     const data = secret && (await this.#options.readSecret?.(secret));
     if (secret === undefined || data === undefined) return undefined;

@@ -47,8 +47,8 @@ import { shareEqualParts } from "./watch/cached-object.ts";
 import { InformerPool } from "./watch/informer-pool.ts";
 
 /**
- * The time limit for listing the names of a kind's objects. The list only saves requests, so after
- * a timeout each object is read separately.
+ * The time limit for listing the names of a kind's objects. The list is only an optimization that
+ * avoids reading absent objects, so after a timeout each object is read separately.
  */
 const NAMES_TIMEOUT_MS = 3_000;
 
@@ -114,7 +114,10 @@ export class KubernetesCluster implements ClusterPort {
     this.#allInformerPools.add(this.#informers);
   }
 
-  /** The same cluster as another user. Connections and discovery are shared; watches and cached objects are not. */
+  /**
+   * Returns a view of this cluster that impersonates `user`. Connections and discovery are shared;
+   * watches and cached objects are not.
+   */
   impersonating(user: string): KubernetesCluster {
     const cluster =
       this.#clustersByUser.get(user) ??
@@ -145,7 +148,7 @@ export class KubernetesCluster implements ClusterPort {
       this.#invalidateDiscovery();
       return { kind: "not-served" };
     }
-    // This includes objects in a missing namespace.
+    // An object whose namespace does not exist also gets a 404.
     if (response.status === 404) return { kind: "absent" };
     if (apiError.code !== "forbidden") throw apiError;
     return { kind: "unreadable", reason: apiError.message };

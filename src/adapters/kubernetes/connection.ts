@@ -37,6 +37,7 @@ export interface ConnectOptions {
   readonly concurrency: number;
   /** The number of namespaces that the stacks use. With many, watches are cluster-wide and shared. */
   readonly countNamespaces?: () => number;
+  /** This process's environment and stderr, for loading credentials. */
   readonly host?: HostProcess;
   readonly log: LogPort;
   readonly clock: ClockPort;
@@ -48,7 +49,7 @@ export interface ConnectOptions {
  */
 export function connectKubernetes(options: ConnectOptions): {
   readonly cluster: ClusterPort;
-  /** The cluster as a service account, or as the agent if none is given. */
+  /** Returns a cluster port that impersonates the service account, or else the agent's own port. */
   readonly clusterAs: ClusterInspector["clusterAs"];
   readonly lease: LeasePort;
   readonly inspector: ClusterInspector;
@@ -64,7 +65,7 @@ export function connectKubernetes(options: ConnectOptions): {
     const pluginOptions = { log, signal, host: options.host };
     const loaded = await (pins?.load(source, pluginOptions) ??
       loadCredentials(source, pluginOptions));
-    // Logged once, because a kubeconfig may select another cluster than the user expects.
+    // Logged once, because a kubeconfig may select a cluster that the user does not expect.
     const { server, context } = loaded;
     if (!hasLoggedServer) log.info(`using the API server at ${server}`, context ? { context } : {});
     hasLoggedServer = true;

@@ -11,10 +11,11 @@ import type { ApiClient, ApiResponse } from "./http/client.ts";
 /** Identical events within this time increment the count of one Event. */
 const SERIES_MS = 10 * 60_000;
 /**
- * Replaces `SERIES_MS` for an event with `isSeries`, which is counted by reason whatever its
- * message. It is the API server's default lifetime of an Event.
+ * Replaces `SERIES_MS` for events with `isSeries`. Such events count as identical even if their
+ * messages differ. An hour is the API server's default lifetime of an Event.
  */
 const LONG_SERIES_MS = 60 * 60_000;
+/** The most series that are remembered. */
 const SERIES_MAX = 2_000;
 /** The API's size limit for an Event's message. */
 const MESSAGE_BYTES_MAX = 1_024;
@@ -73,8 +74,8 @@ export class EventRecorder {
   }
 
   /**
-   * The suffix of the Event's name. It is random, but deterministic with `isSeries`, so that the
-   * series survives a restart.
+   * The suffix of the Event's name. It is normally random. With `isSeries` it is deterministic, so
+   * that a restarted agent continues the same Event.
    */
   #nameSuffix(event: ClusterEvent): string {
     if (event.isSeries !== true) return randomUUID().slice(0, 18);

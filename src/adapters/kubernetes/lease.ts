@@ -20,9 +20,10 @@ const SAFETY_MARGIN_MS = 5_000;
 
 /**
  * An annotation with the value `<milliseconds> <holder>`, which says how long after a renewal the
- * holder may still write. Another replica sees each renewal a little late, and can use this shorter
- * time to still take over within the Lease's duration. The value names the holder because an older
- * Lockstep version that acquires the Lease leaves the annotation in place without obeying it.
+ * holder may still write. A standby replica waits for this time plus `SAFETY_MARGIN_MS`, which is
+ * less than the Lease's duration. It can therefore take over within that duration, although it sees
+ * each renewal a little late. The value names the holder because an older Lockstep version that
+ * acquires the Lease leaves the annotation in place without obeying it.
  */
 const RENEW_DEADLINE_ANNOTATION = "lockstep.dev/renew-deadline";
 
@@ -31,8 +32,8 @@ const TRIES_MAX = 3;
 const TIMEOUT_MS = 7_000;
 
 /**
- * The Lease that holds the heartbeats, with one annotation per replica, so no list or delete
- * permission is needed. The dot keeps its name apart from every stack's Lease.
+ * The Lease that holds the heartbeats of all replicas, one annotation each. A single shared Lease
+ * needs no list or delete permission. The dot keeps its name apart from every stack's Lease.
  */
 const REPLICAS_LEASE = "lockstep.replicas";
 const HEARTBEAT_PREFIX = "lockstep.dev/replica-";
@@ -77,8 +78,8 @@ export class KubernetesLease implements LeasePort {
   readonly #lastLeases = new Map<string, JsonObject>();
   /**
    * The names of Leases that we tried to acquire, and for which `hold` has not yet returned
-   * `isAcquired`. The write may succeed although its response is lost, and the next call would
-   * otherwise report a mere renewal.
+   * `isAcquired`. An acquiring write may succeed although its response is lost. Without this set,
+   * the next call would then report a mere renewal.
    */
   readonly #unreportedAcquisitions = new Set<string>();
   /**
@@ -301,6 +302,7 @@ export class KubernetesLease implements LeasePort {
       body: { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } },
     });
     if (response.status >= 400 && response.status !== 409) {
+      // Report the missing namespace, rather than the failure to create it.
       this.#throwOnError(notFoundResponse, leaseName);
     }
   }

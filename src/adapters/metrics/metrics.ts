@@ -35,19 +35,19 @@ export function createMetrics(): ScrapedMetrics {
     const running = new Set(runningStacks.map(({ name }) => name));
     const stopped = new Set([...stacksWithSeries].filter((name) => !running.has(name)));
     if (stopped.size === 0) return;
-    const { duration, ...others } = instruments;
+    const { duration, ...countersAndGauges } = instruments;
     for (const stack of stopped) {
-      for (const each of [
+      for (const collection of [
         stacksWithSeries,
         contestedLabelsByStack,
         reportedPhasesByStack,
         passStartMsByStack,
       ]) {
-        each.delete(stack);
+        collection.delete(stack);
       }
       duration.remove({ stack });
     }
-    await removeSeries([...Object.values(others), passAge], stopped);
+    await removeSeries([...Object.values(countersAndGauges), passAge], stopped);
   }
 
   return {

@@ -185,6 +185,7 @@ interface Delivery extends Notification {
 function idOf({ time, event, stack, summary, details }: Notification, cluster: string): string {
   const text = JSON.stringify([cluster, time, event, stack, summary, details]);
   const hex = createHash("sha256").update(text).digest("hex");
+  // The digits 4 and 8 are the UUID's version and variant.
   return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, "$1-$2-4$3-8$4-$5");
 }
 

@@ -29,7 +29,7 @@ export function openPromotion(config: SourceConfig, options: RepositoryOptions):
     branch: string,
     commit: string,
   ): Promise<{ readonly tip?: string; readonly relation?: CommitRelation }> {
-    // Fetches the source's ref, so that the clone has the history to compare in.
+    // Fetch the source's ref first, because the comparison needs its history in the clone.
     await repository.findTip();
     const tip = await clone.findTipOfBranch(branch);
     return tip === undefined ? {} : { tip, relation: await repository.relate(tip, commit) };

@@ -116,8 +116,8 @@ class RemoteProposalBranch implements ProposalBranchPort {
     const { clone, branch, clock, committer, mustBeOnSourceTip, sign } = this.#options;
     const { base, files, expected } = change;
     if ((await clone.findTip()) !== base && mustBeOnSourceTip) return { kind: "lost-race" };
-    const commitsToCopyFrom = [...files.values()].flatMap((each) =>
-      typeof each === "string" ? [] : (each?.from ?? []),
+    const commitsToCopyFrom = [...files.values()].flatMap((content) =>
+      typeof content === "string" ? [] : (content?.from ?? []),
     );
     const staged = await clone.withRepair(async () => {
       for (const commit of new Set([base, ...commitsToCopyFrom])) await clone.fetchCommit(commit);
@@ -151,7 +151,7 @@ class RemoteProposalBranch implements ProposalBranchPort {
     const bytes = await clone.withRepair(async () => await clone.store.read(commit, "commit"));
     const parsedCommit = parseGitCommit(bytes);
     if (parsedCommit === undefined) return undefined;
-    // If a user amends our commit or adds another one, the tip has a different committer.
+    // Comparing the committer detects user changes: an amended or added commit has a different one.
     return {
       ...parsedCommit,
       isOurs: parsedCommit.committer === `${committer.name} <${committer.email}>`,

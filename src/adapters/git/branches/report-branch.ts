@@ -66,7 +66,10 @@ interface RemoteReportBranchOptions extends Authorship {
  */
 class RemoteReportBranch implements ReportBranchPort {
   readonly #options: RemoteReportBranchOptions;
-  /** A fetch may replace the clone, which would lose the objects of a commit that is not pushed yet. */
+  /**
+   * Runs reads and commits one at a time. A concurrent fetch may replace the clone, which would
+   * lose the objects of a commit that is not pushed yet.
+   */
   readonly #runExclusively = pLimit(1);
 
   constructor(options: RemoteReportBranchOptions) {
@@ -218,7 +221,7 @@ async function isCheckedOut(gitdir: string, ref: string): Promise<boolean> {
 }
 
 const TRIES_MAX = 8;
-const FIRST_WAIT_MS = 50;
+const BACKOFF_BASE_MS = 50;
 const WAIT_MAX_MS = 2_000;
 
 /**
@@ -242,7 +245,7 @@ async function retryCommit(
   for (let tries = 1; tries <= TRIES_MAX; tries += 1) {
     const result = await attempt();
     if (result.kind === "done") return result.commit;
-    const waitMs = Math.min(FIRST_WAIT_MS * 2 ** tries, WAIT_MAX_MS) * clock.random();
+    const waitMs = Math.min(BACKOFF_BASE_MS * 2 ** tries, WAIT_MAX_MS) * clock.random();
     if (tries < TRIES_MAX) await wait(clock, waitMs);
   }
   throw new SourceError("lost-race", failureMessage);

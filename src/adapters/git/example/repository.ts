@@ -57,8 +57,8 @@ async function createAtomically(
     await rename(dir, repository);
     return true;
   } catch (error) {
-    // Another process created the repository and removed the staging folder, which can cause any
-    // error here.
+    // If the repository exists, another process created it first. That process also removes the
+    // staging folder, so any kind of error is expected here.
     if (existsSync(repository)) return false;
     // A failed cleanup must not hide the original error.
     if (attemptFolder !== undefined) await removeFolder(attemptFolder).catch(() => undefined);

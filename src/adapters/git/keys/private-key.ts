@@ -87,9 +87,10 @@ function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
   }
 }
 
+/** @param size The length of one coordinate on the curve, in bytes. */
 function readEcdsa(crv: string, size: number, reader: SshReader): JsonWebKey {
   reader.readString(); // The curve's name.
-  const point = reader.readBytes();
+  const point = reader.readBytes(); // One format byte, then x and y.
   const privateScalar = reader.readBytes();
   return {
     kty: "EC",

@@ -26,8 +26,8 @@ export async function requireProgram(
 }
 
 /**
- * Runs `work` with a temporary folder of files that only this user can read. The folder is under `workDir`, because that
- * may be the only writable place in a container.
+ * Runs `work` with a temporary folder of files that only this user can read. The folder is under
+ * `workDir`, because that may be the only writable place in a container.
  */
 export async function withPrivateFiles<Result>(
   workDir: string,

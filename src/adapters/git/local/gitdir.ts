@@ -43,8 +43,8 @@ export async function resolveDotGit(folder: string): Promise<string> {
 }
 
 /**
- * The Git folder that holds the objects and branches. For a linked work tree, that is the main work
- * tree's.
+ * The Git folder that holds the objects and branches. A linked work tree uses the Git folder of the
+ * main work tree.
  */
 async function findCommonDir(gitdir: string): Promise<string> {
   const target = (await readTextFile(join(gitdir, "commondir"))).trim();

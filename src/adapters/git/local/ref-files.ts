@@ -57,7 +57,7 @@ async function listLooseRefs(gitdir: string, namespace: string): Promise<readonl
   return (await Promise.all(names)).flat().filter((name) => !name.endsWith(".lock"));
 }
 
-/** Ref name to commit, from the file `packed-refs`. */
+/** The object ids in the file `packed-refs`, by ref name. */
 async function readPackedRefs(gitdir: string): Promise<ReadonlyMap<string, string>> {
   const text = await readTextFile(join(gitdir, "packed-refs"));
   const rows = text.matchAll(/^([0-9a-f]{40}) (refs\/\S+)$/gm);

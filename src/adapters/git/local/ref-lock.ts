@@ -5,8 +5,8 @@ import { dirname, join } from "node:path";
 import { errorCode } from "../../files/errors.ts";
 
 /**
- * The age at which a lock that Lockstep created counts as abandoned. It is shorter than the wait
- * for a killed agent's Lease, so the next leader is not blocked by that agent's lock.
+ * The age at which a lock that Lockstep created counts as abandoned. A killed agent's Lease takes
+ * longer than this to expire, so the next leader is not blocked by a lock that the agent left.
  */
 const ABANDONED_AFTER_MS = 10_000;
 

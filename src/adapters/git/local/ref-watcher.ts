@@ -27,8 +27,8 @@ interface WatchOptions {
 
 /**
  * Calls back when the value of a local ref changes. The ref is read after each file event and on a
- * timer. The first read always calls back: it runs in the background, so the ref may have moved since
- * the caller resolved it.
+ * timer. The first read always calls back, because it runs in the background and the ref may have
+ * moved since the caller resolved it.
  */
 export class RefWatcher {
   readonly #options: WatchOptions;

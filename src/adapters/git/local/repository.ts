@@ -21,8 +21,8 @@ interface LocalRepositoryOptions {
   readonly path: string;
   readonly clock: ClockPort;
   /**
-   * Set only for the example repository: the folder of manifests from which the agent's first start
-   * creates it.
+   * Set only for the example repository: the folder of manifests from which the agent creates that
+   * repository on its first start.
    */
   readonly seedFolder?: string | undefined;
 }

@@ -43,8 +43,8 @@ export function openRemoteClone(
   // Each branch has its own clone. All tags and commits share one, so that switching to another tag
   // or commit leaves no unused clone behind.
   const branchKey = followsBranch(ref) ? ref.branch : "";
-  // The Secret references are part of the clone's name, so that a stack cannot read what was
-  // fetched with a Secret that it does not have.
+  // The Secret references are part of the clone's name. Otherwise a stack without the Secret could
+  // read a clone that another stack fetched with it.
   const { secretRef, certSecretRef } = source;
   const secretRefsKey =
     (secretRef ?? certSecretRef) ? JSON.stringify([secretRef, certSecretRef]) : "";

@@ -56,7 +56,10 @@ export class RemoteClone {
    */
   #generation = 0;
   #fetchedDepth = 0;
-  /** True after a push, and at first, because an earlier process may have used the clone. */
+  /**
+   * Set by a push, whose commit leaves loose objects. It starts as true, because an earlier process
+   * may have pushed from this clone.
+   */
   #mayHaveNewLooseObjects = true;
   /**
    * The last fetched commit. A tag has no remote-tracking ref, so a fetch of a tag offers this
@@ -138,8 +141,8 @@ export class RemoteClone {
   }
 
   /**
-   * Fetches history to the second of `FETCH_DEPTHS`. Returns false if the clone is already that deep,
-   * the ref is missing, or the history is too large.
+   * Fetches history to the depth `FETCH_DEPTHS[1]`. Returns false if the clone is already that
+   * deep, the ref is missing, or the history is too large.
    */
   async deepen(): Promise<boolean> {
     return await this.#exclusively(async () => {
@@ -171,7 +174,10 @@ export class RemoteClone {
     });
   }
 
-  /** Pushes a commit of this clone, whose parent the remote has, to the clone's branch or another one. */
+  /**
+   * Pushes a commit to `branch`, which defaults to the clone's branch. The remote must already have
+   * the commit's parent.
+   */
   async push(push: {
     readonly commit: WrittenCommit;
     /** The branch's expected tip, or `undefined` if it must not exist. */
@@ -247,7 +253,7 @@ export class RemoteClone {
     if (packCount === 0 || packCount > PACKS_MAX) return await this.#reclone(remoteRef);
     try {
       // A fetch with a depth makes the server send the whole snapshot. So set a depth only if the
-      // clone has no earlier commit for the server to send the differences from.
+      // clone has no earlier commit that could be the base of an incremental download.
       const fetchLimits =
         remoteRef.startsWith(HEADS) || this.#lastTip !== undefined
           ? { bytesMax: await this.#historyBytesMax() }
@@ -262,9 +268,9 @@ export class RemoteClone {
   }
 
   /**
-   * The download limit for a fetch of history, a little above the size of a new clone. If a commit
-   * merges a branch that began before our shallow history, the server sends all older history, and
-   * a new clone is cheaper.
+   * The download limit for a fetch of history, a little above the size of a new clone. Beyond that
+   * size, a new clone is cheaper. This can happen if a commit merges a branch that began before our
+   * shallow history, because the server then sends all older history.
    */
   async #historyBytesMax(): Promise<number> {
     const { gitdir, limits } = this.#options;

@@ -39,8 +39,8 @@ export function locateRepository(url: string, baseFolder: string): RepositoryLoc
 function validateUrl(rawUrl: string, maskedUrl: string): string {
   if (!URL.canParse(rawUrl)) throw unsupportedUrlError(maskedUrl, "invalid URL");
   const url = new URL(rawUrl);
-  // A password that contains a slash parses as a path, so any @ counts as credentials. A path must
-  // use %40.
+  // A password that contains a slash parses as a path, so any @ counts as credentials. A real @ in
+  // the path must be written as %40.
   if (rawUrl.includes("@")) {
     throw unsupportedUrlError(
       maskedUrl,

@@ -32,9 +32,9 @@ interface PushRequest extends Remote {
 }
 
 /**
- * Pushes one commit whose parent the server has, if the branch is at the expected tip. After a
- * rejection it reads the tip again. That shows, without parsing the server's message, whether another
- * client pushed first or a rule such as branch protection applied.
+ * Pushes one commit if the branch is at the expected tip. The server must already have its parent.
+ * After a rejection, the tip is read again. That shows, without parsing the server's message,
+ * whether another client pushed first or a rule such as branch protection applied.
  *
  * @throws {SourceError} `push-refused`, with the server's message.
  */
@@ -119,7 +119,8 @@ async function updateRemoteRef(
 
 /**
  * Splits a side-band response. Band 1 carries the push status. The others carry messages of the
- * server and its hooks, split at any byte.
+ * server and its hooks. A line may end in the middle of a character, so the bytes are joined before
+ * they are decoded.
  * @see https://git-scm.com/docs/pack-protocol#_packfile_data
  */
 function splitBands(lines: readonly PktLine[]): { pushStatus: Buffer; serverText: string } {

@@ -128,6 +128,7 @@ function signWithSsh(text: string, key: KeyObject): string | undefined {
   const ssh = toSshKey(key);
   if (ssh === undefined) return undefined;
   const digest = createHash(HASH).update(text, "utf8").digest();
+  // The empty string is the format's reserved field.
   const header = [sshString(NAMESPACE), sshString(""), sshString(HASH)];
   const signedData = Buffer.concat([Buffer.from("SSHSIG"), ...header, sshString(digest)]);
   const signature = Buffer.concat([
@@ -193,6 +194,7 @@ function toEcdsaKey(key: KeyObject): SshKey | undefined {
     publicKey: Buffer.concat([type, sshString(curve.name), sshString(point)]),
     sign(data) {
       const signature = sign(curve.hash, data, { key, dsaEncoding: "ieee-p1363" });
+      // This encoding concatenates the signature's two numbers, r and s, at equal length.
       const half = signature.length / 2;
       const numbers = [sshMpint(signature.subarray(0, half)), sshMpint(signature.subarray(half))];
       return Buffer.concat([type, sshString(Buffer.concat(numbers))]);

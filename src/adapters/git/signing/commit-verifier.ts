@@ -114,7 +114,7 @@ async function findSshRejection(run: RunVerifier): Promise<string | undefined> {
 }
 
 /**
- * Why an OpenPGP signature is rejected, if it is. This reads gpgv's status lines, because it can
+ * Why an OpenPGP signature is rejected, if it is. This reads the status lines, because gpgv can
  * exit with 0 for an expired or revoked key.
  */
 async function findOpenPgpRejection(run: RunVerifier): Promise<string | undefined> {
@@ -149,7 +149,8 @@ async function runProgram(
   return await new Promise((resolve, reject) => {
     const options = { cwd, env: {}, timeout: PROGRAM_TIMEOUT_MS, killSignal: "SIGKILL" } as const;
     const child = execFile(program, args, options, (error, stdout, stderr) => {
-      // ssh-keygen fails under a uid without a passwd entry, which says nothing about the signature.
+      // ssh-keygen fails under a uid without a passwd entry. That failure says nothing about the
+      // signature, so it must not count as a rejection.
       const isUidUnknown = stderr.startsWith("No user exists for uid");
       if (error === null || (typeof error.code === "number" && !isUidUnknown)) {
         resolve({ isOk: error === null, stdout });

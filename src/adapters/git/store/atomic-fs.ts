@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 const OBJECT_MODE = 0o444;
 const FILE_MODE = 0o666;
 
-/** A synchronous write of a larger pack could block Lease renewals on a slow disk. */
+/** Larger files are written asynchronously, so that a slow disk cannot block Lease renewals. */
 const SYNC_WRITE_BYTES_MAX = 1024 * 1024;
 
 /**
@@ -14,8 +14,8 @@ const SYNC_WRITE_BYTES_MAX = 1024 * 1024;
  * or ref. Like Git by default, it does not fsync each object. Temporary names start with `tmp_`, so
  * `git gc` removes them.
  *
- * The calls are synchronous, because a fetch makes dozens in a row. If each waited for a turn of the event
- * loop, a busy agent would need many seconds to notice a commit.
+ * The calls are synchronous, because a fetch makes dozens in a row. If each waited for a turn of
+ * the event loop, a busy agent would need many seconds to notice a commit.
  */
 export const atomicFs = {
   promises: {

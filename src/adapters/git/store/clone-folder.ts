@@ -8,7 +8,7 @@ const ABANDONED_AFTER_MS = 3_600_000;
 /** Most loose objects are small, and take one block of the disk each. */
 const BLOCK_BYTES = 4_096;
 
-/** Loose objects may take this much of the disk in even the smallest clone. */
+/** Loose objects up to this total size never cause a new clone, however small the repository. */
 const LOOSE_BYTES_ALLOWED = 2 * 1024 * 1024;
 
 /**

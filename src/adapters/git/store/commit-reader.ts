@@ -15,11 +15,14 @@ export class CommitReader {
   readonly #trees: TreeReader;
   readonly #blobs: BlobReader;
   /**
-   * A short-lived cache: loading a revision reads its commit several times, and all children of a
+   * A short-lived cache. Loading a revision reads its commit several times, and all children of a
    * stack read the same commit.
    */
   readonly #commits = new LRUCache<string, GitCommit>({ max: 4, ttl: 1_000 });
-  /** After a failover, every child searches the same history for its recorded commit. */
+  /**
+   * Caches each commit's parents, because after a failover every child stack searches the same
+   * history for its recorded commit.
+   */
   readonly #parents = new LRUCache<string, readonly string[]>({
     maxSize: 1_000,
     sizeCalculation: () => 1,

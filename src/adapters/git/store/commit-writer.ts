@@ -51,7 +51,7 @@ interface StagedTree {
 /** A commit in the store. */
 export interface WrittenCommit {
   readonly commit: string;
-  /** The ids of the new objects, including the commit. */
+  /** The ids of the objects that a push must send, including the commit. */
   readonly newObjectIds: ReadonlySet<string>;
 }
 
@@ -215,8 +215,8 @@ async function writeEntry(
     return { mode: modeOf(existing), name, oid };
   }
   if (leaf) {
-    // Push a copied blob too. The server may have garbage-collected it if its commit is no longer
-    // on a branch.
+    // Count a copied blob as new, so that it is pushed. The server may have garbage-collected it if
+    // its commit is no longer on a branch.
     const isNewBlob = leaf.oid !== existing?.oid && leaf.mode !== SUBMODULE_MODE;
     if (isNewBlob) writer.newObjectIds.add(leaf.oid);
     return leaf;
@@ -287,8 +287,8 @@ function groupBySegment(changes: readonly PathChange[]): ChangeTree {
   return new Map(
     [...groupBy(changes, ({ segments }) => segments[0] ?? "")].map(([first, group]) => {
       const leaf = group.find(({ segments }) => segments.length === 1)?.leaf;
-      const children = group.flatMap((each) =>
-        each.segments.length === 1 ? [] : [{ ...each, segments: each.segments.slice(1) }],
+      const children = group.flatMap((change) =>
+        change.segments.length === 1 ? [] : [{ ...change, segments: change.segments.slice(1) }],
       );
       return [first, { leaf, children: groupBySegment(children) }] as const;
     }),

@@ -25,9 +25,9 @@ const SERVED_BYTES_MAX = 256 * 1024 * 1024;
 const NO_SUCH_FILE = Object.assign(new Error("no such file"), { code: "ENOENT" });
 
 /**
- * A faster file system for object reads. For each object, isomorphic-git calls `readFile` without a
- * path, and tries a loose file. Creating an `Error` for each of these two failed reads costs more than
- * reading the object.
+ * A faster file system for object reads. For each packed object, isomorphic-git makes two calls to
+ * `readFile` that fail: one without a path, and one for the loose object's file. Creating an
+ * `Error` for each costs more than reading the object, so one prebuilt error is thrown instead.
  */
 const lookupFs = {
   promises: {

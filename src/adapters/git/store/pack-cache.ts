@@ -30,8 +30,8 @@ export class PackCache {
   async enableDeltaBaseCache(): Promise<void> {
     const packs = Object.getOwnPropertySymbols(this.option)
       .map((key) => this.option[key])
-      .filter((each): each is Map<string, Promise<unknown>> => each instanceof Map)
-      .flatMap((each) => [...each]);
+      .filter((value): value is Map<string, Promise<unknown>> => value instanceof Map)
+      .flatMap((packsByFile) => [...packsByFile]);
     for (const [file, packPromise] of packs) {
       if (this.#patchedPacks.has(packPromise)) continue;
       this.#patchedPacks.add(packPromise);

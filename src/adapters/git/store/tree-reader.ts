@@ -4,6 +4,7 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import { isTree, parseGitTree, type StoredEntry } from "./git-tree.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 
+/** The most files in one listing. */
 const ENTRIES_MAX = 500_000;
 /**
  * The most folders in one listing. A tree can reference one subtree many times, so ten small
@@ -67,9 +68,10 @@ export class TreeReader {
 
   /**
    * All files, symlinks and submodules below a tree. It throws instead of returning a partial list,
-   * because the objects of the omitted files would be pruned.
+   * because the Kubernetes objects in the omitted files would be pruned.
    *
-   * @throws {SourceError} `too-large` for more than 500,000 files, 100,000 folders or a depth over 200; `unsupported` for names that are not UTF-8.
+   * @throws {SourceError} `too-large` for more than 500,000 files, 100,000 folders or a depth
+   * over 200; `unsupported` for names that are not UTF-8.
    */
   async list(tree: { readonly oid: string; readonly path: string }): Promise<readonly TreeEntry[]> {
     const prefix = tree.path === "." || tree.path === "" ? "" : `${tree.path}/`;

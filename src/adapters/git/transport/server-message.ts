@@ -33,7 +33,8 @@ export function findErrorPacket(chunks: readonly Uint8Array[]): string | undefin
 /**
  * An error that the server reported only as text.
  *
- * @param isFirstRequest In later requests, "not found" refers to an object and not the repository.
+ * @param isFirstRequest Whether this was the request for the list of refs. In later requests, "not
+ * found" refers to an object and not to the repository.
  */
 export function serverError(
   url: string,

@@ -133,6 +133,11 @@ export class SshSession {
     return setTimeout(() => this.abort("timed-out", `timed out after ${delayMs / 1000}s`), delayMs);
   }
 
+  /**
+   * Returns the chunks unless they hold an error from the server.
+   *
+   * @param isFirstRequest True for the advertisement, and false for the request that follows it.
+   */
   #throwOnErrorPacket(chunks: readonly Buffer[], isFirstRequest: boolean): readonly Buffer[] {
     const serverText = findErrorPacket(chunks);
     if (serverText !== undefined) {

@@ -124,8 +124,8 @@ export class SshTransport implements GitTransport {
   }
 
   /**
-   * Starts a session and returns its advertisement. The key is copied to a file with mode 0600 until
-   * ssh has logged in, because ssh ignores a key that others can read, as in a Secret volume.
+   * Starts a session and returns its advertisement. ssh ignores a key file that others can read, as
+   * in a Secret volume, so it gets a copy with mode 0600. The copy is deleted after the login.
    */
   async #connect(
     args: readonly string[],
@@ -154,7 +154,7 @@ async function checkedAddressArguments({
   const { host, port = 22 } = address;
   const server = `ssh://${host.includes(":") ? `[${host}]` : host}:${port}`;
   const addresses = await checkAddresses?.(new URL(server), "direct");
-  // ssh takes a single address, and many clusters have no IPv6 route.
+  // ssh takes a single address. Prefer IPv4, because many clusters have no IPv6 route.
   const chosenAddress = addresses?.find(({ family }) => family === 4) ?? addresses?.[0];
   if (chosenAddress === undefined) return [];
   const alias = port === 22 ? host : `[${host}]:${port}`;
@@ -174,7 +174,8 @@ function sshArguments(
     ...(user === undefined ? [] : [`User=${user}`]),
     ...(port === undefined ? [] : [`Port=${port}`]),
   ];
-  // The server passes the command to a shell. This is Git's own quoting, which git-shell and the forges parse.
+  // The server passes the command to a shell, so the path is quoted. It is quoted as Git does it,
+  // because git-shell and the forges parse that form.
   const command = `${service} '${path.replace(/['!]/g, String.raw`'\$&'`)}'`;
   return [...options.flatMap((option) => ["-o", option]), "--", host, command];
 }
@@ -195,7 +196,7 @@ async function readFiles({ secrets, keyFile, knownHostsFile }: SshAccess): Promi
   };
 }
 
-/** Rejects a public key or a passphrase, which ssh would only report as "Permission denied". */
+/** Rejects a public or encrypted key, which ssh would only report as "Permission denied". */
 function checkPrivateKey(text: string, path: string, setting: string): string {
   const { kind } = parsePrivateKey(text);
   if (kind !== "encrypted" && kind !== "public") return text;

@@ -1,8 +1,8 @@
 import type { Credentials } from "./credentials.ts";
 
 /**
- * How long credentials without an expiry are cached, as in client-go. A token file may be rotated
- * at any time.
+ * How long credentials without an expiry are cached. As in client-go, the time is short, because a
+ * token file may be rotated at any time.
  */
 const TTL_MS = 60_000;
 

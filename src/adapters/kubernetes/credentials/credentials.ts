@@ -61,7 +61,8 @@ interface TlsMaterial {
 /**
  * Reads the server, TLS material and headers.
  *
- * @throws {ClusterError} `no-cluster` when a file, context or server is missing or wrong, `unauthorized` when a plugin fails.
+ * @throws {ClusterError} `no-cluster` when a file, context or server is missing or wrong,
+ * `unauthorized` when a plugin fails.
  * @see https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/
  */
 export async function loadCredentials(
@@ -164,8 +165,8 @@ async function runPlugin(
 }
 
 /**
- * Gets a token from a legacy `auth-provider` entry, such as OIDC. Only this needs the whole client
- * library.
+ * Gets a token from a legacy `auth-provider` entry, such as OIDC. The whole client library is slow
+ * to load and is needed only here, so it is imported on demand.
  */
 async function runAuthProvider(
   { name, server }: Cluster,

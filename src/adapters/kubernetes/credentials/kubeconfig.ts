@@ -14,8 +14,8 @@ import {
 import { explainUnreadable } from "../../../core/report/messages/errors.ts";
 
 /**
- * The fields of a kubeconfig file, or of one cluster, context or user in it, with the folder against
- * which their relative paths resolve.
+ * A whole kubeconfig file, or one cluster, context or user in it. Relative paths in `fields` are
+ * resolved against `folder`.
  */
 export interface KubeconfigEntry {
   readonly fields: JsonObject;
@@ -35,8 +35,8 @@ const ADVICE = "set cluster.kubeconfig and cluster.context, or $KUBECONFIG";
 const SERVICE_ACCOUNT_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /**
- * Merges files as kubectl does: the first definition of a name wins, missing and empty files are skipped, and only the
- * chosen context is validated.
+ * Reads one context from kubeconfig files. They are merged as in kubectl: the first definition of a
+ * name wins, missing and empty files are skipped, and only the chosen context is validated.
  *
  * @see https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/#merging-kubeconfig-files
  */

@@ -66,7 +66,8 @@ export class Discovery {
   }
 
   /**
-   * Looks up a kind, or returns `undefined` if it is not currently served, as while its APIService is down.
+   * Looks up a kind. Returns `undefined` if it is not currently served, which includes a kind whose
+   * APIService is down.
    * @throws {ClusterError} if discovery fails, entirely or for the kind's group. A failure does not
    * prove that the kind is missing.
    */
@@ -170,8 +171,9 @@ export class Discovery {
     const versions = await Promise.all(
       parseGroupList(body).map(async (each) => this.#readGroupVersion(each, failures)),
     );
-    // Aggregated discovery reports an aggregated API that is down as unavailable, not as an error.
-    // Servers before 1.30 get the same treatment, so that such an API does not stop a whole stack.
+    // This server lacks aggregated discovery (before 1.30), so a group whose APIService is down has
+    // been recorded as a failure. Report it as unavailable instead, as aggregated discovery does,
+    // so that it does not stop a whole stack.
     for (const group of failures.size === 0 ? [] : await this.#listDownGroups()) {
       if (failures.delete(group)) unavailableGroups.push(group);
     }

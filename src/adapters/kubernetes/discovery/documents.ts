@@ -43,9 +43,9 @@ export function parseAggregated(body: JsonObject): readonly DiscoveredKind[] | u
   if (textAt(body, "kind") !== "APIGroupDiscoveryList") return undefined;
   return listAt(body, "items").flatMap((item) => {
     const group = textAt(item, "metadata", "name") ?? "";
-    return listAt(item, "versions").flatMap((each) => {
-      const version = textAt(each, "version") ?? "";
-      return listAt(each, "resources").map((resource) => ({
+    return listAt(item, "versions").flatMap((versionEntry) => {
+      const version = textAt(versionEntry, "version") ?? "";
+      return listAt(versionEntry, "resources").map((resource) => ({
         // `responseKind` names a group and version only if they differ from the resource's.
         group: textAt(resource, "responseKind", "group") || group,
         version: textAt(resource, "responseKind", "version") || version,
@@ -63,8 +63,8 @@ export function parseAggregated(body: JsonObject): readonly DiscoveredKind[] | u
 }
 
 /**
- * The groups with a stale version that lists no resources, because its aggregated API server is
- * down.
+ * The groups whose aggregated API server is down. Discovery shows them with a version that is
+ * `Stale` and lists no resources.
  */
 export function findUnavailableGroups(body: JsonObject): readonly string[] {
   return listAt(body, "items").flatMap((item) => {

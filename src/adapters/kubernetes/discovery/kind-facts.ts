@@ -26,8 +26,8 @@ const BUILT_IN_GROUP =
   /^$|^(?:apps|batch|autoscaling|policy|extensions)$|^(?:admissionregistration|apiextensions|apiregistration|authentication|authorization|certificates|coordination|discovery|events|flowcontrol\.apiserver|internal\.apiserver|networking|node|rbac\.authorization|resource|scheduling|storage|storagemigration)\.k8s\.io$/;
 
 /**
- * Reads from a kind's CRD what its status declares and where its replicas field is. Results are
- * cached.
+ * Reads a kind's "facts" from its CRD: which status fields the schema declares, and where the
+ * replicas field is. Results are cached.
  */
 export class KindFactsReader {
   readonly #client: ApiClient;
@@ -95,6 +95,7 @@ export class KindFactsReader {
     const statusSchema = readStatusSchema(valueAt(version, "schema", "openAPIV3Schema"));
     const declaresObservedGeneration =
       hasStatusSubresource && statusSchema.fields.includes("observedGeneration");
+    // Converts the JSON path `.spec.replicas` to the JSON pointer `/spec/replicas`.
     const replicasPath = textAt(version, "subresources", "scale", "specReplicasPath")?.replaceAll(
       ".",
       "/",

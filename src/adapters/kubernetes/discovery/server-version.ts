@@ -4,17 +4,24 @@ import { textAt } from "../../../core/model/object/json.ts";
 import type { ApiClient } from "../http/client.ts";
 
 /**
- * Before 1.22, `managedFields` does not record writes to `scale`, so an autoscaler's replicas can be
- * reverted as drift. A StatefulSet also has no `status.availableReplicas`, so it is never healthy.
+ * The oldest supported minor version of Kubernetes. Before 1.22, `managedFields` does not record
+ * writes to `scale`, so an autoscaler's replicas could be reverted as drift. A StatefulSet also has
+ * no `status.availableReplicas` there, so it would never be healthy.
  *
  * @see https://github.com/kubernetes/kubernetes/pull/98377
  */
 const MINOR_MIN = 22;
 
-/** How long a caller waits for the version. A later response still stops later writes. */
+/**
+ * How long a caller waits for the version. A response that arrives after that is still recorded,
+ * and blocks later writes if the cluster is too old.
+ */
 const WAIT_MS = 3_000;
 
-/** Matches `v1.30.4-eks-a737599`. The fields `major` and `minor` are free text, such as `30+`. */
+/**
+ * Matches a `gitVersion` such as `v1.30.4-eks-a737599`. The response's `major` and `minor` fields
+ * are not used, because they are free text, such as `30+`.
+ */
 const GIT_VERSION = /^v?1\.(\d{1,4})\.\d{1,4}/;
 
 /** Refuses a cluster that is too old. A version that cannot be read or parsed is accepted. */
@@ -34,7 +41,8 @@ export class ServerVersion {
   }
 
   /**
-   * Like `requireSupported`, but asks at most once. It covers a server that was unreachable at the start.
+   * Like `requireSupported`, but requests the version at most once. This check is needed for a
+   * server that was unreachable when the agent started.
    * @throws {ClusterError} `cluster-too-old`, and no other.
    */
   async beforeWrite(): Promise<void> {

@@ -116,12 +116,13 @@ function codeOfNotFound(body: JsonObject): ClusterErrorCode {
 
 function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
   const causes = causesOf(body);
-  // The object was replaced, or a JSON patch no longer applies: there was a concurrent write.
+  // An invalid uid or resource version means that the object was replaced or changed meanwhile.
   if (
     causes.some(({ field }) => field === "metadata.uid" || field === "metadata.resourceVersion")
   ) {
     return "conflict";
   }
+  // This generic message is the response to a JSON patch that no longer applies.
   if (message === "the server rejected our request due to an error in our request") {
     return "conflict";
   }
@@ -221,7 +222,10 @@ function messageOf(body: JsonObject): string {
   return textAt(body, "message") ?? "";
 }
 
-/** Drops the value between "Invalid value" and the reason, which may be a Job's whole template. */
+/**
+ * Shortens a long "Invalid value: <value>: <why>" by dropping the value, which may be a Job's whole
+ * template.
+ */
 function shortenCause(message: string): string {
   const line = firstLine(message);
   if (line.length <= CAUSE_LENGTH_MAX) return line;
@@ -238,7 +242,7 @@ function joinStrictErrors(message: string): string {
   return lines.slice(1).join("; ");
 }
 
-/** One line of bounded length: some validations append a whole diff. */
+/** Reduces a message to one short line, because some validations append a whole diff. */
 function truncateLine(text: string): string {
   const line = STRICT_ERRORS_HEADER.test(text) ? joinStrictErrors(text) : firstLine(text);
   return line.length > MESSAGE_LENGTH_MAX ? cutAt(line, MESSAGE_LENGTH_MAX) : line;

@@ -37,7 +37,7 @@ interface ApiClientOptions {
   readonly credentials: CredentialCache;
   /** `lockstep/<version>`. */
   readonly userAgent: string;
-  /** Concurrent requests, not counting watches and slow requests. */
+  /** The most concurrent requests. Watches and requests that exceed `SLOW_MS` do not count. */
   readonly concurrency: number;
   /** Awaited before each write, which it can refuse by throwing. */
   readonly beforeWrite?: () => Promise<void>;
@@ -61,8 +61,8 @@ interface DerivedOptions {
 }
 
 /**
- * The retry limits for reads: ten retries, as in client-go. A busy server asks for waits of up to
- * 32 s.
+ * The retry limits for reads: ten retries, as in client-go. The limit for one wait leaves room for
+ * the 32 s that a busy server may ask for.
  */
 const READ_RETRIES = { triesMax: 11, waitMsMax: 60_000, totalMsMax: 60_000 };
 /**
@@ -185,7 +185,7 @@ export class ApiClient {
     this.#connection.counts.watches += 1;
     const stream = await this.#connection.restartGuard.check(
       transport.open(this.#toHttpRequest({ method: "GET", path }, credentials), signal, idleMs),
-      (each) => (each.kind === "refused" ? each.response.status : 200),
+      (result) => (result.kind === "refused" ? result.response.status : 200),
     );
     if (stream.kind === "refused" && stream.response.status === 401) {
       this.#options.credentials.drop(credentials);

@@ -1,12 +1,13 @@
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { isConnectionRefused } from "./transport.ts";
 
-/** The time allowed for loading roles, from the first response after a refused connection. */
+/** How long a 403 counts as temporary, from the first response after a refused connection. */
 const STARTUP_MS = 5_000;
 
 /**
- * A restarted API server may deny requests until it has loaded its roles. Callers remember a 403: they stop
- * sharing watches, or watch single namespaces from then on. So an early 403 counts as part of the outage.
+ * Reports a 403 just after an API server restart as `unreachable`. A restarted server may deny
+ * requests until it has loaded its RBAC roles. Callers would take that 403 as permanent, and would
+ * stop sharing watches or fall back to watching single namespaces.
  */
 export class RestartGuard {
   #isDown = false;

@@ -37,14 +37,15 @@ export async function readMany(
   async function listNamesIfCheaper(group: readonly ObjectRef[]): Promise<ExistingNames> {
     const [sample] = group;
     if (sample === undefined || group.length < NEW_NAMESPACE_LIST_THRESHOLD) return undefined;
-    // Even a missing namespace is listed instead of assumed empty: its objects survive if its
-    // finalizer was removed by hand.
+    // Even a missing namespace is listed instead of assumed empty, because its objects survive if
+    // its finalizer was removed by hand.
     const isListCheaper =
       group.length >= LIST_THRESHOLD ||
       (await namespaceReads.get(sample.id.namespace))?.kind === "absent";
     return isListCheaper ? limit(async () => findNames(sample, reader)) : undefined;
   }
   const groups = groupBy(refs, ({ apiVersion, id }) => `${apiVersion} ${id.kind} ${id.namespace}`);
+  // Namespaces have no namespace of their own, so their group's key ends in a space.
   const namespaceRefs = groups.get("v1 Namespace ") ?? [];
   // Namespaces are read first, because the other groups look up their namespace in
   // `namespaceReads`.

@@ -109,6 +109,7 @@ async function findKindsWithLabel(
   };
 }
 
+/** The key that stands for all kinds of a group, because they could not be discovered. */
 function wildcardKindKey(group: string): string {
   return kindKey({ group, kind: ANY_KIND });
 }
@@ -125,8 +126,9 @@ async function searchKind(
   const clusterWide = await probeKind(client, kind, query, "");
   if (clusterWide !== "forbidden" || !kind.isNamespaced) return clusterWide;
   const namespaceResults = await Promise.all(
-    namespaces.map(async (each) => probeKind(client, kind, query, each)),
+    namespaces.map(async (namespace) => probeKind(client, kind, query, namespace)),
   );
+  // Take the first of these that any namespace returned. If all were forbidden, so is the kind.
   return (
     (["has-objects", "unavailable", "empty"] as const).find((result) =>
       namespaceResults.includes(result),
@@ -134,6 +136,7 @@ async function searchKind(
   );
 }
 
+/** @param namespace Empty for a cluster-wide list. */
 async function probeKind(
   client: ApiClient,
   kind: DiscoveredKind,
@@ -142,7 +145,8 @@ async function probeKind(
 ): Promise<ProbeResult> {
   const path = `${resourcePath(kind, { namespace })}?${query}`;
   const request = { method: "GET", path, accept: METADATA_ONLY } as const;
-  // Retry this list here, because a failure makes the caller repeat the lists of all kinds.
+  // The client has already retried a closed connection once. Retry again, because a failure makes
+  // the caller repeat the lists of all kinds.
   const response = await client.send(request).catch(async (error: unknown) => {
     if (!isClosedConnection(error)) throw error;
     return client.send(request);

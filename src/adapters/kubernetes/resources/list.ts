@@ -27,8 +27,8 @@ export interface ListResult {
 
 const PAGE_SIZE = 500;
 /**
- * The most pages of one list. A stack has at most 100,000 objects, but a cluster may have more of
- * one kind.
+ * The most pages of one list. This allows far more than a stack's limit of 100,000 objects, because
+ * a list may cover a kind in the whole cluster.
  */
 const PAGES_MAX = 2_000;
 /** The most attempts at one list. A list starts again when its continue token expires. */

@@ -29,7 +29,7 @@ export function trimForCache(item: JsonObject, selection: ObjectSelection): Json
   return { apiVersion, kind, ...item };
 }
 
-/** One shared empty object. Every leaf of managedFields is empty. */
+/** Stands in for every `{}`. This saves memory, because each leaf of managedFields is `{}`. */
 const EMPTY = Object.freeze({});
 
 /**
@@ -92,8 +92,8 @@ const KEPT_POD_STATUS_FIELDS = [
 ];
 
 /**
- * Reduces a pod to the fields that the health and version checks read. There are many pods, and
- * most of each is its spec.
+ * Reduces a pod to the fields that the health and version checks read. This saves much memory,
+ * because pods are numerous and most of their size is in the spec.
  */
 export function trimPod(pod: JsonObject): JsonObject {
   const containers = listAt(pod, "spec", "containers").map(trimContainer);

@@ -44,8 +44,8 @@ interface InformerGroup {
 const SEPARATE_WATCHES_MAX = { applySet: 4, name: 8, namespace: 16 };
 
 /**
- * Replaces `SEPARATE_WATCHES_MAX` when the stacks use so many namespaces that groups will exceed it
- * anyway, once all stacks have started.
+ * Replaces `SEPARATE_WATCHES_MAX` when the stacks use many namespaces. Groups would exceed that
+ * limit anyway once all stacks have started, so they share a watch from their second informer on.
  */
 const SEPARATE_WATCHES_MAX_WITH_MANY_NAMESPACES = 1;
 
@@ -69,6 +69,7 @@ export class InformerPool {
       this.#informersBySelection.get(keyOf(selection)) ?? this.#start(selection);
     const handler = { onChange };
     handlers.add(handler);
+    // An informer that is already running may have no event soon, so report its current state.
     if (informer.state().kind !== "syncing") {
       queueMicrotask(() => {
         if (handlers.has(handler)) notify(onChange, undefined, this.#options.log);

@@ -25,7 +25,10 @@ import {
   type WatchTimes,
 } from "./watch-stream.ts";
 
-/** The last state of this many deleted Jobs is kept. */
+/**
+ * The last state of this many deleted Jobs is kept. A Job with a TTL of zero is deleted as soon as
+ * it finishes, and its result would otherwise be lost.
+ */
 const DELETED_JOBS_MAX = 100;
 
 /**
@@ -83,7 +86,7 @@ export class Informer implements ResourceWatch {
   /** Aborts the current list, watch or backoff. */
   #attemptController = new AbortController();
   #reconnectTimer: NodeJS.Timeout | undefined;
-  /** When the last list, or the last watch that the server accepted, ended. */
+  /** When the cache was last known to be current: at the end of a list or of an accepted watch. */
   #upToDateAtMs = Date.now();
   readonly #lastCached: { object?: JsonObject };
   #isStopped = false;
@@ -127,8 +130,8 @@ export class Informer implements ResourceWatch {
   }
 
   /**
-   * Remembers the version of our own write. If the watch misses that write's event, the next list still
-   * calls the handlers.
+   * Remembers the version of our own write. If the watch misses that write's event, the next list
+   * then calls the handlers even if it equals the cache.
    */
   recordWrite(object: JsonObject): void {
     const version = resourceVersionOf(object);
@@ -220,14 +223,14 @@ export class Informer implements ResourceWatch {
     this.#ownWriteVersion = "";
     this.#upToDateAtMs = Date.now();
     this.#markSyncingUnlessReconnected();
-    // The watch of a kind that rarely changes may time out and list again repeatedly. An unchanged
-    // list must not trigger a pass.
+    // The watch of a kind that rarely changes may time out repeatedly, and each timeout causes a
+    // new list. An unchanged list must not trigger a pass.
     if (!hasChanges) return;
     this.#objects.clear();
     for (const [key, object] of objects) this.#objects.set(key, object);
     this.#edits.forgetAll();
-    // After a failure, only an open watch makes the cache synced again: the list may work while the
-    // watch is forbidden.
+    // After a failure, only an open watch makes the cache synced again, because listing may be
+    // allowed while watching is forbidden.
     this.#updateState(this.#state.kind === "unreadable" ? {} : SYNCED);
   }
 
@@ -245,7 +248,10 @@ export class Informer implements ResourceWatch {
     );
   }
 
-  /** Marks the cache as syncing `reconnectMs` after it was last up to date, unless a watch opens before then. */
+  /**
+   * Starts a timer that marks the cache as syncing once it has been out of date for `reconnectMs`.
+   * A watch that opens before then cancels the timer.
+   */
   #markSyncingUnlessReconnected(): void {
     const reason = "the watch is reconnecting";
     const remainingMs = this.#upToDateAtMs + this.#times.reconnectMs - Date.now();
@@ -268,8 +274,8 @@ export class Informer implements ResourceWatch {
   }
 
   /**
-   * @param isSelected False if the object has just left the selection, as a shared watch reports
-   * it.
+   * @param isSelected False if the object has just left the selection. Only a shared watch reports
+   * this; the informer's own watch gets a `DELETED` event instead.
    */
   #handleEvent({ type, key, object, resourceVersion }: WatchEvent, isSelected: boolean): void {
     this.#resourceVersion = resourceVersion;
@@ -384,8 +390,8 @@ function stackOf(error: unknown): string {
 const EDITED_OBJECTS_MAX = 1_000;
 
 /**
- * Records which fields each write removed or applied, for the objects of one uninterrupted watch. A
- * later write can erase that evidence from the object itself.
+ * Records which fields each write removed or applied, for the objects of one uninterrupted watch.
+ * The object itself cannot tell, because a later write can erase that evidence.
  */
 class EditHistory {
   readonly #editsByKey = new Map<ObjectKey, readonly WatchedEdit[]>();
@@ -423,8 +429,9 @@ class EditHistory {
 }
 
 /**
- * Whether two versions are equal apart from `status` and metadata other than labels and
- * annotations. Cached versions share their equal parts, so no deep comparison is needed.
+ * Whether two versions have the same content. `status` is ignored, and of the metadata only labels
+ * and annotations count. Cached versions share their equal parts, so comparing references is
+ * enough.
  */
 function hasSameContent(before: JsonObject, after: JsonObject): boolean {
   return (

@@ -6,8 +6,8 @@ import { shareEqualParts, trimForCache } from "./cached-object.ts";
 import { type Partition, partitionValueOf } from "./partitions.ts";
 
 /**
- * How long the objects that no informer has taken are kept after the last `take`. Most belong to
- * stacks that are still starting, and the rest are never needed.
+ * Objects that no informer has taken are dropped this long after the last `take`. The delay gives
+ * stacks that are still starting the time to take their partitions.
  */
 const KEEP_MS = 60_000;
 

@@ -33,7 +33,7 @@ export interface Subscriber {
   readonly onSharedList?:
     | ((objects: ReadonlyMap<ObjectKey, JsonObject>, version: string) => void)
     | undefined;
-  /** @param readVersion Returns the resource version up to which all its events were delivered. */
+  /** @param readVersion Returns the version up to which the subscriber has all its events. */
   readonly onOpen: (readVersion: () => string) => void;
   /** @param isSelected False if the object has just moved out of the subscriber's partition. */
   readonly onEvent: (event: WatchEvent, isSelected: boolean) => void;
@@ -48,8 +48,8 @@ interface Subscription {
 const BACKLOG_MAX = 20_000;
 
 /**
- * The most objects in a shared list that is not limited to objects with the ApplySet label. In a
- * larger list, most objects belong to no stack, so each informer lists its own selection instead.
+ * The most objects in a shared list that is partitioned by name or namespace. In a larger list,
+ * most objects belong to no stack, so each informer lists its own selection instead.
  */
 const SHARED_LIST_OBJECTS_MAX = 10_000;
 
@@ -143,7 +143,7 @@ export class SharedWatch {
       if (!this.isStopped && !signal.aborted && backlog.length < BACKLOG_MAX) {
         await new Promise<void>((resolve) => {
           endFeed = resolve;
-          for (const each of backlog.splice(0)) subscription.onEvent(...each);
+          for (const eventArgs of backlog.splice(0)) subscription.onEvent(...eventArgs);
           subscriber.onOpen(() => {
             const version = endVersion ?? this.#deliveredVersion;
             return isAfter(version, startVersion) ? version : startVersion;
@@ -165,7 +165,7 @@ export class SharedWatch {
   ): Promise<void> {
     const { signal } = this.#stopController;
     const startVersion = await this.#listInitialObjects(target, sampleSelection);
-    // Aggregated APIs need not use versions that can be ordered.
+    // Sharing requires resource versions that can be ordered. An aggregated API may not have them.
     if (!/^\d+$/.test(startVersion)) return onOpened(false);
     this.#deliveredVersion = startVersion;
     const stream = new WatchStream(target, startVersion);

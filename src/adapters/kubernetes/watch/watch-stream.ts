@@ -78,11 +78,11 @@ export class WatchStream {
 
   /**
    * Whether a new watch request may continue from the last resource version. False after a 410, an
-   * outage or a long time without data: a rebuilt or restored cluster accepts a version that it has
-   * not reached, and then sends nothing.
+   * outage or a long time without data. The cluster may have been rebuilt or restored meanwhile. It
+   * would then accept a version that it has not reached, and send no events.
    */
   get canResume(): boolean {
-    // undici's idle timer is coarse, and may fire slightly early.
+    // The factor 0.9 allows for undici's idle timer, which is coarse and may fire slightly early.
     return !this.#needsNewList && Date.now() - this.#lastDataAtMs < this.#target.times.idleMs * 0.9;
   }
 
@@ -171,7 +171,7 @@ function responseOf(status: JsonObject): ApiResponse {
 }
 
 /**
- * The size limit of one watch event. etcd limits its object to 1.5 MiB, but the JSON can be larger.
+ * The size limit of one watch event. etcd limits an object to 1.5 MiB, but its JSON can be larger.
  */
 const LINE_BYTES_MAX = 16 * 1024 * 1024;
 const NEWLINE = 0x0a;
