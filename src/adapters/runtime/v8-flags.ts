@@ -1,7 +1,7 @@
 import { setFlagsFromString } from "node:v8";
 
 /**
- * The newest Node version that gets the flags. V8 prints an error for a flag that it has dropped.
+ * Newer Node versions get no flags, because V8 prints an error for any flag that it has dropped.
  */
 const NEWEST_TESTED_NODE = 26;
 
@@ -10,7 +10,7 @@ const MEMORY_FLAGS = [
   "--heap-growing-percent=40",
   // Keeps the young generation at its size after start-up. On Node 24, it would grow by about 100 MiB.
   "--semi-space-growth-factor=1",
-  // Optimizing undici's WebAssembly HTTP parser takes about 20 MiB.
+  // Keeps V8 from optimizing undici's WebAssembly HTTP parser, which would take about 20 MiB.
   "--no-wasm-tier-up",
   "--no-wasm-dynamic-tiering",
 ];

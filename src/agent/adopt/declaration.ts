@@ -59,7 +59,7 @@ interface RenderedDeclaration extends InlineValues {
   readonly objects: readonly ParsedManifest[];
 }
 
-/** The HelmRelease or Application that declares a stack, as a place for edits of its Helm values. */
+/** Edits the inline Helm values in the HelmRelease or Application that declares a stack. */
 export class DeclarationEditor {
   readonly #request: Request;
   readonly #draft: DraftCommit;
@@ -117,8 +117,8 @@ export class DeclarationEditor {
   }
 
   /**
-   * Finds the edit with which the parent stack renders this change and no other, and adds it to the
-   * draft commit. Returns the reason `rendered` if the value comes from a variable, and
+   * Finds a file edit that makes the parent stack render this change and no other, and adds it to
+   * the draft commit. Returns the reason `rendered` if the value comes from a variable, and
    * `declaration` if no edit works.
    */
   async edit(change: TextChange): Promise<SourceEdit | UnadoptedReason> {
@@ -212,7 +212,7 @@ async function findParentBuild({
     ...options,
     markers: setup.renderers.flatMap((each) => each.markers),
     source: {
-      // The child's source lists only the child's folder.
+      // `source.readTree` lists only the child's folder, so list the whole repository instead.
       readTree: async (commit) => source.readRepositoryTree(commit),
       readRepositoryTree: async (commit) => source.readRepositoryTree(commit),
       findFile: async (commit, path) => source.findFile(commit, path),

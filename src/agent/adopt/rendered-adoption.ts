@@ -69,8 +69,9 @@ export interface RenderedAdoption<D extends AdoptableDrift> extends Adoption<D> 
 }
 
 /**
- * Adopts drift of objects that kustomize or Helm builds. It tries candidate edits, and keeps one
- * only if the build then renders the live value and changes nothing else. @throws {AgentError}
+ * Finds the file edits that bring the live values of drifted fields into Git ("adopts" the drift),
+ * for objects that kustomize or Helm builds. It tries candidate edits, and keeps one only if the
+ * build then renders the live value and changes nothing else. @throws {AgentError}
  */
 export async function adoptRenderedDrift<D extends AdoptableDrift>(
   request: RenderedAdoptionRequest<D>,
@@ -192,8 +193,8 @@ class EditSearch<D extends AdoptableDrift> {
     if (this.#shouldStop()) return "search-limit";
     const field = findRenderedField(unit.objects, drift);
     if (typeof field === "string") return field;
-    // Check again: the working tree may encrypt or substitute a value that is plain in the active
-    // revision.
+    // The drift was found adoptable in the active revision. Check again, because a working tree may
+    // encrypt or substitute the value.
     const reason = findUnadoptableReason(drift, { manifest: field.object, includesRights: true });
     if (reason !== undefined) return reason;
     const { file } = field.object.location;

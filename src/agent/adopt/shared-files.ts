@@ -24,7 +24,7 @@ export class SharedFiles {
   /** For each path, the kustomizations, charts and symlinks that refer to it. */
   readonly #referrers = new Map<string, Set<TreeEntry>>();
   readonly #otherStacks: readonly StackConfig[];
-  /** The source paths of the other stacks that read the files in their path. */
+  /** The `source.path` of each other stack, unless that stack does not read the files there. */
   readonly #otherStackPaths: readonly string[];
   readonly #kustomizationFolders = new Set<string>();
 
@@ -63,6 +63,7 @@ export class SharedFiles {
       const isExcludedByAncestor =
         stack?.parent?.lineage.includes(name) === true &&
         !isWithin(path, normalizeFolder(stack.source.path));
+      // A chart-only stack takes nothing but values files from Git; `isFileShared` checks those.
       return isExcludedByAncestor || parent?.isChartOnly === true ? [] : [path];
     });
   }

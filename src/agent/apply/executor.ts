@@ -24,8 +24,9 @@ import {
 } from "./steps.ts";
 
 /**
- * A step that a pass attempted. Both tags are logged. `why: "answer"` removes the annotation of a
- * completed revert request, and `kind: "refused"` means that the request failed.
+ * A step that a pass attempted. The values of `why` and `kind` appear in the log. `why: "answer"`
+ * removes the annotation of a completed revert request, and `kind: "refused"` means that the API
+ * request failed.
  */
 export interface PassStep {
   readonly id: string;
@@ -146,8 +147,8 @@ export class Executor {
     const { source, state } = this.#deps;
     if (isLeader()) await state.read();
     if (!isLeader() || !state.allowsWrites) return NOTHING_SENT;
-    // While a new revision is rendering, send only reverts: that revision may undo a pending change or
-    // prune.
+    // While a new revision is rendering, send only reverts, because the new revision may make a
+    // pending change or prune obsolete.
     const onlyReverts = source.isRendering;
     function mayWrite(): boolean {
       const isCurrent = onlyReverts ? source.isRendering : source.isCurrent(plan.revision);
@@ -187,7 +188,8 @@ export class Executor {
     if (deletes.length > 0) await stacks.refresh();
     const deleteOutcomes = await executeSteps(deletes, {
       ...options,
-      // A stack that was added or changed after the plan may have the orphans in Git.
+      // Stop deleting if a stack was added or changed after planning, because that stack may have
+      // these orphans in Git.
       mayWrite: () => options.mayWrite() && stacks.current === context.stacks,
     });
     return { results: new Map([...writeOutcomes, ...deleteOutcomes]), acknowledgements };

@@ -20,9 +20,9 @@ interface ReleaseOptions {
 }
 
 /**
- * Releases one object with a guarded patch that removes Lockstep's managedFields entry, labels and
- * annotations, and keeps all other values. An absent or unmanaged object is not an error. Never
- * throws `ClusterError`.
+ * Stops managing one object. A patch with a resourceVersion precondition removes Lockstep's
+ * managedFields entry, labels and annotations, and keeps all other values. An absent or unmanaged
+ * object is not an error. Never throws `ClusterError`.
  */
 export async function releaseObject(
   ref: ObjectRef,
@@ -57,7 +57,7 @@ async function releaseOnce(ref: ObjectRef, options: ReleaseOptions): Promise<Out
 
 const RELEASED: Outcome = { outcome: "released", message: "" };
 
-/** `refused` is the published outcome of any failed release. */
+/** The outcome is `refused`, as for every failed release, although the patch was accepted. */
 const LABELS_RESTORED_BY_WEBHOOK: Outcome = {
   outcome: "refused",
   message:

@@ -70,8 +70,8 @@ export async function executeSteps(
 }
 
 /**
- * Removes the annotation of each completed revert request, after the object's write. A crash between the
- * two only repeats the revert.
+ * A user requests a revert by annotating an object. This removes the annotation once the object has
+ * been written. A crash between the write and the removal only repeats the revert.
  */
 export async function acknowledgeRevertRequests(
   objects: readonly ObjectPlan[],
@@ -79,8 +79,8 @@ export async function acknowledgeRevertRequests(
   options: StepOptions,
 ): Promise<ReadonlyMap<ObjectKey, Outcome>> {
   const steps = objects.flatMap(({ acknowledge, ref, step }) => {
-    // `acknowledge` is the step that removes the annotation. If the object has a write, that must have
-    // succeeded.
+    // `acknowledge` is the step that removes the annotation. If the object also has a write step,
+    // the write must have succeeded.
     const live =
       acknowledge &&
       (step === undefined ? acknowledge.live : writes.get(objectKey(ref.id))?.object);
@@ -119,6 +119,7 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
   // True once the ownership transfer is written and only the apply remains.
   let isOwnershipTransferred = false;
   try {
+    // `transfer` is a patch of managedFields. A `release` step consists of that patch alone.
     if (why === "release" || transfer.length > 0) {
       live = await cluster.patchMetadata({ ref, patch: transfer, mayWrite });
       if (why === "release") return { kind: "written", object: live };
@@ -145,8 +146,8 @@ async function remove(request: DeleteRequest, cluster: ClusterPort): Promise<Out
 }
 
 /**
- * Removes the annotation, unless the object has changed since it was reverted or found to be
- * correct.
+ * Removes the annotations of a revert request, unless the object has changed since it was reverted
+ * or found to be correct.
  */
 async function removeAnnotations(
   { ref, live, annotations }: AcknowledgeStep,

@@ -37,7 +37,8 @@ export class Autoscalers {
   ) {
     this.#cluster = cluster;
     this.#watches = watches;
-    // Knowing the version lets a watch start before its CRD, which may be in Git, is installed.
+    // These entries name their version, so their watch can start before the CRD is installed. That
+    // matters when the CRD is in Git too.
     for (const entry of autoscalerEntries(configuredEntries)) {
       const { group, kind } = parseKind(entry.kind);
       this.#apiVersions.set(kind, `${group}/${entry.version}`);
@@ -45,8 +46,8 @@ export class Autoscalers {
   }
 
   /**
-   * Returns the watches that the revision needs. A kind that is not served is looked up again only
-   * if KEDA appears to be in use.
+   * Returns the watches that the revision needs. A kind that was not served is looked up again only
+   * if KEDA appears to be in use, because most clusters never serve KEDA's kinds.
    */
   async select({ autoscalers, kinds }: RevisionIndex): Promise<readonly ObjectSelection[]> {
     const selections: ObjectSelection[] = [];
@@ -77,6 +78,7 @@ export class Autoscalers {
       if (state === undefined) continue;
       for (const object of state.objects.values()) live.push(object);
       const isFailing = state.kind === "unreadable" || state.kind === "syncing";
+      // The resource version is empty until the first list has succeeded.
       if (isFailing && state.resourceVersion === "") {
         listErrors.set(selection.namespace, state.reason);
       }

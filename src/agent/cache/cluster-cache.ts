@@ -55,8 +55,8 @@ import { RoutineUpdates } from "./routine-updates.ts";
 import { Watches } from "./watches.ts";
 
 /**
- * The maximum number of objects watched by name: targets outside the stack, and objects in Git that
- * are not members yet.
+ * The maximum number of objects watched by name: dependencies outside the stack, and objects in Git
+ * that do not have the stack's ApplySet label yet.
  */
 const NAMED_WATCHES_MAX = 500;
 
@@ -90,7 +90,7 @@ interface ObserveOptions {
   readonly unknownKinds: readonly Pick<ObjectId, "group" | "kind">[];
   /** Objects to watch by name. */
   readonly watchByName: readonly ObjectRef[];
-  /** Whether the Secret with the digest keys may be created. */
+  /** Whether to create the Secret whose keys hash Secrets and ConfigMaps, if it is missing. */
   readonly mayWrite: boolean;
 }
 
@@ -107,8 +107,8 @@ export class ClusterCache {
    */
   readonly memos = new Memos();
   /**
-   * Watches that use the agent's identity. They are kept separate so that a tenant's manifests
-   * cannot read through them.
+   * Watches that use the agent's identity instead of the stack's. They are kept separate so that a
+   * tenant's manifests cannot use them to read objects that the stack may not read.
    */
   readonly #agentWatches: Watches;
   readonly #setup: StackSetup;
@@ -321,8 +321,8 @@ export class ClusterCache {
   }
 
   /**
-   * Whether the kind may still have members. A kind that leaves the inventory is never pruned
-   * again, so a fresh LIST must confirm that it is empty.
+   * Whether the kind may still have members. Once a kind leaves the inventory, its objects are
+   * never pruned, so a fresh LIST must confirm that none is left.
    */
   async mayHaveMembers(kind: string): Promise<boolean> {
     if (this.kinds.removedKinds.has(kind)) return false;
@@ -482,8 +482,8 @@ export class ClusterCache {
       ];
       if (!changes.includes(true)) keys.delete(key);
     }
-    // Refresh the custom resources that take their pod template from a changed workload. They may
-    // have been refreshed before it.
+    // Refresh the custom resources that take their pod template from a changed workload. The loop
+    // above may have refreshed such a resource before its workload.
     for (const key of keys) {
       for (const dependent of this.#ownedObjects.dependentsOf(key)) {
         if (this.#refreshRolloutStatus(dependent)) keys.add(dependent);

@@ -16,7 +16,10 @@ const RETRY_MS = 60_000;
 
 type KeysResult = Pick<ConfigSourceView, "keys" | "reason">;
 
-/** The secret keys with which the content of Secrets and ConfigMaps is hashed for restart marks. */
+/**
+ * The secret keys for hashing the content of Secrets and ConfigMaps. A workload is restarted when
+ * such a hash changes.
+ */
 export class DigestKeys {
   readonly selection: ObjectSelection;
   readonly #ports: StackPorts;
@@ -36,7 +39,7 @@ export class DigestKeys {
 
   /**
    * Returns the keys, and creates their Secret if it is missing. Without `mayCreate` it uses
-   * temporary keys, so all content counts as a new baseline.
+   * temporary keys. No stored hash was made with those, so no content counts as changed.
    */
   async read(watches: Watches, mayCreate: boolean): Promise<KeysResult> {
     const { clock, contentKeys } = this.#ports;

@@ -45,8 +45,8 @@ interface ListFailures extends Pick<Snapshot, "listFailed" | "listForbidden"> {
 type State = Pick<StateStore, "read" | "addKinds" | "applySetIds">;
 
 /**
- * The kinds that may have members (objects with the stack's ApplySet label): those in Git, and
- * those that the state ConfigMap records, where orphans are found.
+ * The kinds that may have members (objects with the stack's ApplySet label). They are the kinds in
+ * Git, and the kinds that the state ConfigMap records, which may still have orphans.
  */
 export class MemberKinds {
   readonly #ports: StackPorts;
@@ -54,7 +54,8 @@ export class MemberKinds {
   readonly #watches: Watches;
   readonly #backoffByKind = new Map<string, { readonly untilMs: number; readonly count: number }>();
   /**
-   * The combined state versions of the CRD and APIService watches. A change clears all backoffs.
+   * The combined state versions of the CRD and APIService watches. A change clears all backoffs,
+   * because the cluster may serve new kinds.
    */
   #apiWatchVersions = "";
   #kindsInGit: readonly string[] = [];
@@ -161,7 +162,8 @@ export class MemberKinds {
       const state = this.#watches.stateOf(selection);
       const isStale =
         (state?.kind === "unreadable" || state?.kind === "syncing") &&
-        // A watch over several namespaces has no resource version, so its objects show that it has listed.
+        // A watch over several namespaces has no resource version. If it has objects, a list must
+        // have succeeded.
         (state.resourceVersion !== "" || state.objects.size > 0) &&
         this.#kindsInGit.includes(kindName);
       return isStale
@@ -205,8 +207,8 @@ export class MemberKinds {
 }
 
 /**
- * Leaves the kinds that are not served out of a revision's inventory. A kind that was recorded by
- * mistake, as after a typo, holds every prune until it is known not to exist.
+ * Leaves the kinds that are not served out of a revision's inventory. Otherwise a misspelled kind
+ * would be recorded, and would hold every prune until it is known not to exist.
  */
 export function withoutUnservedKinds(
   index: RevisionIndex,

@@ -44,7 +44,7 @@ export class OwnedLists {
   ): Promise<OwnedResources | undefined> {
     const namespacesKey = [...new Set(selections.map(({ namespace }) => namespace))].join();
     // Reuse the lists only if the resource is unchanged. An operator updates its workloads before
-    // its status, so the lists must not be older than the status.
+    // its status, so lists that are older than the status could miss that update.
     const isUnchanged =
       cachedStatus && resourceVersionOf(cachedStatus.object) === resourceVersionOf(object);
     const listResult =

@@ -242,8 +242,9 @@ export class OwnedObjects {
   }
 
   /**
-   * Whether a forbidden list may hide a custom resource's workloads. The owner of an unreadable
-   * object is unknown, so this compares names: operators name their objects after the resource.
+   * Whether a forbidden list may hide a custom resource's workloads. An intermediate owner that
+   * cannot be read has unknown ownerReferences. It is matched by name instead, because operators
+   * name their objects after the custom resource.
    */
   #mayHideWorkloads(selection: ObjectSelection, namespace: string): boolean {
     if (

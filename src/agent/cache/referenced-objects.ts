@@ -80,9 +80,9 @@ export class ReferencedObjects {
   }
 
   /**
-   * Updates one object from the watches. `writtenObject` is our own write, which they may not show
-   * yet.
-   * @returns whether it changed.
+   * Updates one object from the watches. `writtenObject` is our own write, which the watches may
+   * not show yet.
+   * @returns whether the object changed.
    */
   update(key: ObjectKey, writtenObject: JsonObject | undefined): boolean {
     const [namedState, listState] = [
@@ -129,6 +129,7 @@ export class ReferencedObjects {
       observation.object !== undefined &&
       hasWatchLabel(observation.object, rules.manager)
     ) {
+      // The label-selector watch covers this object, so the GET result is not needed later.
       this.#earlierGetResults.delete(key);
     } else {
       this.#earlierGetResults.set(key, {

@@ -10,8 +10,8 @@ import { hasCaughtUp, isNewer } from "../runtime/selections.ts";
 export class ResponseCache {
   readonly #writtenObjects = new Map<ObjectKey, JsonObject>();
   /**
-   * Objects that a GET did not find. A stale entry is safe: it can only delay other objects,
-   * because an object is read again before it is created.
+   * Objects that a GET did not find. A stale entry is safe, because an object is read again before
+   * it is created. At worst, the entry delays other objects.
    */
   readonly #absentKeys = new Set<ObjectKey>();
 
@@ -81,8 +81,8 @@ export class ResponseCache {
       return writtenObject;
     }
     const caughtUpWatches = watches.filter((each) => hasCaughtUp(each.state(), writtenObject));
-    // Membership comes from the label-selector watches, so keep the write until one of those has
-    // caught up.
+    // The stack's members are read from the label-selector watches, not from those by name. So keep
+    // the write until a label-selector watch has caught up.
     if (caughtUpWatches.some(({ selection }) => selection.name === "")) {
       this.#writtenObjects.delete(key);
     }

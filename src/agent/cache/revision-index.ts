@@ -25,8 +25,8 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { podSelections } from "./pod-index.ts";
 
 /**
- * What must be watched for a revision. It stays the same across commits that change only
- * other fields, such as an image tag.
+ * What must be watched for a revision. It stays the same across commits that do not affect the
+ * watches, such as a change of an image tag.
  */
 export interface RevisionIndex {
   readonly refs: ReadonlyMap<ObjectKey, ObjectRef>;
@@ -41,7 +41,7 @@ export interface RevisionIndex {
    * Dependency targets that are not in Git. They can hold writes, but are never written themselves.
    */
   readonly unmanagedTargets: readonly ObjectId[];
-  /** The objects whose running version decides a gate. */
+  /** The objects whose running version must be known to evaluate a dependency's gate. */
   readonly versionGatedKeys: ReadonlySet<ObjectKey>;
 }
 

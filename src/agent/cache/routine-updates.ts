@@ -51,6 +51,7 @@ export class RoutineUpdates {
     return true;
   }
 
+  /** Returns the deferred keys, and clears them. */
   take(): readonly ObjectKey[] {
     const keys = [...this.#deferredKeys];
     this.stop();

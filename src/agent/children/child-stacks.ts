@@ -48,7 +48,10 @@ export class ChildStacks {
   readonly #relays = new Map<string, CommitRelay>();
   readonly #memos = new Memos();
   #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
-  /** Each child's state as its parent last saw it, or was requeued to see it. A change requeues the parent. */
+  /**
+   * Each child's state when its parent last summarized it, or was last requeued for it. A change
+   * requeues the parent.
+   */
   readonly #reportedStates = new Map<string, ChildState>();
   /** Each child's newest rollout when its parent was last requeued. A change requeues the parent. */
   readonly #reportedRollouts = new Map<string, RolloutRecord | undefined>();
@@ -59,6 +62,7 @@ export class ChildStacks {
   /** The watch of all state ConfigMaps. It is open while a parent runs. */
   #stateWatch: StateWatch | undefined;
 
+  /** @param isInTransition Whether this process is starting, restarting or stopping a stack. */
   constructor(
     running: (name: string) => RunningStack | undefined,
     isInTransition: (name: string) => boolean,
@@ -102,8 +106,8 @@ export class ChildStacks {
         previous,
       });
     const tree = build(this.#tree);
-    // Name conflicts are checked against the previous tree, which may be outdated, so build again
-    // after a rejection.
+    // Name conflicts are checked against the previous tree, which may be outdated. So if a child
+    // was rejected, build again from the new tree.
     const hasRejected = [...tree.children.values()].some(({ rejected }) => rejected.length > 0);
     this.#tree = hasRejected ? build(tree) : tree;
     this.#pruneTotals.requeueWaiters(undefined);
@@ -119,7 +123,10 @@ export class ChildStacks {
     return this.#passSlots;
   }
 
-  /** The recorded owner of each stack name, at least as recent as the last `expand`. */
+  /**
+   * For each stack name, the owner that its state ConfigMap records. It is at least as recent as
+   * the last `expand`.
+   */
   get nameOwners(): StateWatch["owners"] | undefined {
     return this.#stateWatch?.owners;
   }
@@ -135,8 +142,8 @@ export class ChildStacks {
       if (child === undefined) continue;
       if (child.ownStatus.inSync && stack.parent?.isRemoved !== true) continue;
       child.queue.requestPass();
-      // Only a fetch clears some source errors, such as a full disk. A child that its parent holds is
-      // woken by that parent.
+      // Some source errors, such as a full disk, are cleared only by a fetch. A child that is held
+      // by its parent needs no fetch here, because the parent wakes it.
       const error = child.errors.get("source");
       const hasOwnError = error !== undefined && error.code !== "held-by-parent";
       if (hasOwnError && this.followsParent(stack)) child.source.fetchTrigger.fire();
@@ -151,7 +158,10 @@ export class ChildStacks {
     }
   }
 
-  /** Whether a stack has rendered its content of this commit. A child stays at the last commit that touched it. */
+  /**
+   * Whether a stack has rendered the content that it has at this commit. A child's tip may be an
+   * earlier commit, because a child stays at the last commit that touched it.
+   */
   hasRendered({ name, parent }: StackConfig, commit: string): boolean {
     const source = this.#findRunningStack(name)?.source;
     if (source === undefined || source.active?.desired.revision !== source.tip) return false;
@@ -203,8 +213,8 @@ export class ChildStacks {
 
   /**
    * Names a parent that has not read its first commit yet, and so may still declare the AppProject
-   * `default`. Unlike other projects, `default` need not be in Git, so its absence alone does not hold an
-   * Application.
+   * `default`. Unlike other projects, `default` need not be in Git, so an Application waits for it
+   * only while there is such a parent.
    */
   findParentThatMayDeclareDefaultProject(stack: StackConfig): string | undefined {
     const { toolObjects } = this.#tree;
@@ -253,7 +263,7 @@ export class ChildStacks {
       },
       awaitsParentCommit: () =>
         this.#delayedCommits.isWaiting(config) ||
-        // The commit that changed the declaration goes to the next instance.
+        // If the declaration changed, only the replacing instance gets the commit that changed it.
         (isBeingReplaced() && this.#tree.byName.get(config.name) !== declaredConfig),
       onTipMoved: () => {
         if (declaresChildren(config)) this.#delayedCommits.onTipMoved(config.name, ports);
@@ -323,7 +333,10 @@ export class ChildStacks {
     );
   }
 
-  /** The errors of the parent's unreadable files, if a child is kept only because they may declare it. */
+  /**
+   * The errors of the parent's unreadable files, if a child is kept only because one of those files
+   * may declare it.
+   */
   #findProblemsHoldingRemoval(
     { name }: StackConfig,
     children: readonly StackConfig[],

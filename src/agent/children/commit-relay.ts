@@ -25,6 +25,7 @@ interface RelayDeps {
   /** The children that are at the parent's commit. */
   readonly sameCommitChildren: () => readonly StackConfig[];
   readonly allChildren: () => readonly StackConfig[];
+  /** Whether this process is starting, restarting or stopping the stack. */
   readonly isInTransition: (name: string) => boolean;
   /** `undefined` for a stack that has not declared children. */
   readonly relayOf: (name: string) => CommitRelay | undefined;
@@ -90,7 +91,10 @@ export class CommitRelay {
     );
   }
 
-  /** Whether the parent may have a tip that the children have not been given, and that no pin holds back. */
+  /**
+   * Whether the parent may have a tip that it has not passed on to the children yet. False while a
+   * rollback or a closed deployment window pins the parent to a commit.
+   */
   get isBehind(): boolean {
     const source = this.#deps.running(this.#parentName)?.source;
     if (source === undefined) return true;
@@ -130,9 +134,9 @@ export class CommitRelay {
   async follow(parent: RunningStack, source: SourcePort): Promise<void> {
     const { active, wantedCommit: tip } = parent.source;
     const isTipValid = isTipActive(parent);
-    const isNew = tip !== "" && tip !== this.#parentCommit && tip !== this.#rejectedTip;
+    const isNewTip = tip !== "" && tip !== this.#parentCommit && tip !== this.#rejectedTip;
     const commitChanges =
-      (isTipValid && tip !== this.#parentCommit) || (hasSourceFailed(parent) && isNew)
+      (isTipValid && tip !== this.#parentCommit) || (hasSourceFailed(parent) && isNewTip)
         ? await this.readChanges(tip, source)
         : undefined;
     if (this.#deps.running(this.#parentName) !== parent || parent.source.active !== active) return;
@@ -229,8 +233,8 @@ export class CommitRelay {
   }
 
   /**
-   * Gives a valid commit to the children that it touches. For an invalid commit, those children fetch, and
-   * so report that their parent holds them.
+   * Gives a valid commit to the children that it touches. If the commit is invalid, those children
+   * are made to fetch instead. The fetch fails with `held-by-parent`, which they then report.
    */
   #forwardCommit(commitChanges: CommitChanges, isTipValid: boolean): void {
     if (!isTipValid) this.#rejectedTip = commitChanges.commit;
@@ -260,6 +264,7 @@ export class CommitRelay {
     if (active.desired.revision !== this.#commitsByChild.get(name)) return true;
     if (commitChanges.changes?.touches(active.footprint ?? ["."]) !== false) return true;
     if (needsCommit(child, commitChanges)) return true;
+    // With `children.folders`, a new folder declares a new descendant.
     if ((children?.folders.length ?? 0) > 0) return true;
     const relay = this.#deps.relayOf(name);
     if (relay === undefined) return false;

@@ -20,14 +20,15 @@ interface Commits extends CompareOptions {
 
 interface Deps {
   readonly running: (name: string) => RunningStack | undefined;
+  /** Whether this process is starting, restarting or stopping the stack. */
   readonly isInTransition: (name: string) => boolean;
   readonly source: SourcePort;
 }
 
 /**
- * The children whose content differs between two commits of their parent. A child cannot be rendered if
- * it is not running, or if `after` gives it other paths. It then counts as changed if a file in the paths
- * that `after` gives it has changed.
+ * The children whose content differs between two commits of their parent. A child cannot be
+ * rendered for the comparison if it is not running, or if its declaration in `after` has different
+ * paths. Such a child counts as changed if any file under its declared paths has changed.
  *
  * @throws {SourceError}
  */

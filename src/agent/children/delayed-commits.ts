@@ -4,7 +4,10 @@ import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StackLookup } from "./removal-holds.ts";
 
-/** A parent usually passes a commit on much sooner, and its untouched children then need no pass. */
+/**
+ * How long a parent may take to pass a commit on before its descendants count as waiting. It
+ * usually takes much less, so children that the commit does not touch need no pass.
+ */
 const DELAY_MS = 5_000;
 
 /**
@@ -13,7 +16,7 @@ const DELAY_MS = 5_000;
  */
 export class DelayedCommits {
   readonly #lookup: StackLookup;
-  /** By parent, the descendants that wait for it. The entry lasts until it has caught up with its tip. */
+  /** The waiting descendants of each parent. An entry lasts until the parent passes its tip on. */
   readonly #waiting = new Map<string, Set<string>>();
 
   constructor(lookup: StackLookup) {
@@ -68,6 +71,7 @@ export class DelayedCommits {
   }
 
   #mayTouch(stack: string, changes: TreeChanges | undefined): boolean {
+    // The footprint is the paths that a stack reads. If it is unknown, assume the whole repository.
     const footprint = this.#lookup.running(stack)?.source.active?.footprint ?? ["."];
     return changes?.touches(footprint) ?? true;
   }

@@ -54,7 +54,7 @@ export class EndedJobs {
     }
   }
 
-  /** The outcome of the same manifest in another stack, as this stack would have recorded it. */
+  /** The outcome that another stack recorded for the same Job, converted to this stack's record. */
   find(job: Manifest, { applySetIdOf, ports, rules }: StackSetup): JobResult | undefined {
     const entry = this.#entries.get(objectKey(job.id));
     if (entry === undefined) return undefined;

@@ -35,7 +35,10 @@ export class FamilyMember {
     this.#deps = deps;
   }
 
-  /** The prunes of the rest of the family. `undefined` unless the stack has a family, and may prune. */
+  /**
+   * The prunes of the rest of the family, which count toward a shared prune limit. `undefined`
+   * unless the stack has a family, and has orphans or is being removed.
+   */
   describePrunes(hasOrphans: boolean): FamilyPrunes | undefined {
     const { config, previewedPrunes } = this.#deps.setup;
     const { keptSecrets = [] } = this.#deps.stack.state.current?.content ?? {};
@@ -60,11 +63,12 @@ export class FamilyMember {
   }
 
   /**
-   * The recorded hook runs of a removed or invalid child that ran one of this stack's hooks, so that a
-   * renamed child does not run them again. Empty if there is none.
+   * Keeps a renamed child from running its hooks again. It looks for a removed or invalid child
+   * that has run one of this stack's hooks, and returns that child's hook state, or else `""`.
    *
-   * @param isNew Whether the stack has not recorded a revision yet. A suspended stack records one before it
-   * takes over any object.
+   * @param isNew Whether the stack has not recorded a revision yet. A stack with a `formerName` is
+   * checked even if it has, because a suspended stack records a revision before it takes over any
+   * object.
    */
   findEarlierHooks({ graph, manifests }: DesiredState, isNew: boolean): string {
     const { lookup, setup } = this.#deps;

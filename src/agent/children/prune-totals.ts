@@ -42,7 +42,10 @@ interface Waiter {
 /** API errors after which the stack soon plans again. */
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set(["throttled", "conflict"]);
 
-/** Adds up the prunes of each root's stacks, and requeues the stacks that wait for the result. */
+/**
+ * Adds up the prunes of each top-level stack (root) and its descendants, which share one prune
+ * limit. It requeues the stacks that wait for the result.
+ */
 export class PruneTotals {
   readonly #lookup: StackLookup;
   readonly #counts = new WeakMap<RunningStack, PruneCount>();

@@ -17,6 +17,7 @@ export interface StackLookup {
   readonly tree: () => StackTree;
   readonly index: () => TreeIndex;
   readonly running: (name: string) => RunningStack | undefined;
+  /** Whether this process is starting, restarting or stopping the stack. */
   readonly isInTransition: (name: string) => boolean;
   readonly relayOf: (name: string) => CommitRelay | undefined;
   /** A stack's state ConfigMap, as last watched. */
@@ -45,7 +46,7 @@ export function indexTree({ stacks }: StackTree): TreeIndex {
   const outsideDependents = new Map<string, string>();
   for (const stack of stacks) {
     const { name, parent, dependsOn = [] } = stack;
-    // Removed stacks in a cycle would wait for each other for ever.
+    // Ignore the dependencies of removed stacks in a cycle, or they would wait forever.
     const targets = parent?.isRemoved === true && stackSet.isInCycle(stack) ? [] : dependsOn;
     for (const target of [...targets, parent?.name ?? ""]) dependents.set(target, name);
     for (const target of targets) {
@@ -126,8 +127,8 @@ export function predatesRollback(child: StackConfig, lookup: StackLookup): boole
 }
 
 /**
- * Whether the stack has activated its newest commit. Until then, a new leader falls back to the recorded
- * revision, and an old prune confirmation for that revision must not count.
+ * Whether the stack has activated its newest commit. A removal waits for this, because a new leader
+ * may first fall back to the recorded revision, whose old prune confirmation must not count.
  */
 function isAtTip(stack: RunningStack | undefined): boolean {
   if (stack === undefined || stack.errors.has("source")) return false;
@@ -169,6 +170,7 @@ function explainPossibleDeclaration(
   );
 }
 
+/** Why writes are not allowed, as when the ancestor is suspended or only observes. */
 function explainReadOnly(
   ancestor: StackConfig,
   child: StackConfig,

@@ -22,11 +22,14 @@ export interface RemovalPass {
 }
 
 /**
- * Takes the next step of a child's removal. Before the prunes, it records the Secrets that are kept
- * because they may hold the password of data that stays; it does so even if the stack is not being removed.
- * After the prunes, it deletes the drift report, releases the kept objects, and deletes the inputs Secret
- * and the state ConfigMap. Each step follows from what is stored, so another replica can take over at any
- * point.
+ * Takes the next step of a child's removal. Each step follows from what is stored, so another
+ * replica can take over at any point.
+ *
+ * - Before the prunes, it records the Secrets that must be kept, because they may hold the password
+ *   of data that stays in the cluster. This also applies to a stack that is not being removed.
+ * - After the prunes, it deletes the drift report, releases (stops managing) the kept objects, and
+ *   deletes the inputs Secret and the state ConfigMap.
+ *
  * @throws {ClusterError}
  */
 export async function continueRemoval(
@@ -102,8 +105,8 @@ async function recordKeptSecrets(
 }
 
 /**
- * Deletes the drift report. It does not wait for the stack to be in sync, because a failed push of
- * the report would prevent that.
+ * Deletes the drift report once no orphan is left to prune. It does not wait for the stack to be in
+ * sync, because a report that cannot be pushed keeps the stack out of sync.
  * @returns whether the deletion has finished.
  */
 function removeReport(

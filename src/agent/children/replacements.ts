@@ -54,8 +54,8 @@ function indexNames(manifests: readonly Manifest[], stack: string): ReadonlySet<
 }
 
 /**
- * The object's name, as it is and without the stack's name. A chart prefixes names with the Helm release,
- * which is named after the stack.
+ * The object's kind and name in two forms: unchanged, and with the stack's name replaced by `*`. A
+ * chart prefixes names with the Helm release's name, which is the stack's name by default.
  */
 function nameVariantsOf(id: ObjectId, stack: string): readonly string[] {
   return [id.name, id.name.replace(`${stack}-`, "*")].map((name) => `${kindKey(id)}/${name}`);

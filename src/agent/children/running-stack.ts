@@ -41,5 +41,6 @@ export interface RunningStack {
   /** The status of the stack's own objects, without its children. */
   readonly ownStatus: StackStatus;
   readonly health: StackHealth;
+  /** Whether no pass, slow write or report commit is running. */
   readonly isIdle: boolean;
 }

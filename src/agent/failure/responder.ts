@@ -180,7 +180,8 @@ export class FailureResponder {
     const isWritten = await state.write((newest) => {
       if (!isLeader()) return {};
       const isRolledBack = snapshot.isRollback === true || parseRollback(newest.rollback);
-      // Stored during a rollback, but shown only after it has ended.
+      // During a rollback, this obstacle is stored in advance. The status shows it only after the
+      // rollback has ended.
       const obstacle = isRolledBack ? "its rollback was ended" : this.#findRollbackObstacle(status);
       const response = decideResponse(
         {

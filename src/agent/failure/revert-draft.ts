@@ -176,8 +176,9 @@ export class RevertDraft {
     const { good, isRestored } = search;
     const tree = this.#tree;
     const changed = new Set(differingPaths(tree, good.tree));
-    // Try to leave out added files first, then changed files, then deleted files. The order matters
-    // because files refer to each other: a deleted file is needed while a restored file lists it.
+    // Try to skip the files that were added since the good commit first, then the changed ones,
+    // then the deleted ones. The order matters because files refer to each other: a deleted file
+    // must be restored as long as another restored file lists it.
     function rank(path: string): number {
       return Number(good.tree.has(path)) + Number(!tree.has(path));
     }

@@ -184,6 +184,8 @@ export class RevertPublisher {
     const { registry, setup } = this.#deps;
     if (registry.get(name)?.state.current !== undefined) return true;
     if (setup.stacks.current.get(name) !== undefined) return false;
+    // `nameOwners` has the name of each stack with a state ConfigMap. If it has this stack's own
+    // name, the ConfigMaps have been listed, so a missing name means that the child is gone.
     const { nameOwners } = registry.children;
     return (
       !declaresChildren(setup.config) ||

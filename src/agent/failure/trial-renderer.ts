@@ -8,7 +8,7 @@ import type { RegisteredStack } from "../stacks/registry.ts";
 /** The entries of a repository by path. */
 export type EntriesByPath = ReadonlyMap<string, TreeEntry>;
 
-/** Renders trees that no commit has, with the settings and inputs of a running stack. */
+/** Renders uncommitted file trees, with the settings and inputs of a running stack. */
 export class TrialRenderer {
   readonly #options: CheckOutOptions;
   readonly #texts: ReadonlyMap<string, string>;

@@ -80,7 +80,7 @@ export class HotfixPullRequests {
     }
   }
 
-  /** Reads the forge at once. */
+  /** Reads the state of the pull requests from the forge now, without waiting for the next poll. */
   refresh(): void {
     for (const { publisher } of this.#entries.values()) publisher.refresh();
   }
@@ -137,8 +137,8 @@ export class HotfixPullRequests {
     if (adoption.edited.length === 0) return undefined;
     const names = { stack: setup.config.name, cluster: setup.clusterName };
     const pin = source.pins.status;
-    // A child's tip is the commit that its parent is pinned to, so with an inherited pin the base
-    // counts as behind the branch even if it is that tip.
+    // If the pin is inherited, the child's `tip` is the commit that its parent is pinned to, not
+    // the head of the branch. So the base counts as behind even if it equals `tip`.
     const isBehindTip =
       base !== source.tip || (pin.rollback ?? pin.window)?.inheritedFrom !== undefined;
     const texts = renderHotfixPullRequest({ ...names, hotfix, adoption, pin, isBehindTip });
@@ -146,9 +146,10 @@ export class HotfixPullRequests {
   }
 
   /**
-   * Plans the changes to the files in Git. A pinned stack bases them on its tip, so that the pull request merges cleanly.
-   * If the tip also changes an edited field, they are based on the active revision, so that the user sees a
-   * merge conflict.
+   * Plans the changes to the files in Git. If a rollback or a closed window pins the stack to an
+   * older commit, the changes are based on the tip, so that the pull request merges cleanly. But if
+   * the tip also changes an edited field, they are based on the active revision, so that the user
+   * sees a merge conflict.
    */
   async #planEdits(
     active: DesiredState,
@@ -167,7 +168,7 @@ export class HotfixPullRequests {
   #branchOf({ id, sinceMs, round }: HotfixRecord): string {
     const name = (id.split("/").at(-1) ?? "").replaceAll(/[^a-z0-9]+/gi, "-").slice(0, 40);
     const kind = id.replace(/\W.*/s, "").toLowerCase();
-    // Two namespaces may have an object of this name.
+    // The suffix keeps branch names unique: two namespaces may have an object of this name.
     const suffix = this.#deps.setup.ports.digest(`${id} ${sinceMs} ${round}`).slice(0, 8);
     return incidentBranchOf(this.#deps.setup, `hotfix-${kind}-${name}-${suffix}`);
   }

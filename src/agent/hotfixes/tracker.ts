@@ -92,7 +92,7 @@ export class HotfixTracker {
   #findRequest(live: JsonObject): AnnotatedRequest | undefined {
     if (annotationOf(live, CONTROL_KEYS.hotfix) === undefined) return undefined;
     const { ports, rules } = this.#deps.setup;
-    // A ReplicaSet has a copy of its Deployment's annotations.
+    // Accept only the stack's own objects: a ReplicaSet has a copy of its Deployment's annotations.
     if (labelOf(live, CONTROL_KEYS.partOf) !== rules.applySetId) return undefined;
     return findHotfixRequest(live, { digest: ports.digest, nowMs: this.#now(), rules }).request;
   }
@@ -137,8 +137,8 @@ export class HotfixTracker {
     this.pullRequests.publish(isLeader() ? records : [], (each) => findEdits(each, plan));
     const nowMs = this.#now();
     for (const [id, { request, seenAtMs }] of this.#pendingRequests) {
-      const isOld = nowMs - seenAtMs > PENDING_MS_MAX;
-      if (isOld || !isNewRequest(request, requests)) this.#pendingRequests.delete(id);
+      const isExpired = nowMs - seenAtMs > PENDING_MS_MAX;
+      if (isExpired || !isNewRequest(request, requests)) this.#pendingRequests.delete(id);
     }
     const atMs = Math.min(...records.map((each) => nextChangeAtMs(each, clock)));
     if (atMs < Infinity) this.#timer.set(Math.max(atMs - nowMs, 0), () => queue.requestPass());

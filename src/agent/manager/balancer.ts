@@ -2,7 +2,7 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
 import type { Membership } from "./membership.ts";
 
-/** How long a free Lease is left to the other replicas. */
+/** How long a replica that already has its share waits for another one to take a free Lease. */
 const FREE_LEASE_WAIT_MS = 12_000;
 /** How long to stop handing stacks over after the other replicas left a stack without a leader. */
 const HANDOVER_PAUSE_MS = 300_000;

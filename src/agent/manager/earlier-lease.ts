@@ -50,7 +50,11 @@ export async function yieldToEarlierLease(
   return { standbyEnded: resumeWhenFree(stack.elector.suspend()) };
 }
 
-/** Sends no request of its own unless the state was written under another Lease. @throws {ClusterError} */
+/**
+ * Whether another replica holds the Lease under which the stack's state was last written. That
+ * Lease is read only if it differs from the current one.
+ * @throws {ClusterError}
+ */
 async function isHeldByOther(
   { setup, state }: Reconciler,
   leases: Pick<LeaseGroups, "holds">,

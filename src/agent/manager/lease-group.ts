@@ -143,7 +143,7 @@ class LeaseGroup {
       await this.#rebalance();
     }, signal);
     this.#balancer.drop(this.#name);
-    // Step down before the request, so that a stack that joins meanwhile does not lead.
+    // Step down before the release completes, so that a stack that joins meanwhile does not lead.
     const released = this.#elector.release(this.#deps.lease);
     this.#elector.stepDown();
     await released;
@@ -162,7 +162,8 @@ class LeaseGroup {
     if (!this.#elector.isLeader || !this.#balancer.hasSurplus || !this.#isIdle) return;
     const statusesBeforeFlush = new Map([...this.#joinedStacks].map((each) => [each, each.status]));
     await warnOnApiError(this.#deps.log, this.root, async () => {
-      // The next leader continues from the stored state, which includes the reports that are still to be written.
+      // Flush first, because the next leader continues from the stored state. That state includes
+      // the reports that are still to be written.
       await this.#forEachStack(async ({ notifier, recorder }) => {
         await notifier.settle();
         await recorder.flush();

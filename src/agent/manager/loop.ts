@@ -53,8 +53,8 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   }
   async function fetch(): Promise<void> {
     if (signal.aborted) return;
-    // A fetch writes nothing, so a stopping agent does not wait for a repository that hangs. `lockstep
-    // sync` waits, so that it can report the error.
+    // A fetch writes nothing, so a stopping agent does not wait for a repository that hangs. A
+    // one-shot `lockstep sync`, which sets `isDone`, does wait, so that it can report the error.
     await (options.isDone === undefined ? untilAborted(fetchTip(stack), signal) : fetchTip(stack));
   }
   options.signal.addEventListener("abort", stopRun, { once: true });
@@ -171,9 +171,9 @@ async function passLoop(
     await queue.wait();
     timer.stop();
     if (signal.aborted) break;
-    // A pass over a new commit waits for a slot. So does the next pass, which checks its writes: it then
-    // runs after the other stacks' writes, and handles all watch events up to then together. A pass that
-    // only reverts does not wait.
+    // A pass over a new commit waits for a slot. So does the following pass, which checks the
+    // writes. Waiting lets it run after the other stacks' writes, and handle more watch events at
+    // once. A pass that only reverts does not wait.
     const needsSlot = didLastPassApply || !stack.source.isCurrent(stack.status.revision);
     const slots: Slots | undefined = needsSlot ? options.slots : undefined;
     const outcome = await runPass(stack, { ...options, signal, slots });
@@ -198,16 +198,16 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
   const statusFlushes: Promise<void>[] = [];
   let isShownInSync = stack.status.inSync;
   function check(): void {
-    // The pass may find the stack in sync again, and then hang.
+    // Keep checking until the pass ends, because it may find the stack in sync again and then hang.
     timer.set(IN_SYNC_CHECK_MS, check);
-    const isCleared = stack.clearInSyncIfChanged() || (isShownInSync && !stack.status.inSync);
-    if (!isCleared) return;
+    const hasLeftSync = stack.clearInSyncIfChanged() || (isShownInSync && !stack.status.inSync);
+    if (!hasLeftSync) return;
     isShownInSync = false;
     onStatus(stack.status);
     statusFlushes.push(flushStatus(stack));
   }
   async function awaitFlushes(): Promise<void> {
-    // The checks continue while a write hangs, and may add another.
+    // Not `Promise.all`: while one flush hangs, `check` may append another.
     for (const flush of statusFlushes) await flush;
   }
   timer.set(IN_SYNC_CHECK_MS, check);

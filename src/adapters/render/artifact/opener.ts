@@ -10,7 +10,7 @@ import { ArtifactSource } from "./source.ts";
 const CONFIG_KEY = "source.artifact";
 const TIMEOUT_MS = 60_000;
 
-/** Opens a stack's OCI artifact, or else its Git repository. Sends no request. */
+/** Opens a stack's OCI artifact, or else its Git repository. Opening makes no network request. */
 export function openArtifactOrRepository(
   config: SourceConfig,
   options: SourceOptions,

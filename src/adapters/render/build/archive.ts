@@ -16,10 +16,10 @@ const DEPENDENCY_ARCHIVE = /\/charts\/[^/]+\.tgz$/;
 /** How deep archives are unpacked inside other archives. */
 const NESTING_MAX = 8;
 
-/** The limit for all archives in a chart together, as for the inputs of a build. */
+/** The limit for the unpacked size of all dependency archives in a chart together. */
 const DEPENDENCIES_MIB_MAX = 256;
 
-/** The position in a walk through nested archives. */
+/** The state of a walk through nested archives: its depth, and the bytes unpacked so far. */
 interface Nesting {
   readonly depth: number;
   readonly total: { bytes: number };
@@ -136,9 +136,10 @@ function unpack(
     },
   });
   const tar = gunzipSync(archive, { maxOutputLength: UNPACKED_MIB_MAX * 2 ** 20 });
-  // The parser would decompress it again, beyond the limit.
+  // The parser would decompress a second gzip layer itself, without our size limit.
   if (tar[0] === 0x1f && tar[1] === 0x8b) throw new Error("it is compressed twice");
-  // The parser is synchronous, and throws because it has no error listener.
+  // This parses the whole archive synchronously. Errors are thrown, because the parser has no error
+  // listener.
   parser.end(tar);
   return files;
 }

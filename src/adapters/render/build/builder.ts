@@ -53,7 +53,7 @@ interface Build {
   readonly holdsSecrets?: boolean;
   /** Edits the inputs once they are loaded. */
   readonly editFiles?: ((files: Files) => Promise<Files>) | undefined;
-  /** The file and line that an error message of the program names. */
+  /** Finds the `file:line` that an error message of the program refers to. */
   readonly locate?: (message: string) => string | undefined;
   /**
    * Connects the program to a cluster, if its templates need one.
@@ -160,8 +160,8 @@ export class Builder {
   }
 
   /**
-   * Whether the build fails with the same message without its secrets. If not, the message may quote
-   * a secret in a form that masking misses: truncated, escaped or encoded.
+   * Whether the build fails with the same message when it runs without its secrets. If not, the
+   * message may quote a secret in a form that masking misses: truncated, escaped or encoded.
    */
   async #failsTheSameWithoutSecrets(build: Build, files: Files, message: string): Promise<boolean> {
     const args = build.args.map((each) =>
@@ -227,13 +227,13 @@ export class Builder {
     if (clockUse === "none") return this.#run(build, folder, "UTC");
     if (clockUse === "absolute") {
       await firstRun;
-      // Wait until the clock reaches the next second.
+      // A time zone does not affect this time, so wait until the clock reaches the next second.
       await setTimeout(1_001 - (Date.now() % 1_000));
     }
     await writeFile(join(folder, "zone"), shiftedTimeZoneFile());
     const shiftedResult = await this.#run(build, folder, join(folder, "zone"));
-    // Fall back to UTC: a template may parse or marshal the time, which Go cannot do with such a
-    // large offset.
+    // Go cannot parse or marshal a time with such a large zone offset, so a template that does
+    // either fails. Retry in UTC.
     return shiftedResult.ok ? shiftedResult : this.#run(build, folder, "UTC");
   }
 
@@ -286,7 +286,7 @@ const TEMPLATE_FAILURE = /^execution error at \(/;
 /** How Helm reports a schema that it could not load, as happens with `UNREACHABLE_PROXY`. */
 const REMOTE_SCHEMA = /specifications of the schema.*\bGet "https?:\/\//s;
 
-/** A values schema refers to a URL. A build cannot download it. */
+/** Thrown when a chart's values schema refers to a URL, which Helm cannot reach during a build. */
 export class RemoteSchemaError extends RenderError {}
 
 /** Go's messages for ENOSPC and EDQUOT. */
@@ -335,6 +335,7 @@ function normalizeStderr(stderr: string, folder: string): string {
 
 /** A template action, not a comment, that calls `now`. */
 const CALLS_NOW = /\{\{(?!-? ?\/\*)[^{}]{0,500}?(?<![\w.$])now\b/;
+/** Template functions and methods whose result does not depend on the time zone. */
 const IGNORES_ZONE = /unixEpoch|date_?in_?zone|\.Unix|\.UTC/i;
 
 /** 400 days, an hour, a minute and a second: every part of a formatted time differs from UTC. */

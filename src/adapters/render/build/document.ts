@@ -3,7 +3,10 @@ import { RenderError } from "../../../core/manifests/render/error.ts";
 import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import { isJsonObject, type JsonObject } from "../../../core/model/object/json.ts";
 
-/** The mappings in a file that configures a build. Scalars stay text, so that version `1.10` keeps its zero. */
+/**
+ * Parses a file that configures a build, such as Chart.yaml, and returns the YAML documents that
+ * are mappings. Scalars stay text, so that version `1.10` keeps its zero.
+ */
 export function readMappings(path: string, text: string): readonly JsonObject[] {
   return readMappingDocuments(path, text).map(({ value }) => value);
 }

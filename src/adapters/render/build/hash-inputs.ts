@@ -11,10 +11,11 @@ const CALLS_HASH = /\b(?:htpasswd|bcrypt)\b/;
 
 /**
  * Collects the strings that may be the password behind a salted hash (bcrypt) in a chart's output.
- * They are the chart's values and the literals of templates that call a hash function. Values that
- * override others come first. Returns `undefined` if both renders are equal or have no such hash.
+ * They are the chart's values and the literals of templates that call a hash function. Files with
+ * shallower paths come first, because their values override those of deeper files.
  *
- * The last argument has the output of the first and second render.
+ * The last argument has the output of the chart's first and second render. Returns `undefined` if
+ * the two are equal or have no such hash.
  *
  * @param secrets The values that were decrypted or looked up.
  */
@@ -35,7 +36,7 @@ export function findHashInputs(
   return [...inputs, ...secrets.toSorted().map((secret) => ["secret", secret] as const)];
 }
 
-/** The string literals of a template's actions, each with its action as the key. */
+/** The string literals in a template's `{{ }}` actions, each as `[action, literal]`. */
 function findLiterals(template: string): readonly HashInput[] {
   if (!CALLS_HASH.test(template)) return [];
   return (template.match(/\{\{[^{}]{0,2000}\}\}/g) ?? []).flatMap((action) =>
@@ -45,6 +46,7 @@ function findLiterals(template: string): readonly HashInput[] {
   );
 }
 
+/** The scalar values in a YAML file, each as `[nearest key, value]`. */
 function findScalars(text: string): readonly HashInput[] {
   const inputs: HashInput[] = [];
   visit(parseSyntaxTrees(text)[0] ?? null, {

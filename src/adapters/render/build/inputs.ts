@@ -16,8 +16,8 @@ const FILES_MAX = 50_000;
 const MIB_MAX = 256;
 const CONCURRENT_READS_MAX = 16;
 /**
- * The files to write before yielding to the event loop. Writes are synchronous, which is several
- * times faster for small files.
+ * How many files to write before yielding to the event loop. Writes are synchronous, which is
+ * several times faster for small files.
  */
 const WRITES_PER_TURN = 200;
 
@@ -25,8 +25,8 @@ const WRITES_PER_TURN = 200;
 export const REPOSITORY_FOLDER = "repository";
 
 /**
- * How a file is prepared for a build. Decryption applies only to SOPS files. `unpack` turns a chart
- * archive into a folder.
+ * How a file is prepared for a build. Decryption applies only to SOPS files. `decrypt-template`
+ * also escapes `{{` in the decrypted lines. `unpack` turns a chart archive into a folder.
  */
 export type InputHandling = "copy" | "decrypt" | "decrypt-template" | "unpack";
 
@@ -158,7 +158,8 @@ export class BuildInputs {
         return plaintext.secrets;
       }),
     );
-    // After all have settled, the first failure in input order wins, so a retry reports the same error.
+    // Wait for all reads, so that `Promise.all` throws the first failure in input order rather than
+    // the fastest. A retry then reports the same error.
     await Promise.allSettled(reads);
     const secrets = [...new Set([...(await Promise.all(reads)).flat(), ...this.#settingsSecrets])];
     for (const path of this.#settingsSecrets.length === 0 ? [] : this.#generatedTextPaths) {
@@ -186,7 +187,7 @@ export class BuildInputs {
       writeFileSync(join(folder, path), bytes);
       if (index % WRITES_PER_TURN === 0) await setImmediate();
     }
-    // Links come last, so nothing is written through one.
+    // Create the symlinks last, so that no file is written through a symlink.
     for (const [path, target] of this.#symlinks) {
       if (!files.has(path)) symlinkSync(target, join(folder, path));
     }

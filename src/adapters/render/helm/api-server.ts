@@ -38,14 +38,15 @@ interface Options {
 export class HelmApiServer implements Connection {
   readonly args: readonly string[];
   readonly secrets = new Set<string>();
+  /** Whether Helm has read a Secret that does not belong to the chart's own release. */
   hasForeignSecrets = false;
   env: Connection["env"] = {};
   error: Error | undefined;
   readonly #options: Options;
   readonly #kindsByVersion: ReadonlyMap<string, readonly string[]>;
   /**
-   * A random path prefix that keeps out other local processes. It replaces a token, which Helm does
-   * not send over plain HTTP.
+   * A random path prefix that keeps out other local processes. A bearer token would not work,
+   * because Helm does not send one over plain HTTP.
    */
   readonly #secretPathPrefix = `/${randomUUID()}`;
   readonly #server = createServer(({ method, url = "" }, response) => {

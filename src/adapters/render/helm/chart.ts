@@ -64,9 +64,10 @@ async function addWithDependencies(
   }
   const ownEntries = await addFolder(context, { ...location, ancestors: [] }, isIgnored);
   const localDependencyEntries = await addDependencies(context, { ...location, ancestors }, chart);
-  // `helm dependency build` would pack a `file://` dependency, which hides its files from the top
-  // chart's .helmignore. Here the dependency stays a folder, so if a rule matches one of its files,
-  // Helm gets an empty .helmignore. Otherwise the original is kept, because templates can read it.
+  // `helm dependency build` would pack a `file://` dependency into an archive, where the top
+  // chart's .helmignore cannot match its files. Here the dependency stays a folder, so Helm would
+  // drop the files that match. In that case Helm gets an empty .helmignore, since `addFolder` has
+  // already applied the rules. Otherwise the original is kept, because templates can read it.
   const ignorePath = posix.join(location.buildPath, ".helmignore");
   const isTopChart = location.ancestors === undefined;
   if (

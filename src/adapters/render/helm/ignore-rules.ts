@@ -38,7 +38,7 @@ function parseRule(rule: string, where: string): HelmIgnoreRules {
   };
 }
 
-/** Translates a pattern of Go's `filepath.Match`. */
+/** Compiles a pattern of Go's `filepath.Match`. Returns `undefined` if it is invalid. */
 function compileGlob(glob: string): RegExp | undefined {
   if (glob.length > GLOB_LENGTH_MAX || glob.includes("**")) return undefined;
   const source = glob.replace(
@@ -54,7 +54,7 @@ function compileGlob(glob: string): RegExp | undefined {
     },
   );
   try {
-    // Every literal star was escaped as a code point.
+    // Literal stars were escaped as code points, so every remaining star is a wildcard.
     return new RegExp(`^${joinWithStars(source.split("*"), "[^/]")}$`, "u");
   } catch {
     return undefined;

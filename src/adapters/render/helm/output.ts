@@ -30,6 +30,7 @@ export function splitByTemplate(
   });
 }
 
+/** The output of each template, by its name. Text before the first header has the name `""`. */
 function groupByTemplate(output: string): ReadonlyMap<string, string> {
   const [preamble = "", ...parts] = output.split(SOURCE_HEADER);
   const texts = new Map(preamble.trim() === "" ? [] : [["", preamble]]);

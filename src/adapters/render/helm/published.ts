@@ -70,8 +70,8 @@ export async function resolveVersion(
 }
 
 /**
- * The highest tag that starts with `v` and is in the range. Flux reads such tags, and Helm skips
- * them.
+ * The highest tag that starts with `v` and is in the range. Helm skips such tags when it resolves a
+ * range, but Flux accepts them, so Lockstep does too.
  */
 async function findPrefixedTag(
   chart: PublishedChart,
@@ -127,7 +127,8 @@ export async function addPublishedChart(
     const hash = helm.versionSuffix === "digest" ? splitDigest(version).digest : commit;
     inputs.add(posix.join(buildPath, "Chart.yaml"), withVersionSuffix(chartFile, hash ?? ""));
   }
-  // Helm applies .helmignore to a folder but not to an archive, where it could hide files of dependencies.
+  // Helm would not apply the .helmignore of an archive. It does apply that of the unpacked folder,
+  // which could hide files of dependencies, so replace it with an empty one.
   addText(".helmignore", "");
   if (addedTemplate !== undefined) addText(addedTemplate.path, addedTemplate.text);
   return async () =>

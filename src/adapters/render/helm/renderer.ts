@@ -97,6 +97,7 @@ async function prepare(
       posix.join(folder, pathInChart)
     );
   }
+  /** The template or values file that an error of Helm names, with the line if it has one. */
   function locate(message: string): string | undefined {
     const [, template, line = ""] =
       /(?<![\w./-])([\w./-]+\/templates\/[\w./-]+)((?::\d+){0,2})/.exec(message) ?? [];
@@ -122,9 +123,11 @@ async function prepare(
   return {
     key: sha256Hex(JSON.stringify([chartKey, capabilities.kubeVersion, capabilities.apiVersions])),
     chartKey,
-    // A chart in `includedPaths` is not rendered on its own. Omit Chart.yaml, because two Helm releases may
-    // share it through a symlink, and both must be rendered.
+    // A chart whose Chart.yaml is in `includedPaths` is not rendered on its own. Omit this chart's
+    // Chart.yaml, because two Helm releases may share it through a symlink, and both must be
+    // rendered.
     includedPaths: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartYamlPath)),
+    // If the chart's version contains the commit, the output depends on the whole repository.
     accessedPaths: context.helm.versionSuffix === "commit" ? new Set(["."]) : tree.accessedPaths,
     run: async (release = { revision: 1 }) => render(build, release, context.helm, tools),
   };

@@ -44,6 +44,7 @@ export interface ChartBuild {
   readonly isOffline: boolean;
   /** Turns Helm's name of a template into a path of the repository. */
   readonly pathOf: (template: string) => string;
+  /** Finds the `file:line` that an error message of Helm refers to. */
   readonly locate: (message: string) => string | undefined;
 }
 
@@ -59,8 +60,8 @@ export class TemplateRun {
   readonly #release: Release;
   readonly #tools: TemplateTools;
   /**
-   * The files of the chart and its dependencies. `#connect` sets it if one has a word of
-   * `CLUSTER_WORDS`.
+   * The files of the chart and its dependencies. `#connect` sets this only if one of the files
+   * contains a word of `CLUSTER_WORDS`.
    */
   #filesIfChartReadsCluster: Files | undefined;
   /**
@@ -77,8 +78,8 @@ export class TemplateRun {
 
   /**
    * Renders the chart as if the cluster already served the APIs of the chart's own `crds/`, because
-   * those are applied first. The CRDs of a dependency count only if it is enabled, and only Helm's
-   * output shows that, so this can take several runs.
+   * those CRDs are applied first. A dependency's CRDs count only if the dependency is enabled,
+   * which only Helm's output shows. So Helm may have to run several times.
    */
   async render(): Promise<readonly RenderedFile[]> {
     let addedApis: readonly string[] = [];
@@ -165,14 +166,15 @@ export class TemplateRun {
     const { builder } = this.#tools;
     const { where } = this.#chart;
     const version = await builder.readVersion(await builder.find(HELM, where), where);
-    const [, minor] = /^v3\.(\d+)/.exec(version) ?? [];
-    if (Number(minor) < LOOKUP_MINOR_MIN) {
+    const [, helm3Minor] = /^v3\.(\d+)/.exec(version) ?? [];
+    if (Number(helm3Minor) < LOOKUP_MINOR_MIN) {
       const what = `the chart reads the cluster, which helm ${version} cannot do in a render`;
       const expected = `Helm 3.${LOOKUP_MINOR_MIN} or later`;
       throw new RenderError({ where, what, expected }, { isTransient: true });
     }
-    // Helm 4 rejects `--validate` here. Without it, Helm 3 would add its built-in APIs.
-    return ["--dry-run=server", ...(minor === undefined ? [] : ["--validate"])];
+    // Helm 3 needs `--validate`, or it adds its built-in APIs to those of the server. Helm 4
+    // rejects the flag together with `--dry-run`.
+    return ["--dry-run=server", ...(helm3Minor === undefined ? [] : ["--validate"])];
   }
 
   #crdTexts(): readonly string[] {

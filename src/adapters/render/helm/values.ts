@@ -21,14 +21,14 @@ interface Context {
 }
 
 interface Values {
-  /** The paths of the values files in that directory. */
+  /** The paths of the values files, relative to the directory where Helm runs. */
   readonly paths: readonly string[];
   readonly args: readonly string[];
 }
 
 /**
- * Adds the values to the inputs. The files get numbers as names, because Helm would split a name
- * with a comma in `--values` and `--set-file`.
+ * Adds the values to the inputs. The files are renamed to numbers, because Helm splits the argument
+ * of `--values` and `--set-file` at commas, which a file name may contain.
  */
 export async function addValues(context: Context, settings: HelmSettings): Promise<Values> {
   const { inputs, buildPath } = context;

@@ -10,6 +10,7 @@ import type { BuildInputs } from "../build/inputs.ts";
 import type { CommitFileSystem, TreeFile } from "../build/tree.ts";
 
 const SUFFIX_LENGTH = 12;
+/** Captures major, minor, patch, prerelease and the first part of the build metadata. */
 const VERSION = /^v?(\d+)(?:\.(\d+))?(?:\.(\d+))?(-[^+]+)?(?:\+(\w+)?.*)?$/s;
 
 /**
@@ -28,8 +29,9 @@ export async function addVersionSuffix(
 }
 
 /**
- * A Chart.yaml whose version has the start of a hash as its build metadata. Flux renders charts this
- * way, and many put their version into pod labels. Like Flux, it drops a leading `v`.
+ * A Chart.yaml whose version has the start of a hash as its build metadata, and no leading `v`.
+ * This must match Flux exactly. Many charts put their version into pod labels, so a different
+ * version would restart the pods.
  *
  * Source: `mutateChartWithSourceRevision` in helm-controller, and `builder_local.go` in source-controller.
  */

@@ -20,9 +20,12 @@ const UNQUOTED_MARK = "\0";
 const MAY_BE_TYPED = /^(?:[-+]?\.?\d[\w.+-]*|[-+]?\.(?:inf|nan)|y|n|yes|no|on|off|true|false)$/i;
 const STRING_TAG = "tag:yaml.org,2002:str";
 const BINARY_TAG = "tag:yaml.org,2002:binary";
-/** The slash, and the characters that Go's YAML parser rejects or reads as line breaks. */
+/**
+ * The characters that Go's YAML parser rejects or reads as line breaks, and the slash, so that an
+ * inline configuration cannot be read as a path with folders.
+ */
 const CHARACTERS_TO_ESCAPE = /[/\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
-/** Inline configurations are padded to this length, which no file name can have. */
+/** Inline configurations are padded to this length, which is too long for a file name. */
 const INLINE_LENGTH_MIN = 256;
 
 /** The mappings of a file, with aliases and merge keys resolved. Read their strings with `textOf`. */
@@ -43,8 +46,8 @@ export function writeCanonical(documents: readonly Json[]): string {
 }
 
 /**
- * Writes inline plugin configurations so that they name no file or folder. kustomize tries an entry
- * as a path if it cannot read it as a configuration.
+ * Serializes inline plugin configurations so that the text cannot be a valid path. kustomize tries
+ * an entry as a path if it cannot read it as a configuration.
  */
 export function writeInline(documents: readonly Json[]): string {
   return writeCanonical(documents).padEnd(INLINE_LENGTH_MIN);
@@ -75,7 +78,8 @@ function valueOf(node: unknown, parentContext: ReadContext): Json {
     node.items.flatMap(({ key, value }): (readonly [string, Json])[] => {
       const child = valueOf(value, context);
       const name = valueOf(key, context);
-      // Even a quoted key merges, because kustomize drops the quotes in a plugin's configuration.
+      // Treat even a quoted `<<` as a merge key, because kustomize drops the quotes in a plugin's
+      // configuration.
       if (name === "<<") {
         const merged = isJsonList(child) ? child.toReversed() : [child];
         return merged.filter(isJsonObject).flatMap((each) => Object.entries(each));

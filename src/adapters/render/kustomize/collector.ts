@@ -274,7 +274,7 @@ export class Collector {
       const what = `invalid chart or release name ${JSON.stringify(invalidName)}`;
       throw new RenderError({ where, what, expected: "a name that starts with a letter or digit" });
     }
-    // Helm would load plugins from `configHome`.
+    // Helm would load plugins from `configHome`, which would let a commit run code.
     rejectField(referrer, globals, "configHome");
     const chartHome = singleString(referrer, globals, "chartHome") || "charts";
     const pathInChartHome = posix.join(
@@ -290,7 +290,8 @@ export class Collector {
     }
     const found = await folder.tree.get(folder.path, path, where);
     await folder.tree.getFile(found.path, "Chart.yaml", where);
-    // Without `valuesFile`, kustomize reads the chart's own values, which must be in its folder.
+    // Without `valuesFile`, kustomize itself reads the chart's values.yaml. It can do so only
+    // inside the kustomization's folder, so a chart elsewhere is copied there.
     const isCopied =
       localChartHome(chartHome) !== chartHome ||
       (!isWithin(found.path, folder.path) && singleString(referrer, chart, "valuesFile") === "");
@@ -305,8 +306,9 @@ export class Collector {
   }
 
   /**
-   * Adds the values files of charts. The last argument has the path prefixes of a chart's fields
-   * and of `chartHome`, which differ between a kustomization and a plugin configuration.
+   * Adds the values files of charts. A kustomization nests a chart's fields in `helmCharts` and
+   * `chartHome` in `helmGlobals`, while a plugin configuration has both at the top level. The last
+   * argument gives these two prefixes.
    */
   async #addChartFiles(
     referrer: Referrer,

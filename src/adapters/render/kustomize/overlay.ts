@@ -44,8 +44,9 @@ export async function withoutMissingComponents(
 }
 
 /**
- * Adds `stacks[].kustomize` to a kustomization, as Flux adds the fields of its Kustomization. Argo CD
- * runs `kustomize edit`, which differs for images and repeated components.
+ * Adds `stacks[].kustomize` to a kustomization, as Flux adds the fields of its Kustomization. With
+ * the `argocd` conventions, images and repeated components are handled as by `kustomize edit`,
+ * which Argo CD runs.
  *
  * @see https://github.com/fluxcd/pkg/blob/main/kustomize/kustomize_generator.go
  */

@@ -133,7 +133,8 @@ async function runKustomize(
     .filter((text) => text !== "")
     .map((text) => {
       const [, fileIndex] = ORIGIN.exec(text) ?? [];
-      // A patch that replaces all annotations removes the origin too.
+      // A patch that replaces all annotations removes the origin too. Such an object is assigned to
+      // the first template.
       return {
         fileIndex: Number(fileIndex ?? documents[0]?.fileIndex),
         text: text.replace(ORIGIN, ""),
@@ -142,8 +143,9 @@ async function runKustomize(
 }
 
 /**
- * Builds the kustomization of one post-renderer. Objects must keep their order, because a Job with
- * a random name is matched to its second render by position.
+ * Builds the kustomization of one post-renderer. Objects must keep their order: a chart is rendered
+ * twice to find random values, and a Job with a random name is paired across the renders by
+ * position.
  */
 function kustomizationOf(
   { patches = [], images = [] }: PostRenderer,

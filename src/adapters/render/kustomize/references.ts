@@ -6,7 +6,10 @@ import {
 } from "../../../core/model/object/json.ts";
 import { textOf } from "./canonical.ts";
 
-/** The values at a dotted path, through lists. Field names match in any case, as they do for kustomize. */
+/**
+ * The values at a dotted path. A list on the way stands for all of its items. Field names are
+ * case-insensitive, as they are in kustomize.
+ */
 export function valuesAt(value: Json, path: string): readonly Json[] {
   let values: readonly Json[] = [value];
   for (const field of path.split(".").map(foldCase)) {

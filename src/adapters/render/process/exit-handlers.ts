@@ -1,6 +1,6 @@
 const cleanups = new Set<() => void>();
 
-/** Registers `cleanup` for `abortRenders`, until the returned function is called. */
+/** Registers `cleanup` to be run by `abortRenders`. Returns a function that unregisters it. */
 export function atExit(cleanup: () => void): () => void {
   cleanups.add(cleanup);
   return () => {

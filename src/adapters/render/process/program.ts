@@ -32,8 +32,8 @@ export type ProgramResult =
   | { readonly ok: false; readonly stderr: string };
 
 /**
- * Finds a program on the PATH. Relative folders are skipped, because they could point into a
- * checkout.
+ * Finds a program on the PATH. Relative folders are skipped, because they could point into a Git
+ * checkout, where a commit could supply the program.
  */
 export async function findProgram(
   program: Program,
@@ -91,7 +91,7 @@ export async function runProgram(invocation: Invocation): Promise<ProgramResult>
     kill();
   });
   child.stderr.setEncoding("utf8").on("data", (chunk: string) => {
-    // Warnings come first and the error last.
+    // Keep the end, because programs print their warnings first and the error last.
     stderr = (stderr + chunk).slice(-STDERR_LENGTH_MAX);
   });
   child.on("error", (error) => recordCrash(`could not be started: ${error.message}`));

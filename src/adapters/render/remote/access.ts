@@ -30,7 +30,7 @@ export type HostResolver = (host: string) => Promise<readonly PinnedAddress[]>;
 interface Server {
   readonly host: string;
   readonly secrets: ServerSecrets;
-  /** A registry's scheme, if the settings decide it. */
+  /** A registry's scheme: HTTP if it is `insecure`, HTTPS if it has a `certSecretRef`. */
   readonly protocol: "http:" | "https:" | undefined;
 }
 
@@ -200,7 +200,7 @@ function matchesGlob(glob: string, url: URL): boolean {
   return new RegExp(`^${pattern}$`, "i").test(hostOf(url));
 }
 
-/** A DNS lookup cannot be aborted, so a slow one counts as having found nothing. */
+/** Returns no addresses after a timeout. The lookup runs on, because it cannot be aborted. */
 async function resolveWithSystem(host: string): Promise<readonly PinnedAddress[]> {
   return Promise.race([
     lookup(host, { all: true }),

@@ -38,6 +38,7 @@ export class DownloadCache {
     const cached = entry.subarray(CHECKSUM_LENGTH);
     try {
       if (entry.toString("latin1", 0, CHECKSUM_LENGTH) === sha256Hex(cached)) {
+        // The modification time records the last use, for `#removeUnused`.
         await utimes(path, new Date(), new Date());
         return cached;
       }
@@ -53,7 +54,7 @@ export class DownloadCache {
     }
   }
 
-  /** The cache folder for a clone. It expires like any other entry. */
+  /** The cache folder for a Git clone. It expires like any other entry. */
   async folderFor(key: string): Promise<string> {
     const path = join(this.#folder, `${sha256Hex(key)}.d`);
     await utimes(path, new Date(), new Date()).catch(() => undefined);

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 
 /**
- * The only host name that Helm is given. It is reserved, so only our proxy can answer for it. Helm
- * must never see an address that a server chose, because Go bypasses the proxy for loopback
- * addresses.
+ * The only host name that Helm is given. `.invalid` never resolves, so only our proxy can answer
+ * for it. Helm must never see an address that a server chose, because Go bypasses the proxy for
+ * loopback addresses.
  */
 export const PROXIED_HOST = "repository.invalid";
 
@@ -53,7 +53,7 @@ export async function withProxy<Result>(
       response.writeHead(status, { ...headers, "content-length": length }).end(body);
     } catch (error) {
       errors.push(error);
-      // Helm would retry after a 5xx status.
+      // Answer 403, because Helm would retry after a 5xx status.
       response.writeHead(403).end();
     }
   }

@@ -82,7 +82,8 @@ export class ChartPuller {
       /^oci:(\/\/.+\/)(\w[^/]*):([^/:]+)$/.exec(entry.link) ?? [];
     if (registry !== undefined) {
       const url = this.#access.registryUrl(resolveLink(`https:${registry}`, chart.url, where));
-      // An index on HTTPS may not lead to a registry on HTTP.
+      // `registryUrl` may have switched to HTTP. Check again, because an index on HTTPS may not
+      // lead to a registry on HTTP.
       const checkedUrl = resolveLink(url.href, chart.url, where);
       return this.#pullFromRegistry({ url: checkedUrl, via, where, name, version: tag });
     }
@@ -93,10 +94,11 @@ export class ChartPuller {
   }
 
   /**
-   * Lets Helm choose an entry of the repository's index, without downloading the chart. `filterIndex` gives
-   * each entry a unique path. The proxy answers Helm's download with that path in place of an archive, so
-   * the file that Helm saves shows which entry it chose.
-   * `via` has the URLs that led to the index.
+   * Lets Helm choose an entry of the repository's index, without downloading the chart.
+   * `filterIndex` gives each entry a unique path. The proxy answers Helm's download with that path
+   * in place of an archive, so the file that Helm saves shows which entry it chose.
+   *
+   * @returns the entry, and in `via` the URLs that led to the index.
    */
   async #chooseIndexEntry(chart: RemoteChart): Promise<{ entry: IndexEntry; via: readonly URL[] }> {
     const { name, version, where } = chart;
@@ -119,7 +121,10 @@ export class ChartPuller {
     );
   }
 
-  /** @param stopAtTag If given, receives the tag that Helm asks for, and the pull fails there. */
+  /**
+   * @param stopAtTag If given, it is called with the tag that Helm asks for. The request is then
+   * answered with 404, so that the pull fails before the download.
+   */
   async #pullFromRegistry(chart: RemoteChart, stopAtTag?: (tag: string) => void): Promise<Buffer> {
     const url = withApiHost(new URL(chart.name, chart.url));
     const download = { url, where: chart.where, via: chart.via ?? [] };

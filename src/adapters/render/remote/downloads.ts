@@ -10,9 +10,9 @@ import { type Downloader, downloadError } from "./downloader.ts";
 import { Registry } from "./registry.ts";
 
 const CONCURRENT_PULLS_MAX = 4;
-/** A version number or a commit. */
+/** Matches a version number or a commit id in a URL, as a sign that its content is fixed. */
 const PINNED_VERSION = /\d\.\d|\b[0-9a-f]{40}\b/;
-/** Helm's media type for a chart, and its earlier one. */
+/** Helm's current and legacy media types for a chart's layer. */
 const CHART_LAYER = /^application\/(?:vnd\.cncf\.helm\.chart\.content\.v1\.)?tar\+gzip$/;
 
 interface ChartReference {

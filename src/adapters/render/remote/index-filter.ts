@@ -57,8 +57,8 @@ export function checkDigest(archive: Buffer, { digest }: IndexEntry, download: D
 }
 
 /**
- * Extracts one chart's entries from an index in Helm's own layout, before parsing. Public indexes
- * reach tens of megabytes.
+ * Cuts one chart's entries out of the text, because a public index can be tens of megabytes and
+ * slow to parse. An index that is not indented as Helm writes it is returned whole.
  */
 function extractChartSection(text: string, name: string): string {
   const start = text.indexOf(`\n  ${name}:\n`);

@@ -32,8 +32,8 @@ export class RegistryRelay {
   /** The real download behind each proxy link that Helm was given, by the link's path. */
   readonly #downloadsByProxyPath = new Map<string, Download>();
   /**
-   * The origin that asked for each token, by `Authorization` value. After a redirect, it differs
-   * from the registry's origin.
+   * The origin that asked for each token, by `Authorization` value. A token is sent only to that
+   * origin, which may differ from the registry's after a redirect.
    */
   readonly #tokenOrigins = new Map<string, string>();
   #lastChallengeOrigin = "";
@@ -130,8 +130,8 @@ export class RegistryRelay {
 }
 
 /**
- * Whether a manifest has a `urls` key, in any spelling that Go accepts. Versions of Helm that are
- * built on containerd would download from there.
+ * Whether a manifest has a `urls` key, in any case or with escapes, as Go's JSON parser accepts it.
+ * Versions of Helm that are built on containerd would download the layers from those URLs.
  */
 function hasForeignLayers(manifest: Buffer): boolean {
   const text = String(manifest).replace(/\\u([\da-f]{4})/gi, (_, code: string) =>

@@ -80,9 +80,9 @@ export class Registry {
     if (body.length > MANIFEST_MIB_MAX * 2 ** 20) {
       throw downloadError(this.#repository, `${digest} is larger than ${MANIFEST_MIB_MAX} MiB`);
     }
-    const listed = valueAt(parseJson(String(body)), "layers");
-    const layers = listAt(listed).flatMap((each) => readLayer(each) ?? []);
-    if (isJsonList(listed) && layers.length === listed.length) return layers;
+    const layersField = valueAt(parseJson(String(body)), "layers");
+    const layers = listAt(layersField).flatMap((each) => readLayer(each) ?? []);
+    if (isJsonList(layersField) && layers.length === layersField.length) return layers;
     throw downloadError(this.#repository, `${digest} is not a manifest with layers`);
   }
 
@@ -139,7 +139,10 @@ export class Registry {
   }
 }
 
-/** A schema would build an error for each invalid item, and a manifest can have millions. */
+/**
+ * Returns `undefined` for an invalid layer. It is checked by hand because a schema validator would
+ * build an error for each invalid item, and a manifest can have millions.
+ */
 function readLayer(json: Json): Layer | undefined {
   const [mediaType, digest = ""] = [textAt(json, "mediaType"), textAt(json, "digest")];
   return mediaType !== undefined && DIGEST.test(digest) ? { mediaType, digest } : undefined;

@@ -7,8 +7,8 @@ import type { SecretOptions } from "../../http/server-secrets.ts";
 const IDENTITY = /^AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]+$/;
 
 /**
- * The age identities in a Secret's `*.agekey` entries, one on each line. Comments are skipped, as age
- * skips them. `undefined` without a cluster.
+ * The age identities in a Secret's `*.agekey` entries, one on each line. Comment lines are skipped,
+ * as age does. Returns `undefined` if there is no cluster to read the Secret from.
  *
  * @throws {SourceError}
  */

@@ -96,7 +96,7 @@ function documentsOf(text: string): readonly Json[] {
       const value: unknown = document.toJS();
       return isJsonObject(value) ? value : null;
     } catch {
-      // Too many aliases; sops writes no aliases.
+      // `toJS` throws for too many aliases. sops writes no aliases, so this is not a SOPS file.
       return null;
     }
   });

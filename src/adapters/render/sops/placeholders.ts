@@ -45,8 +45,8 @@ function replaceInDocuments(
   replace: (ciphertext: string) => string | number | boolean,
 ): string {
   const documents = parseSyntaxTrees(text, { schema: "core" });
-  // Invalid YAML stays as it is, and so do aliases, which sops never writes. The manifest parser then reports
-  // the ciphertext.
+  // Leave the file unchanged if it is invalid or has an alias, which sops never writes. The
+  // manifest parser then reports the ciphertext.
   if (documents.some((each) => each.errors.length > 0 || hasAlias(each))) return text;
   const texts = documents.map((document, index) => {
     if (document.has("sops")) document.delete("sops");
@@ -55,7 +55,7 @@ function replaceInDocuments(
     );
     if (!identityFields.includes(undefined) && identityFields.some(isEncrypted)) {
       // The object's apiVersion, kind or name is encrypted, so a Secret named after the file stands
-      // in for it. The hash keeps apart the paths that end alike.
+      // in for it. The hash distinguishes paths that have the same last 40 characters.
       const file = path
         .toLowerCase()
         .replaceAll(/[^a-z0-9]+/g, "-")
