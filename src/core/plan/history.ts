@@ -137,8 +137,8 @@ function recordOutcome(
 }
 
 /**
- * Counts a restart for a Secret or ConfigMap. A change from Git that also picks up new content does
- * not count.
+ * Counts a restart that a changed Secret or ConfigMap caused. A change from Git that also picks up
+ * new content does not count.
  */
 function countRestarts(
   { nextHistory, step }: ObjectPlan,
@@ -265,8 +265,9 @@ function backOff(
   snapshot: Snapshot,
 ): Pick<ObjectHistory, "refused"> {
   const lastRejection = snapshot.history.get(objectKey(id))?.refused;
-  // With `attempts: 0`, `lockstep sync` waits for the retry instead of failing. After an admission webhook's
-  // first failure, that leaves one pass to repair the webhook or report a deadlock.
+  // Retry early after an admission webhook's first failure, or after an orphan was removed. With
+  // `attempts: 0`, `lockstep sync` waits for that retry instead of failing, which leaves one pass
+  // to repair the webhook or report a deadlock.
   const isNewOutage =
     error.code === "webhook-failed" &&
     (lastRejection?.error.code !== error.code || lastRejection.isOutdated === true);
@@ -286,8 +287,8 @@ function backOff(
 }
 
 /**
- * Makes a rejected write due at once. Used after a target was written, which may have fixed the
- * error.
+ * Makes a rejected write due at once. Used after one of the object's dependencies was written,
+ * which may have fixed the error.
  */
 function withoutBackOff(history: ObjectHistory): ObjectHistory {
   const { refused } = history;

@@ -2,10 +2,7 @@
 
 import { CST, Lexer, type YAMLError } from "yaml";
 
-/**
- * Separates two JSON objects that follow each other without `---`. The lexer itself never yields
- * it.
- */
+/** A marker that `lexAsKubectl` inserts between two JSON objects with no `---` between them. */
 export const NEXT_JSON_OBJECT: unique symbol = Symbol("next JSON object");
 
 /** Whether kubectl would read the text as a stream of JSON objects. */
@@ -23,7 +20,8 @@ export function isTolerated(error: YAMLError): boolean {
 
 /** Lexes a text, adjusted so that the parser reads it as kubectl does. Line numbers are kept. */
 export function* lexAsKubectl(rawText: string): Generator<string | typeof NEXT_JSON_OBJECT, void> {
-  // Concatenated Windows files have a byte order mark next to `---`.
+  // Treat a lone carriage return as a line break. Drop a byte order mark next to `---`, which is
+  // left there when Windows files are concatenated.
   const text = rawText
     .replaceAll(/\r(?!\n)/g, "\n")
     .replaceAll(/\uFEFF(?:(?<=\n.)(?=---)|(?<=(?:^|\n)--- *\r?\n.))/g, "");
@@ -66,6 +64,7 @@ function* parseIgnoringIndent(
   return state;
 }
 
+/** Inside brackets, keeps the lexer from reading a lone `-` as the start of a list item. */
 function* skipLoneDash(
   lexer: LexerInternals,
   push: Generator<string, number>,

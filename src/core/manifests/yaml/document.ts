@@ -21,8 +21,8 @@ export interface YamlIssue {
   /** The value is still unambiguous, so a warning is enough. */
   readonly isHarmless?: boolean;
   /**
-   * The issue is an invisible character from pasted text, which is the likely cause if the object
-   * is invalid.
+   * The issue is an invisible character from pasted text. If the object fails validation, that
+   * character is the likely cause.
    */
   readonly isPasted?: boolean;
 }

@@ -124,6 +124,7 @@ interface ParseContext {
   readonly text: string;
   readonly lines: LineCounter;
   readonly aliasedLengthMax: number;
+  /** The document follows another YAML document, so it must start with `---`. */
   readonly needsStartMarker: boolean;
 }
 
@@ -133,7 +134,8 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
   const errors = document.errors.filter((error) => !isTolerated(error));
   const [first, ...otherErrors] = syntaxProblems(errors, lines);
   if (first !== undefined) {
-    // The parser may notice a bad line only at its end, and blame the key before it.
+    // The parser may report an error one line early, at the key before the bad line. So look for a
+    // pasting mistake on the next line too.
     for (const line of [first.line, first.line + 1]) {
       const offset = lines.lineStarts[line - 1] ?? context.text.length;
       const pasteError = explainPastedLine(context.text.slice(offset, lines.lineStarts[line]));
@@ -160,8 +162,8 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
 }
 
 /**
- * The offset at which the innermost quotes or brackets around `offset` open. The parser reports an
- * unclosed one only at a later position.
+ * The offset at which the innermost quotes or brackets around `offset` open. If they are never
+ * closed, the parser's error points further down, so the message names this position too.
  */
 function findOpeningDelimiter(document: Document.Parsed, offset: number): number | undefined {
   let openingOffset: number | undefined;

@@ -54,15 +54,16 @@ export function parseScalar(text: string): PlainScalar {
 }
 
 function numberOrText(text: string): PlainScalar {
-  // kubectl drops every underscore of a number, but after a leading point only those between digits.
+  // kubectl drops every underscore of a number. If the text starts with a point, it does so only
+  // if each underscore is between two digits.
   const keepsUnderscores = text.startsWith(".") && /(?<![0-9])_|_(?![0-9])/.test(text);
   const withoutUnderscores = keepsUnderscores ? text : text.replaceAll("_", "");
   const integer = integerOf(withoutUnderscores);
   if (integer !== undefined) return integer;
   const float = FLOAT.test(withoutUnderscores) ? Number(withoutUnderscores) : Number.NaN;
   if (!Number.isFinite(float)) return { kind: "text", value: text };
-  // Treat plain digits as an integer even where kubectl falls back to a float, as for `08` or 30
-  // digits.
+  // Treat plain digits as an integer even where kubectl reads a float, as it does for `08` or a
+  // number with 30 digits.
   return /^[-+]?[0-9]+$/.test(withoutUnderscores)
     ? exactInteger(BigInt(withoutUnderscores.replace("+", "")))
     : floatScalar(float);

@@ -27,7 +27,8 @@ type Options = DocumentOptions & ParseOptions & SchemaOptions;
  * and empty collections. Scalars stay text unless `options` name another schema.
  */
 export function parseSyntaxTrees(text: string, options: Options = {}): readonly Document[] {
-  // Without aliases, a text has at most three values for each character, as in `?`.
+  // Without aliases, a text has at most three values for each character: `?` alone is a map, a
+  // null key and a null value. Any values beyond that come from aliases.
   let remainingValues = 3 * text.length + ALIASED_VALUES_MAX;
   return composeDocuments(text, options).map((document) => {
     const count = countValues(document.contents, new Map());
@@ -67,7 +68,7 @@ function refuse(document: Document, offset: number, what: string): Document {
   return document;
 }
 
-/** The number of values once aliases are expanded. It is infinite if one cannot be. */
+/** The number of values once aliases are expanded. Infinite for an unknown or circular alias. */
 function countValues(node: unknown, countsByAnchor: Map<string, number>): number {
   if (isAlias(node)) return countsByAnchor.get(node.source) ?? Infinity;
   if (isPair(node)) {

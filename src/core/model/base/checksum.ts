@@ -1,6 +1,6 @@
 /**
- * A polynomial hash modulo a prime, so that every character affects every bit. It is part of stored
- * names, and must not change.
+ * A 16-bit polynomial hash modulo a prime, so that every character affects every bit. The names of
+ * stacks and Leases in the cluster are derived from it, so the algorithm must not change.
  */
 export function checksumOf(text: string): number {
   let value = 0;

@@ -24,8 +24,8 @@ export const CONTROL_KEYS = {
   /** Annotation on an object of a stack whose `source.path` has changed: the path that it was applied from. */
   sourcePath: "lockstep.dev/source-path",
   /**
-   * Annotation on an object that holds a salted hash of a password that Lockstep does not know. Its value is a
-   * hash of the chart's inputs.
+   * Annotation with a hash of the chart's inputs. It is set if the object holds a salted password
+   * hash, and Lockstep does not know the password.
    */
   hashInputs: "lockstep.dev/hash-inputs",
   /**

@@ -90,10 +90,10 @@ const MASK_OR_MAP_START = /^(?:\((?:secret|credentials)\)|\{(?:["\s]|$))/;
 const VALUE = /\\"(?:(?!\\").)*(?:\\")?|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?|\S+/y;
 
 /**
- * Masks the value after each match of `prefixPattern` whose first defined group is a credential
- * name.
+ * Masks each value that follows a credential name, as in `password=x`.
  *
- * @param prefixPattern Must have the `g` flag.
+ * @param prefixPattern Matches the text before a value, and captures the name in its first defined
+ * group. It must have the `g` flag.
  */
 export function maskNamedValues(text: string, prefixPattern: RegExp): string {
   if (!CREDENTIAL_HINT.test(text)) return text;

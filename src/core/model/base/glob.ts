@@ -6,7 +6,7 @@ type Positions = ReadonlySet<number>;
 
 /**
  * Matches a glob as Argo CD does: `*`, `**`, `?`, `[a-z]`, `[!a-z]` and `{a,b}`. It tracks positions
- * instead of backtracking, because patterns come from Git.
+ * instead of backtracking, so that a hostile pattern from Git cannot take exponential time.
  *
  * @param separator A character that `*` and `?` do not match.
  * @see https://github.com/gobwas/glob

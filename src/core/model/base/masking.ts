@@ -36,6 +36,7 @@ const CREDENTIAL_PATTERNS: readonly { readonly pattern: RegExp; readonly replace
     pattern: /\b(?:gh[pousr]_|github_pat_|glpat-|xox[abprs]-)[\w-]{16}[\w-]*/g,
     replacement: MASK,
   },
+  // A JSON Web Token.
   { pattern: /\beyJ(?:(?!-eyJ)[\w-]){8,65536}\.[\w-]{8}[\w-]*\.[\w-]*/g, replacement: MASK },
   {
     pattern:
@@ -45,8 +46,8 @@ const CREDENTIAL_PATTERNS: readonly { readonly pattern: RegExp; readonly replace
 ];
 
 /**
- * Matches `name=x` and `"name":"x"`. It skips `name: x` and the name `key`, which are mostly prose
- * or references.
+ * Matches `name=x` and `"name":"x"`. It skips `name: x`, which is mostly prose, and the name `key`,
+ * whose value mostly just names an entry.
  */
 const ASSIGNMENT = /(?<![\w./-])(?!key\b)([\w./-]{1,320})(?:=|\\?": ?(?=\\?"))/g;
 

@@ -96,8 +96,8 @@ export function memoizeScan<Item extends object, Result>(
     const [first] = items;
     if (first === undefined || items.length <= SLICE_LENGTH) return scan(items);
     const cached = scansByFirstItem.get(first);
-    // An item that was first in an earlier list still has a cache entry. Drop it, so that the earlier list
-    // can be garbage collected.
+    // The list has a new first item. Its former first item may still be in the list, so drop that
+    // item's cache entry, which would keep the earlier list in memory.
     if (cached === undefined) for (const item of items) scansByFirstItem.delete(item);
     const staleSliceIndexes = new Set(
       findDifferingIndexes(cached?.items ?? [], items).map((index) =>

@@ -1,5 +1,6 @@
 // Source: FIPS 180-4, sections 4.2.2, 5 and 6.2.
 
+/** The first 64 primes, from 2 to 311. */
 const PRIMES = Array.from({ length: 310 }, (_, index) => index + 2).filter((number, _, all) =>
   all.every((divisor) => divisor >= number || number % divisor !== 0),
 );
@@ -11,6 +12,7 @@ const ROUND_CONSTANTS = PRIMES.map((prime) => fractionOf(Math.cbrt(prime)));
  * such a hash. It is slow, so use an injected `Digest` for anything else.
  */
 export function sha256OfName(name: string): string {
+  // The padding takes at least 9 bytes: 0x80, and the length in bits. A block is 16 words.
   const wordCount = Math.ceil((name.length + 9) / 64) * 16;
   const padded = `${name}\u0080`.padEnd(wordCount * 4, "\0");
   const words = Array.from({ length: wordCount }, (_, index) =>

@@ -1,4 +1,5 @@
 interface SlotLimits {
+  /** The number of slots. A task needs one to start. */
   readonly count: number;
   /** After this time, work gives up its slot and continues without one. */
   readonly slowMs: number;

@@ -1,4 +1,4 @@
-/** The known key closest to a misspelled one, if at most a third of it differs. */
+/** The valid key closest to a misspelled one, if they differ by one edit or by at most a third. */
 export function suggestKey(
   misspelledKey: string,
   validKeys: readonly string[],

@@ -5,7 +5,8 @@
 export function compareText(a: string, b: string): number {
   let at = 0;
   while (at < a.length && at < b.length && a.charCodeAt(at) === b.charCodeAt(at)) at += 1;
-  // If the strings differ in a low surrogate, its order is still that of the code points.
+  // `at` may be inside a surrogate pair. The high surrogates are then equal, so the low ones give
+  // the order of the code points.
   return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
 }
 
@@ -94,7 +95,7 @@ export function cutAt(text: string, index: number): string {
   return `${text.slice(0, index).replace(/[\uD800-\uDBFF]$/u, "")}…`;
 }
 
-/** Removes any of the characters from the end. An expression such as `/x+$/` takes quadratic time. */
+/** Trims `characters` from the end. It uses a loop, because `/x+$/` can take quadratic time. */
 export function withoutTrailing(text: string, characters: string): string {
   let end = text.length;
   while (end > 0 && characters.includes(text.charAt(end - 1))) end -= 1;

@@ -5,8 +5,9 @@
 const FOOTER_LINE = /^(?:[\w-]+[ \t]*:|[ \t]+\S|See merge request \S|Closes \S*#\d|-{3,}$)/;
 
 /**
- * Whether a commit message has the trailer `key: value`. It must be in the last paragraph that the author wrote:
- * a forge may append a footer, and a squash joins several messages, each of which starts with `* `.
+ * Whether a commit message has the trailer `key: value`. It must be in the last paragraph that the
+ * author wrote, so a footer that a forge appended is skipped. A squash joins several messages, each
+ * of which starts with `* `, and the last paragraph of each counts.
  *
  * @see https://git-scm.com/docs/git-interpret-trailers
  * @see https://docs.gitlab.com/user/project/merge_requests/commit_templates/
@@ -17,13 +18,13 @@ export function hasTrailer(message: string, key: string, value: string): boolean
     .replaceAll("\r\n", "\n")
     .trimEnd()
     .split(/\n\s*\n/);
-  let isLastOfMessage = true;
+  let isLastParagraph = true;
   for (const paragraph of body.toReversed()) {
     const lines = paragraph.split("\n");
-    if (isLastOfMessage && lines.some((line) => isTrailer(line, key, value))) return true;
-    isLastOfMessage =
+    if (isLastParagraph && lines.some((line) => isTrailer(line, key, value))) return true;
+    isLastParagraph =
       paragraph.startsWith("* ") ||
-      (isLastOfMessage && lines.every((line) => FOOTER_LINE.test(line)));
+      (isLastParagraph && lines.every((line) => FOOTER_LINE.test(line)));
   }
   return false;
 }

@@ -42,7 +42,8 @@ const DEPTH_MAX = 200;
 /**
  * Masks the credentials in a value: anything under a credential name, and anything in a known
  * credential format.
- * @param pointer The value's path in its object, as in `Drift`.
+ * @param pointer The JSON pointer of the value in its object. A list item may appear as
+ * `[name=web]`.
  */
 export function maskValue(pointer: string, value: Json): Json {
   return maskInScope(scopeAt(pointer), value, 0);
@@ -162,6 +163,7 @@ const INLINE_ASSIGNMENT =
   /(?<![\w-])--?([\w.-]{1,100})[ \t]+(?!--)|(?<![\w.-])(key)=|(?<![\w.-])(?!key\b)([\w.-]{1,100})["']?(?:[ \t]{0,9}(?:=>?|:=)[ \t]{1,9}|:[ \t]{1,9}|:(?=["']))|\(["']([\w.-]{1,100})["'], ?/gi;
 const XML_ELEMENT = /(<([\w.:-]{1,100})(?:\s[^<>]{0,200})?>)([^<\n]+)(?=<\/)/g;
 
+/** The lines that are indented below one key of a configuration file. */
 interface Block {
   readonly indent: number;
   readonly scope: Scope;
@@ -175,6 +177,8 @@ interface Block {
 export function maskLines(text: string): string {
   const root: Block = { indent: -1, scope: "plain" };
   const blocks: Block[] = [];
+  // Look for `name value` directives only in a file: text with several lines, or Redis's one-line
+  // `requirepass` setting.
   const isFile = /\n|^requirepass /.test(text);
   return text.replaceAll(/^([ \t]*(?:- +)?)(\S.*)$/gm, (_, indentation: string, line: string) => {
     while ((blocks.at(-1)?.indent ?? -1) >= indentation.length) blocks.pop();

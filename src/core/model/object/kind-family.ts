@@ -21,8 +21,8 @@ const FAMILY_BY_KIND: ReadonlyMap<string, WorkloadFamily> = new Map(FAMILIES);
 export const WORKLOAD_KINDS: readonly string[] = [...FAMILY_BY_KIND.keys()];
 
 /**
- * The workload kinds that are listed before a prune, to find workloads whose next pod would use the
- * orphan. If several workloads would, the status names the one whose kind comes first here.
+ * The workload kinds that are listed before an orphan is pruned, to find workloads whose next pod
+ * would use it. If there are several, the status names the one whose kind comes first here.
  */
 export const POD_CONTROLLERS = [
   ...["Deployment", "ReplicaSet", "StatefulSet", "DaemonSet"].map((kind) => ({
@@ -81,7 +81,10 @@ const BUILT_IN_GROUPS: ReadonlySet<string> = new Set([
   "storagemigration.k8s.io",
 ]);
 
-/** Whether a kind can have a version without configuration. Workloads and custom resources can. */
+/**
+ * Whether objects of a kind can declare an application version without a configured version path.
+ * Workloads and custom resources can.
+ */
 export function mayDeclareVersion(kind: string): boolean {
   return FAMILY_BY_KIND.has(kind) || !BUILT_IN_GROUPS.has(parseKind(kind).group);
 }

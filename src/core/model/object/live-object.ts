@@ -42,7 +42,7 @@ export function isTerminating(body: JsonObject): boolean {
   return asText(metadataOf(body)["deletionTimestamp"]) !== undefined;
 }
 
-/** The pod template of a workload, or `undefined` for a kind that has none. */
+/** The object's `spec.template`, where most workloads have their pod template. */
 export function podTemplateOf(body: JsonObject): JsonObject | undefined {
   return objectAt(body, "spec", "template");
 }

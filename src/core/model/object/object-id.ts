@@ -73,9 +73,8 @@ export function parseObjectId(text: string): ObjectId | undefined {
 }
 
 /**
- * Whether a kind has a valid case. Only a custom kind can start in lower case, as
- * `postgresql.acid.zalan.do` does. Custom groups have a dot, and those under `k8s.io` follow
- * Kubernetes' own conventions.
+ * Whether a kind's name is capitalized correctly. Only a third-party kind can start in lower case,
+ * as `postgresql.acid.zalan.do` does. A third-party group has a dot, and is not under `k8s.io`.
  */
 export function isKindName({ kind, group }: Pick<ObjectId, "kind" | "group">): boolean {
   return /^[A-Z]/.test(kind) || (group.includes(".") && !group.endsWith(".k8s.io"));

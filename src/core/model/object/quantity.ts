@@ -17,6 +17,6 @@ export function parseQuantity(value: Json | undefined): number | undefined {
   const [, number, binary, decimal = " ", exponent] = match;
   if (binary !== undefined) return Number(number) * 1024 ** " KMGTPE".indexOf(binary);
   const suffixExponent = 3 * (DECIMAL_SUFFIXES.indexOf(decimal) - DECIMAL_SUFFIXES.indexOf(" "));
-  // A multiplication would round, so that `1.005k` and `1005` would differ.
+  // Parse the exponent as text. Multiplying would round, and make `1.005k` differ from `1005`.
   return Number(`${number}e${exponent ?? suffixExponent}`);
 }

@@ -32,6 +32,7 @@ export function findResource(
   servedResources: readonly ResourceNames[],
 ): Parsed<ResourceNames | undefined> {
   const name = requestedType.kind.toLowerCase();
+  // As in kubectl, a version may precede the group: `deployments.v1.apps`.
   const group = requestedType.group.replace(/^v\d+(?:(?:alpha|beta)\d+)?\./, "");
   const candidates = servedResources.filter((each) => group === "" || each.group === group);
   const fullNameMatches = candidates.filter(

@@ -92,6 +92,7 @@ function decideByDryRun(input: PreflightInput, context: PlanContext): PreflightD
       nextHistory: undefined,
     };
   }
+  // In a preview, the Namespace may be missing only because an ancestor stack has yet to create it.
   const willAncestorCreateNamespace =
     isNamespaceMissing(result) &&
     context.snapshot.ancestorNamespaces?.has(item.ref.id.namespace) === true;
@@ -108,9 +109,10 @@ export function isNamespaceMissing(result: DryRunResult): boolean {
 }
 
 /**
- * Classifies the result of a dry run. Two errors give `unverified`, which does not hold the write:
- * a webhook that does not answer dry runs, and a rejection that may be caused by fields which the
- * write first takes over and removes. An immutable field is always conclusive.
+ * Classifies the result of a dry run. It is `unverified`, which does not hold the write, if a
+ * webhook did not answer. A rejection is also `unverified` if the real write first takes over and
+ * removes other managers' fields, because those fields may be the cause. An error about an
+ * immutable field is always conclusive.
  */
 function outcomeOf(
   result: DryRunResult,

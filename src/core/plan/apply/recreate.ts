@@ -51,8 +51,8 @@ function findProtection(
 }
 
 /**
- * Looks up the dry-run create of the replacement under a generated name. A delete relies on the
- * result, so it must be from this pass.
+ * Checks that the replacement can be created, by a dry-run create under a generated name. The
+ * delete of the live object relies on the result, so it must be from this pass.
  */
 export function dryRunRecreation(
   { key, ref, live }: ObjectState,

@@ -64,7 +64,7 @@ export function planStep(
     desiredHash: write.desired.hash,
     revision: write.desired.revision,
     live,
-    ...(live === undefined ? NO_MOVES : planOwnershipTransfers(item, { ...write, live }, snapshot)),
+    ...(live === undefined ? NO_TRANSFERS : planOwnershipTransfers(item, { ...write, live }, snapshot)),
     after: write.after,
     restartsFor: write.kind === "change" && item.restart.isDue ? item.restart.changedSources : [],
     ...(item.manifest.isImplicit === true && { isOnlyIfAbsent: true }),
@@ -73,8 +73,8 @@ export function planStep(
 }
 
 /**
- * A step that only gives up Lockstep's ownership of unmanaged paths. No value changes. `release`
- * here refers to those fields, not to the object.
+ * A step that only gives up Lockstep's ownership of unmanaged paths: fields that are left to a
+ * controller or ignored by a rule. No value changes, and the object stays in the stack.
  */
 export function planOwnershipRelease(
   item: ObjectState,
@@ -103,7 +103,7 @@ export function planOwnershipRelease(
   };
 }
 
-const NO_MOVES = { transfer: [], retainedFields: [], releases: [] } as const;
+const NO_TRANSFERS = { transfer: [], retainedFields: [], releases: [] } as const;
 
 function planOwnershipTransfers(
   item: ObjectState,
@@ -228,8 +228,8 @@ function findTransfersFromPreviousTool(
   entries: readonly ManagerEntry[],
   { rules }: Snapshot,
 ): readonly FieldTransfer[] {
-  // Once Helm's annotations are transferred, no rule allows Helm to own its `managed-by` label. So transfer
-  // the label too.
+  // Once Helm's annotations are transferred, no rule allows Helm to own its `managed-by` label. So
+  // transfer the label too: `isSetByGit` turns off the rules that only allow added fields.
   const target = { id, git: wanted.body, isSetByGit: rules.tools?.helmRelease !== undefined };
   return entries.filter(isDeployTool).map((entry) => ({
     entry,
@@ -242,7 +242,7 @@ function findTransfersFromPreviousTool(
   }));
 }
 
-/** Strategies that forbid the `rollingUpdate` which the API server fills in for the default strategy. */
+/** Update strategies that forbid `rollingUpdate`, which the API server sets by default. */
 const STRATEGIES: ReadonlyMap<string, { readonly field: string; readonly type: string }> = new Map([
   ["Deployment.apps", { field: "strategy", type: "Recreate" }],
   ["StatefulSet.apps", { field: "updateStrategy", type: "OnDelete" }],
@@ -264,7 +264,8 @@ function findBlockingDefaults(live: JsonObject, desired: JsonObject, removed: Fi
     "template",
     "spec",
   ];
-  // The server copies the deprecated alias back into an empty serviceAccountName.
+  // The API server refills an empty `serviceAccountName` from its deprecated alias
+  // `serviceAccount`, so the alias must be removed too.
   const dropsServiceAccount = hasPath(removed, fieldPath([...podSpecPath, "serviceAccountName"]));
   const candidates = [
     ...findStrategyDefaults(desired),

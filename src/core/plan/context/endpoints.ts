@@ -21,9 +21,9 @@ import { findLockstepEdgesTo } from "./live-edges.ts";
 import { type PlanContext } from "./plan-context.ts";
 
 /**
- * Describes one end of an edge, including the decisions of this plan so far. An existing object
- * whose rollout status was not read is reported as unreadable; `findStatusQueries` returns the
- * missing read.
+ * Describes the object at one end of a dependency edge, including the decisions of this plan so
+ * far. An existing object whose rollout status was not read is reported as unreadable;
+ * `findStatusQueries` returns the missing read.
  */
 export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoint {
   const key = objectKey(id);
@@ -107,8 +107,8 @@ function resolveRolloutStatus(context: PlanContext, key: ObjectKey): ObservedEnd
 }
 
 /**
- * Queries for those of these objects that exist but have no rollout status yet: they were only read
- * by name, as before a take-over, or only found by a cluster-wide list.
+ * Queries for the missing rollout statuses of these objects. An existing object has none if it was
+ * only read by name, as before a take-over, or only found by a cluster-wide list.
  */
 export function findStatusQueries(
   context: PlanContext,
@@ -186,7 +186,7 @@ function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): Planne
 }
 
 /**
- * The queries for those of these objects that this pass has not read from the API server yet. An
+ * Queries that read these objects from the API server, unless this pass has already done so. An
  * absent object is read too, because the absence of a dependent allows a downgrade of its target.
  */
 export function findFreshQueries(
@@ -251,8 +251,8 @@ function findChange(
 
 /**
  * Whether a changed Secret or ConfigMap is about to restart the workload's pods. A rate-limited
- * restart does not count, so that a Secret or ConfigMap that keeps changing does not hold its
- * dependents.
+ * restart does not count, so that a Secret or ConfigMap that keeps changing does not hold the
+ * workload's dependents.
  */
 function isRestartPending({ mode, restart, skipStatus }: ObjectState): boolean {
   if (restart.deferredUntilMs !== undefined) return false;

@@ -27,8 +27,9 @@ interface ObjectBody {
 }
 
 /**
- * Edges that Git no longer has: the references of live objects, and the annotations of last applied
- * states and of orphans. One commit may remove an edge and downgrade its target at once.
+ * Dependency edges that are not in Git: the references of live objects, and the annotations of last
+ * applied states and of orphans. They still count, because one commit may both remove an edge and
+ * downgrade its target.
  */
 function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
   const { desired, members, rules } = context.snapshot;
@@ -186,7 +187,7 @@ const AFTER_ANNOTATION_PATH = metadataPath("annotations", CONTROL_KEYS.after);
 /**
  * A live object without the order annotations that our Apply entry does not own, and that therefore
  * never came from Git. Drift on an orphan is not reverted, so such an annotation could hold its
- * target for ever, or every prune if it is invalid.
+ * target for ever. An invalid one could even hold every prune.
  */
 export function withoutForeignOrderAnnotations(
   live: JsonObject,
@@ -214,9 +215,10 @@ const WAVE_KEY = "argocd.argoproj.io/sync-wave";
 const KAPP_PREFIX = "kapp.k14s.io/";
 
 /**
- * Whether an edge only orders writes and implies no use, as sync waves, kapp change groups and pod selectors
- * do. Such an edge from an object that stays does not hold a prune. For example, a renamed workload replaces
- * the one that a PodDisruptionBudget selects.
+ * Whether an edge only orders writes, and does not mean that the dependent needs its target. That
+ * is so for sync waves, kapp change groups and pod selectors. A dependent that stays then does not
+ * hold the target's prune. For example, a PodDisruptionBudget does not hold the prune of a workload
+ * that was renamed, because it selects the new one too.
  */
 export function isOrderOnly(edge: Edge): boolean {
   const { origin } = edge;
@@ -229,8 +231,8 @@ export function isOrderOnly(edge: Edge): boolean {
 }
 
 /**
- * The edges with a `lockstep` version gate to an object, from Git and from live objects. A
- * downgrade waits for their dependents.
+ * The edges with a `lockstep` version gate to an object, from Git and from live objects. The object
+ * is downgraded only after the dependents of these edges.
  */
 export function findLockstepEdgesTo(context: PlanContext, target: ObjectKey): readonly Edge[] {
   const inGit = findGitLockstepEdgesTo(context, target);

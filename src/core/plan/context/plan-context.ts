@@ -25,7 +25,7 @@ import {
  * Lookups by key, here and in the snapshot, are recorded, and an object is replanned when something
  * that it read changes. Iterating over a map is correct too, but replans the reader every time: use
  * `select`, `findPlans` and `computeOncePerPlan`, with module-level functions. Reading the time is not
- * recorded, so a result that depends on it must set a requeue time. Rules do that with `until`.
+ * recorded, so a result that depends on it must set a requeue time, such as the `until` of a rule.
  */
 export interface PlanContext {
   readonly snapshot: Snapshot;

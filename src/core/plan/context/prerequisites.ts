@@ -5,8 +5,9 @@ import type { ObjectState } from "../desired/object-state.ts";
 import type { PlanContext } from "./plan-context.ts";
 
 /**
- * The object's Namespace and CRD, if Git has them. The API server rejects the object without them. The origin
- * of an edge does not identify them, because a stricter edge, such as that of a sync wave, replaces it.
+ * The object's Namespace and CRD, if Git has them. The API server rejects the object without them.
+ * They are recognized by their manifests, not by the `origin` of their edges, because a stricter
+ * edge to the same target, such as that of a sync wave, replaces the original edge.
  */
 export function findNamespaceAndCrd(
   { key, manifest: { id } }: ObjectState,

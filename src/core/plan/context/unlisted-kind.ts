@@ -8,8 +8,8 @@ import type { UnlistedKind } from "../model/snapshot.ts";
 const UNLISTED_KIND_ORIGIN = "structure:dependents";
 
 /**
- * The blocker of a downgrade to `version`, while a kind that may depend on the object cannot be
- * listed.
+ * The blocker that holds an object's downgrade to `version` while a kind cannot be listed, because
+ * objects of that kind may depend on it.
  */
 export function unlistedKindBlocker(failure: UnlistedKind, version: string | undefined): Blocker {
   const { group, kind, reason, isForbidden } = failure;

@@ -11,8 +11,8 @@ import {
 } from "../../model/object/json.ts";
 
 /**
- * Names the first thing that the CRD `before` stores, serves or accepts and that `after` may not.
- * A difference counts unless it is known to be harmless, because a lost field loses its data.
+ * Names the first part of the CRD `before` that `after` may remove or restrict. A difference counts
+ * unless it is known to be harmless, because the API server drops the data of a removed field.
  *
  * @returns `undefined` if replacing `before` with `after` takes nothing away.
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#field-pruning

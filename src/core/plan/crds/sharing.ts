@@ -113,8 +113,8 @@ function wasAppliedByStack({ live, owner, history }: ExistingObject, rules: Stac
 const VERSIONS_PATH = fieldPath(["spec", "versions"]);
 
 /**
- * Whether Lockstep still owns `spec.versions`. That list is atomic, so any client that changes a schema
- * becomes its owner.
+ * Whether Lockstep still owns `spec.versions`, which shows that no other client has changed a
+ * schema. That list is atomic, so any client that changes a schema becomes its owner.
  */
 function ownsVersions(live: JsonObject, { manager, renamedFrom }: StackRules): boolean {
   return findOwners(live, VERSIONS_PATH).some((entry) =>

@@ -19,9 +19,9 @@ export interface GateDecision {
   /** A query is outstanding, so the result is provisional. */
   readonly hasQueries: boolean;
   /**
-   * The write is deferred to the next pass, which follows at once. Either the write is a revert whose
-   * target this pass creates again, or this pass writes a Secret or ConfigMap whose new content is not
-   * known yet.
+   * The write is deferred to the next pass, which follows at once. Either it is a revert, and this
+   * pass restores a deleted object that it depends on. Or this pass writes a Secret or ConfigMap
+   * that the object uses, and the resulting content is not known yet.
    */
   readonly waitsForNextPass: boolean;
   /** Targets with a write in this plan that must succeed first. */
@@ -80,8 +80,9 @@ export function decideGates(
 }
 
 /**
- * Whether an absent object is about to be created again: in this pass, or in the next pass because the
- * object's own target is created first. Its version is unknown until it has been observed.
+ * Whether an absent object is about to be created again: in this pass, or in the next pass because
+ * its own dependency is created first. Its version is unknown until then, so a revert that depends
+ * on it waits for the next pass instead of reporting a blocker.
  */
 function isBeingRestored(id: ObjectId, context: PlanContext): boolean {
   const key = objectKey(id);

@@ -79,8 +79,8 @@ function planPendingRun(item: ObjectState, context: PlanContext): ObjectPlan {
 }
 
 /**
- * Plans the delete of the previous run, which keeps its logs until the next run may start. A later
- * pass creates the next run.
+ * Plans the delete of the previous run's Job or Pod. To keep its logs for as long as possible, the
+ * delete waits until the next run may start. A later pass creates the next run.
  */
 function decideDeleteOfPreviousRun(
   item: ObjectState,

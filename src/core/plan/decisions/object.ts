@@ -81,7 +81,10 @@ export function completePlan(
   return plan;
 }
 
-/** For a run of a single pass, adds the step that a held change would take, so that its diff can be shown. */
+/**
+ * In a one-off pass, such as a preview, adds the step that a held change would take, so that its
+ * diff can be shown.
+ */
 function withHeldStep(item: ObjectState, decision: Decision, { snapshot }: PlanContext): Decision {
   const { step, drift, hasQueries } = decision;
   const isHeld = item.isPending && (step === undefined || keepsDesiredState(step));
@@ -93,8 +96,8 @@ function withHeldStep(item: ObjectState, decision: Decision, { snapshot }: PlanC
 }
 
 /**
- * Adds a step that gives up our ownership of unmanaged paths, unless a planned write does that
- * anyway. The step changes no value, so no gate holds it.
+ * Adds a step that gives up our ownership of unmanaged paths (fields that are left to others),
+ * unless a planned write does that anyway. The step changes no value, so no gate holds it.
  */
 function withOwnershipRelease(
   item: ObjectState,

@@ -24,8 +24,9 @@ export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
   const { value: orphans, queries } = findOrphans(context);
   requestQueries(context, queries);
   const plans = decideOrphans(orphans, new Set(), context);
-  // No other orphan waits for an orphan that pods still use. A PersistentVolumeClaim is the exception, because
-  // deleting it may need a storage driver that is pruned after it.
+  // An orphan that pods still use must not hold the other prunes, so plan again if it does. A
+  // PersistentVolumeClaim may hold them, because its deletion may need a storage driver that is
+  // also an orphan.
   const inUseKeys = new Set(
     plans.flatMap(({ ref: { id }, user }) =>
       user === undefined || id.kind === "PersistentVolumeClaim" ? [] : objectKey(id),
@@ -49,8 +50,8 @@ function decideOrphans(
   inUseKeys: ReadonlySet<ObjectKey>,
   context: PlanContext,
 ): readonly OrphanPlan[] {
-  // Lazy, because this builds graphs of the whole stack, and kept orphans such as claims may stay
-  // for years.
+  // This builds graphs of the whole stack, so do it only if an orphan may be deleted. Kept orphans
+  // such as claims may stay for years, and would otherwise cause that work in every pass.
   const getInputs = once(() => {
     const pruneInputs = buildPruneInputs(orphans, inUseKeys, context);
     requestQueries(context, pruneInputs.queries);
@@ -104,6 +105,7 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
 
 function explainCycles({ key }: Orphan, inputs: PruneInputs): readonly string[] {
   const cycle = inputs.cyclicComponents.get(key);
+  // An orphan may be pruned despite its blockers, for example to break a cycle across stacks.
   const blockers = findOrphanWaits(key, inputs)?.waits ?? [];
   return [
     ...(cycle === undefined

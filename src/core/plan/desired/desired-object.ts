@@ -16,7 +16,7 @@ import type { StackRules } from "../model/snapshot.ts";
 
 /** An object as Lockstep applies it, with a hash for comparison. */
 export interface DesiredObject {
-  /** The body to apply to an existing object. It omits unmanaged paths. */
+  /** The body to apply to an existing object. It omits unmanaged paths: fields left to others. */
   readonly body: JsonObject;
   /** The body of a create, with everything that Git sets. */
   readonly created: JsonObject;
@@ -61,8 +61,8 @@ export function hashBody(
   digest: Digest,
 ): Hashes {
   const hash = digest(canonicalText(withStackLabels(body, rules)));
-  // `createdHash` prefers the manifest's digest to its body: generated values differ after a
-  // restart, and the stored hash must not reveal secrets.
+  // `createdHash` is stored, so it uses the manifest's digest if there is one. The body may hold
+  // secrets, or generated values that differ after the agent restarts.
   return { hash, createdHash: manifestDigest === undefined ? hash : digest(manifestDigest) };
 }
 
@@ -72,6 +72,7 @@ function toDesiredObject(
   revision: string,
   hashes: Hashes,
 ): DesiredObject {
+  // The implicit Namespace of `createNamespace` belongs to no stack, so it is not labelled.
   const body =
     manifest.isImplicit === true
       ? manifest.body
@@ -151,8 +152,8 @@ export function withRestartMarks(
   const marksText = formatMarks(marks);
   if (marksText === "") return desired;
   const body = withMarks(desired.body, marks, template);
-  function addMarks(other: JsonObject): JsonObject {
-    return other === desired.body ? body : withMarks(other, marks, template);
+  function addMarks(unmarked: JsonObject): JsonObject {
+    return unmarked === desired.body ? body : withMarks(unmarked, marks, template);
   }
   return {
     ...desired,
@@ -186,7 +187,8 @@ interface DataObject {
 
 /**
  * The field managers that wrote the data of a Secret or ConfigMap while its manifest in Git had none. Once
- * Git sets a key, their keys would look like drift, so that apply records their names on the object.
+ * Git sets a key, their keys would look like drift. To prevent that, the apply that first sets a
+ * key records their names on the object.
  */
 export function findDataWriters(
   { live, manifestBody, applied }: DataObject,

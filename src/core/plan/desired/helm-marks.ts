@@ -3,8 +3,8 @@ import type { StackRules } from "../model/snapshot.ts";
 import { withMetadata } from "./desired-object.ts";
 
 /**
- * Adds the label and annotations that Helm sets on the main objects of a release. Without them,
- * helm-controller may refuse to adopt an object that Lockstep has created.
+ * Adds the label and annotations that Helm sets on a release's objects, other than hooks and
+ * `crds/`. Without them, helm-controller may refuse to adopt an object that Lockstep has created.
  *
  * @see https://github.com/helm/helm/blob/v4.2.0/pkg/action/validate.go
  */

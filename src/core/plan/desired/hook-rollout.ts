@@ -70,6 +70,7 @@ export function findGatedEdges(
 ): readonly Edge[] {
   if (order === undefined) return edges.filter((edge) => !edge.informational);
   const hookEdges = mergeEdges(findHookEdges(order, (key) => unfinished.has(key)));
+  // A hook edge with an `exists` gate adds nothing if the two objects already have a gated edge.
   const existingPairs = new Set(
     hookEdges.length === 0 ? [] : order.edges.filter((edge) => !edge.informational).map(edgeKey),
   );
@@ -162,6 +163,7 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
   }
 }
 
+/** When the task's delete policy or TTL removes it. 0 means at once. */
 function findDeleteTime({ manifest, live }: ObjectState, run: Run): number | undefined {
   if (!belongsToRun(live, run)) return undefined;
   if (manifest.hook?.deleteWhen[run.status === "complete" ? "complete" : "failed"] === true) {
@@ -175,8 +177,8 @@ function findDeleteTime({ manifest, live }: ObjectState, run: Run): number | und
 interface SupportContext {
   readonly state: HookState;
   /**
-   * A rollback runs no hook Job or Pod. Support hooks are not deleted meanwhile, because a Job or Pod of the
-   * commit that is rolled back may still need them.
+   * The rollout is a rollback, which runs no hook Job or Pod. Support hooks are not deleted
+   * meanwhile, because a Job or Pod of the commit that is rolled back may still need them.
    */
   readonly isSkippingHooks: boolean;
   readonly hasUnfinishedTask: boolean;

@@ -75,8 +75,9 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
 }
 
 /**
- * The hook state to record for a revision without hooks. An empty record shows that the stack once had
- * hooks. A chart may render its install hooks only for an install, and a reinstall must still run them.
+ * The hook state to record for a revision without hooks. A record without runs is kept, to show
+ * that the stack once had hooks. That matters because a chart may render its install hooks only
+ * for an install, and a reinstall must still run them.
  */
 export function findStateWithoutHooks(
   snapshot: Snapshot,
@@ -241,6 +242,7 @@ function isMain({ manifest: { hook, isImplicit, rendering } }: ObjectState): boo
   return hook === undefined && isImplicit !== true && rendering?.isChartCrd !== true;
 }
 
+/** Whether the live object has the rendered values, apart from our `part-of` label. */
 function isLiveAsRendered({ live, wanted }: ObjectState): boolean {
   const body = setField(wanted.expected, ["metadata", "labels", CONTROL_KEYS.partOf], null);
   return live !== undefined && isStoredAs(body, live);
@@ -279,9 +281,9 @@ function continuesInstall(
   return recordedState?.operation === "install" || lastRun.continuesInstall === true;
 }
 
-/** Without recorded state, a task that was already applied for this content counts as its run. */
+/** Without recorded state, a task that was already applied for this content counts as `run`. */
 function reuseAppliedTask(run: Run, item: ObjectState, { states, snapshot }: RunInputs): Run {
-  // `keyInGit` is set for a hook that Lockstep renamed.
+  // If Lockstep renamed the hook, the task was applied under its name in Git.
   const appliedItem = states.get(item.manifest.hook?.keyInGit ?? item.key) ?? item;
   const { lastApplied, live, jobOutcome } = appliedItem;
   const isFromActiveRevision =

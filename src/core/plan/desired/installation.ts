@@ -43,8 +43,8 @@ export function wasRemoved(snapshot: Snapshot): boolean {
 }
 
 /**
- * Looks for anything that is left of the stack: a main object, a hook, an orphan or a StatefulSet's
- * claim.
+ * Looks for anything that is left of the stack: a hook, another object in Git, an orphan or a
+ * StatefulSet's claim.
  */
 export function findRemoval(snapshot: Snapshot): Removal {
   const { desired, members, listFailed, listForbidden } = snapshot;
@@ -71,8 +71,9 @@ function queryFor({ id, apiVersion, isGeneratedClaim }: Candidate): Query {
 }
 
 /**
- * Returns a test for objects that show that the stack is installed. Namespaces and CRDs do not, nor do
- * cluster-scoped objects of a stack that has namespaced ones, because they outlive a namespace.
+ * Returns a test of whether an object is evidence that the stack is installed. If the stack has
+ * namespaced objects, only those are, because cluster-scoped ones outlive a deleted namespace.
+ * Otherwise every object is, except Namespaces and CRDs.
  */
 function buildInstallFilter({ desired }: Snapshot): (id: ObjectId) => boolean {
   const hasNamespacedObjects = desired.manifests.some(
@@ -102,9 +103,9 @@ export function isCreatable(manifest: Manifest, { rules }: Snapshot): boolean {
 }
 
 /**
- * Whether Lockstep has applied a main object that should still exist. Jobs and Pods prove nothing,
- * because they may be deleted when they finish. A stack without hooks needs two such objects, because the
- * deletion of its only object is ordinary drift.
+ * Whether Lockstep has applied a non-hook object that should still exist. Jobs and Pods prove
+ * nothing, because they may be deleted when they finish. A stack without hooks needs two such
+ * objects in Git, because the deletion of its only object is ordinary drift.
  */
 function wasInstalled(
   manifests: readonly Manifest[],
@@ -166,7 +167,7 @@ function findPresence(
       return "present";
     case "absent":
       return snapshot.freshlyRead.has(key) ? "gone" : "unread";
-    // The server may only have stopped serving this version of the kind.
+    // An applied object may still exist, because the server may have dropped only this API version.
     case "not-served":
       return !hasBeenApplied(key, snapshot) || isCrdGone(id, snapshot) ? "gone" : "present";
     case "unreadable":

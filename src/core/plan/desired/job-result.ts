@@ -102,7 +102,7 @@ export function isPlainJob({ id, hook }: Manifest): boolean {
  * for another manifest. The hashes of the two stacks differ, because they cover the stack's labels.
  */
 export function translateJobResult(
-  end: JobResult,
+  result: JobResult,
   manifest: Manifest,
   { from, to, digest }: Readonly<Record<"from" | "to", StackRules> & { digest: Digest }>,
 ): JobResult | undefined {
@@ -110,7 +110,7 @@ export function translateJobResult(
     const { createdHash } = hashBody(manifest.body, manifest.digest, rules, digest);
     return createdHash.slice(0, HASH_LENGTH);
   }
-  return end.desiredHash === hashFor(from) ? { ...end, desiredHash: hashFor(to) } : undefined;
+  return result.desiredHash === hashFor(from) ? { ...result, desiredHash: hashFor(to) } : undefined;
 }
 
 function outcomeOf(job: JsonObject): JobResult["outcome"] | undefined {

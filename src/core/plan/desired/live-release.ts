@@ -51,9 +51,10 @@ export function isReleaseLive(snapshot: Snapshot): boolean {
 }
 
 /**
- * Updates the response to a Helm `lookup` of one of the release's own Secrets or ConfigMaps with the values
- * that someone has edited since, such as a rotated password. Only values that the chart copied unchanged from
- * the response are updated, so the stack's own writes never count as edits.
+ * Updates an earlier response to a Helm `lookup` of one of the release's own Secrets or ConfigMaps.
+ * It takes the values that someone has edited since, such as a rotated password. Only values that
+ * the chart copied unchanged from the response are updated, so the stack's own writes never count
+ * as edits.
  */
 export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
   const [lookedUp] = lookup.objects;

@@ -58,7 +58,10 @@ export type LastApplied =
   /** Lockstep never applied it, or it is absent and has no history. */
   | { readonly kind: "none" }
   | { readonly kind: "known"; readonly desired: DesiredObject }
-  /** The applied commit is not available, was read at another path, or has the object in another API version. */
+  /**
+   * The applied manifest is unavailable: its commit is gone, or it had another `source.path`, API
+   * version or inputs.
+   */
   | { readonly kind: "lost"; readonly revision: string }
   /** The repository is unreachable, and the applied commit may be newer than the active revision. */
   | { readonly kind: "unreachable"; readonly revision: string };
@@ -91,6 +94,7 @@ export interface ObjectState {
   /** The desired state, built from the manifest in the active revision. */
   readonly wanted: DesiredObject;
   readonly lastApplied: LastApplied;
+  /** The fields that are left to a controller or ignored by a rule. */
   readonly unmanaged: UnmanagedPaths;
   /** Warnings about unmanaged paths and shared CRDs. */
   readonly warnings: DesiredWithoutUnmanaged["warnings"];
@@ -122,8 +126,8 @@ export interface RestartState {
   /** The changed sources whose new content is already in the cluster. */
   readonly observedSources: readonly ObjectId[];
   /**
-   * Sources that were absent and that a list by label would not show. They are read before the pods
-   * are replaced.
+   * Sources that are recorded as absent, but may since have been created without the label that the
+   * watch needs. They are read by name before the pods are replaced.
    */
   readonly missingSources: readonly ObjectId[];
   /** Sources whose content this pass changes. The restart follows in a later pass. */
@@ -332,8 +336,8 @@ function buildDesiredObjects(
 }
 
 /**
- * The edits that the watch observed, if it delivered this resourceVersion. A fresh read may be
- * newer.
+ * The edits that the watch observed. Empty if the watch is not at the live object's
+ * resourceVersion, which happens when a fresh read is newer.
  */
 function findWatchedEdits(
   key: ObjectKey,
@@ -369,9 +373,9 @@ export function needsApply(
 }
 
 /**
- * Whether a live object is treated like one outside the stack, because mode `create-only` or `off`
- * never updates it, or it is a shared CRD that is left alone or the Namespace of `createNamespace`.
- * Gates use its live state, and do not wait for its pending change.
+ * Whether a live object is treated like one outside the stack, because Lockstep never updates it.
+ * That applies in mode `create-only` or `off`, to a read-only shared CRD, and to the Namespace of
+ * `createNamespace`. Gates use its live state, and do not wait for its pending change.
  */
 export function isTreatedAsExternal({
   manifest,

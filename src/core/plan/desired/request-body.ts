@@ -14,8 +14,9 @@ import type { DesiredObject } from "./desired-object.ts";
 import type { ObjectState } from "./object-state.ts";
 
 /**
- * The body of a dry-run apply. For an absent object it includes the unmanaged paths. Unmanaged paths that we
- * still own get their live values, because omitting them would remove them.
+ * The body of a dry-run apply. It normally omits the unmanaged paths (fields that are left to
+ * others), but includes them for an absent object. If we still own some, they get their live
+ * values, because omitting them would remove them.
  */
 export function dryRunBody(
   item: Pick<ObjectState, "live" | "ownsUnmanagedPaths">,

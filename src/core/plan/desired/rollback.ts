@@ -10,8 +10,9 @@ import { asJobResult, isPlainJob } from "./job-result.ts";
 import type { ObjectState } from "./object-state.ts";
 
 /**
- * Drops the changes that a rollback does not make. A Job has already run for the commit that the
- * stack returns to. A claim cannot shrink, and an older CRD makes the API server drop stored fields.
+ * Drops the changes that a rollback must not make. It does not run a Job, which has already run for
+ * the commit that the stack returns to. It also leaves storage alone: a claim cannot shrink, and an
+ * older CRD makes the API server drop stored fields.
  */
 export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): ObjectState {
   if (!item.isPending || snapshot.isRollback !== true || item.isOwnedByOther) return item;

@@ -1,6 +1,7 @@
 // An object's revision annotation does not say which files of that commit it came from. After a change of
 // `source.path`, the new files would pass for the last applied state, and be applied as a revert, without gates.
-// So a stack that has left its first path names the current one on each object that it applies.
+// So once a stack's path differs from its first one, each applied object gets an annotation with
+// the current path.
 
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
@@ -24,7 +25,10 @@ export function wasAppliedFromOtherPath(
   );
 }
 
-/** Adds the annotation without changing the hash. A manifest with a digest is identified by that instead. */
+/**
+ * Adds the annotation without changing the hash. A manifest with a digest needs none, because the
+ * digest already identifies its content.
+ */
 export function withSourcePath(
   desired: DesiredObject,
   { digest, isImplicit }: Manifest,

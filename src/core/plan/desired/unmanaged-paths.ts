@@ -20,7 +20,10 @@ import {
 } from "./desired-object.ts";
 import { withHelmMarks } from "./helm-marks.ts";
 
-/** A desired object without its unmanaged paths, and the warnings about them. */
+/**
+ * A desired object without its unmanaged paths, and the warnings about them. A path is unmanaged if
+ * a controller sets it, such as an autoscaler, or if an `ignore` rule covers it.
+ */
 export interface DesiredWithoutUnmanaged {
   readonly desired: DesiredObject;
   readonly warnings: readonly Warning[];
@@ -54,7 +57,8 @@ export function withoutUnmanagedPaths(
   }
 
   const entries = live === undefined ? [] : readManagerEntries(live).entries;
-  // `copied` paths stay in the body, where `withLiveValues` sets them to their live values.
+  // An apply cannot omit `copied` paths. They stay in the body, where `withLiveValues` sets them to
+  // their live values.
   const options = {
     unmanaged: unmanaged.paths.filter(({ kind }) => kind !== "copied"),
     shape: shapeOf(entries.map(({ fields }) => fields)),

@@ -165,7 +165,7 @@ function findFormerlyOwned(
   return ownEntryOf(dryRunApplied, manager)?.fields ?? EMPTY_SET;
 }
 
-/** The API server's error for the last applied state, unless revertible drift may be its cause. */
+/** The error of dry-running the last applied state, unless revertible drift may be its cause. */
 function findBlockingError(
   result: VerificationResult,
   found: readonly FoundDrift[],
@@ -183,10 +183,12 @@ export function needsRevert({ category, isRevertible }: FoundDrift): boolean {
 }
 
 /**
- * Whether a difference is reported. A field that is missing from an object that was never applied is a pending
- * change, not a removal, and so are the schemas that a chart adds to a shared CRD. If our Apply entry is still
- * missing (`lost`) after our write, as when a proxy strips `managedFields`, that is ignored, because rewriting
- * would loop.
+ * Whether a difference is reported. All are, except:
+ *
+ * - A field that is missing from an object that was never applied. It is a pending change.
+ * - The schemas that a chart's first apply adds to a shared CRD, for the same reason.
+ * - Our Apply entry being missing (`lost`) even after our write, as when a proxy strips
+ *   `managedFields`. Writing again would loop.
  */
 function isReportable(
   { category, drift }: FoundDrift,
@@ -224,7 +226,7 @@ function verifyLiveObject(subject: DriftSubject): VerificationResult | PendingQu
 
 /**
  * Whether a custom resource lacks a field that we own. A real removal also ends our ownership, so
- * this suggests a watch event sent under the CRD's previous schema.
+ * this suggests that the cached object is incomplete: its watch used the CRD's previous schema.
  */
 function lacksOwnedField({ live, context }: DriftSubject): boolean {
   const ownEntry = isBuiltInKind(live)
@@ -308,9 +310,9 @@ function driftInput(
 }
 
 /**
- * Finds the drift, without server defaults. A foreign field is a default if a dry-run create of the desired
- * object has it too. Fields that are owned at another
- * API version can be transferred once the object was read at that version.
+ * Finds the drift, without server defaults. A foreign field is a default if a dry-run create of the
+ * desired object has it too. If fields are owned at another API version, this also reads the object
+ * at that version, so that they can be transferred.
  */
 function findConfirmedDrift(
   input: DriftInput,
@@ -318,6 +320,7 @@ function findConfirmedDrift(
 ): Pick<DriftDecision, "found" | "ignored" | "allowedPaths" | "byVersion"> | PendingQueries {
   const { item, live } = subject;
   const initialResult = findDrift(input);
+  // `serialization`: a client only wrote Git's value in another form, so nothing is reported.
   const reportedAllowances = initialResult.allowed.filter(({ by }) => by !== "serialization");
   const ignored = [...initialResult.ignored, ...reportedAllowances.map(({ drift }) => drift)];
   // The first sync applies all of Git, except values that a known operator manages.
@@ -436,7 +439,7 @@ export function chooseReceiptKind(
   drift: DriftDecision,
 ): Verification["receipt"] {
   const { history, manifest } = item;
-  // A hook Job or Pod has no drift, so no later process would verify it and keep its receipt.
+  // A hook Job or Pod is never checked for drift, so its receipt would never be used.
   if (manifest.hook?.isTask === true) return "none";
   const isPartlyOwned =
     drift.allowedPaths.length > 0 ||

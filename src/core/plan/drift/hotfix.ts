@@ -54,6 +54,7 @@ export function decideHotfix(
     ...NO_HOTFIX,
     ...(isNew ? { newRequest: request } : { hasUsedRequest: request !== undefined }),
   };
+  // `end` is when the hot-fix should end. A request without it ends the hot-fix at once.
   const hotfixState = isNew && request.end !== undefined ? "active" : objects?.get(item.key);
   if (hotfixState === undefined) return { hotfix: requestDecision, drift };
   const edits = drift.found.filter((each) => isEditByPerson(each, item, snapshot));

@@ -77,8 +77,8 @@ export function planRevert(
 }
 
 /**
- * Whether our Apply entry no longer owns the path, so that omitting it changes nothing. A changed
- * value that we still own was rewritten by a webhook, and omitting it would remove the field.
+ * Whether our Apply entry no longer owns the path, so that omitting it changes nothing. A change
+ * without a manager was made by a webhook. We still own that field, so omitting it would remove it.
  */
 function isNoLongerOwned({ drift }: FoundDrift): boolean {
   return drift.class === "removed" || (drift.class === "changed" && drift.manager !== "");
@@ -101,9 +101,10 @@ export function findUnenforcedPaths(
       const unmanagedPath = path === "" ? undefined : findUnmanaged(item.unmanaged.paths, path);
       if (unmanagedPath === undefined) {
         const field = { id: item.manifest.id, path };
-        const [rule, ...others] = managers.map((each) => findUnconditionalRule(each, field, rules));
-        // No rule allows removing a field or deleting the object.
-        const isAllowed = rule !== undefined && !others.includes(undefined) && !isDrifted;
+        const [rule, ...otherRules] = managers.map((each) => findUnconditionalRule(each, field, rules));
+        // No rule allows removing a field (which leaves `isDrifted` set) or deleting the object
+        // (the empty path).
+        const isAllowed = rule !== undefined && !otherRules.includes(undefined) && !isDrifted;
         return isAllowed && path !== "" ? [[path, describeAllowRule(rule)] as const] : [];
       }
       const { by, controllerOrRule } = unmanagedPath;

@@ -25,9 +25,7 @@ export interface FailedRollout {
   readonly records: readonly [RolloutRecord, ...RolloutRecord[]];
   readonly stalled: readonly Pick<ObjectStatus, "id" | "cause">[];
   readonly snapshot: Pick<Snapshot, "rollouts" | "members" | "rules" | "nowMs">;
-  /**
-   * A reason that forbids a rollback now. Reasons in the rollout history are checked separately.
-   */
+  /** Why a rollback is forbidden now. `findObstacle` adds the reasons in the rollout history. */
   readonly obstacle: string | undefined;
 }
 
@@ -140,8 +138,8 @@ function findObstacle(
 }
 
 /**
- * Finds the objects with data that the failed rollouts created. It compares creation times, which also finds
- * an object that a new chart version added.
+ * Finds the objects that hold data and were created by the failed rollouts. It goes by creation
+ * time, so it also finds an object that a new chart version added.
  */
 function findNewData(
   { rollouts, members, rules }: FailedRollout["snapshot"],
@@ -149,8 +147,10 @@ function findNewData(
   undone: readonly RolloutRecord[],
 ): UnresolvedFailure["newData"] {
   const startMs = Date.parse(undone.at(-1)?.start ?? "");
+  // Allow for clock skew, but do not reach back into the last good rollout.
   const earliestMs = Math.max(Date.parse(lastGood.end ?? lastGood.start), startMs - CLOCK_SKEW_MS);
-  // The API server rounds its times down to seconds.
+  // Include the whole second in which the first failed rollout began, because the API server rounds
+  // its times down to seconds.
   const sinceMs = Math.min(earliestMs, startMs - (startMs % 1_000));
   function wasCreatedByFailedRollouts(object: JsonObject): boolean {
     return Date.parse(textAt(object, "metadata", "creationTimestamp") ?? "") >= sinceMs;

@@ -31,9 +31,10 @@ export function restoreStallClock(
 }
 
 /**
- * Adds up the time for which each object is stalled, until it is ready. A crash loop is not stalled while its
- * container runs, so the time need not be continuous. An object that has missed its progress deadline is due
- * at once, because it has already waited for that deadline.
+ * Adds up the time for which each object is stalled, until it is ready. The time need not be
+ * continuous, because a crash-looping workload is not stalled while its container runs. An object
+ * that has missed its progress deadline triggers `onFailure` at once, because it has already waited
+ * for that deadline.
  *
  * @param unready The objects that are not ready.
  */

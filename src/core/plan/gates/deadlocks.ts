@@ -136,6 +136,7 @@ function waitsOf(key: ObjectKey, plan: ObjectPlan, context: PlanContext): readon
   }
   const { id } = plan.ref;
   const otherGateCount = plan.blockers.length - 1;
+  // A blocker has a `note` if Lockstep does not update its target, so no write would end that wait.
   return plan.blockers
     .filter(({ note, reason }) => note === undefined && reasonInfo(reason).endsBy === "write")
     .map(({ to, gate, origin, reason }) => {
@@ -152,9 +153,7 @@ function isHeldPermanently(plan: ObjectPlan): boolean {
   return isHeld && !mayNeedRevert;
 }
 
-/**
- * If so, only a write can change the version that the object runs.
- */
+/** Whether the object is absent or rolled out, so that only a write can change its version. */
 function isAbsentOrRolledOut({ key, manifest }: ObjectState, context: PlanContext): boolean {
   const isAbsent = context.snapshot.observations.get(key)?.kind === "absent";
   return isAbsent || isLiveRolledOut(manifest.id, context);
@@ -188,8 +187,9 @@ function isNeededInGit(id: ObjectId, dependentKey: ObjectKey, { edgesFrom }: Pla
 }
 
 /**
- * Whether a gate that waits for this target's change may open without that change. That happens once the
- * change is a downgrade that waits for its dependents, which requires a dependent that can still change.
+ * Whether a gate that waits for this target's change may open without that change. Gates stop
+ * waiting once the change counts as a downgrade that is held for the target's dependents. That can
+ * only come about if one of those dependents can still change.
  *
  * @param stuck Objects for which no write is expected.
  */

@@ -21,7 +21,7 @@ import { type ExternalLookup, findExternal } from "./external.ts";
 /** The write whose gates are checked. */
 export type GatedWrite = Pick<SkewWrite, "kind" | "body" | "isRecreate">;
 
-/** The edges of one write, resolved and evaluated. */
+/** The dependency edges of one write, resolved and evaluated. */
 export interface WriteEdges {
   readonly self: EdgeEndpoint;
   readonly targets: readonly ResolvedEdge[];
@@ -165,8 +165,9 @@ function withUnknownVersionPolicy({ snapshot }: PlanContext, edge: Edge): Edge {
 }
 
 /**
- * Edges to what is still rolling out in earlier sync waves. The graph joins neighbouring waves only, so without these a change
- * would overtake wave 0 whenever wave 1 has nothing to do.
+ * Edges to the objects that are still rolling out in earlier sync waves. The graph joins only
+ * neighbouring waves, so without these a change in wave 2 would overtake wave 0 whenever wave 1 has
+ * nothing to do.
  */
 function findEarlierWaveEdges(
   { key, manifest }: ObjectState,
@@ -194,6 +195,7 @@ function findEarlierWaveEdges(
     .filter((edge) => !waves.overridden.has(edgeKey(edge)));
 }
 
+/** The object's sync wave if it is not ready or is about to be written; otherwise `false`. */
 function waveIfUnsettled(
   { ref, phase, step }: ObjectPlan,
   { graph }: Pick<DesiredState, "graph">,

@@ -9,8 +9,9 @@ import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 
 /**
- * Finds the targets of `lockstep` gates whose change would leave them without a valid version. The downgrade
- * rule holds such a change while a dependent has a version, and every change of that dependent waits for it.
+ * Finds the targets of `lockstep` gates whose change would leave them without a valid version. That
+ * is a deadlock: the change may be a downgrade, so it is held while a dependent has a version, and
+ * every change of that dependent waits for the target.
  */
 export function findInvalidVersionHolds(
   context: PlanContext,
@@ -39,7 +40,10 @@ function isHeldWithoutVersion({ blockers, version }: ObjectPlan): boolean {
   );
 }
 
-/** Only an edge in Git counts. One that Git has removed ends when the dependent is applied or pruned. */
+/**
+ * Whether the object has a valid live version, and a `lockstep` gate to the target in Git. A gate
+ * that Git has removed does not count, because it ends when the dependent is applied or pruned.
+ */
 function isVersionedDependent(key: ObjectKey, targetKey: ObjectKey, context: PlanContext): boolean {
   const live = context.states.get(key)?.live;
   const hasEdge = (context.edgesFrom.get(key) ?? []).some(

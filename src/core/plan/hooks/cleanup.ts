@@ -10,7 +10,10 @@ import { DELETE_HASH, type OrphanPlan } from "../model/plan.ts";
 import { findLive } from "../model/snapshot.ts";
 import { findDeleteProtection } from "../policy/keep.ts";
 
-/** The deletes that delete policies and TTLs ask for. They bypass the prune limit, because Git still has the objects. */
+/**
+ * Plans the deletes of finished hooks, as their delete policies and TTLs require. These bypass the
+ * prune limit, because Git still has the objects.
+ */
 export function planHookDeletes(context: PlanContext): readonly OrphanPlan[] {
   const { nowMs } = context.snapshot;
   return listHooks(context).flatMap((item): OrphanPlan[] => {

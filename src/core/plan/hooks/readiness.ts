@@ -9,9 +9,10 @@ import type { Condition } from "../model/plan.ts";
 const NO_PROGRESS_WAIT_MS = 30_000;
 
 /**
- * Lets a Helm post hook start before main objects are ready: at once with `helm.wait: false`, and during an
- * install once those objects stop making progress. Helm does not wait by default, so a chart's pods may need
- * the hook to become ready. The objects must still have been applied.
+ * Lets a Helm post hook start before the chart's other objects are ready: at once with
+ * `helm.wait: false`, and during an install once those objects stop making progress. Helm does not
+ * wait by default, so a chart's pods may become ready only after the hook has run. The hook still
+ * waits until the objects are applied.
  */
 export function withoutReadinessWaits(
   item: ObjectState,

@@ -46,6 +46,7 @@ export interface HotfixClock {
   readonly leadingSinceMs: number;
 }
 
+/** When the hot-fix expires. A merge extends it, to leave time for applying the merged commit. */
 function expiryMsOf({ mergedAtMs, untilMs }: HotfixRecord): number {
   return mergedAtMs === undefined ? untilMs : mergedAtMs + HOTFIX_MS_MAX;
 }
@@ -122,6 +123,7 @@ function withPullRequestIntent(record: HotfixRecord, nowMs: number): HotfixRecor
   return needsPullRequest && !isPullRequestEmpty ? record : { ...record, isWithdrawn: true };
 }
 
+/** Updates the record with the state of its pull request, as read from the forge. */
 function withPullRequest(
   record: HotfixRecord,
   { pullRequest, isCloseConfirmed }: HotfixObservation,
@@ -137,6 +139,7 @@ function withPullRequest(
   if (pullRequest.state === "merged") {
     return { ...withFinishedPullRequest, mergedAtMs: record.mergedAtMs ?? nowMs };
   }
+  // `isWithdrawn`: Lockstep closed the pull request itself. If a user closed it, the hot-fix ends.
   if (record.isWithdrawn !== true) {
     return { ...withFinishedPullRequest, end: { atMs: nowMs, why: "closed" } };
   }
@@ -201,7 +204,7 @@ function commonFieldsOf({
   return { id, reason, since: formatTime(sinceMs), ...(pullRequest && { pullRequest }) };
 }
 
-/** Replaces the hot-fixes of a status. A stack with a live edit differs from Git. */
+/** Replaces the hot-fixes of a status. A stack is not in sync while a hot-fix has live edits. */
 export function withHotfixes(status: StackStatus, fields: HotfixFields): StackStatus {
   if (
     (status.hotfixes ?? status.endedHotfixes ?? fields.hotfixes ?? fields.endedHotfixes) ===

@@ -37,7 +37,7 @@ export type HotfixRecord = Readonly<z.output<typeof recordSchema>>;
 /** The value of the key `hotfixes` in the state ConfigMap. Both fields are sorted oldest first. */
 export interface StoredHotfixes {
   readonly records: readonly HotfixRecord[];
-  /** The hot-fix annotations that were acted on: the time that each one names, by its fingerprint. */
+  /** The hot-fix annotations that were acted on: when each one was written, by its fingerprint. */
   readonly requests: ReadonlyMap<string, string>;
 }
 
@@ -127,6 +127,7 @@ export function applyAnnotation(
       ? applyRequest(stored, { ...request, end: { atMs } }, nowMs)
       : resultAsRequested;
   const requests = new Map(stored.requests);
+  // Delete first, so that the request moves to the end of the map as the newest one.
   requests.delete(request.fingerprint);
   requests.set(request.fingerprint, request.at);
   return { records: "refusal" in result ? stored.records : result.records, requests };

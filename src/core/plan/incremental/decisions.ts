@@ -38,7 +38,7 @@ export class DecisionTable {
   readonly #expiriesMs = new Map<Entry, number>();
   readonly #requests = new Map<Entry, Requests>();
   #inPlanningOrder: readonly Entry[] = [];
-  /** Indexed by rank: 1 while the object is queued to be decided, otherwise 0. */
+  /** Indexed by rank (position in planning order): 1 while the object is queued, otherwise 0. */
   #queue = new Uint8Array(0);
   #plans: readonly ObjectPlan[] = [];
 
@@ -67,7 +67,7 @@ export class DecisionTable {
     }
   }
 
-  /** The objects whose timer has ended, and those still undecided, whose timers are unknown. */
+  /** The objects whose plan has expired, and the undecided ones, whose expiry is not known yet. */
   findExpired(nowMs: number): readonly Entry[] {
     const expired = [...this.#dirty];
     for (const [entry, expiryMs] of this.#expiriesMs) if (expiryMs <= nowMs) expired.push(entry);
@@ -146,9 +146,11 @@ export class DecisionTable {
       entry,
       hasNewHistory || this.#requests.has(entry) || isActive(plan),
     );
-    // These plans are recomputed whenever time passes. A history update may contain the current
-    // time, a hook's `requeueAtMs` may show only its delete time, a failed list is retried 30 s from now,
-    // and a hot-fix annotation is valid only before the time that it names.
+    // These plans depend on the current time, so they are recomputed whenever time passes:
+    // - A history update may contain the current time.
+    // - A hook's `requeueAtMs` may hold its delete time, and so hide another timer.
+    // - A hot-fix annotation is valid only before the time that it names.
+    // - A failed list is retried 30 s from now.
     const live = entry.stateWithRestarts?.live;
     const dependsOnNow =
       hasNewHistory ||

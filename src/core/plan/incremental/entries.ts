@@ -17,7 +17,7 @@ export interface Entry {
   tier: number;
   /** Position in planning order. */
   rank: number;
-  /** The manifest at the revision that the live object was applied from, kept when a newer revision became active. */
+  /** The manifest that the live object was applied from, kept after a newer revision arrived. */
   retainedManifest: { readonly revision: string; readonly manifest: Manifest } | undefined;
   /** The state as built from the snapshot. */
   initialState: ObjectState | undefined;
@@ -137,6 +137,7 @@ export class Entries {
     return entry;
   }
 
+  /** Sets the new planning order. @returns The entries that Git no longer has. */
   #reorder(inManifestOrder: readonly Entry[]): readonly Entry[] {
     for (const entry of this.#inManifestOrder) entry.rank = -1;
     this.#inPlanningOrder = inManifestOrder.toSorted(
@@ -152,7 +153,10 @@ export class Entries {
     return removed;
   }
 
-  /** @returns The objects that the new revision affects even if their manifests are the same. */
+  /**
+   * Retains the manifests of the objects that were applied from the previous revision.
+   * @returns The objects that the new revision affects even if their manifests are the same.
+   */
   #findAffectedByRevisionChange(before: DesiredState, snapshot: Snapshot): ObjectKey[] {
     const { revision } = before;
     const changed = [...findGraphChanges(before.graph, snapshot.desired.graph)].flatMap(

@@ -93,8 +93,8 @@ export class StateTable {
   }
 
   /**
-   * Rebuilds a state that still names an earlier revision, before the object is replanned. A commit
-   * does not rebuild the states of objects that it leaves unchanged.
+   * Rebuilds a state that still names an earlier revision, before the object is replanned. Such
+   * states exist because a commit rebuilds only those of the objects that it affects.
    */
   refreshRevision(entry: Entry): void {
     if (entry.initialState?.wanted.revision !== this.#desired?.revision) this.#rebuildState(entry);

@@ -43,7 +43,7 @@ export class ReadLog {
   }
 }
 
-/** An index from each input to the readers that depend on it. */
+/** An index from each input to its readers: the computations that must run again if it changes. */
 export class Readers<Reader> {
   readonly #byInput = new Index<Reader, Input>();
   readonly #inputs = new Map<Reader, readonly Input[]>();

@@ -25,8 +25,8 @@ interface Result<Value> {
 export const BEFORE_ALL = -1;
 
 /**
- * A `Selection` that is never read only collects stale keys. It is dropped once they exceed the size of the
- * stack by this many.
+ * A `Selection` that is no longer read would collect stale keys without limit. It is dropped once
+ * they outnumber the stack's objects by this many.
  */
 const STALE_KEYS_MAX = 1_000;
 
@@ -289,6 +289,7 @@ class PlanGroups {
   }
 
   find(beforeWave: number): readonly Entry[] {
+    // The group `true` has no sync wave. It converts to 1, which is below the default `Infinity`.
     return [...this.#groups].flatMap(([group, entries]) =>
       Number(group) < beforeWave ? Array.from(entries) : [],
     );

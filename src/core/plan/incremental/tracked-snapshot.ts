@@ -216,6 +216,7 @@ function fieldsOf(snapshot: Snapshot): readonly (keyof Snapshot)[] {
   return Object.keys(snapshot).filter((field): field is keyof Snapshot => field in snapshot);
 }
 
+/** The part of a field that is compared by value, because it is not tracked by object key. */
 function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
   if (field === "sources") return { ...snapshot.sources, watched: undefined, read: undefined };
   return snapshot[field];

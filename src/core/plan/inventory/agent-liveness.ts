@@ -46,7 +46,10 @@ export function assessAgentLiveness({
   }
 }
 
-/** How long a new leader's first pass may take. That pass writes nothing if the status is still true. */
+/**
+ * How long a new leader's first pass may take. That pass writes nothing if the status is still
+ * correct, so after this time the status is assumed to have been checked.
+ */
 const FIRST_PASS_MS = 120_000;
 
 /**

@@ -13,7 +13,8 @@ const RECEIPT_LENGTH = 10;
 const RECEIPTS_MAX = 50_000;
 
 /**
- * Records that a dry run found a live object with these owned values to match this desired state.
+ * Records that a dry run found no drift between a live object and its desired state. `ownedDigest`
+ * identifies the live values that Lockstep owned at that time.
  */
 export interface Verification {
   readonly uid: string;
@@ -28,8 +29,9 @@ export interface Verification {
 export type ReceiptCheck = (verification: Verification) => boolean;
 
 /**
- * Short digests of verifications, stored so that a restart needs no dry run of an unchanged object. A receipt is derived from
- * the live values, so it stops matching when they change and never has to be revoked.
+ * A receipt is a short digest of a `Verification`. Receipts are stored, so that a restarted agent
+ * needs no dry run of an unchanged object. A receipt is derived from the live values, so it stops
+ * matching when they change and never has to be revoked.
  */
 export class Receipts {
   readonly #digest: Digest;
@@ -74,8 +76,8 @@ export class Receipts {
   /**
    * Returns a pure check against the restored receipts. The same function is returned until its
    * results can change.
-   * @param secret Keys the receipts of secret data, so that they cannot be used to test guesses.
-   * Without it, such objects get no receipt.
+   * @param secret Salts the receipts of objects with secret values, so that a receipt cannot be
+   * used to guess those values. Without it, such objects get no receipt.
    */
   createCheck(secret: string | undefined): ReceiptCheck {
     if (secret !== this.#secret) {

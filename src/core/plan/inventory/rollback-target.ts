@@ -57,9 +57,8 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   if (newest === undefined) {
     return refuse("no-earlier-commit", `stack ${stack} has no recorded rollout to return to`);
   }
-  // `from` is the revision that is rolled back.
-  // A second rollback keeps the `from` of the first, because a rollback ends when a new commit differs from
-  // `from`.
+  // `from` is the revision that is rolled back. A rollback ends when a new commit differs from it,
+  // so a second rollback keeps the `from` of the first.
   const from = current === undefined ? newest : revisionOf(current.from, current.fromInputs);
   const target =
     to === undefined
@@ -90,8 +89,9 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
 }
 
 /**
- * Why a stack cannot return to `target` by itself. A rollback renders the old commit with the current
- * namespace and path, so after a move it would apply what no commit declared, and prune what `target` ran.
+ * Why a stack cannot be rolled back automatically if its namespace or path has changed since
+ * `target`. A rollback renders the old commit with the current namespace and path. It would apply
+ * objects that no commit declared, and prune those that `target` had deployed.
  */
 export function explainMove({
   target,

@@ -104,6 +104,7 @@ function parseLine(line: string): RolloutRecord | undefined {
   // A cheap check first: schema validation is slow, and a corrupt history file may have a million lines.
   if (!line.includes('"outcome"')) return undefined;
   const record = rolloutRecordSchema.safeParse(parseJson(line)).data;
-  // `Date`, which sorts and formats the records, rejects the leap second that `parseTime` accepts.
+  // Both parsers must accept `start`. Records are sorted and formatted with `Date`, which rejects a
+  // leap second that `parseTime` accepts.
   return record && parseTime(record.start) === Date.parse(record.start) ? record : undefined;
 }

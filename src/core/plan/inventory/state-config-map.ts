@@ -49,7 +49,7 @@ export interface StoredState {
   readonly endedJobs: ReadonlyMap<string, JobResult>;
   /** The revert history, from `renderFights`. It is empty if there is none. */
   readonly fights: string;
-  /** The changes proposed in the pull request, serialized. It is empty if there are none. */
+  /** The live changes that a pull request proposes for Git, serialized. Empty if there are none. */
   readonly offers: string;
   /** The entries not yet pushed to the report branch, serialized. It is empty if there are none. */
   readonly queue: string;
@@ -187,7 +187,7 @@ function pickOptionalTexts(
 /** The size limit for values. A ConfigMap holds 1 MiB, and the rest is left for its keys. */
 const DATA_BYTES_MAX = 1_000_000;
 
-/** Adds as many receipts as still fit. They only save requests, so all other data comes first. */
+/** Adds as many `receipts` as still fit. They only save dry runs, so all other data comes first. */
 function withReceipts(text: string, data: JsonObject): JsonObject {
   const sizes = Object.values(data).map((each) => (typeof each === "string" ? utf8Size(each) : 0));
   const receipts = fitReceipts(
@@ -253,12 +253,12 @@ function splitList(text: string | undefined): readonly string[] {
 }
 
 /** The maximum number of stored Job outcomes. A Job beyond the limit may run again after its TTL deletes it. */
-const JOB_ENDS_MAX = 1_000;
+const JOB_RESULTS_MAX = 1_000;
 
 /** One line for each Job: `Job.batch/shop/migrate complete 0123456789abcdef`. */
-function renderJobResults(ends: ReadonlyMap<string, JobResult>): string {
-  return [...ends]
-    .slice(0, JOB_ENDS_MAX)
+function renderJobResults(results: ReadonlyMap<string, JobResult>): string {
+  return [...results]
+    .slice(0, JOB_RESULTS_MAX)
     .map(([key, { outcome, desiredHash }]) => `${key} ${outcome} ${desiredHash}`)
     .toSorted()
     .join("\n");
@@ -266,15 +266,15 @@ function renderJobResults(ends: ReadonlyMap<string, JobResult>): string {
 
 /** Parses the stored Job outcomes. Users can edit the ConfigMap, so invalid lines are skipped. */
 function readJobResults(text: string): ReadonlyMap<string, JobResult> {
-  const ends = text.split("\n").flatMap((line): [string, JobResult][] => {
-    const [, key = "", outcome, desiredHash = ""] = JOB_END_LINE.exec(line) ?? [];
+  const results = text.split("\n").flatMap((line): [string, JobResult][] => {
+    const [, key = "", outcome, desiredHash = ""] = JOB_RESULT_LINE.exec(line) ?? [];
     if (outcome !== "complete" && outcome !== "failed") return [];
     return [[key, { outcome, desiredHash }]];
   });
-  return new Map(ends.slice(0, JOB_ENDS_MAX));
+  return new Map(results.slice(0, JOB_RESULTS_MAX));
 }
 
-const JOB_END_LINE = /^(\S+) (complete|failed) ([0-9a-f]{16})$/;
+const JOB_RESULT_LINE = /^(\S+) (complete|failed) ([0-9a-f]{16})$/;
 
 /** The commit trailer that confirms a prune above the limit: `Lockstep-Confirm-Prune: shop`. */
 export const PRUNE_TRAILER = "Lockstep-Confirm-Prune";
@@ -360,8 +360,8 @@ export function isSameStoredState(a: StoredState, b: StoredState): boolean {
     dequal(a.keptSecrets, b.keptSecrets) &&
     dequal(a.child, b.child) &&
     dequal(a.endedJobs, b.endedJobs) &&
-    TEXT_FIELDS.every((text) => a[text] === b[text]) &&
-    OPTIONAL_TEXT_KEYS.every((text) => (a[text] ?? "") === (b[text] ?? "")) &&
+    TEXT_FIELDS.every((key) => a[key] === b[key]) &&
+    OPTIONAL_TEXT_KEYS.every((key) => (a[key] ?? "") === (b[key] ?? "")) &&
     isSameStatusText(a.status, b.status) &&
     isWithinScope(a.scope, b.scope) &&
     isWithinScope(b.scope, a.scope)

@@ -10,7 +10,7 @@ const failureSchema = rolloutRecordSchema
     content: z.string(),
     /** The last good commit. Absent if the history has none. */
     good: z.string().exactOptional(),
-    /** Set if only inputs have changed since the last good commit. */
+    /** Set if only settings, variables or chart versions changed since the last good commit. */
     isInputsOnly: z.literal(true).exactOptional(),
     stalled: z.array(z.object({ id: z.string(), reason: z.string(), message: z.string() })),
     /** Set if a hook has started since the last good rollout. */

@@ -23,10 +23,11 @@ const fightSchema = z.object({
   firstMs: timeSchema,
   lastMs: timeSchema,
   recentMs: z.array(timeSchema).max(1_000),
-  /** The stored name of `delayedCount`: the reverts since the budget ran out. */
+  /** The stored name of `delayedCount`: the reverts since the revert budget ran out. */
   slowed: count.exactOptional(),
   /** The stored name of `hasExhaustedBudget`. */
   hasSpent: z.boolean(),
+  /** Reverts continue even after the budget has run out. */
   isNeverStopped: z.boolean(),
   /** The stored name of `isDrifted`. */
   isTaken: z.boolean(),

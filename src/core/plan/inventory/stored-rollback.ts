@@ -2,8 +2,9 @@ import { z } from "zod";
 import { rollbackSchema } from "../../report/documents/incident-status.ts";
 
 /**
- * A change of inputs can end a rollback. This records the newest commit's inputs as of the leader's last check
- * that did not end it. No field reveals a secret.
+ * A change of a stack's inputs (settings, variables and chart versions) can end a rollback. To
+ * detect one, the leader compares the newest commit's inputs with this baseline, which it recorded
+ * at its last check. No field reveals a secret.
  */
 const baselineSchema = z.object({
   inputs: z.string(),
@@ -30,8 +31,8 @@ const storedRollbackSchema = rollbackSchema.omit({ inheritedFrom: true }).extend
       inputs: z.string().exactOptional(),
       baseline: baselineSchema.exactOptional(),
       /**
-       * Whether the newest commit would end the rollback, but a window holds it. Absent until that commit
-       * has been compared with `from`.
+       * Whether the newest commit would end the rollback, but a deployment window holds it. Absent
+       * until that commit has been compared with `from`.
        */
       isHeld: z.boolean().exactOptional(),
     })

@@ -61,7 +61,10 @@ function withoutWriteCount(text: string): string {
   return text.replace(/"writes":\d+/, "");
 }
 
-/** Twice the depth at which a drift's values are cut off. */
+/**
+ * The deepest nesting that is accepted. A valid status stays well below it, because the values in
+ * its drift entries are cut off at half this depth.
+ */
 const DEPTH_MAX = 64;
 
 /** Parses a stored status. Users can edit the ConfigMap, so invalid text counts as no status. */

@@ -8,8 +8,9 @@ export interface FamilyPrunes {
    * commit.
    */
   readonly confirmingStack: string;
-  /** The orphans of the other stacks that count towards the prune limit. */
+  /** The number of orphans in the other stacks that count towards the prune limit. */
   readonly otherOrphans: number;
+  /** The number of objects in the other stacks, for the percentage of the prune limit. */
   readonly otherMembers: number;
   /**
    * The name of a stack of the family that has not planned its commit yet. If set, the counts may be too low.

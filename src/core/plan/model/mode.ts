@@ -14,7 +14,10 @@ import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 export interface ChosenMode {
   readonly mode: Mode;
   readonly origin: "object" | "kind" | "stack";
-  /** The name of the other tool's label or annotation that sets the mode. */
+  /**
+   * For messages, what sets the mode in place of Lockstep's annotation: another tool's label or
+   * annotation, `apply.selfHeal: false`, or a rollback.
+   */
   readonly mark?: string;
 }
 
@@ -65,8 +68,8 @@ export function chooseMode(
   if (rules.mode === "off") return { mode: "off", origin: "stack" };
   if (objectMode !== undefined) {
     const mode = weakerOf(objectMode, rules.modeMax ?? "enforce");
-    // An annotated `enforce` above `modeMax` is ignored. A weakened `create-only` keeps the origin `object`,
-    // so that the object is never pruned later.
+    // If `modeMax` forbids an annotated `enforce`, the annotation is ignored. If it weakens
+    // `create-only`, the origin stays `object`, which keeps the object from being pruned later.
     if (mode === objectMode || objectMode !== "enforce") return { mode, origin: "object" };
   }
   const kindMode = rules.modes.get(kindKey(id));

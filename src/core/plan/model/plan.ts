@@ -25,7 +25,7 @@ import type { ObjectHistory, PodUser, WriteError } from "./snapshot.ts";
 export type Query =
   /** A fresh GET by name. */
   | { readonly type: "object"; readonly ref: ObjectRef }
-  /** A fresh LIST by name, for a kind that the generated roles only allow to list and watch. */
+  /** A fresh LIST by name, for a kind that the agent's generated roles let it list but not get. */
   | { readonly type: "listed-object"; readonly ref: ObjectRef }
   /** Whether another stack of the configuration now has the object in Git. */
   | { readonly type: "other-stacks"; readonly ref: ObjectRef }
@@ -80,7 +80,7 @@ export interface WriteStep {
    * - `change`: Git changed it.
    * - `revert`: back to the last applied state.
    * - `recreate`: a delete. A later pass creates the object.
-   * - `release`: gives up ownership of unmanaged paths, without an apply.
+   * - `release`: gives up ownership of fields that are left to others, without an apply.
    * - `restart`: a Secret or ConfigMap changed, and Git did not.
    * - `record`: stores the digests of a workload's Secrets and ConfigMaps, without a restart.
    */
@@ -89,7 +89,7 @@ export interface WriteStep {
   readonly isOnlyIfAbsent?: true;
   /** The body to apply, without uid and resourceVersion. */
   readonly desired: JsonObject;
-  /** The object as it should be after the apply: `desired` plus the live values at unmanaged paths. */
+  /** The expected result of the apply: `desired` plus the live values of fields left to others. */
   readonly expected: JsonObject;
   readonly desiredHash: string;
   readonly revision: string;
@@ -250,14 +250,19 @@ export interface OrphanPlan {
    */
   readonly movingTo?: string;
   /**
+   * Why the orphan stays, in the cases that need special handling:
+   *
    * - `possible-password`: a Secret that may hold the password of retained data. The agent records it.
-   * - `flux-or-argo-cd-object`: the agent releases it.
+   * - `flux-or-argo-cd-object`: it declares a child stack, so the agent releases it instead.
    * - `observed`: it is held, and is pruned once the stack is enforced again.
    */
   readonly keptAs?: "possible-password" | "flux-or-argo-cd-object" | "observed";
   /** The revision to confirm, if it waits for confirmation. */
   readonly confirm?: string;
-  /** Set with `confirm`: `reason` without its hint to run `lockstep sync --confirm-prune`. */
+  /**
+   * Set with `confirm`: the part of `reason` that asks for a confirming commit trailer, without the
+   * hint to run `lockstep sync --confirm-prune`.
+   */
   readonly trailerRequest?: string;
   /** The orphan has a deletion timestamp. */
   readonly terminating?: true;

@@ -62,7 +62,7 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly health: HealthRules;
   readonly versionPaths: VersionPaths;
   readonly autoscalers?: readonly AutoscalerEntry[] | undefined;
-  /** `apply.force`: every object may be recreated as if it had the annotation. */
+  /** `apply.force`: every object may be recreated, as with `lockstep.dev/recreate: allowed`. */
   readonly isForced?: boolean | undefined;
   /** `apply.selfHeal`. If `false`, drift is reported and not reverted. */
   readonly selfHeals?: boolean | undefined;
@@ -74,7 +74,7 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   /** The rules for coexisting with Flux or Argo CD. Set for a stack with `flux` or `argocd` in `children.from`,
    * and for all its descendants. */
   readonly tools?: ToolRules;
-  /** Why a stack that would otherwise write only observes: Flux or Argo CD still runs. */
+  /** The message for a stack that is limited to observing because Flux or Argo CD still runs. */
   readonly observeOnlyReason?: string;
   /** Set while Flux or Argo CD limits the stack to observing: why, and the modes that apply afterwards. */
   readonly modeOverride?: { readonly reason: string; readonly configuredModes: ModeRules };
@@ -107,7 +107,7 @@ export interface StackWait {
 /** Each list is built at its first use. There may be thousands of stacks, so an ordinary pass must not call `all`. */
 export interface OtherStackLists {
   readonly all: () => readonly OtherStack[];
-  /** Includes every stack with live objects that may refer to other objects, and may include more stacks. */
+  /** At least every stack whose live objects may refer to other objects. */
   readonly referring: () => readonly OtherStack[];
 }
 
@@ -154,7 +154,7 @@ export interface DesiredState {
   readonly graph: Graph;
   /** Objects with Argo CD's `Skip` hook, which are neither applied nor pruned. */
   readonly skipped?: ReadonlySet<ObjectKey>;
-  /** Whether the stack's path has a child's document or folder, and so is not empty. */
+  /** Whether the stack's path declares a child stack, and so does not count as empty. */
   readonly hasChildren?: boolean;
 }
 
@@ -408,7 +408,7 @@ export interface ObjectHistory {
    * Consecutive drift checks and writes that failed because another client wrote at the same time.
    */
   readonly conflictCount: number;
-  /** The manager named by an accepted revert request that is still on the object, or empty. */
+  /** The field manager named by an accepted revert annotation still on the object, or empty. */
   readonly acceptedRevertManager: string;
   /**
    * The fields that a revert transferred to us and has not removed yet, with their previous owners.
