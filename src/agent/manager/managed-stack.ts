@@ -145,6 +145,7 @@ export class ManagedStack {
       : webhooks.add(stack, () => previews?.refresh());
     try {
       await firstLeaseAttempt;
+      // If the stack's Lease has changed, stay on standby while another replica holds the old one.
       const { standbyEnded } = await yieldToEarlierLease(stack, leases, signal);
       const run = runStack(stack, {
         signal,
@@ -153,7 +154,7 @@ export class ManagedStack {
         slots: this.config.parent && registry.children.slotsOf(clock),
         onStatus(status, outcome) {
           onStatus(stack, status, outcome);
-          // A parent must stop reporting "in sync" when its child does, and not only after the pass.
+          // Tell the parent mid-pass, so that it stops reporting "in sync" when its child does.
           if (outcome === undefined) registry.children.onStatus(stack.setup.config);
           previews?.onPassEnded();
         },

@@ -26,7 +26,7 @@ interface ManagerOptions extends ManagerPorts, Pick<ManagedStackDeps, "onStartEr
   readonly onChanges?: (changes: StackChanges) => void;
   /** Stops all stacks. */
   readonly signal: AbortSignal;
-  /** Opens a stack whose setup reads `stacks`. @throws {AgentError} */
+  /** Opens a stack, which looks up the other stacks in `stacks`. @throws {AgentError} */
   readonly open: (config: StackConfig, stacks: ConfiguredStacks) => Promise<RunnableStack>;
   /** Calls `setStacks` if the configuration has changed. See `ConfiguredStacks.refresh`. */
   readonly refresh: () => Promise<void>;
@@ -142,6 +142,7 @@ export class StackManager {
     const stacks = [...this.#configuration.selected].flatMap(
       (name) => this.#liveView.get(name) ?? [],
     );
+    // Errors (`refusals`) without a reconciler mean that the stack failed to start.
     return (
       stacks.length > 0 &&
       stacks.every(
@@ -154,9 +155,9 @@ export class StackManager {
   }
 
   /**
-   * Sets the configured stacks. From this call on, every stack sees the new set, and no prune that was
-   * planned without it is sent. Only the stacks that differ start or stop, in the background.
-   * Stopping a stack deletes nothing.
+   * Sets the configured stacks. From this call on, every stack sees the new set, and no prune that
+   * was planned with the old set is sent. Only the stacks that differ start or stop, in the
+   * background. Stopping a stack deletes nothing.
    *
    * @param selected The stacks that this process runs, with their children. The others do not run here, but
    * still count for dependencies and prunes.
@@ -269,18 +270,18 @@ export class StackManager {
     registry.setInTransition(name, true);
     stack.stop();
     const run = Promise.resolve(this.#runs.get(stack)).finally(() => onStopped(name));
-    for (const each of namesOf(stack.config)) {
-      const writesEnded = Promise.all([this.#writesEndedByName.get(each), run]).finally(() => {
-        if (this.#writesEndedByName.get(each) !== writesEnded) return;
-        this.#writesEndedByName.delete(each);
-        if (!this.#stacks.has(each)) registry.setInTransition(each, false);
+    for (const usedName of namesOf(stack.config)) {
+      const writesEnded = Promise.all([this.#writesEndedByName.get(usedName), run]).finally(() => {
+        if (this.#writesEndedByName.get(usedName) !== writesEnded) return;
+        this.#writesEndedByName.delete(usedName);
+        if (!this.#stacks.has(usedName)) registry.setInTransition(usedName, false);
       });
-      this.#writesEndedByName.set(each, writesEnded);
+      this.#writesEndedByName.set(usedName, writesEnded);
     }
   }
 }
 
-/** The names whose objects and state a stack writes. */
+/** A stack's current and earlier names. It may write the objects and state of any of them. */
 function namesOf({ name, renamedFrom }: StackConfig): readonly string[] {
   return [name, ...renamedFrom];
 }

@@ -25,7 +25,7 @@ export interface MembershipOptions {
 
 interface Peer extends Heartbeat {
   readonly id: string;
-  /** When its heartbeat was seen to change, on our clock: clocks of different machines are never compared. */
+  /** When its heartbeat was last seen to change, on our clock, because the peer's may differ. */
   readonly seenAtMs: number;
   /**
    * Whether the heartbeat was seen to advance. One that was seen only once may be from a dead
@@ -80,7 +80,7 @@ export class Membership {
     this.#webhookCount += 1;
   }
 
-  /** Sends heartbeats until the signal aborts, then leaves the group. */
+  /** Sends heartbeats until the signal aborts, then deletes this replica's heartbeat. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, lease } = this.#options;
     while (!signal.aborted) {
@@ -132,6 +132,7 @@ export class Membership {
     );
   }
 
+  /** An `undefined` value in `changes` deletes that heartbeat. Returns `undefined` on failure. */
   async #writeHeartbeats(
     changes: ReadonlyMap<string, Heartbeat | undefined>,
   ): Promise<ReadonlyMap<string, Heartbeat> | undefined> {

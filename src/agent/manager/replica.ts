@@ -15,14 +15,14 @@ interface ReplicaOptions extends Omit<MembershipOptions, "findGroup"> {
 }
 
 /**
- * This process among the replicas that run the same stacks. It sends heartbeats only while there
- * are several Leases: a single one needs no balancing.
+ * Represents this process among the replicas that run the same stacks. It sends heartbeats only
+ * while there are several Leases, because a single one needs no balancing.
  */
 export class Replica {
   readonly #stackBalancer: StackBalancer;
   /**
-   * Balances the Leases of groups of children separately, or one replica could lead a parent and another
-   * all its children.
+   * Balances the Leases that groups of child stacks share. They have their own balancer, because
+   * otherwise one replica could lead only a parent while another leads all its children.
    */
   readonly #childGroupBalancer: StackBalancer;
   readonly #options: ReplicaOptions;
@@ -50,8 +50,8 @@ export class Replica {
   }
 
   /**
-   * Only the configured stacks identify a replica's peers, because replicas discover children at different
-   * times.
+   * Sets the stacks to balance. Replicas are peers if they run the same top-level stacks. Children
+   * are not compared, because replicas discover them at different times.
    */
   setStacks(stacks: readonly StackConfig[]): void {
     const configured = stacks.filter(({ parent }) => parent === undefined);

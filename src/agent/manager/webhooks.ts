@@ -57,8 +57,8 @@ export class WebhookRouter {
   }
 
   /**
-   * Triggers the stacks of these repositories, or all stacks if none is a valid URL. @returns the
-   * number of stacks triggered.
+   * Triggers the stacks of these repositories, or all stacks if `repositories` has no valid URL.
+   * @returns the number of stacks triggered.
    */
   trigger(repositories: readonly string[]): number {
     const repositoryKeys = new Set(repositories.map(repositoryKey));

@@ -83,6 +83,7 @@ async function blameLive(
     rules,
     secrets: stack.source.inputs.secrets,
   };
+  // Describe once to learn whether any value needs masking, and again once the secrets are known.
   const { fields } = describeBlame(input);
   if (fields.some((each) => !each.setByGit || each.desired !== undefined)) {
     await collectSecretValues(stack);
@@ -112,7 +113,7 @@ async function collectSecretValues({
 }
 
 /**
- * The desired object and its unmanaged paths. As for drift, the baseline is the commit that the
+ * The desired object and its unmanaged paths. Like drift detection, it uses the commit that the
  * object was last applied from.
  */
 async function readDesired(
@@ -137,7 +138,7 @@ async function readDesired(
 
 /**
  * The manifest that was last applied. Falls back to the newest one if the object is not a member
- * yet, or the earlier commit cannot be read.
+ * of the stack yet, or the earlier commit cannot be read.
  */
 async function readApplied(
   stack: Reconciler,
@@ -153,6 +154,7 @@ async function readApplied(
     revision,
     new Map([[objectKey(manifest.id), digest]]),
   );
+  // A string is the reason why the commit cannot be read.
   if (typeof earlierManifests === "string") return newest;
   const applied = earlierManifests.get(objectKey(manifest.id));
   return applied?.apiVersion === manifest.apiVersion ? { applied, revision } : newest;

@@ -24,7 +24,7 @@ export async function suspendStack(
  * Records in the state ConfigMap that the user allows the branch tip, or the commit of a rollback, to
  * exceed the prune limit.
  * @param revision That commit's SHA, or a prefix of it.
- * @returns false if `revision` is neither.
+ * @returns false if `revision` matches neither commit.
  * @throws {ClusterError}
  */
 export async function confirmPrune(stack: Reconciler, revision: string): Promise<boolean> {
@@ -43,8 +43,8 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
 }
 
 /**
- * Records that a stack with `apply.manual` may apply its tip once. A suspended stack gets no request,
- * which would otherwise take effect when it is resumed.
+ * Records that a stack with `apply.manual` may apply its tip once. Nothing is recorded for a
+ * suspended stack, because the request would take effect when the stack is resumed.
  * @throws {ClusterError}
  */
 export async function requestSync({ setup, source, state }: Reconciler): Promise<void> {
@@ -60,7 +60,7 @@ export async function requestSync({ setup, source, state }: Reconciler): Promise
  * the previous one.
  *
  * @param revision The tip's SHA, or a prefix of it.
- * @returns false if that is not the tip.
+ * @returns false if `revision` is not the tip.
  * @throws {ClusterError}
  */
 export async function confirmReset(

@@ -16,7 +16,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 
 interface HistoryRequest {
   readonly limit: number;
-  /** False with the installed agent's configuration, which comes without credentials for Git. */
+  /** False if the configuration was read from the cluster, and so has no credentials for Git. */
   readonly mayReadGit: boolean;
 }
 
@@ -60,6 +60,7 @@ async function readOlder(
 ): Promise<OlderRollouts> {
   // Read the report branch also if the state has no records, because the cluster may have been rebuilt.
   if (stored.length > 0 && limit <= ROLLOUTS_MAX) return { records: [] };
+  // Rollouts are numbered consecutively, so the newest one's number is the total count.
   const hasOlder = (stored[0]?.number ?? 0) > stored.length;
   function withoutOlder(code: string, message: string): OlderRollouts {
     return { records: [], ...(hasOlder && { incomplete: { code, message } }) };
@@ -74,6 +75,7 @@ async function readOlder(
     return withoutOlder("no-repository", "reading the report branch needs the configuration file");
   }
   try {
+    // Read one more, because each rollout's compare link needs the rollout before it.
     return { records: await openHistoryBranch(setup).read(limit + 1) };
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;

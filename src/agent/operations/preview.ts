@@ -38,7 +38,7 @@ export async function previewStack(
 }
 
 /**
- * The current drift, and the reverted changes that Git has not adopted. Writes nothing.
+ * The current drift, and the reverted changes that have not been copied into Git. Writes nothing.
  *
  * @throws {ClusterError} if the state ConfigMap cannot be read.
  */

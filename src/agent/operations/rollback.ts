@@ -14,6 +14,7 @@ import { pause } from "../runtime/timers.ts";
 import { readStatusWithLiveness } from "./status.ts";
 
 const POLL_MS = 500;
+/** The maximum number of descendant statuses that are returned after a failure. */
 const DESCENDANTS_MAX = 5;
 
 /**
@@ -125,8 +126,9 @@ function assessRollback(status: StackStatus, rollback: StoredRollback): Rollback
   const isAcknowledged = isSameRequest(status.rollback, rollback);
   const hasBegun = isAcknowledged && status.revision === rollback.to;
   if (hasBegun && rolloutOf(status) === "complete") return "rolled-back";
+  // `manual` means that the stack only waits for `lockstep sync`.
   if (status.suspended !== undefined && status.suspended.manual !== true) return "suspended";
-  // The agent cannot read or render the commit.
+  // An error (in `refusals`) without an object id: the agent cannot read or render the commit.
   if (isAcknowledged && !hasBegun && status.refusals.some(({ id }) => id === "")) return "failed";
   return hasBegun && status.rollout !== undefined && isQuiescent(status) ? "failed" : "in-progress";
 }

@@ -32,21 +32,24 @@ export async function readStatusWithLiveness(stack: Reconciler): Promise<StackSt
   return { ...withSuspension(withBegunRollout(status, content), stack.state.suspension), watch };
 }
 
-/** The revision is stored before a rollout's first write, but the status only after it. */
+/**
+ * Marks an "in sync" status as reconciling if a newer rollout has begun. The new revision is stored
+ * before the rollout's first write, but the status is updated only afterwards.
+ */
 function withBegunRollout(status: StackStatus, { revision }: StoredState): StackStatus {
   const hasBegun = status.inSync && ![status.revision, ""].includes(revision);
   return hasBegun ? { ...status, inSync: false, reconciling: true, tip: revision } : status;
 }
 
-/** A child, and its state ConfigMap from a list. */
+/** A child stack, and its state ConfigMap as a list request returned it. */
 interface ListedChild {
   readonly config: StackConfig;
   readonly live: JsonObject;
 }
 
 /**
- * Like `readStatusWithLiveness` for the descendants of a stack, with one request for each Lease. That
- * stack must have read its state.
+ * Like `readStatusWithLiveness`, but for the descendants of a stack. It sends one request for each
+ * Lease. The stack in the first argument must already have read its state.
  * @param children Each child must come after its parent.
  */
 export async function readChildStatuses(

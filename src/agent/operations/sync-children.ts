@@ -12,7 +12,7 @@ const POLL_MS = 50;
 
 interface Options extends ManagerPorts {
   readonly agentNamespace: string;
-  /** The stacks whose settings do not come from a parent that runs here. */
+  /** The stacks that are known in advance. Their children are discovered while they run. */
   readonly stacks: readonly StackConfig[];
   readonly signal: AbortSignal;
   /** Whether to end once each stack has been applied, without waiting for its objects. */
@@ -121,9 +121,10 @@ export class ManagedSync {
     const { isOnePass, registry } = this.#options;
     const { elector, errors, status } = stack;
     if (!stack.isIdle) return false;
-    // A parent that has reached its tip is about to wake the child.
-    const isHeld = errors.get("source")?.code === "held-by-parent";
-    if (isHeld && registry.children.relayOf(config.parent?.name ?? "").isAtTip) return false;
+    // A child that waits for its parent is not finished if the parent has reached its tip, because
+    // the parent is then about to requeue it.
+    const awaitsParent = errors.get("source")?.code === "held-by-parent";
+    if (awaitsParent && registry.children.relayOf(config.parent?.name ?? "").isAtTip) return false;
     if (isOnePass) {
       const hasReconciledTip = status.reconciling !== true && status.tip === stack.source.tip;
       return hasReconciledTip && (elector.otherHolder === undefined || stack.hasFinished);

@@ -142,6 +142,7 @@ async function waitForHolder(
       deadlineMs - clock.now(),
       stack.setup,
     );
+    // `held` means that this process holds the Lease.
     if (leaseState.kind === "held") return undefined;
     if (holder === "") await startWaiting(stack, leaseState.holder);
     if (holder === "") firstExpiryMs = leaseState.expiresAtMs;
@@ -228,10 +229,14 @@ async function readHolderStatus(
   return isDone ? status : undefined;
 }
 
-/** Whether the status is current for the tip. A child stays at the last commit that changed it. */
+/**
+ * Whether the status is current for the tip. A child stays at the last commit that changed it, so
+ * its status also counts if an ancestor has confirmed it at the tip.
+ */
 async function describesTip({ setup, source }: Reconciler, status: StackStatus): Promise<boolean> {
   if (status.tip === source.tip) return true;
   if (setup.config.parent === undefined) return false;
+  // The first commit is the child's own revision, and the rest are those of its ancestors.
   return (await readCoveredCommits(setup, status)).slice(1).includes(source.tip);
 }
 

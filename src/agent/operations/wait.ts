@@ -64,6 +64,7 @@ export async function waitForCommit(
   while (!signal.aborted) {
     try {
       const { status } = await readStoredStatus(setup, stack);
+      // A child stays at the last commit that changed it, so its ancestors' revisions count too.
       const revisions = await readCoveredCommits(setup, status);
       const hasCommit = await includesCommit(revisions, status);
       const isApplied = hasCommit && !hasUnappliedInputs(status);
@@ -86,8 +87,8 @@ export async function waitForCommit(
 }
 
 /**
- * Whether the stack is pinned at its tip. The commit is then active, but the inputs that it declares are
- * not applied.
+ * Whether a rollback or window holds back only the inputs (such as variables or a chart version).
+ * The tip is then the active commit, but the inputs that it declares are not applied.
  */
 function hasUnappliedInputs(status: StackStatus): boolean {
   return isPinned(status) && status.revision === status.tip;

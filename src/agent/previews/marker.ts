@@ -6,10 +6,11 @@ export interface Marker {
   /** A digest of the inputs of the preview. Absent if it must be retried. */
   readonly fingerprint?: string | undefined;
   /**
-   * The paths read by stacks whose declaration the pull request adds or changes. The fingerprint covers them.
+   * The repository paths that new or redeclared child stacks read. The fingerprint covers the
+   * content of these paths.
    */
   readonly footprint?: Footprint | undefined;
-  /** The commit status, if it may have to be posted again because a later pipeline lacks it. */
+  /** The commit status, if it may have to be posted again. A new GitLab pipeline would lack it. */
   readonly watchedStatus?: PostedStatus | undefined;
 }
 
@@ -19,7 +20,7 @@ export const MARKER_PREFIX = "<!-- lockstep/";
 const MARKER = /^<!-- \S+ (?<fingerprint>\w+)(?: (?<query>\S+))? -->/;
 const RETRY = "retry";
 
-/** The first line of a comment, which the forge does not show. */
+/** Renders the first line of a comment. It is an HTML comment, so the forge does not show it. */
 export function renderMarker(context: string, marker: Marker): string {
   const { fingerprint, footprint = [], watchedStatus } = marker;
   const parameters = new URLSearchParams(watchedStatus);

@@ -38,7 +38,10 @@ const BACKOFF: Backoff = { firstMs: 60_000, maxMs: 3_600_000 };
 /** The longest that a preview waits for a running pass to end. */
 const IDLE_WAIT_MS_MAX = 10_000;
 const POLL_MS = 50;
-/** How long stopping waits for the running round, whose requests may be shared and so are not aborted. */
+/**
+ * How long stopping waits for the running round. Its requests are not aborted, because other stacks
+ * may share them.
+ */
 const STOP_MS_MAX = 2_000;
 
 export interface PublisherPorts extends FamilyPorts, Pick<RepositoryAccess, "key" | "openForge"> {
@@ -184,7 +187,7 @@ export class PreviewPublisher {
     if (source.tip === tip) await this.#updateAll(pulls, signal);
   }
 
-  /** Posts the commit statuses again if a new pipeline may lack them. */
+  /** Posts the commit statuses again if a new GitLab pipeline may lack them. */
   async #repostStatuses(pulls: readonly OpenPullRequest[], signal: AbortSignal): Promise<void> {
     this.#isPollDue = false;
     for (const pull of pulls) {
@@ -343,8 +346,8 @@ export class PreviewPublisher {
   }
 
   /**
-   * This stack's newest comment. Unless `isFresh` is set, it may come from the cache that the branch's
-   * stacks share, which is valid until a comment is written or a leader changes.
+   * This stack's newest comment. Unless `isFresh` is set, it may come from a cache that the stacks
+   * of the branch share. The cache is valid until a comment is written or a leader changes.
    */
   async #findComment(
     number: number,
@@ -406,7 +409,7 @@ export class PreviewPublisher {
     try {
       await forge.previews.editComment(number, { id: comment.id, body });
     } catch (error) {
-      // The comment was deleted meanwhile, or another user wrote it and copied our marker.
+      // Post a new comment if the old one was deleted, or is another user's copy of ours.
       if (!(error instanceof ForgeError) || !["forbidden", "not-found"].includes(error.code)) {
         throw error;
       }
@@ -414,7 +417,7 @@ export class PreviewPublisher {
     }
   }
 
-  /** Rethrows a rate limit. Any other error must stop neither the other previews nor the sync. */
+  /** Rethrows a rate limit. Other errors are only logged, so the remaining previews continue. */
   #warnUnlessRateLimited({ number }: OpenPullRequest, error: unknown): void {
     if (error instanceof ForgeError && error.code === "rate-limited") throw error;
     this.#warn(`cannot preview pull request ${number}`, error);

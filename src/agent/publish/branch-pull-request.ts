@@ -196,7 +196,7 @@ export class BranchPullRequest {
     if (kind === "lost-race") {
       throw new SourceError("lost-race", "its branch changed during the update");
     }
-    // The title leaves room for a user's draft prefix.
+    // Leave room for a user's draft prefix in the title, and for the closing note in the body.
     const content = {
       title: truncate(title, forge.limits.title - 10),
       body: truncate(body, forge.limits.body - 1_000),
@@ -258,7 +258,7 @@ export class BranchPullRequest {
     this.#schedule(nextAttemptAtMs(BACKOFF, { atMs, count: this.#failureCount, error }) - atMs);
   }
 
-  /** A stack may have several of these pull requests, so only this one's error is cleared. */
+  /** Clears the error only if this instance set it, as a stack's pull requests share one entry. */
   #clearError(): void {
     const { errors, queue } = this.#deps;
     this.#failureCount = 0;

@@ -8,7 +8,8 @@ import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";
 
 /**
- * The shortest time between two progress updates. A rollout's description changes with each pod.
+ * The shortest time between two progress updates. Without it, every pod that becomes ready would
+ * cause one.
  */
 const UPDATE_INTERVAL_MS = 10_000;
 
@@ -59,7 +60,7 @@ export class CommitStatusPublisher {
   /** Posts the next status that differs from the one on the forge. */
   publish(): void {
     const { elector, errors, setup } = this.#context;
-    // `proposals` has the forge client, which pull requests use too.
+    // The forge client is in `proposals`, the ports for the drift pull request.
     const { clock, proposals } = setup.ports;
     // Post nothing during a cluster error, because the status is then out of date.
     if (

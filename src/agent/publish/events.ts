@@ -22,8 +22,8 @@ import { findIncidentEvents, type ObjectEvent } from "./incident-events.ts";
 /** The maximum number of Events per pass. The status shows the rest. */
 const EVENTS_MAX = 200;
 
-/** The maximum number of paths in one Event. */
-const PATHS_MAX = 5;
+/** The maximum number of fields, or of Secrets and ConfigMaps, that one Event names. */
+const ITEMS_MAX = 5;
 
 /**
  * Records Kubernetes Events for what is new in this pass: holds, stalls, API errors, skips, drift,
@@ -50,7 +50,8 @@ export async function recordEvents(
     ...fights.keys(),
     ...restarts.flatMap(({ consumers }) => consumers),
   ]);
-  // Indexes into `status.objects`. An unchanged object keeps its identity between passes.
+  // The indexes of the changed entries in `status.objects`. They are compared by reference,
+  // because an unchanged entry is reused between passes.
   const changedPositions = [
     ...new Set([
       ...findDifferingIndexes(previous.objects, status.objects),
@@ -172,9 +173,9 @@ function skipEvents({ object, before }: ObjectChange): readonly EventContent[] {
 function driftEvents({ drift }: ObjectChange): readonly EventContent[] {
   const revertedDrift = drift.filter((each) => each.action === "reverted");
   if (revertedDrift.length === 0) return [];
-  const parts = revertedDrift.slice(0, PATHS_MAX).map(explainEdit);
+  const parts = revertedDrift.slice(0, ITEMS_MAX).map(explainEdit);
   const suffix =
-    revertedDrift.length > PATHS_MAX ? `; and ${revertedDrift.length - PATHS_MAX} more` : "";
+    revertedDrift.length > ITEMS_MAX ? `; and ${revertedDrift.length - ITEMS_MAX} more` : "";
   const note = `${parts.join("; ")}${suffix}: reverted`;
   return [{ type: "Warning", reason: "DriftReverted", note }];
 }
@@ -182,8 +183,8 @@ function driftEvents({ drift }: ObjectChange): readonly EventContent[] {
 /** An Event series for contested fields. The count of the series shows how often they were reverted. */
 function fightEvents({ fights }: ObjectChange): readonly EventContent[] {
   if (fights.length === 0) return [];
-  const parts = fights.slice(0, PATHS_MAX).map(explainFight);
-  const suffix = fights.length > PATHS_MAX ? `; and ${fights.length - PATHS_MAX} more` : "";
+  const parts = fights.slice(0, ITEMS_MAX).map(explainFight);
+  const suffix = fights.length > ITEMS_MAX ? `; and ${fights.length - ITEMS_MAX} more` : "";
   const note = `${parts.join("; ")}${suffix}`;
   return [{ type: "Warning", reason: "Contested", note, isSeries: true }];
 }
@@ -191,8 +192,8 @@ function fightEvents({ fights }: ObjectChange): readonly EventContent[] {
 /** An Event that names the Secrets and ConfigMaps whose change restarted the pods. */
 function restartEvents({ restarts }: ObjectChange): readonly EventContent[] {
   if (restarts.length === 0) return [];
-  const sources = restarts.slice(0, PATHS_MAX).map(({ source }) => source);
-  const suffix = restarts.length > PATHS_MAX ? ` and ${restarts.length - PATHS_MAX} more` : "";
+  const sources = restarts.slice(0, ITEMS_MAX).map(({ source }) => source);
+  const suffix = restarts.length > ITEMS_MAX ? ` and ${restarts.length - ITEMS_MAX} more` : "";
   return [{ type: "Normal", reason: "Restarted", note: `${sources.join(", ")}${suffix} changed` }];
 }
 

@@ -123,8 +123,8 @@ export class HistoryPublisher {
   }
 
   /**
-   * Hides private values in the records, whose versions and causes may quote current or earlier values of
-   * variables.
+   * Hides values that must not reach Git. A record's versions and causes may quote current or
+   * earlier values of variables.
    * @throws {ClusterError}
    */
   async #hidePrivateValues(records: readonly RolloutRecord[]): Promise<readonly RolloutRecord[]> {

@@ -31,6 +31,7 @@ function findRollbackEvents(previous: StackStatus, status: StackStatus): readonl
   const previousRevisions = new Map(
     replaced.map(({ id, appliedRevision }) => [id, appliedRevision]),
   );
+  // `false`: the rollback is described as still in progress.
   const note = `${explainRollback(rollback, false)}: ${noteText(noteRollback(rollback, name))}`;
   return changed
     .filter(

@@ -47,8 +47,8 @@ export class Notifier {
   /** The leadership term in which `notified` was read. */
   #restoredTerm: number | undefined;
   /**
-   * Whether this replica reported an outage while it lacked the Lease. That is not stored, so no other
-   * replica knows of it.
+   * Whether this replica reported an outage while it lacked the Lease. Only the leader writes the
+   * state, so no other replica knows of that report.
    */
   #hasUnstoredOutage = false;
   #hasPublishedPass = false;
@@ -130,6 +130,7 @@ export class Notifier {
     // without the Lease. A child does not.
     if (!elector.isLeader && setup.config.parent !== undefined) return this.#deadlineTimer.stop();
     const status = currentStatus();
+    // `refusals` are the errors in the status.
     const hasClusterError = status.refusals.some(({ service }) => service === "cluster");
     const noLease = { id: "", code: "no-lease", message: "cannot acquire the stack's Lease" };
     const view = this.#view(
@@ -193,9 +194,9 @@ export class Notifier {
     else this.#deadlineTimer.set(dueAtMs - setup.ports.clock.now(), () => queue.requestPass());
   }
 
-  #toNotification({ event, commit: ownCommit, details, ...others }: Change): Notification {
+  #toNotification({ event, commit: eventCommit, details, ...otherFields }: Change): Notification {
     const { currentStatus, rollouts, setup, source } = this.#deps;
-    const commit = ownCommit ?? currentStatus().revision;
+    const commit = eventCommit ?? currentStatus().revision;
     const { subject = "" } =
       [...rollouts.records, this.#rejectedTip].find((each) => each?.commit === commit) ?? {};
     const { secrets } = source.inputs;
@@ -205,7 +206,7 @@ export class Notifier {
       event,
       stack: setup.config.name,
       commit,
-      ...others,
+      ...otherFields,
       details: limitDetails(details, (text) => secrets.mask(text)),
       ...(hasSubject && { subject: limitLine(secrets.mask(subject)) }),
     };
@@ -227,8 +228,7 @@ export class Notifier {
   }
 
   /**
-   * Writes `notified` at once, in the background. If this write fails, it is saved with the next status
-   * write.
+   * Writes `notified` at once, in the background. If that fails, the next status write stores it.
    */
   #storeInBackground(): void {
     this.#writes = this.#writes.then(async () => this.#write());

@@ -8,7 +8,7 @@ import type { PublisherContext } from "./context.ts";
 
 /** How long a notification waits for a pull request to be opened, so that it can link to it. */
 const PULL_REQUEST_WAIT_MS = 10_000;
-/** How long a stack that stops waits for its receivers. */
+/** How long a stopping stack waits for its receivers. */
 const SETTLE_MS = 1_500;
 const PENDING_MAX = 100;
 /** The events that link to the revert pull request if it is open. */
@@ -44,11 +44,12 @@ export class Outbox {
   }
 
   add(notifications: readonly Notification[]): void {
-    // Drop a duplicate of a queued hot-fix message, which gets the link to its pull request when it is sent.
+    // Drop a duplicate of a queued hot-fix message. The queued one gets the link to the pull
+    // request when it is sent, so the duplicate would add nothing.
     const added = notifications.filter((each) => !this.#unsent.some(isSameHotfixMessage(each)));
     const all = [...this.#unsent, ...added].slice(-PENDING_MAX);
-    // A pending failure notification will link to the same pull request, so mark `revert-proposed` as a
-    // repetition of it.
+    // A pending failure notification will link to the revert pull request too. `repeats` keeps
+    // `revert-proposed` from the receivers that get that notification.
     const lastFailure = all.findLast(({ event }) => FAILURE_EVENTS.has(event));
     this.#unsent = all.map((each) =>
       lastFailure && each.event === "revert-proposed"
@@ -78,6 +79,7 @@ export class Outbox {
     this.#timer.stop();
   }
 
+  /** @param linkWaitMs How long a notification may wait for the link to its pull request. */
   #sendDue(linkWaitMs: number): void {
     const { elector, setup } = this.#deps;
     this.#timer.stop();

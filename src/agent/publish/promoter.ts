@@ -118,6 +118,7 @@ export class Promoter {
     const { config, stacks } = this.#deps.setup;
     const promotedStacks = stacks.current.findPromotedTogether(config);
     const isPromotingStack = promotedStacks[0]?.name === config.name;
+    // `slice(1)` leaves out this stack.
     const required = isPromotingStack
       ? findRequiredStacks(promotedStacks, stacks.current).slice(1)
       : [];
@@ -200,6 +201,7 @@ export class Promoter {
       elector.isLeader &&
       this.#healthyPeriod?.commit === commit &&
       this.#deps.currentStatus().rollout === "complete";
+    // Without `promote.pullRequest` there is no `head` branch, so push to the target directly.
     if (head === undefined) {
       return (await git.fastForward(branch, commit, mayPush)) ? { state: "promoted" } : undefined;
     }
@@ -266,7 +268,7 @@ function isDone(status: PromotionStatus | undefined): boolean {
   return status?.state === "promoted" || status?.state === "proposed";
 }
 
-/** Whether the promotion still says that it waits for a rollout or prune that the stack has since finished. */
+/** Whether the promotion's status says that it waits for a rollout or prune that has finished. */
 export function isOutdatedHold(promotion: PromotionStatus, status: StackStatus): boolean {
   return (
     promotion.state === "held" &&

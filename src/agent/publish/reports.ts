@@ -23,8 +23,8 @@ import type { PublisherContext } from "./context.ts";
 import { type HistoryContext, HistoryPublisher } from "./history.ts";
 
 /**
- * An empty stored queue. It records that a child's last report says "drift found", so that a "No drift"
- * report follows, even after a restart.
+ * Stored in place of an empty queue while a child's last report says "drift found". After a
+ * restart, it tells the child that it still has to publish a "No drift" report.
  */
 const DRIFT_FOUND_MARK = "[]";
 
@@ -66,8 +66,8 @@ export class ReportPublisher {
   /** Whether the queue is from an earlier run, which may have masked fewer values. */
   #mustMaskRestoredQueue = false;
   /**
-   * Whether the report on the branch may say "drift found". Otherwise a child does not read the branch until
-   * it has drift.
+   * Whether the report on the branch may say "drift found". While this is false, a child does not
+   * read the branch until it has drift. It is always true for a top-level stack.
    */
   #branchMayReportDrift: boolean;
   /** Set once a removed child has begun to delete its report. Nothing is published after that. */
@@ -300,8 +300,8 @@ export class ReportPublisher {
     this.#queue = decision.queue;
     const hasNewEntries =
       decision.kind === "commit" || (decision.kind === "wait" && decision.hasChanges);
-    // Until the branch is read, keep storing a restored queue, and any past drift, which no later
-    // pass could detect again.
+    // Until the branch is read, it is unknown which entries are new. Meanwhile, store the queue if
+    // it was restored, or has past drift that no later pass could detect again.
     const wasBranchRead = this.#branchContent !== undefined || this.#context.errors.has("reports");
     this.#hasUnsentEntries = wasBranchRead
       ? hasNewEntries

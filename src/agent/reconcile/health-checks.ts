@@ -72,6 +72,7 @@ export class HealthChecks {
     const content = memos.call(digestContent, desired.manifests, digest);
     if (this.#deadlineStart?.content !== content) this.#deadlineStart = { content, atMs: nowMs };
     const isPastDeadline = nowMs >= this.#deadlineStart.atMs + rules.progressDeadlineMs;
+    // `run` returns `undefined` if the checks are slow. They then continue in the background.
     const unmet = (await this.#deps.requests.run({
       keys: [],
       send: async () => this.#runChecks(desired, isSinglePass),
@@ -113,9 +114,9 @@ export class HealthChecks {
         ? { ...configuredRef.id, namespace: "" }
         : configuredRef.id;
     const target = objectKey(id);
-    // The plan has already assessed the stack's own objects.
+    // Skip the stack's own objects (those with a tier), which the plan has already assessed.
     if (desired.graph.tiers.has(target)) return undefined;
-    // Like Flux, read the preferred version, because the named one may no longer be served.
+    // Like Flux, read the preferred API version, because the configured one may not be served.
     const apiVersion = servedKind ? apiVersionOf(servedKind) : configuredRef.apiVersion;
     const scope = { paths: rules.versionPaths, cache, lists, managers: [] };
     const { value, rollout } = await readRollout({ id, apiVersion }, ports, scope);
@@ -136,20 +137,20 @@ export class HealthChecks {
   ): Promise<HealthCheckStatus | undefined> {
     const { config, stacks } = this.#deps.setup;
     const target = `stack ${name}`;
-    const other = stacks.current.get(name);
-    if (other === undefined) {
+    const awaited = stacks.current.get(name);
+    if (awaited === undefined) {
       return { target, message: "no stack has this name", isProgressing: true };
     }
     // Skip the stack itself, its ancestors and its descendants. A parent's rollout includes its children's,
     // so such a check would wait for itself.
-    if (isOrDescendsFrom(other, config.name) || isOrDescendsFrom(config, name)) {
+    if (isOrDescendsFrom(awaited, config.name) || isOrDescendsFrom(config, name)) {
       return undefined;
     }
-    if (stacks.current.withDependencies([other]).some((each) => each.name === config.name)) {
+    if (stacks.current.withDependencies([awaited]).some((each) => each.name === config.name)) {
       const message = "it depends on this stack; remove the check or its dependsOn";
       return { target, message, isProgressing: false };
     }
-    const { blocker } = (await this.#deps.dependencies.check(other, desired, isSinglePass)) ?? {};
+    const { blocker } = (await this.#deps.dependencies.check(awaited, desired, isSinglePass)) ?? {};
     const isProgressing = blocker !== undefined && reasonInfo(blocker.reason).endsBy === "progress";
     return blocker && { target, message: blocker.have, isProgressing };
   }

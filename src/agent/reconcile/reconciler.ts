@@ -279,7 +279,7 @@ export class Reconciler {
       .catch((error: unknown) => {
         if (!(error instanceof ClusterError)) throw error;
         this.errors.set("cluster", error);
-        // `refusals` is the public name for API errors, as is the metric label `refusal`.
+        // API errors are called `refusals` in the status, and `refusal` in the metrics.
         const details = { refusals: this.errors.list() };
         // A busy server or a lost race only delays the pass.
         if (["throttled", "conflict"].includes(error.code)) this.#status.markUnknown(details);
@@ -306,9 +306,9 @@ export class Reconciler {
    * Requests a pass if the configured stacks have changed in a way that may concern this one. Any other
    * stack gets no pass.
    */
-  onStacksChanged(hasLostStack: boolean): void {
+  onStacksChanged(wasStackRemoved: boolean): void {
     const { status } = this;
-    this.source.recheckReservedNames(hasLostStack);
+    this.source.recheckReservedNames(wasStackRemoved);
     const isConcerned =
       this.#isInPass ||
       declaresChildren(this.setup.config) ||
@@ -335,8 +335,8 @@ export class Reconciler {
       this.errors.has("source") ||
       this.source.awaitsParentCommit ||
       !this.source.isCurrent(this.status.revision);
-    const isCleared = this.#status.takeClearedForChildren();
-    if (!(this.status.inSync || isCleared) || !hasChange) return isCleared;
+    const wasClearedByChild = this.#status.takeClearedForChildren();
+    if (!(this.status.inSync || wasClearedByChild) || !hasChange) return wasClearedByChild;
     this.#status.markUnknown({ tip, reconciling: true });
     this.queue.requestPass();
     return true;
@@ -375,7 +375,7 @@ export class Reconciler {
     }
     this.planning.restore(status, content);
     this.rollouts.restore(status);
-    // `content.queue` has the unsent drift reports, and `content.offers` the pull request's proposals.
+    // `queue` holds the unsent drift reports, and `offers` the changes for the drift pull request.
     if (this.elector.isLeader) this.reports.restore(content.queue);
     this.pullRequests.restore(live && content.offers);
     this.notifier.restore(content, status);
@@ -514,8 +514,8 @@ export class Reconciler {
         slowWriteKeys: executor.slowKeys,
       });
       if (planned.plan.queries.length > 0) return { ...planned, isComplete: false };
-      // Planning rereads the state ConfigMap. If a rollback has begun or ended there, the wrong revision was
-      // planned.
+      // Planning rereads the state ConfigMap. If that shows that a rollback has begun or ended, the
+      // wrong revision was planned.
       const isComplete =
         !source.pins.hasRollbackChanged && (await source.confirmRelease(planned.snapshot));
       if (isComplete || attempt === PLANS_MAX) return { ...planned, isComplete };

@@ -129,8 +129,8 @@ export class Recorder {
       endedJobs: history.endedJobs,
     };
     const fights = pass && history.storedFights;
-    // There may be many children, so their rate limit also counts the write-ahead: the write of the state that
-    // precedes a plan's steps.
+    // The executor also writes the state, before a plan's steps (the write-ahead). For a child,
+    // that write counts towards the rate limit too, because there may be many children.
     if (setup.config.parent !== undefined && state.writeAheadCount !== this.#lastWriteAheadCount) {
       this.#lastWriteAheadCount = state.writeAheadCount;
       this.#writtenAtMs = clock.now();
@@ -162,9 +162,9 @@ export class Recorder {
   }
 
   /**
-   * Keeps the stored commit of a child if only the commit would change. A child starts at its parent's tip,
-   * which may be many commits after the last one that touched it, and a restart should not rewrite its
-   * state.
+   * Keeps a child's stored commit if nothing else would change. After a restart, a child starts at
+   * its parent's tip, which may be many commits after the last one that touched the child. That
+   * alone should not cause a write of its state.
    */
   #keepStoredCommit(stored: StoredState, changes: Partial<StoredState>): Partial<StoredState> {
     const status = this.#deps.currentStatus();
@@ -220,6 +220,7 @@ export class Recorder {
         setup.stateId.namespace,
       ),
     );
+    // A slow write may still create a member, so do not reduce the inventory yet.
     if (executor.slowKeys.length > 0) return unionScopes(currentScope, recordedScope);
     const kinds: string[] = [];
     for (const kind of recordedScope.kinds) {
@@ -234,7 +235,8 @@ export class Recorder {
 
   async #mayHaveMembers(kind: string): Promise<boolean> {
     const { cache, requests, setup } = this.#deps;
-    // A removed child has no drift to revert meanwhile, and its removal needs the result.
+    // A removed child waits even for a slow list. Its removal needs the result, and it has no
+    // drift to revert meanwhile.
     if (setup.config.parent?.isRemoved === true) return cache.mayHaveMembers(kind);
     const nowMs = setup.ports.clock.now();
     if (nowMs < (this.#slowKindsUntilMs.get(kind) ?? 0)) return true;

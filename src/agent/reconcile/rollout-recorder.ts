@@ -83,7 +83,7 @@ export class RolloutRecorder {
     return this.#parsed.records;
   }
 
-  /** The history to write in place of that in `stored`. */
+  /** The serialized history to write: the one in `stored`, plus any outcome not stored yet. */
   historyToStore(stored: StoredState | undefined): string {
     const { rollouts = "" } = stored ?? {};
     return this.#unstored?.base === rollouts ? this.#unstored.text : rollouts;
@@ -255,11 +255,13 @@ export class RolloutRecorder {
     if (isAt(newest, origin)) return false;
     if (findChildRollouts(childRollouts, origin, newest).length > 0) return true;
     if (newest === undefined || ["observe", "off"].includes(setup.config.mode)) return false;
-    // A move gets a record, because a rollback cannot return to a rollout from before it.
+    // A change of the stack's namespace or path gets a record, because a rollback cannot cross it.
     if (hasMoved(newest, origin.location)) return true;
     // A changed declaration begins a rollout by itself: it takes effect without a write, and its child may
     // follow another repository.
     if (newest.declarations !== origin.declarations) return true;
+    // The digest of the declarations omits the content of Flux and Argo CD objects that may contain
+    // secrets. If there are any, compare the two revisions. A string means that there is no result.
     if (source.active?.declarations?.toolObjects?.some(mayContainSecret) !== true) return false;
     const difference = await source.pins.comparer.compare(newest, origin);
     return typeof difference !== "string" && difference.has(setup.config.name);

@@ -47,7 +47,7 @@ export class PassSecretCollector {
     ) {
       registry.collectSecrets();
     }
-    // An earlier version of Lockstep may have stored values that are masked now.
+    // The restored drift may be from a version of Lockstep that masked fewer values.
     if (hasRestoredDrift) this.#status.maskDrift();
   }
 }

@@ -268,8 +268,8 @@ export class StatusTracker {
   }
 
   /**
-   * Sets the `rollback` and `window` fields. Their restored values are kept until a revision has been
-   * chosen.
+   * Sets the `rollback` and `window` fields, which show what pins the stack to an earlier revision.
+   * Their restored values are kept until a revision has been chosen.
    */
   #withPins(status: StackStatus): StackStatus {
     const { pins } = this.#deps.source;

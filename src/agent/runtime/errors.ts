@@ -95,7 +95,7 @@ export async function warnOnApiError<Result>(
 /** The maximum number of attempts at one write while other clients keep updating the object. */
 export const CONFLICTS_MAX = 5;
 
-/** Repeats a read and its guarded write after a conflict. @throws {ClusterError} */
+/** Repeats a read-modify-write after a conflict. @throws {ClusterError} */
 export async function retryConflicts<Result>(attempt: () => Promise<Result>): Promise<Result> {
   for (let attemptCount = 1; ; attemptCount += 1) {
     try {

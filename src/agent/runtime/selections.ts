@@ -67,7 +67,10 @@ export function scopeOfKey(key: ObjectKey): { readonly kind: string; readonly na
   return { kind, namespace: name === undefined ? "" : namespace };
 }
 
-/** Whether a watch has reached this version of the object. If it has and does not show the object, the object is gone. */
+/**
+ * Whether a watch has reached the object's resourceVersion. An object that is missing from such a
+ * watch is gone.
+ */
 export function hasCaughtUp(state: WatchState, object: JsonObject): boolean {
   return (
     state.kind === "synced" &&

@@ -40,8 +40,8 @@ import { compileToolRules, installerAllowRules } from "./tool-rules.ts";
 
 export interface StackPorts {
   /**
-   * The cluster with the stack's identity and limits. Every request for an object that Git can name
-   * must use it.
+   * The cluster with the stack's identity and access policy. Every request for an object that Git
+   * can name must use it.
    */
   readonly cluster: ScopedCluster;
   /** The cluster with the agent's identity. It is used only for the agent's own state. */
@@ -74,7 +74,7 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly ports: StackPorts;
   readonly cryptography: Cryptography;
   readonly policy: AccessPolicy;
-  /** The cluster with the identity and limits of any stack. */
+  /** Returns the cluster with the identity and access policy of the given stack. */
   readonly clusterFor: (stack: StackConfig) => ScopedCluster;
   readonly config: StackConfig;
   readonly rules: StackRules & { readonly health: LazyHealthRules };
@@ -106,7 +106,7 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
    * by placeholders.
    */
   readonly isUnmerged?: boolean;
-  /** In a preview: what the other stacks of the same family would prune after the merge. */
+  /** In a preview: what the other stacks under the same top-level stack would prune. */
   readonly previewedPrunes?: FamilyPrunes | undefined;
   /** In a preview: another stack's content after the merge, if it is known without a render. */
   readonly checkoutOf?: (
@@ -177,8 +177,8 @@ export function createSetup(
       each.serviceAccount === undefined
         ? options.ports.cluster
         : options.clusterAs(each.serviceAccount);
-    // The agent's namespace is added, because an ApplySet's inventory leaves out the namespace of
-    // its parent object.
+    // Members may also be in the agent's namespace. The inventory does not say so, because an
+    // ApplySet leaves out the namespace of its parent object, the state ConfigMap.
     return new ScopedCluster(cluster, new AccessPolicy(liveConfig, each), [
       each.namespace,
       stateId.namespace,
@@ -242,7 +242,7 @@ function compileRules(
     unknownVersion: stack.gates.unknownVersion,
     allow: [...stack.ownership.allow.map(compileAllowRule), ...installerAllowRules(stack)],
     isStrict: stack.ownership.isStrict === true,
-    // Further field manager names that count as people.
+    // Additional field managers whose edits count as a person's.
     people: stack.reports.people.map(compilePattern),
     revertPaths: stack.ownership.revert,
     ignore: stack.ignore.map(compileIgnoreRule),

@@ -13,7 +13,7 @@ import { Lookups } from "../../source/release/lookups.ts";
 
 /** What a stack's charts read from the cluster. */
 export interface ChartReads {
-  /** The lookups that the stack's limits allow. Absent if it has no chart. */
+  /** The Helm `lookup` calls that the stack's access policy allows. Absent if it has no chart. */
   readonly lookups?: readonly LookupRequest[];
   /** Whether Helm has installed the release, so that a take-over reads Helm's records. */
   readonly hasHelmRecords?: boolean;
@@ -25,10 +25,11 @@ interface Rendered {
 }
 
 /**
- * Checks out a stack with its charts as an install and as an upgrade, because its roles must cover
- * both. One valid render is enough.
+ * Checks out a stack, and renders its charts as an install (Helm revision 1) and as an upgrade
+ * (revision 2), because the generated RBAC roles must cover both. It fails only if both renders do.
  *
- * @param cluster The caller's connection, within the stack's limits. @throws {AgentError}
+ * @param cluster The caller's connection, restricted by the stack's access policy.
+ * @throws {AgentError}
  */
 export async function checkOutAllRevisions(
   stack: StackConfig,
@@ -56,11 +57,11 @@ export async function checkOutAllRevisions(
   );
   if (first === undefined) return { ok: false, problems: install.ok ? [] : install.problems };
   const allowedLookups: LookupRequest[] = [];
-  for (const each of lookups.responses) {
-    const id = lookupId(each);
+  for (const call of lookups.responses) {
+    const id = lookupId(call);
     const isNamespaced = (await cluster.findKind(id))?.isNamespaced === true;
     const scopedId = isNamespaced ? id : { ...id, namespace: "" };
-    if (cluster.policy.denyLookup(scopedId, isNamespaced) === undefined) allowedLookups.push(each);
+    if (cluster.policy.denyLookup(scopedId, isNamespaced) === undefined) allowedLookups.push(call);
   }
   return {
     ok: true,

@@ -41,8 +41,10 @@ interface Options {
 }
 
 /**
- * Finds a stack's orphans without running it, from the stored status and by listing members. The
- * status alone may be stale, missing or truncated. @throws {ClusterError}
+ * Finds a stack's orphans without running it. It reads the stored status, and also lists the
+ * members (objects with the stack's ApplySet label), because the status may be stale, missing or
+ * truncated.
+ * @throws {ClusterError}
  */
 export async function findOrphans(
   stack: StackConfig,
@@ -102,8 +104,8 @@ export async function findOrphans(
 }
 
 /**
- * Lists the members of one kind. Returns none if the list fails, as it does for `lockstep check` in
- * the agent's pod.
+ * Lists the members of one kind. Returns none if the list fails, which can happen when
+ * `lockstep check` runs in the agent's pod, with the agent's limited permissions.
  */
 async function listKind(
   kindName: string,

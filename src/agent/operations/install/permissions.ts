@@ -148,7 +148,7 @@ function toPermissions(
 
 /**
  * Access to CRDs and APIServices. A CRD shows whether its kind reports `observedGeneration`, and
- * the lists distinguish a removed API from an unavailable one.
+ * listing both kinds distinguishes a removed API from an unavailable one.
  */
 function crdAccess(
   { desired, orphans, recordedKinds = [] }: StackContent,
@@ -157,8 +157,8 @@ function crdAccess(
   const members = [...desired.manifests.map(({ id }) => id), ...orphans];
   const targets = desired.graph.edges.map(({ target }) => target);
   const customResources = [...members, ...targets].filter(isCustomKind);
-  // The lists are required if a member has a custom kind: without them, a removed kind would block
-  // every prune.
+  // Listing is required if the stack has an object of a custom kind. Otherwise the removal of that
+  // kind would block every prune.
   const isOptional = ![...members, ...recordedKinds.map(parseKind)].some(isCustomKind);
   if (isOptional && customResources.length === 0) return [];
   return [
@@ -301,6 +301,7 @@ function stubObjectOf({ group, kind, namespace, name }: ObjectId): JsonObject {
   };
 }
 
+/** Access to the Secrets and ConfigMaps whose changes restart the object's pods. */
 function configSourceAccess(
   manifest: Manifest,
   { secrets, associations }: StackConfig,
@@ -339,8 +340,8 @@ function orphanAccess({ stack, orphans }: StackContent): readonly AccessRule[] {
   return orphans.flatMap(({ ownMode, ...id }) => {
     const mode = modeInStack(id, ownMode, stack);
     const verbs = deleteVerbs(id, { ...stack, mode });
-    // A removed child releases the orphans that it keeps, and any stack releases orphans that are Flux or
-    // Argo CD objects.
+    // Releasing an orphan (leaving it in the cluster, unmanaged) needs `patch`. A removed child
+    // releases the orphans that it keeps, and any stack releases Flux and Argo CD objects.
     const releasesOrphans = stack.parent !== undefined || toolsOf(stack).length > 0;
     const mayRelease = releasesOrphans && !["off", "observe"].includes(stack.mode);
     const releaseVerbs = mayRelease ? ["patch"] : [];
@@ -402,7 +403,7 @@ function unreadyResourceAccess({ desired, orphans }: StackContent): readonly Acc
 
 /**
  * Access to pods and their controllers, to check before a prune that none uses the object. Without
- * it, the agent checks only the stack's own rollouts.
+ * this access, the agent checks only the stack's own rollouts.
  */
 function pruneCheckAccess({ stack, desired, orphans }: StackContent): readonly AccessRule[] {
   if (!stack.prune.isEnabled) return [];
@@ -438,7 +439,10 @@ function downgradeAccess({ stack, desired, orphans }: StackContent): readonly Ac
     ]);
 }
 
-/** Access to the stack's dependents in tenant stacks, which it reads with its own identity. */
+/**
+ * Access to objects that depend on this stack and belong to a tenant (a stack with its own service
+ * account). This stack reads them with its own identity.
+ */
 function tenantDependentAccess(
   { stack, desired }: StackContent,
   otherStacks: readonly StackContent[],

@@ -16,7 +16,11 @@ interface StateInputs extends ChartReads {
   readonly desired: Pick<DesiredState, "manifests">;
 }
 
-/** Access to a stack's state in the agent's namespace. */
+/**
+ * Access to a stack's state in the agent's namespace.
+ * @param needsDigestKeys Whether the stack restarts workloads when a Secret or ConfigMap changes.
+ * That needs the keys with which their content is hashed.
+ */
 export function stateAccess(
   { stack, desired, lookups }: StateInputs,
   namespace: string,
@@ -35,7 +39,7 @@ export function stateAccess(
     accessRules.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });
   }
   if (needsInputsSecret) accessRules.push({ ...inputsSecretId(stateId), verbs: ["get", "patch"] });
-  // RBAC cannot limit a POST by name.
+  // RBAC cannot limit `create` by name.
   if (needsDigestKeys || needsInputsSecret) {
     accessRules.push({ ...SECRET, namespace, verbs: ["create"] });
   }
@@ -77,9 +81,10 @@ export function otherAgentAccess(stack: StackConfig): readonly AccessRule[] {
 }
 
 /**
- * The rule to impersonate the accounts that match a `namespace/name` pattern. RBAC has no patterns, so a
- * namespace such as `team-*` becomes any namespace, and only with a fixed name. Other patterns would grant
- * too much: they get no rule here, and each child gets a rule for the account that it names.
+ * The rule to impersonate the accounts that match a `namespace/name` pattern. RBAC has no patterns,
+ * so only two forms with a wildcard get a rule: a fixed name in a namespace such as `team-*` is
+ * granted in every namespace, and the name `*` is granted in one fixed namespace. Other patterns
+ * would grant too much, so each child instead gets a rule for the account that it names.
  */
 function impersonationAccess(pattern: string): readonly AccessRule[] {
   const [namespace = "", name = ""] = pattern.split("/");

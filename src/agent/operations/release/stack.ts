@@ -20,8 +20,9 @@ export interface ReleaseResult {
 }
 
 /**
- * Releases every member of a stack, and then deletes its state and Leases. If anything fails, the
- * state is kept, because it records where members may be.
+ * Releases every member of a stack (leaves it in the cluster, unmanaged), and then deletes the
+ * stack's state and Leases. If anything fails, the state is kept, because it records where members
+ * may be.
  * @throws {ClusterError} if the state ConfigMap cannot be read, or belongs to another tool.
  */
 export async function releaseStack(
@@ -39,7 +40,7 @@ export async function releaseStack(
       await releaseObject(ref, { ...stack.ports, ...ownershipOptions(stack), isDryRun }),
     );
   }
-  // `refused` is the published outcome of any failed release.
+  // Any failed release has the outcome `refused`.
   const isComplete = results.every(({ outcome }) => outcome !== "refused");
   const mayHaveMoreMembers = members.listFailures.length > 0;
   if (!isComplete || isDryRun) return { objects: results, mayHaveMoreMembers };

@@ -17,7 +17,10 @@ import { failedRelease } from "../../apply/release.ts";
 import { liveOrThrow, retryConflicts } from "../../runtime/errors.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 
-/** A stack that is released in whole or in part. It may already have left the configuration. */
+/**
+ * A stack of which some or all objects are released: left in the cluster, but no longer managed.
+ * The stack may already have left the configuration.
+ */
 export interface StackToRelease extends Pick<StackConfig, "name" | "parent"> {
   readonly applySetId: string;
   readonly earlierApplySetIds: ReadonlySet<string>;
@@ -145,8 +148,8 @@ function listRemovals(stack: StackToRelease): readonly Removal[] {
 type ObjectReader = (stack: StackToRelease, id: ObjectId) => Promise<JsonObject | undefined>;
 
 /**
- * Reads the inputs Secret. A forbidden read is not an error, because a stack of plain manifests has
- * none.
+ * Reads the Secret that stores the stack's render inputs. A forbidden read is not an error, because
+ * a stack of plain manifests has no such Secret, and so no permission to read it.
  */
 async function readInputsSecret(
   { ports }: StackToRelease,

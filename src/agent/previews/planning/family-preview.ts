@@ -59,7 +59,7 @@ interface AffectedStack extends Pick<StackReview, "name" | "change"> {
   /** Set if the stack or an ancestor follows another repository or ref, whose values must not be shown. */
   readonly hidesValues: boolean;
   readonly notes: readonly string[];
-  /** The preview if it needs no plan, as after an error, or else the inputs of the plan. */
+  /** The inputs of the stack's plan, or its finished preview if no plan is needed or possible. */
   readonly work:
     | Preview
     | { readonly planner: PreviewPlanner; readonly merge: Merge; readonly renders: Renders };
@@ -119,8 +119,8 @@ export class FamilyPreview {
         if (signal.aborted) return;
         await this.#addIfAffected(stack, stack === config ? config : tree.byName.get(stack.name));
       }
-      // Build twice, because name conflicts are checked against the previous tree.
       if (this.#mergedDeclarations.size === renderedParentCount) continue;
+      // Build twice, so that name conflicts are checked against a tree that includes the merge.
       this.#mergedTree = this.#buildTree(this.#buildTree(tree));
       if (this.#family.stacks.some(hasSecrets)) {
         this.#baseTree = this.#buildTree(tree, this.#baseDeclarations);
@@ -129,9 +129,9 @@ export class FamilyPreview {
   }
 
   /**
-   * The next stacks to visit. A child that its parent no longer declares is visited last, because a deeper
-   * stack that is not rendered yet may declare it or free its name. While its name is in conflict, such a
-   * child is marked `invalid` instead of `isRemoved`, so the parent's declarations are checked too.
+   * The next stacks to visit. A child that its parent no longer declares comes last, as a deeper,
+   * unrendered stack may declare it or free its name. During a name conflict such a child is marked
+   * `invalid`, not `isRemoved`, so an invalid child is looked up in its parent's declarations.
    */
   #findNextLevel(visited: ReadonlySet<string>): StackConfig[] {
     const next = this.#mergedTree.stacks.filter(
@@ -201,8 +201,8 @@ export class FamilyPreview {
   }
 
   /**
-   * Records the paths that a stack reads. It records the whole repository if the render failed or folders
-   * declare children, because any commit may then change the result.
+   * Records the paths that a stack reads. If the render failed or the stack has `children.folders`,
+   * it records the whole repository, because any commit may then change the result.
    */
   #addFootprint(stack: StackConfig): void {
     if (!this.#family.isOnBranch(stack)) return;
@@ -329,11 +329,11 @@ export class FamilyPreview {
         : { planner: work.planner, activeState: this.#family.get(name)?.source.desired, name },
     );
     const moved = await findMovedObjects(origins, this.#findOwners(), signal);
-    const others = { ...this.#describeOtherStacks(), moved };
+    const afterMerge = { ...this.#describeOtherStacks(), moved };
     const plan = async (affected: AffectedStack, otherOrphans: number): Promise<void> => {
       const { name, work } = affected;
       if (signal.aborted) return;
-      const previewedPrunes = others.stacks && {
+      const previewedPrunes = afterMerge.stacks && {
         confirmingStack: this.#family.root.setup.config.name,
         otherOrphans,
         otherMembers: memberCount - this.#countMembers(name),
@@ -343,7 +343,7 @@ export class FamilyPreview {
       previews.set(
         affected,
         "planner" in work
-          ? await work.planner.plan(work.merge, work.renders, { ...others, previewedPrunes })
+          ? await work.planner.plan(work.merge, work.renders, { ...afterMerge, previewedPrunes })
           : work,
       );
     };
@@ -501,7 +501,7 @@ function describeDeclarationChange(
 ): readonly string[] {
   if (change !== "changed") return change === "added" ? [describeAddedChild(after)] : [];
   const showsValues = !followsOtherSource(tree.byName.get(after.parent?.name ?? ""), tree);
-  // Settings that are restored from the state may be partial.
+  // Without a last valid declaration, the settings come from the stored state and may be partial.
   const isComparable = before.parent?.invalid?.hasLastGood !== false;
   return [
     ...(hasInvalidDeclaration(before) ? ["Its declaration becomes valid."] : []),

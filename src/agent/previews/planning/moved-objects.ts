@@ -14,8 +14,8 @@ interface Origin {
 }
 
 /**
- * The objects that move to another stack, as their present stack renders them. The running manifests are
- * not used, because they hold real secrets.
+ * The objects that move to another stack, as their present stack renders them. They are rendered
+ * again with placeholders, because the manifests of the running stack contain real secrets.
  * @param owners Maps each object key to the stack that has the object after the merge.
  */
 export async function findMovedObjects(

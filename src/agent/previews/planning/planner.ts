@@ -102,11 +102,11 @@ interface StackToPlan {
   readonly baseline: PreviewBaseline | undefined;
   /** Set if the pull request declares other settings than the running ones. */
   readonly inputs?: DeclaredInputs;
-  /** Set with `inputs` if the running stack has secrets. The active revision is then rendered from it. */
+  /** Set if `inputs` is, and the running stack has secrets. Used to render the active revision. */
   readonly placeholderBase?: DeclaredBase | undefined;
   /** The Helm release to continue, if there is no baseline. */
   readonly release?: ReleaseRevision | undefined;
-  /** The commit that input keys are compared with. */
+  /** The tip of the base branch. `computeInputKey` compares the merge with it. */
   readonly tip?: string;
   /** The source paths of the stack's children, whose files are not this stack's inputs. */
   readonly declaredChildPaths?: readonly string[];
@@ -378,8 +378,8 @@ export class PreviewPlanner {
     const desired = changes.comparison.desiredStateToPlan(mergedRender.desired);
     const previewStack = new Reconciler(setup, new StackRegistry(), {
       checkOut: async (_, { digests }) => {
-        // Load the key that authenticates the stored receipts, which save a dry run for each unchanged
-        // object.
+        // Load the key that authenticates the stored receipts (digests of earlier checks). They
+        // avoid a dry run for each unchanged object.
         await digests?.(inputs?.receiptSecret !== undefined);
         return { ok: true, value: { ...mergedRender, desired } };
       },
@@ -520,8 +520,8 @@ function asValidationError(error: unknown, where: string): Problem {
 }
 
 /**
- * The desired state that a pull request is compared with. A pinned stack uses its tip, so that the changes
- * held by the pin are not attributed to the pull request.
+ * The desired state that a pull request is compared with. A stack pinned by a rollback or window
+ * uses its tip, so that the held changes are not attributed to the pull request.
  */
 function baseStateOf({ tipRevision, desired }: PreviewedStack["source"]): DesiredState | undefined {
   return tipRevision?.desired ?? desired;

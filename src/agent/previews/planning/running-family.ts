@@ -38,8 +38,8 @@ export interface Impact {
 }
 
 /**
- * Whether a descendant of `root` is still starting or rendering, so that a preview would have nothing to
- * compare it with.
+ * Whether a descendant of `root` is still starting or rendering the tip. A preview would then have
+ * no baseline for that stack.
  */
 export function hasDescendantBehindTip(root: StackConfig, localStacks: LocalStacks): boolean {
   return (
@@ -96,6 +96,7 @@ export class RunningFamily {
     return changes.touches((isCurrent ? active?.footprint : undefined) ?? ["."]);
   }
 
+  /** Finds the stacks that a merge affects, without rendering any. */
   async assess(merge: Merge): Promise<Impact> {
     const changes = new TreeChanges(
       await this.#source.readRepositoryTree(this.#tip),
@@ -111,7 +112,8 @@ export class RunningFamily {
         keys.push(key, await this.#readChildKeyParts(stack));
       }
     }
-    // Whether a declaration is accepted depends on the names that are in use, and on their order.
+    // Add all stacks to the key, because whether a declaration is accepted depends on the names
+    // that are in use, and on their order.
     const mayChangeDeclarations = this.stacks.some(
       (each) =>
         touchedStacks.has(each.name) &&
@@ -156,7 +158,7 @@ export class RunningFamily {
     return mayChange ? (await this.plannerOf(stack)).computeInputKey(merge) : undefined;
   }
 
-  /** What the preview of a child depends on, whether its files or its declaration change. */
+  /** The parts of the input key for a child whose files or declaration the merge changes. */
   async #readChildKeyParts(stack: StackConfig): Promise<unknown> {
     const { suspended, chart } = this.get(stack.name)?.status ?? {};
     return [
@@ -199,7 +201,8 @@ export class RunningFamily {
   baselineOf(config: StackConfig, source: SourcePort): PreviewBaseline | undefined {
     const stack = this.get(config.name);
     if (stack === undefined) return undefined;
-    // A child that no later commit has touched has the files of the tip, which is already fetched.
+    // A direct child that is up to date has the same files at the tip as at its own, older
+    // revision. Use the tip, which is already fetched.
     const isAtTip =
       config.parent?.lineage.length === 1 &&
       config.parent.sharesCommit &&
@@ -227,7 +230,7 @@ export class RunningFamily {
     return (await this.#sourceAt)(source.path);
   }
 
-  /** A setup with the stack's own identity and limits, which decrypts and publishes nothing. */
+  /** A setup with the stack's own identity and access policy. It decrypts and publishes nothing. */
   setupOf(stack: StackConfig, source: SourcePort): PreviewedStack["setup"] {
     const { openRenderers } = this.ports;
     return this.root.setup.readOnlySetupOf(stack, { openOtherSource: () => source, openRenderers });

@@ -63,8 +63,8 @@ async function resolveChartVersion(
 }
 
 /**
- * Treats a variable from a source that only the pull request names as a secret. Its author could
- * otherwise print any ConfigMap.
+ * Marks a variable as secret unless its value is already public, in Git or in the running stack.
+ * Otherwise the author of a pull request could print any ConfigMap by naming it as a source.
  */
 function markUntrustedAsSecret(
   variables: Parsed<Variables | undefined>,

@@ -17,9 +17,9 @@ interface CachedComparison extends CommitComparison {
 }
 
 /**
- * The merge bases of pull requests. A merge base can only change if the base branch is rewritten or
- * gains a commit of that pull request, so one comparison of the old and the new tip shows that most
- * are still valid.
+ * Caches the merge bases of pull requests. A merge base can only change if the base branch is
+ * rewritten or gains a commit of that pull request. So when the base branch moves, one comparison
+ * of its old and new tip shows which cached merge bases are still valid.
  */
 export class MergeBases {
   readonly #forge: Pick<PreviewForge, "compare">;

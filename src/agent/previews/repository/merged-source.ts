@@ -15,8 +15,8 @@ import { type SourcePort } from "../../../ports/source-port.ts";
 const MERGED_LINES_MAX = 2_000;
 
 /**
- * The prefix of the blob id of a file that both sides changed. The ids of its three versions
- * follow.
+ * A file that both sides changed gets the synthetic blob id `merged:<ours>:<base>:<theirs>`, and is
+ * merged when it is read. An id is empty if that version is missing or not a regular file.
  */
 const MERGED_ID_PREFIX = "merged:";
 

@@ -7,6 +7,7 @@ import { Timer } from "../../runtime/timers.ts";
 const INTERVAL_MS = 10_000;
 /** A scheduled poll reuses a listing younger than this, so stacks that poll together share it. */
 const SAME_TICK_MS = 500;
+/** The number of branch tips that are remembered. */
 const TIPS_MAX = 100;
 
 interface Listing {

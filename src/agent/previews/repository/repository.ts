@@ -19,7 +19,7 @@ export interface RepositoryAccess {
   readonly openForge: () => ForgePort & { readonly previews: PreviewForge };
 }
 
-/** What the previews of all stacks on one branch read once and share. */
+/** The forge client and caches that the previews of all stacks on one branch share. */
 export class PreviewRepository {
   readonly forge: ReturnType<RepositoryAccess["openForge"]>;
   readonly pulls: PullRequestList;
@@ -46,7 +46,10 @@ export class PreviewRepositories {
     { readonly repository: PreviewRepository; readonly listeners: Set<() => void> }
   >();
 
-  /** @param onListExpired Called when the pull requests should be read again. Must differ per stack. */
+  /**
+   * @param onListExpired Called when the pull requests should be read again. Each stack must pass
+   * its own function, because the function also identifies the stack in `leave`.
+   */
   join(
     access: RepositoryAccess,
     onListExpired: () => void,

@@ -10,8 +10,9 @@ import { sendToAll } from "../outbox.ts";
 
 /** Notifications are sent when no further one has arrived for this long. */
 const QUIET_MS = 5_000;
-/** The maximum delay of a notification, and the maximum number of pending ones. */
+/** The maximum delay of a notification. */
 const WAIT_MS_MAX = 30_000;
+/** When this many notifications are pending, they are sent at once. */
 const PENDING_MAX = 10_000;
 
 interface Entry {

@@ -12,7 +12,10 @@ interface Batch<Item, Result> {
   readonly result: Promise<Result>;
 }
 
-/** The clone of the report branch that a family of stacks shares. It runs one request at a time. */
+/**
+ * The clone of the report branch that a top-level stack and its descendants share. It runs one
+ * request at a time.
+ */
 export class SharedReportBranch implements ReportBranchPort {
   readonly #clock: ClockPort;
   readonly #queue = pLimit(1);

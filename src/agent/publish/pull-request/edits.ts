@@ -156,6 +156,7 @@ async function planStacks(
   children: ReadonlyMap<string, Pick<EditContext, "setup" | "source">>,
   proposals: ProposalList,
 ): Promise<AdoptionWithinLimits> {
+  // The empty name stands for the top-level stack itself.
   const byStack = groupBy(proposals, ({ stack = "" }) => stack);
   // Read each stack's desired state before the first `await`, so that all of them belong to the same tip.
   const stacks = [["", context] as const, ...children].map(([name, { setup, source }]) => ({
@@ -203,6 +204,7 @@ async function planFiles(
   const driftedKeys = new Set(drifts.map(({ id }) => objectKey(id)));
   const driftedManifests = manifests.filter(({ id }) => driftedKeys.has(objectKey(id)));
   const manifestsByFile = groupBy(driftedManifests, ({ location }) => location.file);
+  // Whether changes to RBAC objects and admission webhooks are proposed too.
   const includesRights = setup.rules.proposesPermissions;
   // `plain` drifts are in YAML files, and `built` ones in the output of a chart or kustomization.
   const { plain, built, unadopted } = classifyDrifts(drifts, driftedManifests, {
@@ -259,6 +261,7 @@ export function findWithholdReason(
   return reason ?? (setup.config.reports.values ? undefined : "values-off");
 }
 
+/** Plans edits of overlays and values files, for drift in kustomize or Helm output. */
 async function planRenderedEdits(
   { pullRequestState, setup, source, elector, desired, revision }: EditContext,
   newestFirst: readonly LocatedDrift<ProposedDrift>[],
@@ -271,8 +274,8 @@ async function planRenderedEdits(
         compareText(sortingPathOf(a), sortingPathOf(b)),
     );
   const cache = pullRequestState.renderedEditsCache.get(desired);
-  // The edits for a child of Flux or Argo CD may be in its parent's files, which can change while the child's
-  // `desired` stays the same.
+  // If a Flux or Argo CD object declares the child, the edits may be in the parent's files. Those
+  // can change while the child's `desired` stays the same, so the revision must match too.
   const hasSameFiles = setup.config.parent?.tool === undefined || cache?.revision === revision;
   if (cache !== undefined && hasSameFiles && isDeepStrictEqual(cache.drifts, drifts)) {
     // Callers look drifts up by identity, and a pass may have replaced them with equal objects.

@@ -12,8 +12,9 @@ import type { RegisteredStack } from "../../stacks/registry.ts";
 import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
 
 /**
- * Passes proposals between a top-level stack and its descendants, through their state ConfigMaps.
- * Every replica watches all these ConfigMaps, so it does not matter which one leads which stack.
+ * Passes proposals (drift to offer in the pull request) between a top-level stack and its
+ * descendants, through their state ConfigMaps. Every replica watches all these ConfigMaps, so it
+ * does not matter which replica leads which stack.
  */
 export class ProposalExchange {
   readonly #setup: StackSetup;
@@ -25,7 +26,7 @@ export class ProposalExchange {
     this.#setup = setup;
   }
 
-  /** Called when the stack joins the others of its process. */
+  /** Called when the stack is added to the process's registry of stacks. */
   onRegistered(registry: LocalStacks): void {
     this.#registry = registry;
   }
@@ -47,14 +48,15 @@ export class ProposalExchange {
       proposalsByChild.set(name, proposalsByText.get(text) ?? []);
     }
     this.#proposalsByText = proposalsByText;
+    // `nameOwners` has an entry for each stack name that has a state ConfigMap.
     const { tree, nameOwners } = this.#localStacks.children;
     const areAllChildrenKnown = family.every(
       (each) => !declaresChildren(each) || tree.children.get(each.name)?.isComplete === true,
     );
     const { current } = this.#setup.stacks;
     const areStatesListed = nameOwners?.has(this.#setup.config.name) === true;
-    // Keep the proposals of a child that may still exist. While a parent's declarations are not all known,
-    // that is any child, unless it is known to have no state ConfigMap.
+    // Keep the proposals of a child that may still exist. Until all declarations are known,
+    // assume that a child exists unless it is known to have no state ConfigMap.
     return copyChildProposals(
       proposals,
       proposalsByChild,
@@ -88,9 +90,9 @@ export class ProposalExchange {
   }
 
   /**
-   * The children with proposals whose files at the tip are those of their active revision. A child that
-   * is pinned or has an error is left out, so that it does not block the others. `undefined` while one is
-   * still catching up.
+   * The children that have proposals and are up to date with the tip, so that their files can be
+   * edited there. A child that is pinned or has an error (`broken`) is left out, so that it does
+   * not block the others. Returns `undefined` while a child is still catching up.
    */
   findEditableChildren(proposals: ProposalList): ReadonlyMap<string, RegisteredStack> | undefined {
     const editable = new Map<string, RegisteredStack>();
@@ -101,9 +103,9 @@ export class ProposalExchange {
       const names = lineage
         ? [...lineage, name]
         : this.#family.flatMap((each) => (declaresChildren(each) ? [each.name] : []));
-      const nameOwners = new Set(names.map((each) => findTipState(each, this.#localStacks)));
-      if (lineage !== undefined && nameOwners.has("broken")) continue;
-      if (nameOwners.has("behind")) return undefined;
+      const tipStates = new Set(names.map((each) => findTipState(each, this.#localStacks)));
+      if (lineage !== undefined && tipStates.has("broken")) continue;
+      if (tipStates.has("behind")) return undefined;
       if (child !== undefined) editable.set(name, child);
     }
     return editable;

@@ -30,7 +30,8 @@ type Context = Omit<PublisherContext, "currentStatus">;
 
 /**
  * Keeps the stack's drift pull request up to date, one update at a time. While the forge is down,
- * changes are queued. A child only tracks its proposals, which its top-level stack publishes.
+ * changes are queued. A child only tracks its proposals (the drift to offer in the pull request),
+ * and its top-level stack publishes them.
  */
 export class PullRequestPublisher {
   readonly exchange: ProposalExchange;
@@ -144,7 +145,7 @@ export class PullRequestPublisher {
     this.#timer.stop();
   }
 
-  /** A new commit may be the merge of the open pull request, so it does not wait for the poll. */
+  /** Requests a forge read after a new commit, which may be the merge of the open pull request. */
   #refreshOnNewTip(): void {
     const { tip } = this.#context.source;
     if (tip === this.#lastSeenTip) return;
@@ -154,7 +155,10 @@ export class PullRequestPublisher {
     this.#needsForgeRead = true;
   }
 
-  /** Only the leader reads the forge, so a former one would show the pull request as open for ever. */
+  /**
+   * Forgets the open pull request. Only the leader reads the forge, so a former leader would
+   * otherwise show it as open for ever.
+   */
   #forgetPullRequest(): void {
     if (this.#pullRequestState.pullRequest === undefined) return;
     this.#pullRequestState.pullRequest = undefined;
@@ -169,6 +173,7 @@ export class PullRequestPublisher {
   #withholdRestoredValues(): void {
     this.#mustWithholdRestoredValues = false;
     this.#pullRequestState.proposals = this.#pullRequestState.proposals.map((entry) => {
+      // Skip copies of a child's proposals. Only that child knows its private values.
       if (entry.stack !== undefined) return entry;
       const reason = entry.drift.withheld ?? findWithholdReason(this.#context, entry.drift);
       return reason === undefined ? entry : { ...entry, drift: withoutValues(entry.drift, reason) };

@@ -163,6 +163,7 @@ async function closePullRequest(
   const { pullRequestState } = context;
   pullRequestState.pullRequest = undefined;
   if (latest?.state !== "open") return "unchanged";
+  // Unlink all proposals from the pull request, so that closing it does not mark them as declined.
   pullRequestState.proposals = assignPullRequest(
     pullRequestState.proposals,
     latest.number,
@@ -172,7 +173,7 @@ async function closePullRequest(
   await storeProposals(context);
   await forge.closePullRequest(latest.number);
   pullRequestState.lastSeenKey = `${latest.number} closed`;
-  // Scheduled before the comment, which may fail.
+  // Schedule first, because posting the comment may fail.
   scheduleNextUpdate(context, pullRequestState.notes.closedAtMs);
   await forge.comment(latest.number, CLOSING_COMMENT);
   return "changed";
@@ -219,6 +220,7 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
   if (pushResult === "lost-race") return pushResult;
   if (pushResult === "empty") return await closePullRequest(context, ports.forge, latest);
   const proposedIds = new Set(adoption.edited.map(({ drift }) => driftIdentity(drift)));
+  // Record the attempt before opening a pull request. `OPENING` stands in for its number.
   if (latest?.state !== "open") {
     pullRequestState.notes = {
       ...pullRequestState.notes,
@@ -347,6 +349,7 @@ export async function labelPullRequest({
   pullRequestState,
   setup,
 }: PullRequestContext): Promise<void> {
+  // `newest` is the number of the newest pull request before Lockstep last tried to open one.
   const { isUnlabelled, newest } = pullRequestState.notes;
   const { number } = pullRequestState.pullRequest ?? { number: 0 };
   if (!isUnlabelled || number <= newest) return;

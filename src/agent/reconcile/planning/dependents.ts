@@ -32,8 +32,8 @@ interface Search {
   readonly kind: string;
   readonly labelSelector: string;
   /**
-   * If set, a forbidden cluster-wide list does not hold the downgrade. The stack's namespaces and
-   * these are searched instead, where permitted.
+   * If set, a forbidden cluster-wide list does not hold the downgrade. Instead, these namespaces
+   * and the stack's own are searched, where permitted.
    */
   readonly fallbackNamespaces?: readonly string[];
 }
@@ -61,14 +61,14 @@ export async function searchDependents(
     (each) => !state.applySetIds.includes(labelOf(each, CONTROL_KEYS.partOf) ?? ""),
   );
   const byKind = new Map<string, FoundDependents>();
-  for (const target of kinds) {
-    const referringKinds = findDependentKinds(target, setup.rules.associations);
+  for (const targetKind of kinds) {
+    const referringKinds = findDependentKinds(targetKind, setup.rules.associations);
     const referringObjects = await run(
       referringKinds.map((kind) => ({ cluster, kind, labelSelector: "" })),
     );
     const listFailures = [...memberSearches.listFailures, ...members.listFailed];
     byKind.set(
-      target,
+      targetKind,
       mergeResults([referringObjects, { objects: otherStackMembers, listFailed: listFailures }]),
     );
   }
@@ -82,10 +82,10 @@ interface MemberSearches {
 }
 
 /**
- * Plans the searches for members of other stacks, whose kinds are recorded in their state
- * ConfigMaps. Generated roles cannot list ConfigMaps cluster-wide, so the ConfigMaps of this agent's
- * stacks are read by name. If those of other Lockstep installations cannot be listed, the workload kinds and
- * this stack's own kinds are searched instead.
+ * Plans the searches for members of other stacks. Each stack records its kinds in its state
+ * ConfigMap. For this agent's stacks, that ConfigMap is read by name, because the generated RBAC
+ * roles cannot list ConfigMaps cluster-wide. Other Lockstep installations can only be found by such
+ * a list. If it is forbidden, the workload kinds and this stack's own kinds are searched instead.
  */
 async function findMemberSearches(
   setup: StackSetup,

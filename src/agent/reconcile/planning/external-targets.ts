@@ -31,7 +31,10 @@ interface PolledTarget {
   readonly lastPoll: PollResult;
 }
 
-/** The versions of targets outside the cluster. They cannot be watched, so they are polled. */
+/**
+ * Tracks the versions of dependency targets outside the cluster. They cannot be watched, so they
+ * are polled. A Secret in the cluster holds the connection details of each.
+ */
 export class ExternalTargets {
   readonly #setup: StackSetup;
   /** Keyed by `externalKey`. */

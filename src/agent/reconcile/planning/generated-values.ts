@@ -36,8 +36,8 @@ import {
 
 /**
  * Copies live values into the fields that a chart generates, such as random passwords. This is done
- * per plan, not per render, so that a write has the values of the resourceVersion in its
- * precondition.
+ * per plan, not per render, so that the copied values come from the same resourceVersion that a
+ * write uses as its precondition.
  */
 export class GeneratedValues {
   readonly #cryptography: Cryptography;
@@ -185,6 +185,7 @@ function hasGeneratedFields({ rendering }: Manifest): boolean {
   return (rendering?.generated.length ?? 0) > 0;
 }
 
+/** Whether a change to the object's generated values would be applied. */
 function findAccess(manifest: Manifest, snapshot: Snapshot): RenderedObject["access"] {
   const { hook } = manifest;
   const { rules, nowMs, observations } = snapshot;
@@ -225,6 +226,7 @@ function toDesiredCopy(
   if (outdatedOwnFields.length === 0 || findLive(objectKey(manifest.id), snapshot) === undefined) {
     return { ...manifest, body };
   }
+  // `asApplied` keeps the old values, so the planner sees their replacement as a pending change.
   const appliedBody = outdatedOwnFields.reduce(
     (result, { path, live }) => setField(result, path, live),
     body,

@@ -52,8 +52,9 @@ export class HistoryStore {
   }
 
   /**
-   * Whether a rejected write still waits for an early retry. It gets one (`attempts` is reset to 0) when a
-   * prune may have freed its port, name or quota, or a webhook may have been repaired.
+   * Whether a rejected write still waits for an early retry, which `attempts === 0` marks. A write
+   * is retried early when a prune may have freed its port, name or quota, or an admission webhook
+   * may have been repaired.
    */
   get hasPendingEarlyRetry(): boolean {
     return [...this.#nonTrivialEntries.values()].some(
@@ -96,8 +97,8 @@ export class HistoryStore {
   /** Adds the Job outcomes that other stacks recorded, unless this stack has its own outcome for the Job. */
   mergeEndedJobs(endedJobs: StoredState["endedJobs"]): void {
     if (endedJobs.size === 0) return;
-    const own = this.endedJobs;
-    for (const [id, ended] of endedJobs) if (!own.has(id)) this.#update(id, () => ({ ended }));
+    const ownJobs = this.endedJobs;
+    for (const [id, ended] of endedJobs) if (!ownJobs.has(id)) this.#update(id, () => ({ ended }));
   }
 
   /** Merges fights and restarts that another process stored. For each object the newer record wins. */

@@ -51,8 +51,9 @@ const ROUNDS_MAX = 12;
 const OBJECTS_PER_YIELD = 200;
 
 /**
- * The keyed digest of this empty object is the secret that authenticates receipts. The object has no kind,
- * so no restart mark on a workload can reveal the same digest.
+ * The keyed digest of this empty object is the secret that authenticates `receipts`. Digests of
+ * Secrets and ConfigMaps use the same key, and are visible in workloads' restart annotations. This
+ * object has no kind, so its digest cannot be among them.
  */
 const NO_CONTENT = {};
 
@@ -112,7 +113,7 @@ export class PlannerState {
   readonly #findImplicitNamespaces = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.flatMap(({ id, apiVersion, isImplicit }) => (isImplicit ? [{ id, apiVersion }] : [])),
   );
-  /** Objects outside the stack that hold one of its writes. */
+  /** Objects outside the stack that one of its writes is waiting for. */
   #blockerRefs: readonly ObjectRef[] = [];
   /** Objects that changed since `updateHistory` last ran. */
   readonly #changedKeys = new Set<ObjectKey>();
@@ -299,7 +300,7 @@ export class PlannerState {
       digest: ports.digest,
       memos: cache.memos,
       desired,
-      // Files that do not parse (`fault` is the reason), and so may define objects.
+      // Files that could not be parsed (`fault` is the reason), so their objects are unknown.
       unparsed: active.skippedInputs.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
@@ -357,6 +358,7 @@ export class PlannerState {
   }
 
   async #planOnce(snapshot: Snapshot): Promise<Plan> {
+    // Yield first, so that many stacks planning at once do not starve fetches and Lease renewals.
     await this.#setup.ports.clock.takeTurn?.();
     const changed = this.#builder.takeChangedKeys();
     const input = withLookupValues(

@@ -17,7 +17,7 @@ import {
 } from "./cluster-queries.ts";
 import { searchDependents } from "./dependents.ts";
 
-/** More reads than this are sent as one batch, which the adapter may turn into a LIST. */
+/** If there are more reads than this, they form one batch, which the adapter may send as a LIST. */
 const SINGLE_READS_MAX = 16;
 
 /** After a slow read, an object gets a longer time-out. This is how long that extension lasts. */

@@ -115,14 +115,14 @@ export class SnapshotBuilder {
       }
       this.#changedKeys.add(key);
     }
-    for (const each of [
+    for (const perPassCollection of [
       this.#overriddenKeys,
       this.#freshlyRead,
       this.#slowKeys,
       this.#dependents,
       this.#pods,
     ]) {
-      each.clear();
+      perPassCollection.clear();
     }
   }
 
@@ -143,6 +143,7 @@ export class SnapshotBuilder {
     this.#markOverridden(key);
   }
 
+  /** Adds a query result. An expiry of 0 keeps it for this pass only. */
   add(result: QueryResult, nowMs: number): void {
     const { object } = result;
     switch (result.type) {
@@ -209,14 +210,14 @@ export class SnapshotBuilder {
 }
 
 /**
- * Whether to cache a rejected dry run. Accepted dry runs and rejected preflights are stored in the
- * object's history instead.
+ * Whether to cache a rejected dry run. Accepted dry runs and rejected preflights (the dry runs that
+ * precede a change) are stored in the object's history instead.
  */
 function isCacheableRejection({ key, value }: KeyedResult<DryRunResult>): boolean {
   return value.kind === "refused" && value.error.retry !== "after-wait" && !isPreflightKey(key);
 }
 
-/** Whether to cache a dry-run create. One that leads to a delete must be fresh. */
+/** Whether to cache a dry-run create. One for a recreate must be fresh, as a delete follows it. */
 function isCacheableDryRunCreate({ key, value }: KeyedResult<DryRunCreateResult>): boolean {
   return (
     (value.kind === "created" || value.retry !== "after-wait") &&

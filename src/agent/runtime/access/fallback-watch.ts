@@ -116,6 +116,7 @@ export class FallbackWatch implements ResourceWatch {
     return watch;
   }
 
+  /** @param key `undefined` if the change concerns a watch as a whole, rather than one object. */
   #handleChange(key: ObjectKey | undefined): void {
     if (key === undefined) this.#update();
     this.#version += 1;
@@ -185,6 +186,7 @@ export class FallbackWatch implements ResourceWatch {
   }
 }
 
+/** The maximum number of deleted Jobs that are remembered, per fallback watch. */
 const DELETED_JOBS_PER_PART_MAX = 100;
 
 export function isForbidden({ kind, code }: WatchState): boolean {

@@ -41,8 +41,8 @@ export class ScopedCluster implements ClusterPort {
   /** For each kind in Git, its namespaces. A cluster-scoped kind has the empty namespace. */
   #gitNamespacesByKind = new Map<string, Set<string>>();
   /**
-   * Cluster-scoped objects by kind and name. The value says whether the object is still in Git; the
-   * others stay here so that they can be pruned.
+   * Cluster-scoped objects by kind and name. The value says whether the object is still in Git.
+   * Objects that have left Git stay here, so that they are still watched and can be pruned.
    */
   readonly #clusterScopedNames = new Map<string, Map<string, boolean>>();
   readonly #isNamespacedByKind = new Map<string, boolean>();
@@ -304,6 +304,7 @@ export class ScopedCluster implements ClusterPort {
     );
   }
 
+  /** Until discovery knows the kind, it is cluster-scoped if Git has had it without a namespace. */
   #isClusterScoped(kind: string): boolean {
     return !(this.#isNamespacedByKind.get(kind) ?? !this.#clusterScopedNames.has(kind));
   }
