@@ -43,6 +43,7 @@ export class Planner {
     } else yield* state.observe(snapshot, changed);
     const queries = state.findStateQueries();
     if (queries.length === 0) yield* state.decide();
+    // Runs after all objects (position `Infinity`) and on behalf of none (no key).
     const plan = state.context.run(Infinity, undefined, () =>
       assemblePlan(state, snapshot, queries),
     ).value;
@@ -61,8 +62,8 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
       untilMs > snapshot.nowMs ? untilMs : undefined,
     ),
   ];
-  // Keep a removed child's hook state unless this plan deletes something. If the child was only renamed, the
-  // new stack takes over those hook runs.
+  // Keep a removed child's hook state unless this plan deletes something. The child may only have
+  // been renamed, and the new stack then takes over its hook runs.
   const keepsHookState =
     snapshot.family?.removal !== undefined && decisions.orphans.every(({ step }) => !step);
   return {

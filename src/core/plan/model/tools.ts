@@ -1,14 +1,17 @@
 import type { ToolName } from "../../manifests/files/conventions.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 
-/** What a stack leaves as it is, so that Flux or Argo CD can manage its objects again. */
+/**
+ * The rules for a stack that is defined by objects of Flux or Argo CD (the tools). They keep the
+ * tools' metadata in place, so that a user can switch back.
+ */
 export interface ToolRules {
   /** The tools: `flux`, `argocd` or both. */
   readonly names: readonly ToolName[];
   /** Path patterns of the labels and annotations that Flux or Argo CD sets. */
   readonly toolTrackingPaths: readonly string[];
-  /** Set for a HelmRelease. */
+  /** The Helm release, if the stack comes from a Flux HelmRelease. */
   readonly helmRelease?: { readonly name: string; readonly namespace: string };
-  /** Whether a live object is one of the tools' own, such as an Application or a controller. */
+  /** Whether a live object belongs to one of the tools, such as an Application or a controller. */
   readonly owns: (live: JsonObject) => boolean;
 }

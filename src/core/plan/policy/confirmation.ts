@@ -8,9 +8,9 @@ export function findMissingConfirmation(
   object: JsonObject,
   { confirmedPrune, desired, isRollback, rules }: Snapshot,
 ): string | undefined {
-  const mark = findProtection(object, ["confirm"]);
-  if (mark === undefined || confirmedPrune === desired.revision) return undefined;
-  const cause = `${describeMark(mark)}: ${mark.value} asks for confirmation`;
+  const protection = findProtection(object, ["confirm"]);
+  if (protection === undefined || confirmedPrune === desired.revision) return undefined;
+  const cause = `${describeMark(protection)}: ${protection.value} asks for confirmation`;
   if (isRollback === true) return cause;
   return `${cause}: add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"`;
 }

@@ -31,7 +31,7 @@ export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReas
   return reason === undefined ? undefined : { reason };
 }
 
-/** The mark or setting that forbids pruning the object, if there is one. */
+/** Describes the label, annotation or setting that forbids pruning the object, if there is one. */
 function explainProtection(
   object: JsonObject,
   { history, hotfixes, nowMs, rules, otherStacks }: Snapshot,
@@ -44,9 +44,10 @@ function explainProtection(
   }
   const protection = findPruneBan(object);
   if (protection !== undefined) return protection;
-  const unappliedMark = history.get(key)?.unappliedMark;
-  if (unappliedMark !== undefined) {
-    return `in the last commit that had it, ${unappliedMark}; delete it by hand`;
+  // A protection that was in Git, but never reached the live object.
+  const unappliedProtection = history.get(key)?.unappliedMark;
+  if (unappliedProtection !== undefined) {
+    return `in the last commit that had it, ${unappliedProtection}; delete it by hand`;
   }
   const stackUsingNamespace = otherStacks.all().find(({ implicitKey }) => implicitKey === key);
   return (

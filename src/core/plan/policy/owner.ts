@@ -154,10 +154,11 @@ interface OtherAgent {
 }
 
 /**
- * Finds the GitOps tool that has marked a live object as its own. A mark that the manifest sets does not
- * count.
+ * Finds the GitOps tool that has marked a live object as its own. A tracking label or annotation
+ * that the manifest sets does not count.
  *
- * @param ignoredTools  The tools whose labels and annotations Lockstep deliberately leaves in place.
+ * @param ignoredTools  The tools whose labels and annotations Lockstep deliberately leaves in
+ * place.
  * @see https://fluxcd.io/flux/components/kustomize/kustomizations/
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking/
  */

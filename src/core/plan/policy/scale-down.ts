@@ -23,8 +23,9 @@ interface Change {
 }
 
 /**
- * The path of a field whose change scales down an object with data, if that may delete the claims of the
- * removed replicas. For a custom resource, the operator is assumed to delete them.
+ * Detects a scale-down that may delete the PersistentVolumeClaims of the removed replicas, and
+ * returns the path of the changed field. The operator of a custom resource is assumed to delete
+ * those claims.
  */
 export function findLossyScaleDown(change: Change): string | undefined {
   const { live, wanted, applied } = change;

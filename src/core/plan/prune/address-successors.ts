@@ -11,7 +11,7 @@ import { findHeldBehind } from "./unfinished-rollouts.ts";
 /**
  * For each orphaned Service, the Service in Git that is rejected only because it needs the same
  * node port or cluster IP. Objects that switch to the new Service are held until the old one is
- * gone, so they must not hold its prune.
+ * gone, so they must not hold the old one's prune.
  */
 export function findAddressSuccessors(
   prunable: readonly Orphan[],
@@ -32,8 +32,8 @@ export function findAddressSuccessors(
       (body, { object }) => withoutAllocatedAddresses(body, object),
       created,
     );
-    // Delete the old Service only if the API server would accept the new one without those
-    // addresses.
+    // Delete the old Service only if the API server would accept the new one without the node ports
+    // and cluster IPs that the old one holds.
     const dryRunCreate = dryRunRecreation(
       item,
       { ...item.wanted, created: bodyWithoutAddresses },

@@ -59,8 +59,8 @@ function hostPortsOf(workload: JsonObject): readonly number[] {
 
 /**
  * The deadlock between an orphan and the workload that it waits for, if the orphan's pods take the
- * quota or the nodes that the workload needs. More capacity would avoid an outage, so the user
- * decides.
+ * quota or the nodes that the workload needs. It is only reported: deleting the orphan causes an
+ * outage, which the user can avoid by adding capacity.
  */
 export function findCapacityDeadlock(
   plan: ObjectPlan,
@@ -87,8 +87,8 @@ export function findCapacityDeadlock(
   };
 }
 
-function hasAntiAffinityTo(workload: JsonObject, other: JsonObject): boolean {
-  const labels = objectAt(podTemplateOrPodOf(other), "metadata", "labels");
+function hasAntiAffinityTo(workload: JsonObject, otherWorkload: JsonObject): boolean {
+  const labels = objectAt(podTemplateOrPodOf(otherWorkload), "metadata", "labels");
   const rules = objectAt(podTemplateOrPodOf(workload), "spec", "affinity", "podAntiAffinity");
   return listAt(rules, "requiredDuringSchedulingIgnoredDuringExecution").some((term) =>
     isSelected(labels, valueAt(term, "labelSelector") ?? null),

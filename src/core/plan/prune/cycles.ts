@@ -59,10 +59,11 @@ export function findOrphanCycles(
 type OrphanWaits = ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
 
 /**
- * The orphans that are deleted first to break a cycle across stacks, in which orphans wait only for each
- * other. The lowest key is chosen. Each stack computes this alone, from the waits of the others' last passes.
+ * The orphans that are deleted first to break a cycle across stacks, in which orphans wait only for
+ * each other. In each cycle, the orphan with the lowest key is chosen. Each stack computes this
+ * alone, from what the other stacks' orphans waited for in their last passes.
  *
- * @param ownWaits All orphans of this stack that are not kept.
+ * @param ownWaits The waits of all orphans of this stack that are not kept.
  */
 export function findCycleBreakers(
   ownWaits: OrphanWaits,

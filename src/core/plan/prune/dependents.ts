@@ -96,8 +96,8 @@ function indexDependents(
     [...live.values()].filter(({ isFinished }) => !isFinished),
     options,
   );
-  // Edges join only neighbouring sync waves, so the orphans' edges are also computed without the objects that
-  // stay.
+  // Edges join only neighbouring sync waves, so an object that stays can hide the order of two
+  // orphans. The edges are therefore also computed among the orphans alone.
   const orphanResult = dependentsOf(orphanObjects, options);
   const liveOnlyDependencies = [...liveResult.dependencies, ...orphanResult.dependencies].filter(
     (each) => !gitDependencyKeys.has(dependencyKey(each)),
@@ -122,14 +122,14 @@ interface ManifestSet {
 function listManifestSets({ snapshot }: PlanContext): readonly ManifestSet[] {
   const { desired, rules, otherStacks } = snapshot;
   const ownKeys = new Set(desired.manifests.map(({ id }) => objectKey(id)));
-  const others = otherStacks.all().map(({ name, manifests, associations }) => ({
+  const otherStackSets = otherStacks.all().map(({ name, manifests, associations }) => ({
     stack: name,
     associations,
     objects: manifests.filter(({ id }) => !ownKeys.has(objectKey(id))).map(toGraphObject),
   }));
   return [
     { stack: "", associations: rules.associations, objects: desired.manifests.map(toGraphObject) },
-    ...others.filter(({ objects }) => objects.length > 0),
+    ...otherStackSets.filter(({ objects }) => objects.length > 0),
   ];
 }
 
@@ -194,8 +194,9 @@ function selectLive(key: ObjectKey, { snapshot }: PlanContext): LiveObject | und
 }
 
 /**
- * Removes the ordering edges of these orphans, and keeps their references. An orphan that pods use
- * cannot be deleted first, and those pods may belong to an orphan that is ordered after it.
+ * Removes the ordering edges of these orphans, and keeps their references. It is meant for orphans
+ * that pods use. Those pods may belong to another orphan that is ordered to be deleted later, and
+ * the two orphans would then wait for each other.
  */
 export function withoutOrderingEdgesOf(
   keys: ReadonlySet<ObjectKey>,
@@ -222,14 +223,15 @@ const SUPPORT_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Makes orphaned workloads and their permissions wait for orphaned custom resources that have a finalizer. It
- * is unknown which workload is the operator, and without the operator the finalizer is never removed. The
- * added waits never form a cycle.
+ * Makes orphaned workloads and their permissions wait for orphaned custom resources that have a
+ * finalizer. Any of the workloads may be the operator that has to remove the finalizer. The added
+ * waits never form a cycle.
  * @param prunable The orphans that are to be deleted.
  */
 export function waitForFinalizers(dependents: Dependents, prunable: readonly Orphan[]): Dependents {
   const withFinalizers = prunable.filter(({ object }) => needsOperatorToDelete(object));
   if (withFinalizers.length === 0) return dependents;
+  // These custom resources, and all their direct and indirect dependents.
   const deletedFirst = new Set(withFinalizers.map(({ key }) => key));
   for (const key of deletedFirst) {
     for (const { id } of dependents.get(key) ?? []) deletedFirst.add(objectKey(id));

@@ -61,13 +61,13 @@ export function findUnreadySuccessor(
     .flatMap(({ id }) => context.decided.get(objectKey(id)) ?? [])
     .filter((plan) => !plansAwaitingDelete.has(plan) && !needsResourceOf(plan, object, context));
   const unready = findFirstUnready(successors, context);
-  const first = unready.value === undefined ? findFirstUnread(successors, context) : unready;
-  return { value: first.value, queries: [...queries, ...first.queries] };
+  const awaited = unready.value === undefined ? findFirstUnread(successors, context) : unready;
+  return { value: awaited.value, queries: [...queries, ...awaited.queries] };
 }
 
 /**
- * The workloads without a ready pod that replace an orphan in another namespace. An orphaned Ingress or
- * Service stays as long as the workload behind it.
+ * The workloads in other namespaces that replace an orphan and have no ready pod yet. An orphaned
+ * Ingress or Service stays as long as the workload behind it.
  */
 function findStartingElsewhere(orphan: JsonObject, objects: TrafficObjects): readonly Manifest[] {
   const { orphans, context } = objects;

@@ -23,7 +23,7 @@ import { findOrphanWaits, type OrphanGraph } from "./waits.ts";
 export interface PruneInputs extends OrphanGraph {
   /** Set if an order annotation of a live orphan is invalid, so that its targets are unknown. */
   readonly orderError: string | undefined;
-  /** Reads without which `dependents` is provisional. */
+  /** Outstanding queries. Until they are answered, `dependents` is provisional. */
   readonly queries: readonly Query[];
   /** The reason to hold prunes for a hook that has not completed. */
   readonly hookHold: string | undefined;

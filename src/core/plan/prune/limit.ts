@@ -16,8 +16,8 @@ type CountedOrphan = Pick<Orphan, "ref" | "object">;
 export interface ConfirmationRequest {
   readonly text: string;
   /**
-   * The stack on which the user confirms the prune. It is an ancestor only if several stacks prune, because
-   * confirming the ancestor confirms them all.
+   * The stack on which the user confirms the prune. If related stacks prune too, it is the highest
+   * ancestor at the same commit, whose confirmation also covers its descendants.
    */
   readonly stack: string;
 }
@@ -118,9 +118,9 @@ const KUSTOMIZE_HASH = /-[24-9bcdfghkmt]{10}$/;
 const GENERATED_SUFFIX = /[-.](?:[a-z]*\d[a-z\d]*|[a-f]{5,})(?:[-.]\d+)*$/;
 
 /**
- * Leaves out the orphans that Git has replaced with the same name and another suffix. With kustomize's hash
- * as the suffix, one new object replaces all such orphans. Other suffixes may just number separate objects,
- * so each new object then replaces only one orphan.
+ * Leaves out the orphans that Git has replaced with an object whose name differs only in its
+ * suffix. With kustomize's hash as the suffix, one new object replaces all such orphans. Other
+ * suffixes may just number separate objects, so each new object then replaces only one orphan.
  */
 function withoutReplaced(
   orphans: readonly CountedOrphan[],

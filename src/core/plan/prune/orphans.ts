@@ -61,9 +61,9 @@ function toSet(uids: ReadonlyMap<ObjectKey, string>): ReadonlySet<string> {
 }
 
 /**
- * Why the orphan's mode forbids pruning; `undefined` in mode `enforce`. Git no longer has its mode
- * annotation, so that comes from the history or from the last applied commit. If it is unknown, the
- * mode of the kind or stack applies.
+ * Why the orphan's mode forbids pruning; `undefined` in mode `enforce`. The orphan's manifest is
+ * gone from Git, so its mode annotation is taken from the history or from the last applied commit.
+ * If the annotation is unknown, the mode of the kind or stack applies.
  */
 function explainKeptByMode(
   orphan: Omit<Orphan, "keepReason">,

@@ -25,9 +25,9 @@ export interface OtherStackUse {
 }
 
 /**
- * The objects of other stacks that use the orphans, according to those stacks' last passes. One commit may
- * remove both an object from this stack and its use from another; the object is in use until that change has
- * rolled out.
+ * The objects of other stacks that use the orphans, according to those stacks' last passes. One
+ * commit may remove an object from this stack and the reference to it from another stack. The
+ * object stays in use until the other stack has rolled out that change.
  */
 export function findOtherStackUses(
   { snapshot, states }: PlanContext,

@@ -63,7 +63,7 @@ export function isAbsentOrNewer({ id }: Manifest, orphan: JsonObject, snapshot: 
   return live === undefined || createdAt(live) > createdAt(orphan);
 }
 
-/** Whether the holder's data stays in the cluster after the prune, as a StatefulSet's claims do. */
+/** Whether the orphan's data stays in the cluster after the prune, as a StatefulSet's claims do. */
 function leavesData({ ref, object, keepReason }: Orphan, { rules }: Snapshot): boolean {
   if (kindKey(ref.id) === "StatefulSet.apps" && claimTemplatesOf(object).length === 0) return false;
   return keepReason !== undefined || findDataLoss(object, rules) === undefined;

@@ -11,8 +11,9 @@ import { findLiveDependents, type Orphan } from "./dependents.ts";
 import { ENCLOSING_KINDS } from "./removal.ts";
 
 /**
- * Keeps what a rollback must not prune: the orphans that hold data, those that they need, the whole
- * of a removed child that has data, and running hooks, which may be in the middle of a migration.
+ * Keeps what a rollback must not prune: the orphans that hold data, the orphans that those depend
+ * on, the whole of a removed child that has data, and running hooks, which may be in the middle of
+ * a migration.
  */
 export function keepRollbackData(
   orphans: readonly Orphan[],
@@ -61,8 +62,9 @@ export function keepRollbackData(
 }
 
 /**
- * A hook whose pods cannot start does not count, even before a fresh read has confirmed that. Deleting such a
- * hook interrupts nothing, so the prune rules decide about it.
+ * Whether the orphan is a running hook. A hook whose pods cannot start does not count, because
+ * deleting it interrupts nothing. `findActiveTask` returns such a hook with queries until a fresh
+ * read confirms its state.
  */
 function isRunningHook({ key, object }: Orphan, context: PlanContext): boolean {
   return isActiveHook(object) && findActiveTask(key, context)?.queries.length === 0;

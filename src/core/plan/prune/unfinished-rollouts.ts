@@ -40,12 +40,13 @@ import { needsResourceOf } from "./contention.ts";
 import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
 
 /**
- * Finds a workload or custom resource whose unfinished rollout may use an orphan in a way that no pod spec
- * shows: its older pods may connect to it, or read it through the API. The cache is enough to hold the
- * prune. To allow it, the objects that this commit changed need fresh reads, which are requested together.
+ * Finds a workload or custom resource whose unfinished rollout may use an orphan in a way that no
+ * pod spec shows: its older pods may connect to it, or read it through the API. Cached state is
+ * enough to hold a prune. Before a prune is allowed, the objects that this commit changed are read
+ * again, all in one round.
  *
- * @param plansAwaitingDelete Objects whose change waits for a delete, and which therefore must not hold that
- * delete.
+ * @param plansAwaitingDelete Objects whose change waits for a delete, and which therefore must not
+ * hold that delete.
  * @returns A function that gives the object that an orphan waits for.
  */
 export function findUnfinishedRollout(
@@ -95,8 +96,8 @@ const RESTRICTING_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Whether the object may run pods of this stack. An absent object or one of another stack does not,
- * unless this plan restores it from an earlier commit.
+ * Whether the object may run pods of this stack. An object of another stack does not. Nor does an
+ * absent object, unless this plan restores it from an earlier commit.
  */
 function hasOwnPods({ ref, step }: ObjectPlan, { states, snapshot }: PlanContext): boolean {
   const item = states.get(objectKey(ref.id));
@@ -114,8 +115,8 @@ export function findHeldBehind(
   const keys = new Set<ObjectKey>(targets);
   const held = new Set<ObjectPlan>();
   const blocked = context.findPlans(isBlocked);
-  for (let size = -1; size < held.size; ) {
-    size = held.size;
+  for (let previousSize = -1; previousSize < held.size; ) {
+    previousSize = held.size;
     for (const plan of blocked) {
       if (!plan.blockers.some(({ to }) => keys.has(objectKey(to)))) continue;
       keys.add(objectKey(plan.ref.id));
@@ -186,8 +187,8 @@ export function findFirstUnread(
 }
 
 /**
- * Whether the object is in mode `observe` and not written, so that the live object shows what it
- * uses.
+ * Whether the object is in mode `observe` and this pass does not write it. Its live state then
+ * shows what it uses.
  */
 function isInObserveMode({ mode, step }: ObjectPlan): boolean {
   return mode.mode === "observe" && step === undefined;

@@ -8,7 +8,7 @@ import type { OtherStackUse } from "./other-stacks.ts";
 /** The maximum number of objects that one reason names. */
 const NAMES_MAX = 5;
 
-/** The dependencies on the orphans, and the cycles among them. */
+/** What depends on each orphan, and the dependency cycles among the orphans. */
 export interface OrphanGraph {
   readonly context: PlanContext;
   /** All orphans. */

@@ -41,9 +41,9 @@ import { findSource, type ObservedSource } from "./sources.ts";
 
 /**
  * Adds the restart state to a workload, and the restart marks: labels and annotations that record
- * the content of its sources (Secrets and ConfigMaps). The last applied state gets the marks of the
- * content that its pods started with. The desired object gets those of the new content once the
- * wait for further changes is over, or at once if Git changes it anyway.
+ * the content of its sources (Secrets and ConfigMaps). In the last applied state, the marks
+ * describe the content that the pods started with. In the desired object, they switch to the new
+ * content when the wait for further changes is over, or at once if Git changes the workload anyway.
  */
 export function withRestartState(item: ObjectState, context: PlanContext): Queried<ObjectState> {
   const { manifest, live } = item;
@@ -132,7 +132,10 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
   };
 }
 
-/** Whether a running workload has no marks, and restarts only because its chart asks for that. */
+/**
+ * Whether a live workload has no marks, and has restarts enabled by its chart instead of by an
+ * annotation. A chart enables them by putting a random value into its pod metadata.
+ */
 function isUnmarkedWithChartRestarts({ item: { manifest }, liveMarks }: RestartInputs): boolean {
   return (
     liveMarks !== undefined &&
@@ -292,8 +295,8 @@ function decideSourceMarks(
 }
 
 /**
- * The sources that are recorded as absent. A list by label would not show one that was since
- * created without the label.
+ * The sources that are recorded as absent. They may exist by now, because a list by label misses a
+ * source that was created without the watch label.
  */
 function findSourcesMarkedAbsent(
   { item, liveMarks, observedSources }: RestartInputs,
@@ -362,8 +365,8 @@ function mustWaitForRollout(item: ObjectState, context: PlanContext): boolean {
 }
 
 /**
- * The marks from the history, unless the marks on the workload have changed since those were recorded. In that
- * case, the workload's marks.
+ * Prefers the marks from the history, unless the live workload's marks have changed since the
+ * history was recorded.
  */
 function chooseHistoryOrLiveMarks(
   recordedSources: RecordedSources | undefined,

@@ -112,7 +112,7 @@ function findCachedSource(
 }
 
 /**
- * The state of a source that no list shows. An unfiltered list proves its absence, and a list by
+ * The state of a source that no list shows. An unfiltered list proves its absence, but a list by
  * label does not.
  */
 function stateOfUnlisted(

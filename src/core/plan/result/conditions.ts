@@ -120,7 +120,7 @@ function strippedLabelConditions(item: ObjectState, decision: Decision): readonl
   if (live === undefined || isUnenforced || lastApplied.kind !== "known") return [];
   // The namespace of `createNamespace` belongs to no stack.
   if (item.manifest.isImplicit === true) return [];
-  // A label that was removed later is restored, and reported as drift.
+  // A label that someone removed after the apply is ordinary drift, and is restored.
   const isBeingRestored = decision.step !== undefined || decision.drift.found.length > 0;
   if (isBeingRestored || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
   const message =
@@ -158,7 +158,10 @@ function hotfixRequestConditions({ live }: ObjectState, snapshot: Snapshot): rea
   return rejection === undefined ? [] : [rejection];
 }
 
-/** Reports control keys that have no effect, so that they do not appear to work. */
+/**
+ * Reports Lockstep's labels and annotations that have no effect, so that they do not appear to
+ * work.
+ */
 function invalidKeyConditions(item: ObjectState): readonly Condition[] {
   if (item.mode.mode === "off") return [];
   const messages = findInvalidKeys(item);

@@ -36,7 +36,7 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
     item,
     decision.step,
     [...decision.drift.found, ...hotfixEdits]
-      .filter((each) => !isAdopted(each, decision, item) && !isFormerEditor(each.drift))
+      .filter((each) => !isAdopted(each, decision, item) && !isLeftByAdoptedEdit(each.drift))
       .filter((each) => !isLeftByClientSideApply(each.drift))
       .filter((each) => !isOwnAnnotation(each.drift) && !isReleaseMarker(each, item))
       .map((each): PlannedDrift => {
@@ -65,10 +65,10 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
 
 /**
  * Whether the drift is only shared ownership (`coowned`), left by a manual edit that was later
- * adopted into Git. That is not reported, whereas a tool that applies the same fields is. In both
- * cases the field is taken over when Git drops it.
+ * adopted into Git. Such drift is not reported, unlike shared ownership by a tool that applies the
+ * same fields. In both cases Lockstep takes the field over when Git drops it.
  */
-function isFormerEditor({ class: kind, operation, manager }: Drift): boolean {
+function isLeftByAdoptedEdit({ class: kind, operation, manager }: Drift): boolean {
   return kind === "coowned" && (operation === "Update" || isPersonLike(manager, []));
 }
 
@@ -120,7 +120,11 @@ function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift {
   return { ...found, drift: { ...drift, desired, class: classOf(desired, drift.live) } };
 }
 
-/** The current manifest, if drift is described against it: the object is not written, or its last applied state is unknown. */
+/**
+ * The current manifest, if drift is described against it instead of the last applied state. That
+ * applies if the last applied state is lost, or if an observed or skipped object has a pending
+ * change.
+ */
 function findGitBaseline(item: ObjectState): JsonObject | undefined {
   if (item.lastApplied.kind === "lost") return item.wanted.body;
   return isObservedOrSkipped(item) && item.isPending ? item.manifest.body : undefined;

@@ -256,7 +256,10 @@ export function markUnadoptable(
   return { ...planned, unadoptable: { reason, where: fileAndLine(manifest.location) } };
 }
 
-/** The change that an object is about to get or waits for. A running agent needs it only while the change is held. */
+/**
+ * The change that is about to be applied or is held, for showing a diff. A single-pass command gets
+ * both kinds, and a running agent only held changes.
+ */
 function findPendingChange(
   item: ObjectState,
   decision: Decision,

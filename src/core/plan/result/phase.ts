@@ -61,8 +61,8 @@ export function choosePhase(
 }
 
 /**
- * Adds the manual steps as conditions. A step that blocks the rollout becomes the cause of a stall
- * instead, unless a pod of the new template has failed.
+ * Adds the manual steps as conditions. A step that blocks the rollout is reported as the cause of a
+ * stall instead, unless a pod of the new template has failed.
  */
 function withManualSteps(decision: PhaseDecision, steps: readonly ManualStep[]): PhaseDecision {
   if (steps.length === 0) return decision;

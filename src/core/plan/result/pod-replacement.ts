@@ -41,8 +41,8 @@ export function restartsPods(
   );
 }
 
-/** The parts of a write that determine the object's settings afterwards. */
-interface SettingWrite {
+/** What is needed to predict a field of the object's `spec` after a write. */
+interface PlannedWrite {
   readonly live: JsonObject;
   readonly desired: JsonObject | undefined;
   /** JSON Pointers of the reverted fields. */
@@ -50,23 +50,23 @@ interface SettingWrite {
 }
 
 /**
- * Whether the controller replaces pods when the template changes, given the settings after the
- * write. A paused Deployment, the strategy OnDelete and a partition above all pods prevent that.
+ * Whether the controller replaces pods when the template changes, given the `spec` after the write.
+ * A paused Deployment, the strategy OnDelete and a partition above all pods prevent that.
  * `undefined` for a kind without rolling updates.
  */
-export function replacesPods(id: ObjectId, write: SettingWrite): boolean | undefined {
+export function replacesPods(id: ObjectId, write: PlannedWrite): boolean | undefined {
   const kind = kindKey(id);
   if (!ROLLING_KINDS.has(kind)) return undefined;
-  if (kind === "Deployment.apps") return settingAfter(write, "paused") !== true;
-  if (settingAfter(write, "updateStrategy", "type") === "OnDelete") return false;
+  if (kind === "Deployment.apps") return specFieldAfter(write, "paused") !== true;
+  if (specFieldAfter(write, "updateStrategy", "type") === "OnDelete") return false;
   if (kind !== "StatefulSet.apps") return true;
-  const partition = settingAfter(write, "updateStrategy", "rollingUpdate", "partition");
-  const replicas = settingAfter(write, "replicas") ?? 1;
+  const partition = specFieldAfter(write, "updateStrategy", "rollingUpdate", "partition");
+  const replicas = specFieldAfter(write, "replicas") ?? 1;
   return typeof partition !== "number" || typeof replicas !== "number" || partition < replicas;
 }
 
-function settingAfter(
-  { live, desired, revertedPaths }: SettingWrite,
+function specFieldAfter(
+  { live, desired, revertedPaths }: PlannedWrite,
   ...path: readonly string[]
 ): Json | undefined {
   const wanted = valueAt(desired, "spec", ...path);
@@ -82,7 +82,7 @@ function settingAfter(
  * Whether reverting a drift replaces pods. It is reported, so that users can see why their pods
  * restarted.
  */
-export function rollsPods({ id, path }: Drift, write: SettingWrite): boolean {
+export function rollsPods({ id, path }: Drift, write: PlannedWrite): boolean {
   const isInTemplate = path === "/spec/template" || path.startsWith("/spec/template/");
   return isInTemplate && replacesPods(id, write) === true;
 }

@@ -53,8 +53,8 @@ export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
 
 function listRules(rules: StackRules): readonly PathRule[] {
   return [
-    // Do not warn about rules that come from Flux or Argo CD. Their repositories give the same rules to many
-    // stacks, and few of those stacks need them.
+    // Do not warn about rules that come from Flux or Argo CD. Repositories written for those tools
+    // give the same rules to many stacks, and few of those stacks need them.
     ...rules.ignore
       .filter(
         ({ isPointer }) => isPointer !== true && rules.tools?.names.includes("argocd") !== true,

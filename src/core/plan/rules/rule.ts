@@ -52,7 +52,7 @@ export function holdWith<Hold>(
 export interface RuleResults<Hold> {
   readonly holds: readonly Hold[];
   readonly hasQueries: boolean;
-  /** When the first timed hold ends. */
+  /** When the earliest of the holds with a time limit ends. */
   readonly untilMs: number | undefined;
 }
 

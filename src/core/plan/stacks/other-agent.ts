@@ -50,8 +50,8 @@ export function readToolObject(live: JsonObject): LiveToolObject {
 }
 
 /**
- * Whether a workload runs this controller, and has or wants pods. A restart of its pod therefore does not
- * count as a stop.
+ * Whether a workload runs this controller. Desired pods count as well as existing ones, so that a
+ * pod restart is not mistaken for a stopped controller.
  */
 export function isRunningWorkload(workload: JsonObject, { name }: Controller): boolean {
   const names = [idOf(workload).name, labelOf(workload, "app.kubernetes.io/component") ?? ""];
@@ -83,6 +83,7 @@ export function findOtherAgentStatus(
   activities: ReadonlyMap<string, KindActivity>,
 ): OtherAgentStatus | undefined {
   for (const { parent, source } of lineage) {
+    // `parent.tool` is the Flux or Argo CD object that declares the stack.
     if (parent?.tool === undefined) {
       const found = findByPath(normalizeFolder(source.path), activities);
       if (found !== undefined) return found;
@@ -98,8 +99,8 @@ export function findOtherAgentStatus(
 }
 
 /**
- * Checks a stack from the configuration file. No Flux or Argo CD object declares such a stack, so any object
- * counts that applies the stack's folder or a parent folder.
+ * Checks a stack from the configuration file. No Flux or Argo CD object declares such a stack, so
+ * this looks for any that applies the stack's folder or a parent folder.
  */
 function findByPath(
   path: string,

@@ -70,10 +70,10 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   }
 
   const ownKeys: ReadonlyMap<string, number> = graph.tiers;
-  const waitsForThisStack = status.objects.flatMap(({ blockers }) =>
+  const blockersOnThisStack = status.objects.flatMap(({ blockers }) =>
     blockers.filter(({ to }) => ownKeys.has(to)),
   );
-  const cycle = waitsForThisStack.find(
+  const cycle = blockersOnThisStack.find(
     ({ reason }) => reasonInfo(reason).needsTargetChange === true,
   );
   if (cycle !== undefined) {
@@ -83,7 +83,7 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
       `it waits for ${cycle.to} of this stack; remove that dependency or dependsOn`,
     );
   }
-  const tooNewKeys = waitsForThisStack
+  const tooNewKeys = blockersOnThisStack
     .filter(({ reason }) => reason === "VersionAhead")
     .map(({ to }) => to);
   if (tooNewKeys.length === 0) return waitForStack(status.name, ...explainUnfinished(dependency));
@@ -93,6 +93,7 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   };
 }
 
+/** A blocker's reason code, and its text for what was observed. */
 type Explanation = readonly [ReasonCode, string];
 
 function explainNotStarted({ status, tip, hasAgent }: Dependency): Explanation {
@@ -136,8 +137,8 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
 }
 
 /**
- * The objects that must be downgraded before the other stack's: those whose version is too high,
- * their targets and their `lockstep` dependents.
+ * The objects that must be downgraded before the other stack's: those whose version is too high
+ * and, transitively, their dependencies and their `lockstep` dependents.
  */
 function findObjectsToDowngradeFirst(
   tooNewKeys: readonly string[],

@@ -35,7 +35,10 @@ export class StackSet {
     return [...found];
   }
 
-  /** Whether the stack is part of a cycle of `dependsOn`. The configuration has none, but children may. */
+  /**
+   * Whether the stack is part of a cycle of `dependsOn`. Configured stacks never are, but child
+   * stacks may be.
+   */
   isInCycle({ name }: StackConfig): boolean {
     return this.#namesInCycles().has(name);
   }
@@ -51,11 +54,11 @@ export class StackSet {
 }
 
 /**
- * Whether `stack` is a descendant of `other`. If it `dependsOn` that ancestor, it waits only
- * for the ancestor's own objects.
+ * Whether `stack` is a descendant of the named stack. If it `dependsOn` that ancestor, it waits
+ * only for the ancestor's own objects.
  */
-export function descendsFrom(stack: StackConfig, other: string): boolean {
-  return stack.parent?.lineage.includes(other) === true;
+export function descendsFrom(stack: StackConfig, ancestorName: string): boolean {
+  return stack.parent?.lineage.includes(ancestorName) === true;
 }
 
 /**

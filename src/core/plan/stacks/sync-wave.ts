@@ -5,12 +5,13 @@ import type { StackWait } from "../model/snapshot.ts";
 import type { Dependency } from "./rollout.ts";
 
 /**
- * Returns the wait for a stack in an earlier Argo CD sync wave, or `undefined` if it no longer applies.
+ * Returns the wait for a stack in an earlier Argo CD sync wave, or `undefined` if it no longer
+ * applies.
  *
- * In Argo CD, waves only order the creation and change of Applications, so a broken Application never holds
- * the commits of the others. To match that, an earlier stack that will not progress by itself holds only the
- * first installation of the waiting stack. It holds nothing if it is installed and has only rejected a new
- * commit.
+ * In Argo CD, waves only order the creation and change of Applications, so a broken Application
+ * never holds the commits of the others. To match that, an earlier stack that will not progress by
+ * itself holds only the first installation of the waiting stack. An earlier stack that is
+ * installed, and has only rejected a new commit, holds nothing.
  */
 export function limitWaveWait(
   wait: StackWait,

@@ -94,7 +94,7 @@ export function explainOutdatedClaims(
   return `${describeMismatches(mismatches, live)}${nextStep}`;
 }
 
-/** Fields that the API server does not let change, with their defaults. */
+/** The immutable fields that make up a StatefulSet's identity, with their defaults. */
 const IDENTITY_FIELD_DEFAULTS = {
   selector: null,
   serviceName: "",
@@ -209,11 +209,11 @@ function compareImmutableFields(claim: Json, template: Json): string | undefined
   if (className !== undefined && className !== classOf(claim)) {
     return `storage class "${classOf(claim)}", but Git says "${className}"`;
   }
-  const [modes = [], wanted = []] = [claim, template].map((each) =>
+  const [accessModes = [], wantedAccessModes = []] = [claim, template].map((each) =>
     textsAt(each, "spec", "accessModes").toSorted(),
   );
-  if (!isJsonEqual(modes, wanted)) {
-    return `access mode ${modes.join("+")}, but Git says ${wanted.join("+")}`;
+  if (!isJsonEqual(accessModes, wantedAccessModes)) {
+    return `access mode ${accessModes.join("+")}, but Git says ${wantedAccessModes.join("+")}`;
   }
   const [mode, wantedMode] = [claim, template].map(
     (each) => textAt(each, "spec", "volumeMode") ?? "Filesystem",

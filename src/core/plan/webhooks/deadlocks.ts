@@ -128,8 +128,9 @@ function findRemedy(
 }
 
 /**
- * Finds an orphaned APIService or CRD whose own dead backend makes a kind unlistable, which holds
- * every prune. Its objects may hold data, so only a user may delete it.
+ * Finds an orphaned APIService or CRD whose backend is down, so that one of its kinds cannot be
+ * listed. A failed list holds every prune, including that of the orphan. Its objects may hold data,
+ * so only a user may delete it.
  */
 function findListDeadlock(
   { ref, action }: OrphanPlan,

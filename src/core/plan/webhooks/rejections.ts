@@ -74,7 +74,7 @@ function findRejection(key: ObjectKey, context: PlanContext): Rejection | undefi
 }
 
 /**
- * The webhook error of the object's last write, or of its dry run, which is all that a preview has.
+ * The webhook error of the object's dry run or of its last write. A preview has only the dry run.
  */
 function findWriteError(
   { key, history, wanted }: ObjectState,

@@ -38,7 +38,8 @@ export function withoutRepairBlockingEdges(
   const rejectionsByEdge = edges.map(({ target }) =>
     findBlockingRejections(objectKey(target), context).filter((each) => isCausedBy(each, live)),
   );
-  // Prefer the last applied state, because a platform may have added to the live selectors.
+  // Prefer the last applied state, because a managed Kubernetes service may have added to the live
+  // selectors.
   const before = lastApplied.kind === "known" ? lastApplied.desired.expected : live;
   const isHarmless = listAt(wanted.expected, "webhooks").every((nextWebhook) =>
     isHarmlessChange(nextWebhook, before, rejectionsByEdge.flat()),
@@ -51,8 +52,9 @@ export function withoutRepairBlockingEdges(
 }
 
 /**
- * Whether a live object causes an outage that deleting it would end: it is an APIService that is unavailable, or a webhook configuration that is down
- * and rejects an object of the stack or its pods.
+ * Whether deleting a live object would end an outage. That holds for an unavailable APIService, and
+ * for a webhook configuration whose backend is down and which rejects an object of the stack or its
+ * pods.
  */
 export function causesOutage(object: JsonObject, context: PlanContext): boolean {
   if (kindKey(idOf(object)) === "APIService.apiregistration.k8s.io") {

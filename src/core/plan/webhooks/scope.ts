@@ -2,7 +2,7 @@ import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../mode
 import { isSelected } from "../../model/object/label-index.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 
-/** A request to the API server, as far as it decides whether a webhook is called. */
+/** The parts of a request to the API server that decide whether a webhook is called. */
 export interface AdmissionRequest {
   readonly id: Pick<ObjectId, "group" | "kind" | "namespace">;
   readonly operation: "CREATE" | "UPDATE";
@@ -16,7 +16,9 @@ export interface AdmissionRequest {
 
 /** Rules, a selector or match conditions. A webhook is called only if all its filters match. */
 interface Filter {
-  /** Whether the filter of the changed webhook certainly matches no request that it did not match before. */
+  /**
+   * Whether, after a change of the webhook, the filter certainly matches no additional requests.
+   */
   isWithin(after: Json, before: Json): boolean;
   /** Whether the filter may keep the webhook from being called for the request. */
   mayExempt(webhook: Json, request: AdmissionRequest): boolean;
@@ -58,8 +60,8 @@ export function failsClosed(webhook: Json): boolean {
 /**
  * Whether the outage of a webhook rejects no more requests after a change than before it.
  *
- * @param rejectedRequests Requests that the outage rejects now. A filter may change in any way if it may then exempt
- * one of them.
+ * @param rejectedRequests Requests that the outage rejects now. A filter is allowed to change in
+ * any way if the new filter might exempt one of them.
  */
 export function rejectsNoMore(
   after: Json,
@@ -106,11 +108,11 @@ function ruleOf({ id, operation }: AdmissionRequest): JsonObject {
 
 function isRuleWithin(rule: Json, rules: readonly Json[]): boolean {
   const coveringRules = rules.filter(
-    (other) =>
-      ["*", textAt(rule, "scope")].includes(textAt(other, "scope") ?? "*") &&
+    (candidate) =>
+      ["*", textAt(rule, "scope")].includes(textAt(candidate, "scope") ?? "*") &&
       ["operations", "apiGroups", "apiVersions"].every(
         (field) =>
-          listAt(other, field).includes("*") || isSubset(listAt(rule, field), listAt(other, field)),
+          listAt(candidate, field).includes("*") || isSubset(listAt(rule, field), listAt(candidate, field)),
       ),
   );
   const patterns = new Set(coveringRules.flatMap((each) => resourcesOf(each)));
@@ -142,6 +144,7 @@ function requirementsOf(selector: JsonObject | undefined): readonly Json[] {
   ];
 }
 
+/** Whether all labels that satisfy the selector requirement `a` also satisfy `b`. */
 function implies(a: Json, b: Json): boolean {
   if (textAt(a, "key") !== textAt(b, "key")) return false;
   const [valuesA, valuesB] = [listAt(a, "values"), listAt(b, "values")];

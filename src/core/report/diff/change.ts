@@ -44,7 +44,7 @@ export function diffChange(
   const { live, step } = change;
   const { id } = step.ref;
   const options = diffOptions(id, change, [live, dryRun]);
-  // Leave out the server's defaults, which would bury what the author wrote.
+  // For a new object, show the manifest. The dry run's defaults would bury what the author wrote.
   if (live === undefined) {
     return {
       diff: { source: "git", isNew: true, fields: diffFields(undefined, step.desired, options) },

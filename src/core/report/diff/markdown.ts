@@ -23,9 +23,11 @@ import {
  */
 export const MARKDOWN_LENGTH_MAX = 60_000;
 const ROWS_MAX = 200;
+/** The maximum number of lines in one object's diff. */
 const LINES_MAX = 200;
 /** Longer diffs start collapsed. */
 const EXPANDED_LINES_MAX = 30;
+/** The maximum number of objects that a "Waits for" cell names. */
 const TARGETS_MAX = 3;
 
 const TRUNCATION_NOTICE =

@@ -90,8 +90,9 @@ function findFailures(status: StackStatus): readonly PredictedFailure[] {
 }
 
 /**
- * Whether a blocker is listed under "Would fail". An object of an unserved kind fails (`own-object`),
- * unless it waits for a CRD in the same commit.
+ * Whether a blocker is listed under "Would fail". An `own-object` reason counts only if the blocker
+ * names the object itself. For example, an object of an unserved kind fails, unless its blocker
+ * names a CRD in the same commit.
  */
 function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
   const { failsPreview } = reasonInfo(reason);

@@ -3,7 +3,7 @@ import { countText } from "../../model/base/text.ts";
 /** Renders one stack's section in about `lengthMax` characters. */
 type Section = (lengthMax: number) => string;
 
-/** The minimum length that a section is allowed. */
+/** No section is cut to less than this length. */
 const SECTION_LENGTH_MIN = 2_000;
 /** The characters reserved for a section's wrapper, or for the closing notice. */
 const MARGIN = 400;

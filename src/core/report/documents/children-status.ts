@@ -24,9 +24,14 @@ export const childrenSchema = z.object({
       below: z.array(z.string()).optional(),
     }),
   ),
-  /** Declarations whose name is invalid or in use, or that exceed a limit. Bounded. */
+  /**
+   * Declarations whose name is invalid or in use, or that exceed a limit. The list is truncated.
+   */
   rejected: z.array(z.object({ where: z.string(), what: z.string(), expected: z.string() })),
-  /** The objects of Flux or Argo CD that are left out, and their fields that are ignored. Bounded. */
+  /**
+   * The objects of Flux or Argo CD that are left out, and their fields that are ignored. The list
+   * is truncated.
+   */
   warnings: z.array(z.object({ where: z.string(), what: z.string() })).optional(),
 });
 

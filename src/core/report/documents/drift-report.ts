@@ -64,11 +64,13 @@ export const driftReportSchema = z.object({
   overrides: z.array(z.object({ id: z.string(), message: z.string() })).exactOptional(),
   /** Includes fights that have ended. */
   fights: z.array(fightSchema),
-  /** Objects that were removed from Git. They trigger no commit. Absent if there are none. */
+  /**
+   * Objects that were removed from Git. They trigger no report commit. Absent if there are none.
+   */
   orphans: z.array(orphanSchema.pick({ id: true, action: true, reason: true })).exactOptional(),
   /**
-   * Restarts for a changed Secret or ConfigMap, newest first. They trigger no commit. Absent if
-   * there are none.
+   * Restarts for a changed Secret or ConfigMap, newest first. They trigger no report commit. Absent
+   * if there are none.
    */
   restarts: z.array(restartSchema).exactOptional(),
   /** The objects of the graph, sorted by tier and id. */

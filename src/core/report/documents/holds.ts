@@ -7,8 +7,8 @@ export const HOLDS = ["rollback", "window", "hotfix"] as const;
 export type Hold = (typeof HOLDS)[number];
 
 /**
- * Why a stack is out of sync on purpose, if nothing else is wrong or in progress, in it or in its
- * children.
+ * Why a stack is out of sync on purpose. `undefined` if the stack or a child also has errors or
+ * unfinished work.
  */
 export function findHold(stack: StackStatus): Hold | undefined {
   if (stack.inSync) return undefined;
@@ -65,7 +65,10 @@ function hasWorkLeft(stack: StackStatus): boolean {
   );
 }
 
-/** Whether the stack itself, and not an ancestor, stays at an earlier revision than its `tip`. */
+/**
+ * Whether the stack's own rollback or window, not an inherited one, keeps it at an earlier revision
+ * than its newest commit.
+ */
 export function isPinned({ rollback, window }: StackStatus): boolean {
   return [rollback, window].some((each) => each !== undefined && each.inheritedFrom === undefined);
 }

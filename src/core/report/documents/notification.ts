@@ -38,7 +38,10 @@ export const notificationSchema = z.object({
   url: z.string().optional(),
   /** With `rolled-out`: the commit changed nothing in the stack or its children. */
   unchanged: z.literal(true).optional(),
-  /** Earlier events that reported the same thing. A receiver that subscribes to all of them does not get this one. */
+  /**
+   * Earlier events that reported the same thing. A receiver that subscribes to all of them does not
+   * get this notification.
+   */
   repeats: z.array(z.enum(NOTIFICATION_EVENTS)).readonly().optional(),
 });
 

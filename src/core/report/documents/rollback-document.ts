@@ -40,7 +40,7 @@ export const rollbackDocumentSchema = z.object({
       z.object({
         name: z.string(),
         versions,
-        /** Set if one of the rollouts to undo added it. */
+        /** Set if the child was added by one of the rollouts that are undone. */
         isNew: z.literal(true).exactOptional(),
         activeHooks,
       }),

@@ -109,8 +109,8 @@ export const skipSchema = z.object({
   by: z.string(),
   at: z.string(),
   /**
-   * The end as the user wrote it, normally RFC 3339. If empty, the skip lasts until the label is
-   * removed.
+   * When the skip ends, as the user wrote it, normally RFC 3339. If empty, the skip lasts until the
+   * label is removed.
    */
   until: z.string(),
 });
@@ -280,7 +280,7 @@ export const orphanSchema = z.object({
   reason: z.string(),
   /** It has a deletion timestamp. */
   terminating: z.literal(true).exactOptional(),
-  /** A hook that is still in Git, and that its delete policy or TTL removes. */
+  /** Set for a hook that is still in Git, but is deleted because of its delete policy or TTL. */
   hook: z.literal(true).exactOptional(),
   /** Which data is deleted with it. Absent if it is kept, or if none is known to be. */
   dataLoss: z.string().exactOptional(),
@@ -292,7 +292,7 @@ export const orphanSchema = z.object({
   movingTo: z.string().exactOptional(),
   /** The pod that blocks the prune is about to end, so `sync` waits. */
   endsByItself: z.literal(true).exactOptional(),
-  /** It is kept, and is a hook Job or Pod that has not finished. */
+  /** The orphan is kept, and is a hook Job or Pod that has not finished. */
   activeHook: z.literal(true).exactOptional(),
   /**
    * The protection (a label or annotation) that keeps the orphan, although it was never applied to
@@ -488,7 +488,7 @@ export const stackSchema = z.object({
   healthChecks: z.array(healthCheckSchema).exactOptional(),
   /** Set while `lockstep suspend` stops all writes, or a manual stack has changes to apply. */
   suspended: suspension.exactOptional(),
-  /** What in Git suspends the stack: a field of a Flux or Argo CD object. It is then only observed. */
+  /** The Flux or Argo CD field in Git that suspends the stack, which is then only observed. */
   suspendedInGit: z.string().exactOptional(),
   ...incidentFields,
   /**

@@ -59,8 +59,8 @@ function formatLocation({
 const CHANGED_LINES_MAX = 4_000;
 
 /**
- * A unified diff without context lines, which might belong to a Secret in the same file. Empty if
- * the texts are equal.
+ * A unified diff; empty if the texts are equal. It has no context lines, because those might belong
+ * to a Secret in the same file.
  * @see https://www.gnu.org/software/diffutils/manual/html_node/Detailed-Unified.html
  */
 export function renderDiff(path: string, before: string, after: string): string {

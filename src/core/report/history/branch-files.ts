@@ -75,8 +75,9 @@ export function mergeRollouts(records: readonly RolloutRecord[]): readonly Rollo
 }
 
 /**
- * The commit that adds the ended rollouts that the branch lacks, or `undefined` if it has them all.
- * Existing lines are never changed: a rollout that succeeds after it has failed gets a second line.
+ * The commit that appends the ended rollouts to the report branch; `undefined` if the branch
+ * already has them all. Existing lines are never changed: a rollout that succeeds after it has
+ * failed gets a second line.
  * @param records Newest first.
  */
 export function appendRollouts(

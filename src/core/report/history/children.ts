@@ -17,7 +17,9 @@ export interface ChildRollout {
 
 type Revision = Pick<RolloutRecord, "commit" | "inputs" | "trigger">;
 
-/** The start of a child's rollout, which its parent is told about before the child stores it. */
+/**
+ * The start of a child's rollout. The parent is told about it before the child stores the record.
+ */
 export type RolloutStart = Pick<RolloutRecord, "commit" | "trigger" | "start">;
 
 /** The newest rollouts of the children that follow their parent's repository and ref. */
@@ -28,8 +30,8 @@ export function listSameSourceRollouts(
 }
 
 /**
- * The rollouts of children that the parent's `revision` caused, and that are not part of its `previous`
- * rollout.
+ * Selects the children's rollouts that were caused by the parent's `revision`, leaving out those
+ * that belong to the parent's `previous` rollout.
  */
 export function findChildRollouts<Rollout extends RolloutStart>(
   rollouts: readonly Rollout[],
@@ -72,7 +74,10 @@ function findRolloutForChangedDeclaration(
     : undefined;
 }
 
-/** What the children change as part of their parent's newest rollout, unless that has succeeded. */
+/**
+ * What the children change as part of their parent's newest rollout, while that rollout has not
+ * succeeded.
+ */
 export function findChildChanges(
   children: readonly ChildRollout[],
   [newest, previous]: readonly RolloutRecord[],
@@ -95,16 +100,16 @@ export function withChildProgress(
   records: readonly RolloutRecord[],
 ): RolloutProgress {
   const declarationsChangedAt = findDeclarationChangeTime(records);
-  const all = [
+  const progresses = [
     ownProgress,
     ...children.map((each) =>
       each.hasOwnSource ? assessChildWithOwnSource(each, declarationsChangedAt) : assessChild(each),
     ),
   ];
   return {
-    isDone: all.every(({ isDone }) => isDone),
-    cause: all.find(({ cause }) => cause !== undefined)?.cause,
-    held: all.flatMap(({ held }) => held),
+    isDone: progresses.every(({ isDone }) => isDone),
+    cause: progresses.find(({ cause }) => cause !== undefined)?.cause,
+    held: progresses.flatMap(({ held }) => held),
   };
 }
 
@@ -141,7 +146,7 @@ function assessChild({ name, status, newest }: ChildRollout): RolloutProgress {
     return assessUnchanged(state, status);
   }
   const { outcome, cause, held = [] } = newest;
-  // The failure may be that of the previous commit, until the child has assessed the new one.
+  // Until the child has assessed the new commit, a recorded failure may belong to the previous one.
   if (outcome !== "failed" || state.isProgressing || state.isRolledOut) {
     return { isDone: false, held: [] };
   }

@@ -27,7 +27,8 @@ export function findManualRepairs(
   const start = sinceLastGood.at(-1)?.start;
   if (start === undefined) return [];
   const hasFailed = sinceLastGood.some(({ outcome }) => outcome === "failed");
-  // An edit without a hot-fix may stay indefinitely, so it counts only after a rollout has failed.
+  // An edit without a hot-fix may stay indefinitely, and would keep the rollout from ever
+  // succeeding. So it counts only after a rollout has failed.
   const edits = status.drift.filter(
     (each) =>
       isLiveEdit(each) &&
@@ -46,6 +47,7 @@ function isLiveEdit({ action, class: kind, mode, path }: DriftStatus): boolean {
   return (
     ["changed", "added", "removed"].includes(kind) &&
     !["reverted", "ignored"].includes(action) &&
+    // `mode` is set if the object's mode, such as `observe`, prevents a revert.
     mode === undefined &&
     !path.startsWith("/metadata/")
   );

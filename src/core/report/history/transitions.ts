@@ -46,7 +46,9 @@ export function hasSameContent(record: RolloutRecord | undefined, origin: Rollou
   );
 }
 
-/** Adds a rollout in progress. One that was in progress is superseded. */
+/**
+ * Adds a rollout in progress. If the previous one is still in progress, it is marked as superseded.
+ */
 export function beginRollout(
   records: Records,
   details: RolloutOrigin & {
@@ -64,6 +66,7 @@ export function beginRollout(
     number: (previous?.number ?? 0) + 1,
     ...origin,
     subject: toMaskedLine(message.trim().split(/\r?\n/, 1)[0] ?? "", LENGTHS_MAX.subject, mask),
+    // The pattern removes the email address.
     author: toMaskedLine(author.replace(/(?<=\S)\s*<[^<>]*>$/, ""), LENGTHS_MAX.author, mask),
     start,
     outcome: "in-progress",
@@ -128,16 +131,17 @@ export function endRollout(
 }
 
 /**
- * Makes a text one masked line. It masks before it truncates, because part of a secret would not be
- * recognised.
+ * Turns a text into a single line with secrets masked. It masks before it truncates, because part
+ * of a secret would not be recognised.
  */
 function toMaskedLine(text: string, lengthMax: number, mask: Mask): string {
   return truncate(escapeInvisibleCharacters(maskCredentials(mask(text))), lengthMax);
 }
 
 /**
- * The commit that first failed with the newest rollout's content, if that is an earlier commit. Use it only
- * for a failure of the stack's own objects, because `content` does not cover its children.
+ * The earlier commit whose rollout first failed with the same rendered objects (`content`) as the
+ * newest rollout; `undefined` if there is none. Use it only for a failure of the stack's own
+ * objects, because `content` does not cover its children.
  */
 export function findFirstFailure(
   [newest, ...earlier]: Records,
@@ -150,6 +154,7 @@ export function findFirstFailure(
     .slice(0, lastGoodIndex === -1 ? undefined : lastGoodIndex)
     .findLast(({ outcome, content = null }) => outcome === "failed" && content === newest?.content);
   if (first === undefined || first.commit === newest?.commit) return undefined;
+  // If that commit changed none of the stack's own objects, a child may have caused its failure.
   const changedOwnObjects = earlier[earlier.indexOf(first) + 1]?.content !== first.content;
   return hasChildren && !changedOwnObjects ? undefined : first.commit;
 }

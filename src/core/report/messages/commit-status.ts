@@ -86,9 +86,9 @@ interface Verdict {
 }
 
 /**
- * Adds the children to a commit status. It succeeds once all children have rolled out and pruned, and fails
- * once the remaining ones cannot progress. It stays pending while a prune waits for a confirmation, or a
- * child for its window.
+ * Adds the children to a commit status. It succeeds once all children have rolled out and pruned,
+ * and fails once the remaining ones cannot progress. It stays pending while a prune waits for
+ * confirmation or a child waits for its deployment window.
  */
 function withChildren(
   ownVerdict: Verdict,

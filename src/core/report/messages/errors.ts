@@ -131,8 +131,8 @@ export function explainLostCommit(commit: string, cause: "unreachable" | "lost")
 const LISTED_KINDS_MAX = 5;
 
 /**
- * A warning about kinds that the agent may not list, although the stack may have objects of them.
- * Empty if there are none.
+ * A warning about kinds that the agent is forbidden to list, although the stack may have objects of
+ * them. Empty if there are none.
  */
 export function explainListForbidden(kinds: Iterable<string>): readonly Warning[] {
   const sortedKinds = [...kinds].toSorted();

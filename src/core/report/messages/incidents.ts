@@ -28,7 +28,7 @@ const HOTFIXES_MAX = 20;
  * Explains a stack's rollback, window, hot-fixes and revert pull request, and what to do about a
  * stall.
  *
- * @param nowMs Adds the time left to each deadline.
+ * @param nowMs If given, each deadline also shows the time left.
  */
 export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly IncidentNote[] {
   const { hotfixes = [], revertPullRequest, rollback, window } = stack;
@@ -178,8 +178,8 @@ function noteOnFailure(
 }
 
 /**
- * Suggests what to do about a stall. An object with an API error is left out, because that error has its
- * own advice, and so is one with a hot-fix, which may be the cause.
+ * Suggests what to do about a stall. Objects with an API error are left out, because the error has
+ * its own advice. So are objects with a hot-fix, which may be what causes the stall.
  */
 function noteStall(stack: StackStatus): IncidentNote | undefined {
   const { hotfixes = [], name, notEnforcing, objects, refusals, rollback } = stack;
@@ -201,7 +201,10 @@ function noteStall(stack: StackStatus): IncidentNote | undefined {
   };
 }
 
-/** `rolled back to 1a2b3c4 from 5d6e7f8`. The commits are the same if only the inputs differ. */
+/**
+ * `rolled back to 1a2b3c4 from 5d6e7f8`. The commits are the same if only the inputs (settings,
+ * variables or chart version) differ.
+ */
 export function explainRollback({ from, to }: RollbackStatus, isFinished: boolean): string {
   const verb = isFinished ? "rolled" : "rolling";
   return from === to
@@ -209,7 +212,10 @@ export function explainRollback({ from, to }: RollbackStatus, isFinished: boolea
     : `${verb} back to ${shortCommit(to)} from ${shortCommit(from)}`;
 }
 
-/** `5d6e7f8 waits for the deployment window at …`. The change may also be one of inputs. */
+/**
+ * `5d6e7f8 waits for the deployment window at …`. What waits may also be a change of inputs
+ * (settings, variables or chart version) without a commit.
+ */
 export function explainWindow(
   { inheritedFrom, opensAt }: WindowHoldStatus,
   { revision, tip }: Pick<StackStatus, "revision" | "tip">,

@@ -19,6 +19,7 @@ export function createObjectNamer(stack: StackStatus): ObjectNamer {
   };
 }
 
+/** The `Kind.group` of the objects and of their blockers' targets. */
 const findKinds = memoizeScan((objects: readonly ObjectStatus[]) => {
   const ids = objects.flatMap(({ id, blockers }) => [id, ...blockers.map(({ to }) => to)]);
   return [...new Set(ids.map((id) => kindKey(partsOf(id))))];

@@ -73,7 +73,8 @@ export function assessStack(listedStack: ListedStack): StackAssessment {
   const fault = findFault(stack, nameOf);
   const groupWithoutCause = fault === undefined ? findGroupWithoutCause(stack, tone) : undefined;
   if (groupWithoutCause !== undefined) return { group: groupWithoutCause, state, cause: "" };
-  // The objects of a stack that is not enforced may be out of date, so they are not used as the cause.
+  // With `notEnforcing`, the agent cannot compare the cluster with Git. The statuses of the objects
+  // may then be out of date, so they are not used as the cause.
   const cause = fault ?? (stack.notEnforcing === undefined ? findDelay(stack, nameOf) : "") ?? "";
   return {
     group: fault === undefined ? groupOfUnsyncedStack(stack, tone) : "failing",
@@ -82,7 +83,9 @@ export function assessStack(listedStack: ListedStack): StackAssessment {
   };
 }
 
-/** The group of a stack without faults, if it needs no `cause` besides its state. */
+/**
+ * The group of a stack without faults, if its state explains it fully, so that no `cause` is shown.
+ */
 function findGroupWithoutCause(
   stack: StackStatus,
   tone: StateSummary["tone"],
@@ -120,7 +123,7 @@ function isPaused({ status, mode }: ListedStack, tone: StateSummary["tone"]): bo
   return tone === "wait" && (isSuspended || isStackOff(status));
 }
 
-/** The stacks of each group, by name. */
+/** The stacks of each group, sorted by name. */
 export function groupStacks<Stack extends ListedStack>(
   stacks: readonly Stack[],
 ): Readonly<Record<StackGroup, readonly Stack[]>> {

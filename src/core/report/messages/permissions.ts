@@ -52,9 +52,9 @@ export function describeMissingPermissions(
 }
 
 /**
- * Explains an RBAC denial to a person on call, even one who uses a service account. It suggests only the
- * missing rule, because `install` and `check` would list all the rules that the agent needs. `undefined`
- * for other errors.
+ * Explains an RBAC denial to an on-call engineer who runs a command, even as a service account. It
+ * suggests only the missing rule, because `lockstep install` and `lockstep check` would list all
+ * the rules that the agent needs. `undefined` for other errors.
  */
 export function describeOnCallDenial(message: string): string | undefined {
   const denial = parseDenial(message);
@@ -68,7 +68,10 @@ export function installCommand(refs: readonly string[]): string {
   return withRefs("lockstep install", refs);
 }
 
-/** `install` grants rights only to the agent's account. For any other user, `check` lists the rules. */
+/**
+ * `lockstep install` grants rights only to the agent's account. For any other user, including a
+ * stack's own service account (`isTenant`), `lockstep check` lists the rules.
+ */
 function adviceFor(
   user: string,
   denials: readonly (Denial & { readonly isTenant: boolean })[],

@@ -5,6 +5,7 @@ export function joinReportMessages(messages: readonly string[]): string {
   if (messages.length <= 1) return messages.join("");
   const subjects = messages.map((each) => `- ${each.slice(0, each.indexOf("\n"))}`);
   const trailers = messages.flatMap((each) => each.match(TRAILER) ?? []);
+  // The subject of a commit to the rollout history starts with "Record".
   const hasOnlyDriftReports = !subjects.some((each) => each.startsWith("- Record "));
   return `${hasOnlyDriftReports ? "Drift reports" : "Reports"} of ${messages.length} stacks\n\n${subjects.join("\n")}\n\n${trailers.join("\n")}\n`;
 }

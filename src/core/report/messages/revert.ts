@@ -64,14 +64,14 @@ export function describeRevert(
     "---",
     "Lockstep never merges this pull request. It closes it when the rollout recovers, for example after a commit that fixes the cause. If you close it, it stays closed.",
   ];
-  const lines = stacks.map(
+  const messageLines = stacks.map(
     ({ stack, commit, good, stalled: [cause] }) =>
       `${stack}: ${shortCommit(commit)} failed (${commitText(cause?.reason ?? "Stalled")}); restore the files of ${shortCommit(good)}.`,
   );
-  return { title, body: blocks.join("\n\n"), message: `Revert ${subject}\n\n${lines.join("\n")}` };
+  return { title, body: blocks.join("\n\n"), message: `Revert ${subject}\n\n${messageLines.join("\n")}` };
 }
 
-/** Commits are written in full, so that forges link them. */
+/** Summarizes one stack's failure. Commit ids are written in full, so that forges link them. */
 function summarize(failed: RevertedStack, cluster: string): string {
   const { stack, commit, subject, author, good, rolledBackTo, noRollback } = failed;
   const by = author === "" ? "" : ` by ${markdownCode(author)}`;

@@ -21,7 +21,10 @@ export function describeDuration({ end = "", start, trigger }: RolloutRecord): s
   return durationMs < 1_000 ? "<1s" : durationText(durationMs);
 }
 
-/** What is unusual about a rollout. @param next The rollout after it. */
+/**
+ * What is unusual about a rollout.
+ * @param next The rollout after it.
+ */
 export function listRolloutNotes(
   { overrodeWindow, startedHooks, trigger }: RolloutRecord,
   next: RolloutRecord | undefined,

@@ -6,7 +6,7 @@ import { type WriteError, wasOrphanRemovedSince } from "../../model/snapshot.ts"
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, WriteSubject } from "./subject.ts";
 
-/** Holds a write that the API server rejected until its retry time. */
+/** After the API server has rejected a write, holds it until its retry time. */
 export function checkWriteBackoff({
   item,
   write,

@@ -7,6 +7,6 @@ import type { ApplyCheck, WriteSubject } from "./subject.ts";
 export function checkClaimTemplates({ item, write, context }: WriteSubject): ApplyCheck {
   const error = write.kind === "change" ? findClaimsHold(item, context) : undefined;
   if (error === undefined) return PASS;
-  // The rollout status lists the claims.
+  // The claims are part of the StatefulSet's rollout status, so request that if it is missing.
   return holdWith({ error }, "event", findStatusQueries(context, [item.manifest.id]));
 }

@@ -18,9 +18,9 @@ import { needs, PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject, isRestartOnlyWrite } from "./subject.ts";
 
 /**
- * In a rollback, holds a workload until the workloads that were rolled out after it have been rolled back, or
- * are found unable to roll back. Meanwhile the gates from those dependents to the workload are open
- * (`isDowngradeHeld`).
+ * In a rollback, holds a workload until the workloads that were rolled out after it have been
+ * rolled back, or are found unable to roll back. Meanwhile those dependents do not wait for the
+ * workload (see `isDowngradeHeld`), or the two would deadlock.
  */
 export function checkDependentsRolledBack(subject: GateSubject): ApplyCheck {
   const { item, edges, context } = subject;
@@ -73,8 +73,9 @@ function isWorkload({ key, live, manifest }: ObjectState, { snapshot }: PlanCont
 }
 
 /**
- * The gates whose order a rollback reverses. `lockstep` is included because the downgrade rule compares
- * versions. It cannot make the target wait if the dependent's current image tag is not a version number.
+ * The gates whose order a rollback reverses. A `lockstep` gate usually orders downgrades by itself,
+ * by comparing versions. It is included because that fails if the dependent's current image tag is
+ * not a version number.
  */
 const REVERSED_GATES: ReadonlySet<string> = new Set(["rolled-out", "lockstep"]);
 
@@ -134,9 +135,9 @@ function describeUnfinishedRollback(item: ObjectState, context: PlanContext): st
 }
 
 /**
- * Records in the object's history whether its rollback is held by something that may not end by itself. The
- * object's targets are decided first, so they see the record in the next pass. They then stop waiting for the
- * object, because one of them may be what holds it.
+ * Records in the object's history whether its rollback is held by something that may not end by
+ * itself. Its dependencies are planned before it, so they see the record only in the next pass.
+ * They then stop waiting for the object, because one of them may be what holds it.
  */
 export function withRollbackProgress(
   plan: ObjectPlan,
@@ -163,6 +164,7 @@ function isHeldIndefinitely(plan: ObjectPlan, context: PlanContext): boolean {
 function mayNeverOpen({ to, reason, note }: Blocker, { decided, states }: PlanContext): boolean {
   if (reason === "DependentFirst" || reasonInfo(reason).endsBy === "progress") return false;
   const [item, plan] = [states.get(objectKey(to)), decided.get(objectKey(to))];
+  // A blocker has a `note` if Lockstep does not change its target, such as a skipped one.
   if (item === undefined || note !== undefined) return true;
   const isStuck = (plan?.nextHistory ?? item.history).isRollbackStuck === true;
   if (reason === "VersionAhead") return isStuck;

@@ -10,8 +10,9 @@ import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
 /**
- * Holds a hook until unfinished runs have finished: its own, and those of hooks that Git has since renamed or
- * removed. Past the progress deadline, the hook's own run is replaced and the other runs are pruned.
+ * Holds a hook until earlier runs have finished: its own, and those of hooks that Git has since
+ * renamed or removed. Past the progress deadline, the hook's own run is replaced and the other runs
+ * are pruned.
  */
 export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
   const { nowMs, rules } = context.snapshot;
@@ -38,8 +39,8 @@ export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
 }
 
 /**
- * The running Jobs and Pods of hooks that Git no longer has. One that is past the progress deadline and is
- * never pruned is left out, because it would hold the other hooks for ever.
+ * The running Jobs and Pods of hooks that Git no longer has. A run is left out if it is past the
+ * progress deadline and protected from pruning, because it would hold the other hooks for ever.
  */
 function findActiveOrphans(context: PlanContext): readonly Queried<ObjectId>[] {
   const { snapshot } = context;

@@ -3,7 +3,9 @@ import { findStatusQueries } from "../../context/endpoints.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
-/** The Namespace of `createNamespace` is used as it is once it exists, whoever owns it. */
+/**
+ * Skips the write of the Namespace that `createNamespace` asks for if it exists, whoever owns it.
+ */
 export function checkImplicitNamespace({ item, context }: ObjectSubject): ApplyCheck {
   const { manifest, live } = item;
   if (manifest.isImplicit !== true || live === undefined || isTerminating(live)) return PASS;

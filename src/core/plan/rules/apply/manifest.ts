@@ -22,8 +22,8 @@ export function checkManifest({ item, context }: ObjectSubject): ApplyCheck {
 }
 
 /**
- * Finds `${…}` expressions that Flux substituted and this stack does not. A take-over would replace
- * the live values with them.
+ * Finds `${…}` expressions that Flux substituted and this stack does not. A take-over would
+ * overwrite the live values with the literal expressions.
  */
 function findUnsubstitutedVariables({
   key,

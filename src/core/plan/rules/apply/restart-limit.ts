@@ -19,9 +19,9 @@ import { type ApplyCheck, blockWith, type GateSubject, isRestartOnlyWrite } from
 const ORIGIN = "limit:secrets.rollAtOnce";
 
 /**
- * Holds a restart while `secrets.rollAtOnce` workloads are already restarting. A stalled workload counts only
- * if it shares a changed Secret or ConfigMap, so bad content does not spread. A workload that is not rolled
- * out itself never waits, because the new content may be its fix.
+ * Holds a restart while `secrets.rollAtOnce` workloads are already restarting. A stalled workload
+ * counts only if it shares a changed Secret or ConfigMap, so bad content does not spread. A
+ * workload whose own rollout is unfinished never waits, because the new content may fix it.
  */
 export function checkRestartLimit(subject: GateSubject): ApplyCheck {
   const { item, context } = subject;
@@ -50,15 +50,16 @@ function isRestarting({ step }: ObjectPlan): boolean {
 }
 
 /**
- * The other restarting workloads that count against the limit: the first by key, up to the limit.
+ * The other restarting workloads that count against the limit: the first ones in key order, up to
+ * the limit.
  */
 function findCompetingRollouts(item: ObjectState, context: PlanContext): readonly ObjectKey[] {
   const found: ObjectKey[] = [];
   for (const [key, state] of context.computeOncePerPlan(findRestartRollouts)) {
     if (found.length >= context.snapshot.rules.restarts.rollAtOnce) break;
-    const other = context.states.get(key);
-    if (other === undefined || key === item.key) continue;
-    if (state === "progressing" || sharesSource(other, item, context)) found.push(key);
+    const workload = context.states.get(key);
+    if (workload === undefined || key === item.key) continue;
+    if (state === "progressing" || sharesChangedSource(workload, item, context)) found.push(key);
   }
   return found;
 }
@@ -97,17 +98,18 @@ function phaseAfterRestart(key: ObjectKey, context: PlanContext): Phase | undefi
   const rollout = context.snapshot.rollouts.get(key);
   if (templatePath === undefined || live === undefined || rollout === undefined) return undefined;
   const { bySlot } = readMarks(live, { managers: [manager, ...renamedFrom], templatePath });
+  // `content` is the digest of a Secret or ConfigMap in an annotation of the pod template.
   const wasRestarted = [...bySlot.values()].some(({ content }) => content !== undefined);
   return wasRestarted && !isPausedByStrategy(live)
     ? phaseOfRollout(item, rollout, context).phase
     : undefined;
 }
 
-function sharesSource(other: ObjectState, item: ObjectState, { snapshot }: PlanContext): boolean {
-  const template = podTemplatePathOf(other.manifest.id, snapshot.rules.restarts) ?? [];
-  const { namespace } = other.manifest.id;
-  const used = snapshot.memos
-    .call(findConfigSources, other.manifest.body, template, snapshot.rules.restarts)
+function sharesChangedSource(otherWorkload: ObjectState, item: ObjectState, { snapshot }: PlanContext): boolean {
+  const templatePath = podTemplatePathOf(otherWorkload.manifest.id, snapshot.rules.restarts) ?? [];
+  const { namespace } = otherWorkload.manifest.id;
+  const sourceKeys = snapshot.memos
+    .call(findConfigSources, otherWorkload.manifest.body, templatePath, snapshot.rules.restarts)
     .map((source): ObjectKey => objectKey(configSourceId(source, namespace)));
-  return used.some((key) => item.restart.changedSources.includes(key));
+  return sourceKeys.some((key) => item.restart.changedSources.includes(key));
 }

@@ -8,7 +8,7 @@ import type { WriteError } from "../../model/snapshot.ts";
 import type { Decision } from "../../result/decision.ts";
 import { type Check, holdWith, PASS, type Until } from "../rule.ts";
 
-/** What a rule about an apply puts into the object's decision. */
+/** What an apply rule puts into the object's decision. */
 export type ApplyHold = Partial<
   Pick<Decision, "blockers" | "error" | "isSkipped" | "waitsForNextPass">
 >;

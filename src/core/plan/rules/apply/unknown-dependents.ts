@@ -9,8 +9,9 @@ import { type ApplyCheck, blockWith, type GateSubject } from "./subject.ts";
 const LIST_RETRY_MS = 30_000;
 
 /**
- * Before a downgrade, lists the cluster for dependents that the cache does not hold. Those found become edges for
- * `checkVersionSkew`. A kind that cannot be listed holds the write. Hook tasks are exempt: see `findDependentEdges`.
+ * Before a downgrade, lists the cluster for dependents that the cache does not hold. Those found
+ * become edges for `checkVersionSkew`. A kind that cannot be listed holds the write. Hook Jobs and
+ * Pods are exempt, because they run no lasting version.
  */
 export function checkUnknownDependents({ item, write, edges, context }: GateSubject): ApplyCheck {
   const paths = context.snapshot.rules.versionPaths;

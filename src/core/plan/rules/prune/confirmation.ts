@@ -37,8 +37,8 @@ export function checkConfirmation({
 }
 
 /**
- * Why a member of the orphan's cycle needs confirmation. The members are deleted together, so one
- * holds them all.
+ * Why a member of the orphan's dependency cycle needs confirmation. The members are deleted
+ * together, so one holds them all.
  */
 function explainMissingConfirmation(key: ObjectKey, inputs: PruneInputs): string | undefined {
   return findCycleMembers(key, inputs)

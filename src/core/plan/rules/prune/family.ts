@@ -8,9 +8,9 @@ import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 const RECHECK_MS = 5_000;
 
 /**
- * Holds a prune until all stacks in the family (a configured stack and its descendants) have planned their
- * commits. They share one prune limit, so otherwise the first child to plan would prune before the limit is
- * known to be exceeded.
+ * Holds a prune until all stacks in the family (a configured stack and its descendants) have
+ * planned their commits. They share one prune limit, and the first child to plan must not prune
+ * before the total is known.
  */
 export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject): PruneCheck {
   const { family, otherStacks, stackChecks, nowMs } = context.snapshot;
@@ -26,8 +26,9 @@ export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject
 }
 
 /**
- * Holds the prunes of a removed child until it is certainly removed, and nothing depends on it. The prunes of
- * any child also wait until the Secrets that it keeps for their passwords are recorded in the state ConfigMap.
+ * Holds the prunes of a removed child until it is certainly removed, and nothing depends on it. A
+ * child, removed or not, may also keep Secrets that have the password of data that stays. Its
+ * prunes wait until the state ConfigMap records those Secrets.
  */
 export function checkRemoval({ context, inputs }: PruneSubject): PruneCheck {
   const { removal } = context.snapshot.family ?? {};

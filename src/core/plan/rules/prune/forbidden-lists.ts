@@ -3,7 +3,10 @@ import { findCycleMembers } from "../../prune/inputs.ts";
 import { PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
-/** Holds a prune while the kind of the orphan, or of a member of its cycle, may not be listed. The cached object may be outdated. */
+/**
+ * Holds a prune while listing is forbidden for the kind of the orphan, or of another orphan in its
+ * dependency cycle. The cached object may then be outdated.
+ */
 export function checkForbiddenLists({ orphan, inputs, context }: PruneSubject): PruneCheck {
   for (const { ref } of findCycleMembers(orphan.key, inputs)) {
     const kind = kindKey(ref.id);

@@ -50,9 +50,9 @@ function selectRollbackPods(
 }
 
 /**
- * The objects that a pod's spec names if it uses the orphan. A role binding is used through a
- * ServiceAccount that is pruned with it. Removing only the binding revokes a permission, which must
- * not wait.
+ * The objects to look for in pod specs, to tell whether a pod uses the orphan. For a role binding,
+ * those are the ServiceAccounts that are pruned with it. Removing only the binding revokes a
+ * permission, which must not wait.
  */
 function findUsedIds(
   { ref: { id }, object }: Orphan,

@@ -8,8 +8,9 @@ import { holdWith, needs, PASS } from "../rule.ts";
 import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
 
 /**
- * Holds a prune until the orphan's successor can serve its traffic, and while an unfinished rollout may use it. The members of a
- * cycle are deleted together, so a use of one holds them all.
+ * Holds a prune until the orphan's successor can serve its traffic, and while an unfinished rollout
+ * may use it. The orphans in a dependency cycle are deleted together, so all are held if one is in
+ * use.
  */
 export function checkRollouts({ orphan, inputs, context }: PruneSubject): PruneCheck {
   // A webhook or APIService that is down may stop rollouts from completing. So it is pruned without waiting for any

@@ -5,8 +5,9 @@ import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
 
 /**
- * Holds the prune of a Job that has started, until it finishes. A chart may name a Job after the release's
- * revision, so any upgrade makes that Job an orphan.
+ * Holds the prune of a Job that has started, until it finishes. Such an orphan is not always
+ * removed on purpose: a chart may put the release's revision in a Job's name, so that every upgrade
+ * orphans it.
  */
 export function checkRunningJob({ orphan, context }: PruneSubject): PruneCheck {
   const { key, ref, object } = orphan;

@@ -10,7 +10,7 @@ export interface PruneSubject {
   readonly context: PlanContext;
 }
 
-/** What a rule about a prune puts into the orphan's plan. */
+/** What a prune rule puts into the orphan's plan. */
 export type PruneHold = Pick<OrphanPlan, "reason"> &
   Partial<
     Pick<
