@@ -83,7 +83,7 @@ const environment = readEnvironment(process.env);
 const clock = createSystemClock();
 const metrics = createMetrics();
 const shutdown = new AbortController();
-/** The output for errors and progress on stderr. `--log-format json` replaces it with the log. */
+/** Prints errors and progress to stderr. With `--log-format json`, they go to the log instead. */
 let screen = openScreen(process.stderr, environment);
 const logSink = createLogSink((text) => {
   process.stderr.write(text);
@@ -174,7 +174,7 @@ function useLogFormat(format: "text" | "json"): void {
   log.setFormat(format);
   if (format === "text") return;
   screen = openLogScreen(log);
-  // Node's own listener prints plain text.
+  // Replace Node's own warning listener, whose plain text would break the JSON log.
   process.removeAllListeners("warning").on("warning", ({ message }) => log.warn(message));
 }
 
@@ -264,8 +264,8 @@ function createCommandContext(
     },
     runDemoActs: async (options) => {
       const { runDemoActs } = await import("../simulator/src/demo/runner.ts");
-      // The folder is removed on exit: after the embedded cluster in it has stopped, and also after a
-      // forced exit.
+      // The folder is removed only when the process exits, even by force. The embedded cluster
+      // in it has stopped by then.
       const folder = await temporaryFolder("lockstep-demo-");
       return runDemoActs(options, openDemoEnvironment(folder), context);
     },
@@ -334,7 +334,7 @@ function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSo
   const { adHoc } = preview.byStack?.get(stack.name) ?? preview;
   return adHoc === "working-tree" && source.artifact === undefined
     ? openFolderRevision(source.url, source.path, workingTreeCache)
-    : openPinned(stack, preview, (own) => sources.openForPreview(source, options, own));
+    : openPinned(stack, preview, (overrides) => sources.openForPreview(source, options, overrides));
 }
 
 /**

@@ -23,7 +23,10 @@ export interface PageStack {
   /** RFC 3339, when the last pass ended; empty before the first. */
   readonly lastPassAt: string;
   readonly edges: GraphDocument["edges"];
-  /** The stored history (`parseRollouts`). It stays text, so that only the stacks that are shown need parsing. */
+  /**
+   * The stored rollout history, which `parseRollouts` reads. It stays text, so that only the stacks
+   * that are shown need parsing.
+   */
   readonly rollouts?: string | undefined;
   /** Newest first; bounded. */
   readonly passes: readonly PassRecord[];

@@ -70,13 +70,13 @@ export type ReportDecision =
 const DIAGRAM_MAX = { nodes: 200, edges: 400, characters: 50_000 };
 
 /**
- * Decides when to commit a report: immediately for the first change, then at most once per
+ * Decides when to commit a drift report: immediately for the first change, then at most once per
  * `everyMs`. A change is an entry that the previous report does not have in the same state. Held
  * objects, the graph and ignored differences never trigger a commit.
  *
- * After `everyMs` without drift, one more commit reports "no drift", as does any commit that finds
- * the cluster clean. A fight over one value therefore causes two commits, at its start and at its
- * end.
+ * After `everyMs` without drift, one more commit reports "no drift". Any other commit that is made
+ * while there is no drift says so too. A fight over one value therefore causes two commits, at its
+ * start and at its end.
  */
 export function planReport(input: ReportInput): ReportDecision {
   const queue =
@@ -111,17 +111,17 @@ function findCommitTime(
   if (input.status.suspended !== undefined && isReopened(chosenEntries, previous)) {
     return input.nowMs;
   }
-  const afterCommitMs = afterInterval(input.lastCommitAtMs, input);
-  if (chosenEntries.hasChanges) return afterCommitMs;
+  const earliestCommitAtMs = afterInterval(input.lastCommitAtMs, input);
+  if (chosenEntries.hasChanges) return earliestCommitAtMs;
   const hasDriftEnded = queue.present.length === 0 && previous?.drift === "found";
   return hasDriftEnded
-    ? Math.max(afterCommitMs, afterInterval(queue.lastFoundAtMs, input))
+    ? Math.max(earliestCommitAtMs, afterInterval(queue.lastFoundAtMs, input))
     : undefined;
 }
 
 /**
- * Whether drift that the last report lists as reverted is open again, as when a hot-fix is repeated
- * after a suspension.
+ * Whether drift that the last report lists as reverted is open again, as when a user suspends the
+ * stack and then repeats a reverted edit.
  */
 function isReopened({ entries }: ChosenEntries, previous: DriftReport | undefined): boolean {
   const previousEntries = byIdentity(previous?.entries ?? []);
@@ -280,6 +280,7 @@ const ENTRIES_BYTES_MAX = 2 * 1024 * 1024;
 interface ChosenEntries {
   /** Sorted by identity. */
   readonly entries: readonly ReportEntry[];
+  /** How many entries the size limits left out. */
   readonly dropped: number;
   /** Whether any entry is new or has changed since the previous report. */
   readonly hasChanges: boolean;

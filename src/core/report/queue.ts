@@ -92,6 +92,7 @@ const STORED_LENGTH_MAX = 100_000;
 export function serializeQueue({ ended, present = [] }: ReportQueue): string {
   const drifts = [...ended, ...present].toReversed();
   const entryTexts: string[] = [];
+  // Count the two brackets, and a comma for each entry.
   let length = 2;
   for (const drift of drifts) {
     const text = JSON.stringify(drift);

@@ -28,14 +28,15 @@ export interface EdgeEndpoint {
    */
   readonly change: "none" | "pending" | "sent";
   /**
-   * The body of a write that this pass has already planned. Its version counts as running, both for
-   * a target's lowest version and for a dependent's highest.
+   * The body of a write that this pass has already planned. Version gates treat its version as one
+   * that the object already runs.
    */
   readonly planned?: JsonObject | undefined;
   /** This pass deletes the object, and a later pass creates it again. */
   readonly isBeingRecreated?: boolean | undefined;
   /**
-   * A Job that completed with Git's current spec and was then deleted. It no longer has to exist.
+   * The object is a Job that completed with Git's current spec and was then deleted. It does not
+   * have to exist.
    */
   readonly isFinishedJob?: boolean | undefined;
   /** Why a hook has not completed its current run. This overrides its live status. */
@@ -45,7 +46,10 @@ export interface EdgeEndpoint {
    * it looks ready.
    */
   readonly operatorLag?: Verdict | undefined;
-  /** Any failure that the object reports is too recent to count, because its operator may still retry. */
+  /**
+   * If true, a failure that the object reports does not count as a stall yet, because it is recent
+   * and the operator may still retry.
+   */
   readonly mayRecover?: boolean | undefined;
   /** The object's uid has changed since Lockstep last applied it. */
   readonly isRecreated: boolean;

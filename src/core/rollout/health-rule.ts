@@ -44,8 +44,8 @@ export interface HealthRule {
 export type HealthRules = Pick<ReadonlyMap<string, HealthRule>, "get" | "size">;
 
 /**
- * Indexes the entries by kind, leaving out those with no health setting, such as one that only names the
- * field with the object's version. In a lookup, the most specific kind pattern wins.
+ * Indexes the entries by kind. Entries without a health setting, such as one that only sets
+ * `version`, are left out. In a lookup, the most specific kind pattern wins.
  */
 export function indexByKind<Entry extends HealthEntry | (HealthRule & { readonly kind: string })>(
   entries: readonly Entry[],

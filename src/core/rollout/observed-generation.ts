@@ -43,8 +43,8 @@ export function isGenerationObserved(rollout: RolloutStatus): boolean {
  */
 export function mayFailureConcernCurrentSpec(object: JsonObject): boolean {
   if (!areConditionsCurrent(object, generationOf(object) ?? 0)) return false;
-  // Such an operator, if the catalogue knows it, does not write the status again when a new
-  // spec fails in the same way, so an old write time does not rule out the current spec.
+  // The operators that the catalogue flags here do not rewrite the status when a new spec fails in
+  // the same way. An old write time then does not rule out the current spec.
   if (rolloutFactsOf(object).observesGenerationOnlyOnSuccess === true) return true;
   return (findWriteTime(object, "status") ?? -1) >= (findWriteTime(object, "spec") ?? 0);
 }
@@ -69,8 +69,8 @@ function requiresObservedGeneration({ object, facts }: RolloutStatus): boolean {
 }
 
 /**
- * The Gateway API's status lists, whose conditions are checked too. Nested conditions elsewhere may
- * be copied from other objects, with their generations.
+ * The Gateway API's status lists, whose conditions are checked too. Other nested conditions are
+ * not, because they may be copied from other objects and carry those objects' generations.
  */
 const NESTED_LISTS = ["parents", "ancestors", "listeners"];
 

@@ -26,8 +26,8 @@ interface Reason {
   /** Whether the code is replaced by `Stalled` while the target is stalled. */
   readonly becomesStalled: boolean;
   /**
-   * The target must be created or change its version. Across stacks, such a wait can form a
-   * deadlock together with `dependsOn`.
+   * The target must be created or change its version. If the target's stack lists the held object's
+   * stack in `dependsOn`, such a wait is a deadlock.
    */
   readonly needsTargetChange?: true;
   /** The blocker's title under "Would fail", if it differs from the default. */
@@ -244,8 +244,8 @@ export function reasonInfo(code: string): Reason {
 }
 
 /**
- * A message of the summary followed by `have` (`2 of 3 pods updated`). If `have` is a sentence (`it is
- * paused`), it replaces the summary.
+ * Builds a message from the summary and the observed state in `have`, such as
+ * `2 of 3 pods updated`. If `have` is a sentence, such as `it is paused`, it replaces the summary.
  */
 function summaryWithDetail(summary: string): Message {
   return ({ have }) => {

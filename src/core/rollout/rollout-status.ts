@@ -37,7 +37,10 @@ export interface OwnedResources {
 export interface RolloutStatus {
   /** The live object, with status. */
   readonly object: JsonObject;
-  /** For a workload, the pods that match its selector, of any owner. Otherwise empty. */
+  /**
+   * The pods, of any owner, that match a workload's selector or have a custom resource's name in
+   * its kind's `podLabel`. Otherwise empty.
+   */
   readonly pods: readonly JsonObject[];
   /** For a Deployment, the ReplicaSets that match its selector. Otherwise empty. */
   readonly replicaSets: readonly JsonObject[];

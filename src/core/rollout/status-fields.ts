@@ -32,6 +32,7 @@ export function statusCount(body: JsonObject, name: string): number | undefined 
 
 export const NO_STATUS: Verdict = waiting("NotReady", "it has no status yet");
 
+/** Whether the status has any field other than an empty list. */
 export function hasStatus(body: JsonObject): boolean {
   return Object.values(objectAt(body, "status") ?? {}).some(
     (value) => !isJsonList(value) || value.length > 0,

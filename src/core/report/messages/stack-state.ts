@@ -99,9 +99,9 @@ function findOutage(stack: StackStatus): StateSummary | undefined {
   const { notEnforcing, refusals, revision } = stack;
   const failureText = explainFailedRequests(refusals);
   if (notEnforcing === undefined && failureText === "") return undefined;
-  const namesActiveRevision =
+  const shouldNameRevision =
     notEnforcing === undefined && revision !== "" && !isRollbackInOutage(stack);
-  const revisionText = namesActiveRevision ? `the active revision is ${shortCommit(revision)}` : "";
+  const revisionText = shouldNameRevision ? `the active revision is ${shortCommit(revision)}` : "";
   const parts = [
     notEnforcing === undefined ? "" : explainNotEnforcing(notEnforcing),
     failureText || (findRejectedTip(stack)?.text ?? ""),
@@ -117,6 +117,7 @@ export function explainNotEnforcing({
 }
 
 function findSuspension({ suspended, revision }: StackStatus): StateSummary | undefined {
+  // A `manual` suspension only means that the stack waits for `lockstep sync` (`apply.manual`).
   if (suspended === undefined || suspended.manual === true) return undefined;
   const { reason, until } = suspended;
   const why = reason === "" ? "" : `: ${reason}`;
@@ -233,7 +234,10 @@ function describeUnfinished(stack: StackStatus): string {
   return `${commit} ${isIdle ? "is not rolled out" : "is rolling out"}`;
 }
 
-/** A stack whose own rollback, window or hot-fix is all that keeps it from being in sync. */
+/**
+ * Describes a stack that is out of sync only because of its own rollback, deployment window or
+ * hot-fix.
+ */
 function findOnHold(stack: StackStatus): StateSummary | undefined {
   if (findOwnHold(stack) === undefined || findHold(stack) === undefined) return undefined;
   const { children, revision, rollback } = stack;
@@ -258,7 +262,9 @@ function findUnsyncedChildren(stack: StackStatus): StateSummary | undefined {
   return { text, tone: inSync + progressing + onHoldCount === total ? "wait" : "bad" };
 }
 
-/** A stack whose objects are settled, but that is not in sync. */
+/**
+ * Describes a stack that is out of sync although none of its objects has work left (`isSettled`).
+ */
 function summarizeSettledObjects(stack: StackStatus): StateSummary {
   const { objects, drift, reconciling, revision, rollback } = stack;
   const openDriftCount = drift.filter(isOpenDrift).length;

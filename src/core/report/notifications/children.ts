@@ -35,7 +35,10 @@ export function groupNotifications<Entry extends { readonly notification: Notifi
   return [...groups.values()].toSorted((a, b) => lastPosition(a) - lastPosition(b));
 }
 
-/** Merges a group of children's notifications into one, sent in the name of the top-level stack `rootName`. */
+/**
+ * Merges a group of children's notifications into one, sent in the name of the top-level stack
+ * `rootName`. The other fields come from `last`, the group's latest notification.
+ */
 export function mergeNotifications(
   rootName: string,
   last: Notification,

@@ -52,14 +52,14 @@ export function listFindingKeys(
  * @param drift What this pass found, which includes the drift that earlier passes left in place.
  */
 export function findUnreportedFindings(
-  view: AdviceInput,
+  input: AdviceInput,
   drift: readonly DriftStatus[],
   markReported: MarkReported,
 ): readonly Change[] {
-  const { status } = view;
+  const { status } = input;
   const { name, problems, tip, revision } = status;
   const isNewlyRejected = problems.length > 0 && markReported(`tip ${tip}`);
-  // The parent reports a rejected declaration, because no child exists that could.
+  // A rejected declaration creates no child stack, so the parent has to report it.
   const rejectedDeclarations = (status.children?.rejected ?? []).filter(({ what }) =>
     markReported(`declaration ${what}`),
   );
@@ -93,9 +93,9 @@ export function findUnreportedFindings(
     },
     {
       event: "stalled",
-      summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}${mentionFirstFailedCommit(view)}`,
+      summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}${mentionFirstFailedCommit(input)}`,
       details: stalls.map(describeStall),
-      next: adviseOnStall(view),
+      next: adviseOnStall(input),
     },
   ];
   return changes.filter(({ details }) => details.length > 0);
@@ -127,8 +127,9 @@ function adviseOnStall({
 }
 
 /**
- * New drift, except ownership-only drift (`coowned`, `legacy`). It omits values, because a chat
- * channel has more readers than the drift report.
+ * The notification for new drift. Drift in which only a field's ownership differs (`coowned`,
+ * `legacy`) is left out. So are all values, because a chat channel has more readers than the drift
+ * report.
  */
 function describeDrift(
   status: StackStatus,
@@ -139,6 +140,7 @@ function describeDrift(
   const details = drift
     .filter((each) => each.action !== "ignored" && !["coowned", "legacy"].includes(each.class))
     .filter((each) => markReported(`drift ${fieldKey(each)}`) && !isHotfixDrift(each))
+    // Fights get their own notification. The key of a fight over a whole object has no path.
     .filter((each) => !contestedFields.has(fieldKey(each)) && !contestedFields.has(`${each.id} `))
     .map((each) => `${each.id}: ${explainEdit(each)} (${each.action})`);
   const summary = `drift: ${countText(details.length, "difference")} from Git`;

@@ -33,7 +33,8 @@ export function listInterventions(
 }
 
 function toNotifiedHotfix(hotfix: HotfixStatus, before?: NotifiedHotfix): NotifiedHotfix {
-  // A merge postpones `until` only until the commit is applied, so that expiry is not announced.
+  // After a merge, `until` is extended just long enough to apply the commit. Keep the previous
+  // values, so that this extension is not announced.
   const { id, since, until, reason } = hotfix.state === "merged" ? (before ?? hotfix) : hotfix;
   const pullRequest = hotfix.pullRequest?.number ?? before?.pullRequest;
   return { id, since, until, reason, pullRequest };
@@ -43,7 +44,8 @@ function toNotifiedHotfix(hotfix: HotfixStatus, before?: NotifiedHotfix): Notifi
 function needsAnnouncement(hotfix: HotfixStatus, before: NotifiedHotfix | undefined): boolean {
   if (before === undefined) return true;
   const current = toNotifiedHotfix(hotfix, before);
-  // The first pull request is not a change, because the first message waits for its link.
+  // Getting the first pull request is not a change: the hot-fix's first notification is delayed so
+  // that it can include the link.
   return (["until", "reason", "pullRequest"] as const).some(
     (key) => before[key] !== undefined && before[key] !== current[key],
   );
@@ -141,6 +143,7 @@ export function findHotfixChanges(
   return [...ended, ...startedOrChanged];
 }
 
+/** Returns a predicate that matches the same hot-fix as `a`. */
 function isSameHotfix(a: Record<"id" | "since", string>): (b: typeof a) => boolean {
   return (b) => a.id === b.id && a.since === b.since;
 }

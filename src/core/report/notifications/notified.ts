@@ -4,8 +4,8 @@ import { parseJson } from "../../model/object/json.ts";
 import { notificationSchema } from "../documents/notification.ts";
 
 /**
- * The maximum number of stored findings. If the limit was reached, a restart treats all findings in the
- * stored status as reported.
+ * The maximum number of stored findings. A list of this length may be truncated, so after a restart
+ * all findings in the stored status count as reported.
  */
 export const FINDINGS_MAX = 2_000;
 const OUTBOX_BYTES_MAX = 30_000;
@@ -13,7 +13,7 @@ const OUTBOX_BYTES_MAX = 30_000;
 /** A period in which a stack cannot deploy. */
 const outageSchema = z.object({
   sinceMs: z.number(),
-  /** Since when the outage has had a cause that no `stalled` or `commit-rejected` event has reported. */
+  /** When a cause appeared that no `stalled` or `commit-rejected` event has reported. */
   unreportedSinceMs: z.number().optional(),
   /**
    * Set once the `blocked` event was sent. `repeat`: that event only repeated a `stalled` or
@@ -35,11 +35,14 @@ const notifiedSchema = z.object({
   rolledOut: z
     .object({ commit: z.string(), rollout: z.int(), isPartial: z.literal(true).optional() })
     .optional(),
-  /** Digests of the present drift, fights, stalls and validation errors that were reported. */
+  /**
+   * Digests of the findings (drift, fights, stalls and validation errors) that were reported and
+   * still exist.
+   */
   findings: z.array(z.string()).readonly().optional(),
   outage: outageSchema.optional(),
   suspension: z.object({ since: z.string(), until: z.string() }).optional(),
-  /** `tip` is the newest commit that has not ended the rollback. */
+  /** `tip` is the source's newest commit that was seen while the rollback was still in effect. */
   rollback: z.object({ since: z.string(), tip: z.string() }).optional(),
   /** Set after an automatic rollback is reported, until its end is reported. */
   isRollingBack: z.literal(true).optional(),

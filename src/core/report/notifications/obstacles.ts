@@ -28,7 +28,10 @@ export interface AssessedStack {
   readonly status: StackStatus;
   /** The services that are failing for an ancestor. The ancestor reports those errors itself. */
   readonly failingAncestorServices: readonly ErrorStatus["service"][];
-  /** Whether the stack or an ancestor has mode `observe` or `off`, so that a removed child is not deleted. */
+  /**
+   * Whether the stack or an ancestor has mode `observe` or `off`. A child that was removed from Git
+   * is then not deleted.
+   */
   readonly isObserveMode: boolean;
 }
 
@@ -38,8 +41,10 @@ export function assessObstacles({
   isObserveMode,
 }: AssessedStack): ObstacleAssessment {
   const { refusals, suspended } = status;
+  // A `manual` suspension only means that the stack waits for `lockstep sync` (`apply.manual`).
   if (suspended !== undefined && suspended.manual !== true) return { kind: "paused" };
-  // `refusals` are API errors. Those of the report branch and the forge do not keep a stack from deploying.
+  // `refusals` are API errors, and one with an empty id affects the whole stack. Errors of the
+  // report branch and the forge do not keep a stack from deploying.
   const stackWideErrors = refusals.filter(
     ({ id, service }) => id === "" && service !== "reports" && service !== "forge",
   );
@@ -137,9 +142,9 @@ export function describeStall({ id, cause }: ObjectStatus): string {
 }
 
 /**
- * The root causes of held objects: the gates at the ends of the chains of blockers, one for each target. A
- * gate is left out if its target is rolling out, is stalled or rejected, or waits on purpose, because that
- * already explains the hold.
+ * Why objects are held. If A waits for B and B for C, only B's gate to C is listed, and each target
+ * is listed once. A gate is left out if its target is rolling out, is stalled or rejected, or waits
+ * on purpose, because that already explains the hold.
  */
 function findRootBlockers(
   { hotfixes = [], objects: allObjects }: StackStatus,
@@ -178,6 +183,7 @@ function findHeldPrunes(status: StackStatus): readonly Obstacle[] {
   const waitsForChildren = children?.rolledOut !== children?.total;
   const obstacles = orphans
     .filter(({ action, endsByItself }) => action !== "keep" && endsByItself !== true)
+    // While children roll out, list only the prunes that wait for a user's confirmation.
     .filter((each) => each.confirm !== undefined || !waitsForChildren)
     .map(({ id, reason, terminating }) => ({
       text: `the prune of ${id} ${terminating === true ? "has not finished" : "is held"}: ${reason}`,

@@ -58,10 +58,10 @@ function continueOutage(
 ): Outage {
   // An object that stalls has been stuck since the rollout last advanced.
   const isStalled = obstacles.some(({ reportedAs }) => reportedAs === "stalled");
-  const isUnreported = obstacles.some(({ reportedAs }) => reportedAs === undefined);
+  const hasUnreportedObstacle = obstacles.some(({ reportedAs }) => reportedAs === undefined);
   return {
     sinceMs: before?.sinceMs ?? (isStalled ? progressedAtMs : undefined) ?? nowMs,
-    unreportedSinceMs: isUnreported ? (before?.unreportedSinceMs ?? nowMs) : undefined,
+    unreportedSinceMs: hasUnreportedObstacle ? (before?.unreportedSinceMs ?? nowMs) : undefined,
     sent: before?.sent,
   };
 }

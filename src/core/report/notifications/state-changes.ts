@@ -21,7 +21,10 @@ const DIGEST_LENGTH = 10;
 interface Settings {
   /** How long a stack may be unable to deploy before the `blocked` event is sent. */
   readonly deadlineMs: number;
-  /** False for a child at its parent's commit, whose rollout the parent reports. */
+  /**
+   * False for a child that syncs the same commit as its parent, because the parent reports that
+   * rollout.
+   */
   readonly reportsRollouts: boolean;
   readonly digest: Digest;
 }
@@ -63,6 +66,8 @@ export class StateChanges {
     this.#notified = notified ?? {};
     if (storedView === undefined) return;
     if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) return;
+    // The stored findings are missing or may be truncated, so rebuild them from the status. `true`
+    // lists a stall only for objects that are `Stalled`, not for every unready one.
     const findings = listFindingKeys(storedView.status, true).map(this.#digest);
     this.#notified = { ...(notified ?? this.#assumeReported(storedView)), findings };
   }
@@ -111,7 +116,10 @@ export class StateChanges {
     return [...changes, ...rollbackEnd, ...this.#reportRollout(view, changes)];
   }
 
-  /** Like `next`, for a pass that could not read the stack's state. */
+  /**
+   * Returns only the `blocked` and `recovered` notifications. It is part of `next`, and is called
+   * instead of it for a pass that could not read the stack's state.
+   */
   nextOutage(view: StackView): readonly Change[] {
     const { status, nowMs } = view;
     const assessment = assessObstacles(view);
@@ -135,6 +143,7 @@ export class StateChanges {
     const reportedDigests = new Set(this.#notified.findings);
     const changes = findUnreportedFindings(view, drift ?? [], (key) => {
       const digest = this.#digest(key);
+      // Adds the digest, and returns true only if it was new.
       return !reportedDigests.has(digest) && reportedDigests.add(digest).has(digest);
     });
     const mayForgetEndedFindings = drift !== undefined && reportedDigests.size > 0;
@@ -243,7 +252,8 @@ function describeRollout(
   const completesPartialRollout = before.isPartial === true && isPartial === undefined;
   const isNew = commit !== before.commit && (status.inSync || rollout > before.rollout);
   if (!isNew && !completesPartialRollout) return undefined;
-  const hasChanged =
+  // A record with the trigger `found` only notes that the stack was already in sync.
+  const hasChangedObjects =
     completesPartialRollout ||
     rollouts.some(({ number, trigger }) => trigger !== "found" && number > before.rollout);
   const exception = isPartial ? ", except for the children that wait for a deployment window" : "";
@@ -254,6 +264,6 @@ function describeRollout(
     details: isPartial
       ? (status.children?.notInSync ?? []).map(({ name }) => `not in sync: ${name}`)
       : [],
-    ...(!hasChanged && { unchanged: true }),
+    ...(!hasChangedObjects && { unchanged: true }),
   };
 }

@@ -31,9 +31,9 @@ export function describeChangedSettings(
   after: StackConfig,
   showsValues: boolean,
 ): readonly string[] {
-  const warnsOfNamespace = showsValues && before.namespace !== after.namespace;
+  const shouldWarnOfNamespace = showsValues && before.namespace !== after.namespace;
   const texts = findDifferences(before, after, "")
-    .filter(({ key }) => key !== "parent" && !(key === "namespace" && warnsOfNamespace))
+    .filter(({ key }) => key !== "parent" && !(key === "namespace" && shouldWarnOfNamespace))
     .map(({ key, values }) => {
       const [from, to] =
         showsValues && SETTINGS_WITH_SHOWN_VALUES.has(key) ? values.map(valueText) : [];
@@ -44,7 +44,7 @@ export function describeChangedSettings(
   }
   const warning = `**Its namespace changes** from ${markdownCode(before.namespace)} to ${markdownCode(after.namespace)}. Objects that follow it are recreated there, without their data.`;
   return [
-    ...(warnsOfNamespace ? [warning] : []),
+    ...(shouldWarnOfNamespace ? [warning] : []),
     ...(texts.length === 0 ? [] : [`Its settings change: ${texts.join("; ")}.`]),
   ];
 }

@@ -9,7 +9,7 @@ import { listNames } from "../messages/child-names.ts";
 import { markdownCode, markdownRow, markdownTable } from "../messages/markdown.ts";
 import { isMissingPermission } from "../messages/permissions.ts";
 
-/** What a pull request does to one stack of a family. */
+/** What a pull request does to one stack: a parent or one of its descendants. */
 export interface StackReview {
   readonly name: string;
   readonly change: "added" | "changed" | "removed";
@@ -127,6 +127,7 @@ export function renderStackReviews(
   return text + joinSections(sections, MARKDOWN_LENGTH_MAX - text.length);
 }
 
+/** 3: data would be lost. 2: there are errors. 1: the stack is removed. 0: anything else. */
 function urgencyOf({ change, review }: StackReview): number {
   if (review.orphans.some(({ dataLoss }) => dataLoss !== undefined)) return 3;
   if (distinctFailures(review).some(({ code }) => code !== "missing-permission")) return 2;
@@ -137,8 +138,8 @@ function renderSection(stack: StackReview, lengthMax: number, isOpen: boolean): 
   const { name, change, review, hold } = stack;
   const failures = review.failures.filter(({ message }) => !isMissingPermission(message));
   const notes = hold === undefined ? review.notes : [`**Held:** ${hold}`, ...review.notes];
-  const shown = { ...review, failures, notes, summary: summarizeReview(review) };
-  const text = renderReview(`Stack ${markdownCode(name)}: ${change}`, shown, lengthMax);
+  const shownReview = { ...review, failures, notes, summary: summarizeReview(review) };
+  const text = renderReview(`Stack ${markdownCode(name)}: ${change}`, shownReview, lengthMax);
   // A stack's name is validated, so it is safe in HTML.
   return isOpen ? text : `<details><summary>${name}</summary>\n\n${text}\n</details>\n`;
 }

@@ -7,7 +7,10 @@ import { isJsonEqual, type JsonObject, textAt } from "../../model/object/json.ts
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { type DesiredState } from "../../plan/model/snapshot.ts";
 
-/** Compares a pull request with the active revision. Both are rendered with placeholders for secrets. */
+/**
+ * Compares a pull request (`after`) with the active revision (`before`). Both are rendered with
+ * placeholders for secrets.
+ */
 export class Comparison {
   /** The objects that the pull request adds, changes or removes. */
   readonly changedKeys: ReadonlySet<string>;
@@ -41,6 +44,7 @@ export class Comparison {
     const manifests = [this.#active, this.before, this.after].map((each) => each.get(key));
     return (
       manifests.some((each) => each?.rendering?.isSensitive === true) ||
+      // The same commit renders differently with real secrets and with placeholders.
       !isSame(manifests[0], manifests[1])
     );
   }

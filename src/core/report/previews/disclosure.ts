@@ -47,8 +47,9 @@ interface PreviewInput {
 }
 
 /**
- * The part of a plan that a pull request causes, and that its readers may see. Nothing is masked by comparing it with real
- * secrets: the author could use that to test guesses.
+ * The part of a plan that a pull request causes, and that its readers may see. Text is never masked
+ * by comparing it with real secrets, because the author could then test a guess by seeing whether
+ * it gets masked.
  */
 export function reviewPullRequest(input: PreviewInput): Review {
   const { planned, current, comparison, snapshot } = input;
@@ -77,8 +78,8 @@ export function reviewPullRequest(input: PreviewInput): Review {
         : blocker,
     ),
   }));
-  // Ask only for the commit trailer. `--confirm-prune` needs the id of the merge commit, which does
-  // not exist yet.
+  // If a prune needs confirmation, suggest only the commit trailer. `--confirm-prune` needs the id
+  // of the merge commit, which does not exist yet.
   const trailerRequests = new Map<string, string | undefined>(
     input.orphanPlans.map(({ ref, trailerRequest }) => [objectKey(ref.id), trailerRequest]),
   );
@@ -126,9 +127,11 @@ export function reviewPullRequest(input: PreviewInput): Review {
 }
 
 /**
- * Marks an existing object that the stack takes over. An object that moves from another stack is shown
- * as a change instead, if the two stacks' manifests differ. The fields of a Secret are hidden, because the diff is the whole
- * manifest and would show its passwords as new.
+ * Marks an existing object as taken over by the stack. An object that moves from another stack is
+ * shown as a change instead, if the two stacks' manifests differ.
+ *
+ * A Secret's fields are hidden. Without an earlier manifest the diff lists every field, and would
+ * show its existing passwords as new.
  */
 function asTakenOver({ takesOver = [], ...object }: ObjectStatus, isMoved: boolean): ObjectStatus {
   const { action, diff, id } = object;

@@ -28,7 +28,8 @@ export function explainHold(child: StackConfig, merged: MergedTree): string | un
   }
   const parent = tree.byName.get(child.parent.name) ?? child;
   const origin = { name: child.name, file: child.parent.file };
-  // The child may be moving to a parent whose declarations are invalid or unreadable.
+  // The child may be moving to a parent whose declarations are invalid or unreadable. `tool` is set
+  // on a stack that a Flux or Argo CD object declares.
   const possibleNewParent = tree.stacks.find(
     (each) =>
       declaresChildren(each) &&

@@ -160,7 +160,8 @@ function describeField(path: FieldPath, { input, entries, applied }: FieldContex
 function describeOwner(entry: ManagerEntry, field: OwnedField, rules: StackRules): OwnerBlame {
   return {
     ...describeEntry(entry),
-    // `named`: the manager's name identifies the writer, unlike that of an entry that the API server merged.
+    // `named`: the manager's name identifies the writer. That is not so for an entry into which the
+    // API server has merged several managers.
     named: isAttributable(entry),
     ...explainOwner(entry, field, rules),
   };
@@ -202,8 +203,9 @@ interface OwnedField {
 }
 
 /**
- * Explains why a manager owns a field. `standing` is the owner's category in the JSON output (see
- * `ownerCategory`). This must use the rules of drift detection, in the same order.
+ * Explains why a manager owns a field. `standing` is the owner's category in the JSON output
+ * (`ownerCategory` in documents/blame.ts), where `own` means Lockstep itself. This must use the
+ * rules of drift detection, in the same order.
  */
 function explainOwner(
   entry: ManagerEntry,
@@ -214,7 +216,7 @@ function explainOwner(
   if (field.unmanagedPath !== undefined) {
     return explainUnmanagedOwner(field.unmanagedPath, role);
   }
-  if (role === "own") return { standing: role, why: explainOwn(field) };
+  if (role === "own") return { standing: role, why: explainLockstepOwnership(field) };
   const allowanceReason = explainAllowance(entry, field, rules);
   const nestedUnmanagedPath = findUnmanagedInside(field.unmanaged, field.path);
   if (
@@ -256,9 +258,9 @@ function explainAllowance(
 }
 
 /**
- * Explains the owner of an unmanaged path (`released`), which any manager may own. Lockstep gives
- * up its own ownership before the next apply, unless the apply has to repeat the live value
- * (`copied`).
+ * Explains the owner of an unmanaged path, which any manager may own. Its category is `released`.
+ * Lockstep gives up its own ownership before the next apply, unless the apply has to repeat the
+ * live value (kind `copied`).
  */
 function explainUnmanagedOwner(
   unmanagedPath: UnmanagedPath,
@@ -269,7 +271,7 @@ function explainUnmanagedOwner(
   return { standing: "released", why: `${explainUnmanaged(unmanagedPath)}${suffix}` };
 }
 
-function explainOwn({ path, isSetByGit }: OwnedField): string {
+function explainLockstepOwnership({ path, isSetByGit }: OwnedField): string {
   if (isSetByAgent(path)) return "Lockstep metadata";
   return isSetByGit ? "from Git" : "Lockstep applied it; Git does not set it";
 }

@@ -13,7 +13,7 @@ export interface ChildState {
   readonly isRolledOut: boolean;
   readonly isPruning: boolean;
   readonly isProgressing: boolean;
-  /** Set if it is out of sync only on purpose. */
+  /** Set if only a rollback, a deployment window or a hot-fix keeps it from being in sync. */
   readonly hold?: Hold | undefined;
   /** The names of its first few descendants that are not in sync. */
   readonly unsyncedDescendants: readonly string[];
@@ -34,6 +34,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     };
   }
   const { inSync, revision, tip, rollout, problems, refusals } = status;
+  // A rollback or a deployment window pins a stack to a revision before its newest commit (`tip`).
   const isAssessed = (revision === tip || isPinned(status)) && rollout !== undefined;
   const isFailing =
     problems.length > 0 || refusals.some(({ id, code }) => id === "" && code !== "throttled");
@@ -125,7 +126,9 @@ export function withLaggingChildren(statuses: readonly StackStatus[]): readonly 
 }
 
 /**
- * A removed child is not in sync for as long as it exists.
+ * Marks the status of a child that is no longer declared. It is not in sync for as long as it
+ * exists.
+ * @param where The file that declared it.
  * @param holdReason Why its removal is held.
  */
 export function withRemoval(

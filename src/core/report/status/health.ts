@@ -1,7 +1,7 @@
 import { findHold } from "../documents/holds.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 
-/** The values of those metrics of a stack that are derived from its status. */
+/** The metric values that are derived from a stack's status. */
 export interface StatusHealth {
   readonly name: string;
   readonly isInSync: boolean;

@@ -20,7 +20,8 @@ export function isQuiescent(status: StackStatus): boolean {
   const rejectedIds = new Set(status.refusals.map((each) => each.id));
   const byId = once(() => indexStatuses(status.objects));
   const openDrift = status.drift.filter((each) => each.action === "open");
-  // While the first write of an object is refused, there is no applied state to revert to.
+  // Open drift is about to be reverted, unless the object's first write was rejected. It then has
+  // no applied state to revert to.
   const isReverting = openDrift.some(
     ({ id }) => !rejectedIds.has(id) || byId().get(id)?.appliedRevision !== "",
   );
@@ -81,7 +82,8 @@ interface TargetStates {
 
 /** Whether any of the object's gates is permanently closed. */
 function isPermanentlyHeld(object: ObjectStatus, targetStates: TargetStates): boolean {
-  // The post hook of an install stops waiting for a stalled workload after some time.
+  // `Waiting` marks a wait with a time limit. For example, the post hook of an install eventually
+  // stops waiting for a stalled workload.
   if (object.conditions.some(({ type }) => type === "Waiting")) return false;
   return object.blockers.some((blocker) => isStuck(object, blocker, targetStates));
 }
@@ -98,7 +100,8 @@ function isStuck(
   if (blocker.denied) return true;
   const isStackUnavailable = blocker.reason === "Unreadable" || blocker.reason === "TargetNotFound";
   if (isStackUnavailable && blocker.origin === STACK_ORIGIN) return true;
-  // A kind that waits for its CRD may yet be served, so the CRD's own state decides.
+  // If a `NotServed` blocker points to a CRD, the kind may yet be served, so the CRD's own state
+  // decides.
   const isReasonConclusive = blocker.reason !== "NotServed" || blocker.to === object.id;
   return (
     (isReasonConclusive && reasonInfo(blocker.reason).endsBy === "user") ||

@@ -191,6 +191,7 @@ function summarizeStack(
 }
 
 function maskFight(fight: FightStatus, { secrets }: PassResult): FightStatus {
+  // `allow` suggests rules that quote the path, so it is dropped if the path had to be masked.
   const { allow: _, ...otherFields } = fight;
   const path = secrets?.maskPath(fight.path) ?? fight.path;
   return path === fight.path ? fight : { ...otherFields, path };
@@ -220,7 +221,7 @@ function summarizeOrphan(orphan: OrphanPlan, pass: PassResult): OrphanStatus {
       ...mode,
       ...hook,
       ...dataLossField,
-      ...unappliedMarkOf(orphan),
+      ...unappliedProtectionOf(orphan),
       ...(orphan.movingTo !== undefined && { movingTo: orphan.movingTo }),
       ...(orphan.endsByItself === true && { endsByItself: true }),
       ...(orphan.isActiveHook === true && { activeHook: true }),
@@ -236,7 +237,8 @@ function summarizeOrphan(orphan: OrphanPlan, pass: PassResult): OrphanStatus {
   };
 }
 
-function unappliedMarkOf({
+/** `unappliedMark` is a label or annotation against deletion that is in Git, but not live yet. */
+function unappliedProtectionOf({
   unappliedMark,
 }: Pick<ObjectPlan["nextHistory"], "unappliedMark">): Pick<ObjectStatus, "unappliedMark"> {
   return unappliedMark === undefined ? {} : { unappliedMark };
@@ -300,7 +302,7 @@ function summarizeObject(
     version: { declared: plan.version.declared ?? null, running: plan.version.running },
     blockers: plan.blockers.map((each) => toBlockerStatus(each, before, pass.now)),
     ...describeHandling(plan),
-    ...unappliedMarkOf(plan.nextHistory),
+    ...unappliedProtectionOf(plan.nextHistory),
     appliedRevision: appliedRevisionOf(plan, pass),
     ...(plan.takesOver.length > 0 ? { takesOver: plan.takesOver } : {}),
     ...(plan.cause === undefined ? {} : { cause: maskMessage(plan.cause) }),
@@ -309,9 +311,7 @@ function summarizeObject(
   return hasMessages ? (pass.secrets?.maskMessages(status) ?? status) : status;
 }
 
-/**
- * The applied revision after this pass. It is empty for an object that was deleted for a recreate.
- */
+/** The applied revision after this pass. Empty for an object that was deleted for a recreate. */
 function appliedRevisionOf(plan: ObjectPlan, pass: PassResult): string {
   const result = resultOf(plan, pass)?.kind;
   if (result === "deleted") return "";
@@ -366,10 +366,7 @@ function driftsOf(
   });
 }
 
-/**
- * Masks a secret that was pasted into the live value. This must happen before the value is
- * truncated.
- */
+/** Masks a secret that was pasted into the live value. Call it before the value is truncated. */
 function maskPastedSecret(planned: PlannedDrift, { secrets }: PassResult): PlannedDrift {
   const { drift } = planned;
   if (secrets?.isPasted(drift.live, drift.desired) !== true) return planned;
@@ -434,7 +431,8 @@ function withPermissionErrors(
       all.push({ id: objectKey(ref.id), code: "forbidden", message });
     }
   }
-  // Errors that name a service already have the missing RBAC rule, from `StackErrors`.
+  // Append the missing RBAC rule to each message. `StackErrors` has already done that for errors
+  // that name a service.
   return all.map((each) =>
     each.service === undefined ? { ...each, message: withMissingRule(each.message) } : each,
   );
@@ -497,8 +495,8 @@ function summarizeRestarts({
 }
 
 /**
- * The fields for anything but the default handling: a mode, a skip, or paths that the step stops
- * managing.
+ * The status fields of an object that is not simply enforced: its mode, its skip label, and the
+ * paths that the step stops managing (`releases`).
  */
 function describeHandling({
   mode,

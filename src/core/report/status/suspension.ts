@@ -1,7 +1,10 @@
 import type { StackConfig } from "../../config/agent-config.ts";
 import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
 
-/** A status with the suspension that the state ConfigMap has now, which may have changed since the last complete pass. */
+/**
+ * Updates a status with the current suspension from the state ConfigMap, which may have changed
+ * since the last complete pass. A `manual` suspension is not stored there, so it is kept.
+ */
 export function withSuspension(
   status: StackStatus,
   suspended: SuspensionStatus | undefined,

@@ -12,8 +12,8 @@ import { belongsToStack, findLive, keysOf, type Snapshot } from "../../plan/mode
 import { findOwner } from "../../plan/policy/owner.ts";
 
 /**
- * The other stacks that this one waits for, because they use or receive one of its orphans or their objects
- * block one of its writes.
+ * The other stacks that this one waits for: those that still use one of its orphans or are about to
+ * take it over, and those whose objects block one of its writes.
  */
 export function findAwaitedStacks(plan: Plan, snapshot: Snapshot): ReadonlySet<string> {
   const blockerKeys = [...findBlockerTargets(plan)]
@@ -32,7 +32,10 @@ export function findAwaitedStacks(plan: Plan, snapshot: Snapshot): ReadonlySet<s
   ]);
 }
 
-/** Most blockers are the stack's own objects, for which the other stacks need not be searched. */
+/**
+ * A cheap check that avoids searching the other stacks. Most blockers point to this stack's own
+ * objects.
+ */
 function mayBelongToOtherStack(key: ObjectKey, id: ObjectId, snapshot: Snapshot): boolean {
   if (snapshot.members.has(key) || kindKey(id) === "Stack") return false;
   if (!isInGit(key, snapshot)) return true;

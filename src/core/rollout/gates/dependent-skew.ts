@@ -37,7 +37,7 @@ export function checkDependent(
   const versionString = declaredVersion(write.body, paths);
   const newVersion = parseVersion(versionString);
   const maxVersion = maxVersionOf(endpoint, dependentOptions(paths));
-  if (maxVersion.kind === "absent" || !mayLower(write, edge, newVersion, paths)) return OPEN;
+  if (maxVersion.kind === "absent" || !mayGoBelowLowestVersion(write, edge, newVersion, paths)) return OPEN;
   if (endpoint.observation === "unreadable") {
     return gateOfVerdict(edge, endpoint, assessPresence(endpoint), versionString);
   }
@@ -89,7 +89,9 @@ function checkDowngrade(
   });
 }
 
-/** Whether a write may set a version below one that the object runs, or removes its version. */
+/**
+ * Whether a write may set a version below the highest that the object runs, or removes its version.
+ */
 export function mayBeLower(
   { self, body, isRecreate }: LoweringWrite,
   paths: VersionPaths,
@@ -102,13 +104,13 @@ export function mayBeLower(
 }
 
 /**
- * Whether a write may lower the object's lowest version, under any `compare` setting, and whether
- * versions are read from its status or its pods (`trust`).
+ * Whether a write may lower the object's lowest version for any edge, whatever the edge's `compare`
+ * and `trust` settings are.
  */
 export function lowersMinVersion(write: LoweringWrite, paths: VersionPaths): boolean {
   const newVersion = parseVersion(declaredVersion(write.body, paths));
   return (["status", "pods"] as const).some((trust) =>
-    mayLower(write, { compare: "full", trust }, newVersion, paths),
+    mayGoBelowLowestVersion(write, { compare: "full", trust }, newVersion, paths),
   );
 }
 
@@ -124,7 +126,7 @@ function dependentOptions(paths: VersionPaths): VersionOptions {
  * Whether the new version may be below the object's lowest known one. If none is known, any write
  * of a version may be a downgrade.
  */
-function mayLower(
+function mayGoBelowLowestVersion(
   write: LoweringWrite,
   edge: Pick<ResolvedEdge["edge"], "compare" | "trust">,
   newVersion: Version | undefined,

@@ -23,6 +23,7 @@ export interface SkewWrite {
    * restart or a restore.
    */
   readonly kind: "change" | "revert";
+  /** The object that is written. */
   readonly self: EdgeEndpoint;
   /** The body to be written. */
   readonly body: JsonObject;

@@ -47,8 +47,8 @@ export interface UnknownVersion {
 }
 
 /**
- * A result with one closed gate to `endpoint`. If that object is stalled, the reason may become
- * `Stalled`.
+ * A result with one closed gate to `endpoint`. If that object is stalled, a reason that is marked
+ * `becomesStalled` in `REASONS` is replaced by `Stalled`.
  */
 export function closedGate(edge: Edge, endpoint: EdgeEndpoint, gate: ClosedGate): GateResult {
   const { stall } = endpoint;

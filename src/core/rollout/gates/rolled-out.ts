@@ -71,10 +71,10 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
   }
   const health = endpoint.memos.call(assessHealth, endpoint.rollout);
   // Until the operator reacts, its pods are those of the previous spec, so their health says
-  // nothing about the new one.
-  const dependsOnPods =
+  // nothing about the new one. A failure has a `cause` only if it comes from pods or workloads.
+  const isHealthFromPods =
     health.kind === "ok" || (health.kind === "failed" && health.cause !== undefined);
-  return withRecreationNote(endpoint, dependsOnPods ? (endpoint.operatorLag ?? health) : health);
+  return withRecreationNote(endpoint, isHealthFromPods ? (endpoint.operatorLag ?? health) : health);
 }
 
 /**
@@ -138,6 +138,7 @@ function assessVersionGap(otherVersions: readonly string[], desiredVersion: Vers
  */
 function reportsVersion({ object, facts }: RolloutStatus, { paths }: VersionOptions): boolean {
   if (paths.get(kindKey(idOf(object)))?.running !== undefined) return true;
+  // `steps[1]` is the field below `status`, such as `version`.
   const statusField = versionRuleOf(object, paths).running?.steps[1];
   if (isBuiltInKind(object) || statusField?.kind !== "key") return false;
   return facts.statusSchema?.fields.includes(statusField.key) ?? true;

@@ -40,7 +40,9 @@ interface TargetCheck {
 }
 
 /**
- * Applies the upgrade rule and the rollout rule (see `checkSkew`) to one target.
+ * Applies two rules of `checkSkew` to one target. The upgrade rule: the dependent's version is
+ * raised only once the target runs at least that version everywhere. The rollout rule: the
+ * dependent's change waits until the target's own change is rolled out.
  *
  * @param write The write of the dependent.
  * @param resolvedEdge An edge that starts at the dependent, with its target.
@@ -223,8 +225,9 @@ function checkRollout({ resolvedEdge, paths }: TargetCheck): GateResult {
 }
 
 /**
- * The exception to the rollout rule: the target's write is itself held by the downgrade rule, for
- * this dependent or another. That write may be a change from Git or a revert.
+ * Whether the target's write is a downgrade that waits for this dependent or another one. The
+ * rollout rule then does not apply, because the two would wait for each other. The target's write
+ * may be a change from Git or a revert.
  */
 function isTargetHeldByDependents(
   write: SkewWrite,

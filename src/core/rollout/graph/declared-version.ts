@@ -113,7 +113,8 @@ export function isVersionInPods(body: JsonObject, paths: VersionPaths): boolean 
 
 /**
  * The first location in which a pod or pod template has a version, if any.
- * @param template Names the main container, in case a sidecar was injected before it.
+ * @param template The pod's template. The main container's name is taken from it, because the pod
+ * may have an injected sidecar as its first container.
  */
 export function findVersionLocation(pod: JsonObject, template = pod): VersionLocation | undefined {
   const container = mainContainerNameOf(template);

@@ -54,13 +54,13 @@ function findAllEdges(
     manifests,
     findEdges({ ...set, exemptFromWaves: new Set(keys) }, associationIndex).edges,
   );
-  const found = findEdges(
+  const edgesWithWaves = findEdges(
     { ...set, exemptFromWaves: new Set([...hookKeys, ...hookPrerequisites]) },
     associationIndex,
   );
-  const hookOrder = orderHooks(manifests, orderOf(keys, found.edges).edges);
+  const hookOrder = orderHooks(manifests, orderOf(keys, edgesWithWaves.edges).edges);
   return {
-    ...found,
+    ...edgesWithWaves,
     hooks: hookOrder,
     edges: mergeEdges([...hookOrder.edges, ...findHookEdges(hookOrder, () => true)]),
   };

@@ -8,7 +8,10 @@ import type { GraphInput } from "./input.ts";
 import type { Graph } from "./model/edge.ts";
 import { findPrerequisites } from "./structure/prerequisites.ts";
 
-/** Whether the graph built from the manifests `before` is certain to equal `buildGraph(input)`. Both lists are sorted by key. */
+/**
+ * Whether `graph`, which was built from the manifests `before`, is certain to equal
+ * `buildGraph(input)`. `before` and `input.manifests` must be sorted by key.
+ */
 export function isGraphReusable(
   graph: Graph,
   before: readonly Manifest[],

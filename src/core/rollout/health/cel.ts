@@ -69,6 +69,7 @@ export function compileCelRule(rule: CelRule): (object: JsonObject) => Verdict {
   };
 }
 
+/** Compiles an expression, or returns the message that says why it cannot be used. */
 function compile(expression: string): Program | string {
   // The library's limits do not stop its recursion into unary operators.
   if (/(?:[!-]\s*){250}/.test(expression)) return "is not valid CEL (too many operators in a row)";
@@ -145,6 +146,7 @@ function evaluate({ run, calls }: Program, object: JsonObject): boolean | string
   }
 }
 
+/** The length of the longest list or map at any depth. It limits how often one loop can iterate. */
 function findLargestLength(value: Json, countsStringLength: boolean): number {
   if (typeof value === "string") return countsStringLength ? value.length : 0;
   if (typeof value !== "object" || value === null) return 0;

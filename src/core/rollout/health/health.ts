@@ -158,9 +158,10 @@ function withStallCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
 }
 
 /**
- * Whether a custom resource should report its health but reports nothing. Such a resource opens no gate,
- * and eventually gets the condition `HealthUnknown`. A kind with a `ready` rule in the catalogue is
- * known to report health, so such a resource eventually stalls instead.
+ * Whether a custom resource should report its health but reports nothing. Such a resource opens no
+ * gate, and eventually gets the condition `HealthUnknown`. This is false if the catalogue has a
+ * `ready` rule for the kind: the kind is then known to report health, so a silent resource
+ * eventually stalls instead.
  */
 export function isHealthUnknown(rollout: RolloutStatus): boolean {
   const { object, rule } = rollout;

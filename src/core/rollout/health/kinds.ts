@@ -135,8 +135,9 @@ function assessVolume({ object }: RolloutStatus): Verdict {
 }
 
 /**
- * Whether a claim is bound only once a pod uses it, and has no pod yet. Waiting for the claim would block the
- * creation of that pod. The scheduler's annotation shows that a pod exists.
+ * Whether a claim is bound only once a pod uses it, and has no pod yet. Waiting for the claim would
+ * block the creation of that pod. The scheduler sets the `selected-node` annotation once a pod
+ * exists.
  *
  * @see https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
  */

@@ -61,7 +61,8 @@ function isRelevantToRollout(rollout: RolloutStatus): boolean {
 }
 
 /**
- * A ReplicaSet scaled to zero. Its pods only have to terminate, so their health does not matter.
+ * Whether this is a ReplicaSet scaled to zero. Its pods only have to terminate, so their health
+ * does not matter.
  */
 export function isOldReplicaSet({ object }: RolloutStatus): boolean {
   return workloadFamilyOf(object) === "ReplicaSet" && numberAt(object, "spec", "replicas") === 0;
@@ -81,7 +82,7 @@ export function assessReplicaSets(workloads: readonly RolloutStatus[]): Verdict 
       `ReplicaSet ${idOf(oldReplicaSet.object).name}: ${oldPodsText} remaining`,
     );
   }
-  const sameSelectorSets = [...groupBy(replicaSets, workloadKeyOf).values()].find(
+  const sameSelectorSets = [...groupBy(replicaSets, replicaSetGroupKeyOf).values()].find(
     ({ length }) => length > 1,
   );
   const names = sameSelectorSets?.map(({ object }) => idOf(object).name).join(", ");
@@ -91,10 +92,10 @@ export function assessReplicaSets(workloads: readonly RolloutStatus[]): Verdict 
 }
 
 /**
- * A key for the ReplicaSets of one workload: their owner and selector, without the label that
- * differs between templates, such as `pod-template-hash`.
+ * A key that ReplicaSets share if they are revisions of one workload. It consists of their owner
+ * and selector, without the label that differs between templates, such as `pod-template-hash`.
  */
-function workloadKeyOf({ object }: RolloutStatus): string {
+function replicaSetGroupKeyOf({ object }: RolloutStatus): string {
   const labels = Object.entries(objectAt(object, "spec", "selector", "matchLabels") ?? {});
   const sharedLabels = labels.filter(([key]) => !/(?:hash|revision)$/i.test(key));
   return canonicalText([controllerUidOf(object), Object.fromEntries(sharedLabels)]);

@@ -6,8 +6,8 @@ import { idOf, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
 
 /**
- * The kinds that are checked for a custom resource's rollout. Jobs are excluded, because they are
- * not part of a rollout.
+ * The kinds of owned objects that are checked for a custom resource's rollout. Jobs are excluded,
+ * because they are not part of a rollout.
  */
 export const OWNED_KINDS: readonly { readonly apiVersion: string; readonly kind: string }[] = [
   ...["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet"].map((kind) => ({
@@ -32,7 +32,7 @@ export interface CustomOwner {
  */
 export class OwnerIndex {
   readonly #objects = new Map<ObjectKey, JsonObject>();
-  /** Objects by the keys that owner references use to name them. */
+  /** Each object by its own owner keys, to find the object that an owner reference names. */
   readonly #ownersByOwnerKey = new Map<string, JsonObject>();
   /** The keys of the owned objects, by owner key. */
   readonly #ownedKeys = new Index<ObjectKey>();

@@ -19,9 +19,10 @@ export interface UnreplacedPods {
 }
 
 /**
- * The pods that have to be deleted by hand: all old ones under `OnDelete`, and under `OrderedReady` those that
- * are not ready, because the controller replaces no pod until all are ready. Pods below the partition are
- * excluded, because they would be recreated from the old template.
+ * The old pods that have to be deleted by hand. Under `OnDelete` that is all of them. Under
+ * `OrderedReady` it is the unready ones, because the controller replaces no pod until all are
+ * ready. Pods below the partition are excluded, because they would be recreated from the old
+ * template.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
  */

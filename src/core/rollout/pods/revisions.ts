@@ -38,7 +38,7 @@ const TEMPLATE_GENERATION_ANNOTATION = "deprecated.daemonset.template.generation
 /** Splits a workload's live pods into those of the current template and those of older ones. */
 export function findPodRevisions(rollout: RolloutStatus): PodRevisions {
   const pods = findLivePods(rollout);
-  const isUpdated = createIsUpdated(rollout, pods);
+  const isUpdated = createUpdatedPodCheck(rollout, pods);
   const updated = pods.filter(isUpdated);
   return {
     updated,
@@ -61,7 +61,7 @@ export function currentReplicaSet(rollout: RolloutStatus): JsonObject | undefine
     .toSorted((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1))[0];
 }
 
-function createIsUpdated(
+function createUpdatedPodCheck(
   rollout: RolloutStatus,
   pods: readonly JsonObject[],
 ): (pod: JsonObject) => boolean {
@@ -89,11 +89,12 @@ function createIsUpdated(
 }
 
 /**
- * Infers a DaemonSet's current revision, which its status does not name. Normally it is that of a pod
- * whose template generation matches the DaemonSet's annotation. If that annotation or the pods' label is
- * missing, it is the newest pod's revision. A rolled-back template has a new generation but reuses the
- * old revision and its pods, so no pod matches; the counts in the status then show whether the pods are
- * current.
+ * Infers a DaemonSet's current revision, which its status does not name.
+ * - Normally it is the revision of a pod whose template generation matches the DaemonSet's
+ * annotation.
+ * - If that annotation or the pods' label is missing, it is the newest pod's revision.
+ * - A rolled-back template has a new generation but reuses the old revision and its pods, so no pod
+ * matches. The counts in the status then show whether the pods are current.
  */
 function currentDaemonSetHash(
   rollout: RolloutStatus,

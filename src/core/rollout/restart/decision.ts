@@ -34,11 +34,14 @@ export interface ConfigSource {
  * restart.
  */
 export interface MarkDecision {
-  /** The marks with new baselines recorded, but without changes to the pod template. */
+  /** The marks to write if the pods are not restarted. The pod template stays as it is. */
   readonly ifNotRestarted: RestartMarks;
-  /** The marks with the changed digests on the pod template too, which restarts the pods. */
+  /** The marks to write to restart the pods. They put the changed digests on the pod template. */
   readonly ifRestarted: RestartMarks;
-  /** The sources that differ from their baseline, in reference order. */
+  /**
+   * The sources whose content differs from the recorded digest (the baseline), in the order of
+   * their references.
+   */
   readonly changed: readonly ConfigSource[];
 }
 
@@ -52,7 +55,7 @@ export interface MarkInputs {
    * template.
    */
   readonly isTemplateChanging: boolean;
-  /** Sources that get a uid label and never restart pods. */
+  /** Sources that never restart pods. The workload only gets a label with the uid of each. */
   readonly labelOnly?: readonly ConfigSource[];
 }
 

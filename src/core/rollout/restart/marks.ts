@@ -41,8 +41,8 @@ export const ABSENT = "absent";
 const SLOT_LENGTH = 16;
 
 /**
- * Drops the baselines of a released workload that is managed again. Its sources may have changed in the
- * meantime, and that must not restart its pods.
+ * Drops the baselines of a workload that Lockstep had stopped managing and manages again. Its
+ * sources may have changed in the meantime, and that must not restart its pods.
  */
 export function withoutBaselines({ bySlot, uids }: RestartMarks): RestartMarks {
   const templateMarks = [...bySlot].flatMap(([slot, { content }]) =>

@@ -14,10 +14,10 @@ import type { ObjectKey } from "../../model/object/object-id.ts";
 import type { RestartRules } from "./rules.ts";
 
 /**
- * The restart history of one workload. It reuses the type that limits reverts in fights: `paths` has one
- * history for each Secret or ConfigMap ("source"), by object key, and `whole` has one for all sources
- * together. A source that keeps changing slows restarts down but never stops them, so its last content always
- * reaches the pods.
+ * The restart history of one workload. Restarts are rate-limited like the reverts in a fight, so
+ * this reuses that type. `paths` has one history for each Secret or ConfigMap ("source"), by object
+ * key, and `whole` has one for all sources together. Restarts for a source that keeps changing are
+ * delayed but never stopped, so its last content always reaches the pods.
  */
 export type RestartRateLimit = ObjectFights;
 

@@ -20,8 +20,8 @@ export interface RestartRules {
   /** The maximum number of workloads that restart at the same time. */
   readonly rollAtOnce: number;
   /**
-   * How many restarts one Secret or ConfigMap may cause within the window of `fights`. Further restarts are
-   * delayed.
+   * How many restarts one Secret or ConfigMap may cause within the time window that the `fights`
+   * section sets. Further restarts are delayed.
    */
   readonly budget: number;
   /**

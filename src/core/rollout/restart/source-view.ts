@@ -24,7 +24,7 @@ export interface ConfigSourceView {
   readonly reason: string;
   /** The watched objects. */
   readonly watched: ReadonlyMap<ObjectKey, JsonObject>;
-  /** The error of each LIST request by `listKey`, or empty if it succeeded. */
+  /** The error message of each LIST request, by `listKey`. It is empty if the request succeeded. */
   readonly lists: ReadonlyMap<string, string>;
   /** The objects that were read individually. */
   readonly read: ReadonlyMap<ObjectKey, ConfigSourceRead>;

@@ -78,7 +78,10 @@ function mergeReferences(group: readonly ConfigReference[]): readonly UsedConfig
   ];
 }
 
-/** The fields of a kind that name Secrets and ConfigMaps for its operator. Lockstep never restarts pods for them. */
+/**
+ * The fields in which a custom resource names Secrets and ConfigMaps for its operator. Their
+ * associations have the format `source`. Lockstep never restarts pods for them.
+ */
 export function configReferenceFieldsOf(
   id: ObjectId,
   associationIndex: AssociationIndex,

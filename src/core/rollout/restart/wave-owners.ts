@@ -3,8 +3,8 @@ import { isJsonObject, type Json, type JsonObject, listAt } from "../../model/ob
 import { resourceVersionOf } from "../../model/object/live-object.ts";
 
 /**
- * An ownerReference that the restart controller Wave put on a Secret or ConfigMap, for a workload
- * that uses it.
+ * An ownerReference from a Secret or ConfigMap to a workload that uses it, added by Wave. Wave is a
+ * controller that restarts pods when their configuration changes, and is unrelated to sync waves.
  */
 export interface WaveOwner {
   readonly kind: string;

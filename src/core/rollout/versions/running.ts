@@ -35,19 +35,23 @@ export interface VersionStatus {
   /** The version in the live spec. */
   readonly declared: string | undefined;
   /**
-   * The versions of the live pods, or `status.version` unless `hasVisiblePods`. Sorted and unique. Empty
-   * for a CronJob, whose Jobs are never updated and end on their own.
+   * The versions of the live pods if `hasVisiblePods`, and otherwise `status.version`. Sorted and
+   * unique. Empty for a CronJob, whose Jobs are never updated and end on their own.
    */
   readonly running: readonly string[];
-  /** The versions of all live pods and of the live spec. Sorted and unique. */
+  /**
+   * The versions in `running`, the live spec's version, and those of a CronJob's pods. Sorted and
+   * unique.
+   */
   readonly all: readonly string[];
   /**
    * The names of pods that should report a version but do not, or `status` if the status does not.
    */
   readonly unknown: readonly string[];
   /**
-   * The versions that the pods of `unknown` have in another place than their template, such as the image tag
-   * of a pod from before the annotation was added. They are shown, but gates do not compare them.
+   * Versions that the pods in `unknown` have in a different place than their template does. For
+   * example, a pod that predates the template's version annotation has only an image tag. They are
+   * shown, but gates do not compare them.
    */
   readonly incomparable?: readonly string[];
   /** Set if `unknown` names the status and not pods. */
@@ -65,7 +69,7 @@ export interface VersionStatus {
   readonly isScaledDown: boolean;
 }
 
-/** Reads the declared and running versions, both from the same field. */
+/** Reads an object's declared and running versions. `memos` caches the result. */
 export function readVersions(
   rollout: RolloutStatus,
   options: VersionOptions,
@@ -178,8 +182,8 @@ function isStatusBehindPods(
 }
 
 /**
- * Whether a pod has no version at the place, such as a container's image tag, where its template has
- * one. A version from another place would not be comparable.
+ * Whether a pod lacks a version where its template has one, such as in a container's image tag. A
+ * version from another place would not be comparable.
  */
 function lacksVersion(pod: JsonObject, location: VersionLocation | undefined): boolean {
   return location !== undefined && versionAt(pod, location) === undefined;

@@ -154,11 +154,11 @@ function rangeOfMajor({ major }: Version): string {
 /** Whether the range has neither an upper bound nor gaps. */
 export function hasNoUpperBound(range: string): boolean {
   const alternatives = new semver.Range(range).set;
-  return alternatives.length === 1 && semver.satisfies(HIGHEST, range, { includePrerelease: true });
+  return alternatives.length === 1 && semver.satisfies(HIGHEST_VERSION, range, { includePrerelease: true });
 }
 
 /** Higher than any real version. */
-const HIGHEST = "999999999.0.0";
+const HIGHEST_VERSION = "999999999.0.0";
 
 export function lowestOf(versions: readonly Version[]): Version | undefined {
   return versions.toSorted((a, b) => compareCanonical(a, b, "full"))[0];

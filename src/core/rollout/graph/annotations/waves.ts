@@ -40,11 +40,11 @@ interface WaveEdges extends SetEdges {
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
  */
 export function findWaveEdges(fullSet: ObjectSet): WaveEdges {
-  const objectsWithWaves = fullSet.objects.map((object) => ({ object, ...readWave(object) }));
-  const problems = objectsWithWaves.flatMap(({ object, problems: objectProblems }) =>
+  const parsedObjects = fullSet.objects.map((object) => ({ object, ...readWave(object) }));
+  const problems = parsedObjects.flatMap(({ object, problems: objectProblems }) =>
     objectProblems.map((problem) => ({ object, problem })),
   );
-  const nonExempt = objectsWithWaves.filter(
+  const nonExempt = parsedObjects.filter(
     ({ object }) => fullSet.exemptFromWaves?.has(objectKey(object.id)) !== true,
   );
   const set = { ...fullSet, objects: nonExempt.map(({ object }) => object) };
@@ -69,7 +69,7 @@ export function findWaveEdges(fullSet: ObjectSet): WaveEdges {
       ? problems
       : [...problems, ...objectsByWave.slice(1).flat().map(tooManyEdges)],
     warnings:
-      objectsByWave.length > 1 || nonExempt.length < objectsWithWaves.length
+      objectsByWave.length > 1 || nonExempt.length < parsedObjects.length
         ? warnOfMovedPrerequisites(objectsDeclaringWave, { declaredWaves, waves })
         : objectsDeclaringWave.map(singleWaveWarning),
   };

@@ -133,7 +133,10 @@ export function expandReference(entry: ReferenceEntry): readonly ResolvedAssocia
   ]);
 }
 
-/** Few of the catalogue's kinds have a `lockstep` gate, and a downgrade asks for them once for every stack. */
+/**
+ * The catalogue's kinds that have a `lockstep` gate. The list is cached, because a downgrade needs
+ * it once for every stack.
+ */
 const listVersionGatedKinds = once(() =>
   [...indexBuiltIn()].flatMap(([kind, entries]) =>
     entries.some(({ gate }) => gate === "lockstep") ? kind : [],

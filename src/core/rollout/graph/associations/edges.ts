@@ -204,7 +204,7 @@ function readLabels(field: ReferenceField): EdgesAndErrors {
   return { edges: targets.map(({ id }) => edgeTo(field, id)), errors: [] };
 }
 
-/** The labels that Git gives a Namespace, and the one that the API server gives every Namespace. */
+/** A Namespace's labels in Git, plus the name label that the API server adds to every Namespace. */
 function namespaceLabels(name: string, set: ObjectSet): JsonObject {
   const id = { group: "", kind: "Namespace", namespace: "", name };
   const labelsInGit = objectAt(set.byKey.get(objectKey(id))?.body, "metadata", "labels");

@@ -224,6 +224,6 @@ export interface HookOrder {
   readonly stages: readonly (readonly RolloutPosition[])[];
   /** Objects other than hooks that are applied early because a hook needs them. */
   readonly hookPrerequisites: ReadonlySet<ObjectKey>;
-  /** The edges of the graph without those of `findHookEdges`. */
+  /** The graph's edges, without the ones that `findHookEdges` adds to order the stages. */
   readonly edges: readonly Edge[];
 }

@@ -78,7 +78,7 @@ const POD_SELECTING_KINDS = [
   "APIService.apiregistration.k8s.io",
 ];
 
-/** The kinds that `POD_SELECTING_KINDS` reference by name rather than by labels. */
+/** The kinds that an object of `POD_SELECTING_KINDS` refers to by name rather than by labels. */
 const KINDS_REFERENCED_BY_NAME: ReadonlySet<string> = new Set(["Namespace", "Service"]);
 
 /**

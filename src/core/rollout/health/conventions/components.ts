@@ -27,7 +27,10 @@ const AUXILIARY_FIELD =
 const HEALTH_FLAGS = ["ready", "healthy", "synced", "applied", "enforced"];
 const EMPTY_VALUES: ReadonlySet<Json> = new Set([null, false, 0, ""]);
 
-/** A value such as `status.agent`, or an item of a list or map such as `status.nodes`. */
+/**
+ * A part of the status that may report its own health: a field such as `status.agent`, or an item
+ * of a list or map such as `status.nodes`.
+ */
 interface Component {
   readonly body: Json;
   /** The keys and indexes of its path under `status`. */
@@ -109,8 +112,7 @@ function meaningOfField(key: string, value: Json, generation: number): Meaning |
   // The generation may be that of another object, so a mismatch is only `unknown`.
   if (key === "observedGeneration") return value === generation ? undefined : "unknown";
   if (!isUnhealthyWord(key)) return undefined;
-  // A field with an unhealthy name lists errors or unhealthy members, as in `members: {ready: [a], unready:
-  // [b]}`.
+  // A list under a key such as `errors` or `unready` must be empty for the component to be healthy.
   if (isJsonList(value)) return value.length > 0 ? "waiting" : undefined;
   return EMPTY_VALUES.has(value) ? undefined : "unknown";
 }

@@ -25,7 +25,9 @@ const MUST_BE_TRUE =
 /** Condition types that must not be false, even if `Ready` is true. */
 const MUST_NOT_BE_FALSE =
   /(?:Applied|Healthy|Reconciled|Synced|Updated|UpToDate|^Configured|^Stable|^ReconcileSucce\w+)$/;
-/** Condition types that must be true unless `Ready` is, but do not prove readiness. */
+/**
+ * Condition types of early steps. They must be true unless `Ready` is, but do not prove readiness.
+ */
 const EARLY_STEP = /^(?:Approved|Created|Initialized|Scheduled|Validated)$/;
 /** Condition types that may be false, as they are for an idle or finished object. */
 const MAY_BE_FALSE = /(?:Active|Enabled|Running|Idle|InUse|Upgraded)$/;
@@ -76,7 +78,10 @@ export function hasReadyCondition(parent: Json): boolean {
   return isTrue(latestConditions(parent).get("Ready"));
 }
 
-/** Whether a true condition is about the whole object, as `Available` is and `PodsReady` is not. */
+/**
+ * Whether some true condition is about the whole object, such as `Available`, rather than a part,
+ * such as `PodsReady`.
+ */
 export function hasSummaryCondition(status: JsonObject): boolean {
   const conditions = latestConditions(status);
   return ["Ready", "Available", "Healthy", "Active"].some((type) => isTrue(conditions.get(type)));
@@ -175,6 +180,7 @@ function meaningIfNotTrue(condition: Condition, { isReady }: Context): Meaning {
 
 function mustBeTrue({ type, status, reason }: Condition, isReady: boolean): boolean {
   if (MUST_BE_TRUE.test(type)) return true;
+  // A type of several words, such as `BackupReady`, is about one feature, which may be disabled.
   if (isUnhealthyIfTrue(type) || (DISABLED_REASON.test(reason) && wordsOf(type).length > 1)) {
     return false;
   }

@@ -30,8 +30,9 @@ import { isRecordKind, isTaskKind, type Signal } from "./vocabulary.ts";
 const QUOTED_FIELDS_MAX = 6;
 
 /**
- * Assesses a custom resource that has no health rule. It is ready if some signal is positive and
- * none is negative.
+ * Assesses a custom resource that has no health rule. Each recognized part of its status, such as a
+ * condition, phase or count, is a signal. The resource is ready if it has signals and all of them
+ * mean `ready`.
  */
 export function assessByConventions(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
@@ -115,6 +116,7 @@ function inconclusive(statusDescription: string, object: JsonObject): Verdict {
 
 function suggestExpression(object: JsonObject): string {
   const status = objectAt(object, "status") ?? {};
+  // Use only states that `quoted` leaves unchanged, because the expression must match the text.
   const states = findStateFields(status).filter(({ text }) => quoted(text) === `"${text}"`);
   const state = states.find(({ isMain }) => isMain) ?? states[0];
   if (state !== undefined) return `${state.path} == ${quoted(state.text)}`;
@@ -218,6 +220,10 @@ function provesReconcile(key: string): boolean {
   return key === "observedGeneration" || IDENTIFIER.test(key);
 }
 
+/**
+ * Whether a status field only identifies or describes the object, and says nothing about its
+ * health.
+ */
 function isIdentityField(key: string): boolean {
   return (
     provesReconcile(key) ||

@@ -42,8 +42,8 @@ interface Count {
 
 export function readCounts({ object, facts }: RolloutStatus): readonly Signal[] {
   const status = objectAt(object, "status") ?? {};
-  // Go omits a count of zero from JSON, so a missing `readyReplicas` that the schema declares means that none
-  // is ready.
+  // Go omits a count of zero from JSON. So if the schema declares `readyReplicas` and the status
+  // lacks it, no replica is ready.
   const omitsZeroReadyCount =
     numberAt(status, "replicas") !== undefined &&
     facts.statusSchema?.fields.includes("readyReplicas") === true &&
@@ -150,6 +150,7 @@ function isWorker(unit: string): boolean {
  * zero, except that a list of workers, such as `readyNodes`, counts as its length.
  */
 function workerCountOf({ key, unit, value }: Count): number | undefined {
+  // A plain `available` may count spare capacity rather than workers.
   if (unit === "" ? key === "available" : !isWorker(unit)) return undefined;
   if (typeof value === "number") return value;
   // Under a key such as `ready` or `podsReady`, a value that is not a number may be a flag, so it is not read

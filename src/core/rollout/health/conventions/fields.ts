@@ -64,8 +64,8 @@ function statePaths(status: JsonObject): readonly (readonly string[])[] {
 }
 
 /**
- * Whether a state field that should be a string has a shape that may hide a failure: a list with items
- * that are not objects, or an object with an unhealthy word under a key that is not in
+ * Whether a state field, which should be a string, has a shape that may hide a failure. That is a
+ * list with items that are not objects, or an object with an unhealthy word under a key outside
  * `MAIN_STATE_KEYS`.
  */
 export function isMistypedState(value: Json | undefined): boolean {

@@ -15,7 +15,10 @@ const FAILED_WORDS = wordSet(`
 const UNHEALTHY_WORDS = wordSet(`
   backoff crashloopbackoff degraded failing inprogress notready pending unavailable unhealthy unreachable unready`);
 
-/** Words that mean unhealthy for the object, but may be normal for one of its components. */
+/**
+ * Words that mean unhealthy for the whole object, but may be normal for a part of it, such as one
+ * node.
+ */
 const WAITING_WORDS = wordSet(`
   awaiting blocked canceled cancelled conflict conflicted critical deleted disconnected down drifted err evicted exceeded
   exhausted expired fail forbidden halted hibernated inactive incomplete insufficient lost mismatch missing needs
@@ -149,7 +152,10 @@ export function isIntermediateStep(text: string, kind: string): boolean {
 /** Words that `isIntermediateStep` ignores for a kind that runs to completion, because they name no step. */
 const TASK_FILLER_WORDS = wordSet("all is job jobs successfully to use");
 
-/** Whether the text names work in progress, as `Progressing` does and `Degraded` does not. */
+/**
+ * Whether the text names work in progress, such as `Progressing`, rather than a fault, such as
+ * `Degraded`.
+ */
 export function isWorkInProgress(text: string): boolean {
   return meaningOf(text) === "waiting" && isBusy(wordsOf(text));
 }
