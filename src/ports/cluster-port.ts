@@ -79,8 +79,8 @@ export interface WatchState {
   readonly isPolicyDenial?: true;
   readonly objects: ReadonlyMap<ObjectKey, JsonObject>;
   /**
-   * The last state of the 100 most recently deleted Jobs. With a TTL of zero, a Job is deleted as
-   * soon as it finishes.
+   * The last state of the 100 most recently deleted Jobs. A Job with a TTL of zero is deleted as
+   * soon as it finishes, so its result can be read only here.
    */
   readonly deletedJobs: ReadonlyMap<ObjectKey, JsonObject>;
   /**
@@ -147,8 +147,9 @@ export interface ClusterEvent extends WriteGuard {
 }
 
 /**
- * One cluster, as one field manager. Methods that send requests throw `ClusterError`. Writes use
- * server-side apply with `force` and strict field validation, or a guarded JSON patch.
+ * Access to one cluster under one field manager name. Methods that send requests throw
+ * `ClusterError`. Writes use server-side apply with `force` and strict field validation, or a
+ * guarded JSON patch.
  */
 export interface ClusterPort {
   /**
@@ -172,9 +173,10 @@ export interface ClusterPort {
   /** One fresh GET by name. */
   read(ref: ObjectRef): Promise<Observation>;
   /**
-   * Fresh reads by name, with bounded concurrency. An API error becomes `unreadable`.
+   * Fresh reads by name, with bounded concurrency. An API error becomes `unreadable`. For many
+   * objects of one kind and namespace, a LIST first finds out which of them exist.
    *
-   * @param readOne Replaces `read`. It is not called for objects that a LIST has shown to be absent.
+   * @param readOne Replaces `read`. It is not called for objects that the LIST shows to be absent.
    */
   readMany(
     refs: readonly ObjectRef[],

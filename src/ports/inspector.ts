@@ -14,11 +14,12 @@ interface ClusterTarget {
 /** Lets commands inspect a cluster without opening a stack. Every method throws `ClusterError`. */
 export interface ClusterInspector {
   readonly cluster: ClusterPort;
+  /** Returns a port that impersonates the service account, or `cluster` if none is given. */
   readonly clusterAs: (
     account: { readonly namespace: string; readonly name: string } | undefined,
   ) => ClusterPort;
   readonly findServerAndContext: () => Promise<ClusterTarget>;
-  /** Throws only `cluster-too-old`. Every write makes the same check. */
+  /** Checks the server's version, as every write does. Throws only `cluster-too-old`. */
   requireSupportedVersion(): Promise<void>;
   listResources(): Promise<readonly ResourceNames[]>;
   /** Like `kubectl auth can-i`: for the connection's own user, or by impersonating `user`. */

@@ -28,7 +28,10 @@ export interface Heartbeat {
   readonly group: string;
   /** Changes with each heartbeat, which shows that the replica is alive. */
   readonly sequence: number;
-  /** The number of stacks whose source the replica can read. */
+  /**
+   * The number of stacks whose source the replica can read. A replica hands no stacks over while
+   * another replica can read fewer sources than it can.
+   */
   readonly readable: number;
   /**
    * The number of webhooks that the replica has accepted. A change tells the other replicas that a

@@ -9,7 +9,10 @@ export interface PreviewForge {
    * provides the merge base instead.
    */
   compare(commits: CommitPair): Promise<CommitComparison>;
-  /** The comments that start with `prefix`, oldest first, without those known to have another author. */
+  /**
+   * The comments that start with `prefix`, oldest first. A comment is left out if its author is
+   * known not to be Lockstep.
+   */
   listComments(number: number, prefix: string): Promise<readonly ForgeComment[]>;
   editComment(number: number, comment: ForgeComment): Promise<void>;
   /**

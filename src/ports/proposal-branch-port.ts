@@ -30,7 +30,7 @@ export interface ProposalTip {
 export type FileChange = string | null | { readonly from: string };
 
 export interface ProposalChange {
-  /** The parent commit. For the drift pull request, it must be the source branch's tip. */
+  /** The parent commit. If the pull request proposes drift, it must be the source branch's tip. */
   readonly base: string;
   /** By path from the repository's root. */
   readonly files: ReadonlyMap<string, FileChange>;
@@ -40,8 +40,8 @@ export interface ProposalChange {
 }
 
 /**
- * `same`: the branch is already up to date. `empty`: the base already has these files. `lost-race`: the
- * push lost a race, because one of the two branches has moved. The caller must retry.
+ * `same`: the branch is already up to date. `empty`: the base already has these files. `lost-race`:
+ * this branch or the source branch has moved meanwhile, and the caller must retry.
  */
 export type RebuildResult =
   | { readonly kind: "pushed" | "same"; readonly commit: string }

@@ -41,7 +41,10 @@ export class AgentProcess {
     this.#exit = once(this.#child, "exit");
   }
 
-  /** The CPU time and peak memory since the process started. */
+  /**
+   * The CPU time and peak memory since the process started. `request` is sent to `probe.js`, which
+   * is loaded into the agent and replies with these figures.
+   */
   async usage(request = {}): Promise<Usage> {
     this.#child.send(request, () => undefined);
     const [usage] = await this.whileAlive(once(this.#child, "message"));
@@ -75,16 +78,16 @@ export class AgentProcess {
     }
   }
 
-  async untilInSync(stacks: number): Promise<void> {
+  async untilInSync(stackCount: number): Promise<void> {
     await this.until(
       async () => {
         const metrics = await fetch(`http://127.0.0.1:${this.#options.probesPort}/metrics`)
           .then(async (response) => response.text())
           .catch(() => "");
-        return metrics.match(/^lockstep_passes_total.*"in-sync".* [1-9]/gm)?.length === stacks;
-        // Polls less often with many stacks, because each stack makes `/metrics` costlier to serve.
+        return metrics.match(/^lockstep_passes_total.*"in-sync".* [1-9]/gm)?.length === stackCount;
       },
-      250 + 4 * stacks,
+      // Polls less often with many stacks, because each stack makes `/metrics` costlier to serve.
+      250 + 4 * stackCount,
     );
   }
 

@@ -23,6 +23,7 @@ import {
 } from "./workload.ts";
 
 const CONNECTIONS = 16;
+/** The objects that are applied as dry runs to warm up a new server. */
 const WARM_UP = parseSize("200");
 
 /** One request of the agent, from the audit log. */
@@ -40,7 +41,7 @@ export interface Scenario extends Pick<AgentOptions, "main" | "profilePrefix"> {
   readonly repository: string;
 }
 
-/** An API server without controllers, whose load would distort the measurements. */
+/** An API server. It has no controllers, because their load would distort the measurements. */
 export class BenchCluster {
   readonly address: ClusterAddress;
   readonly admin: KubeClient;

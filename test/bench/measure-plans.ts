@@ -58,12 +58,12 @@ function stackOf(objects: number, value: string): readonly Manifest[] {
     const targets = Array.from({ length: EDGES_PER_OBJECT }, (__, edge) =>
       Math.floor((index * (edge + 1)) / 4),
     );
-    const after = [...new Set(targets)]
+    const dependencies = [...new Set(targets)]
       .filter((target) => target < index)
       .map((target) => `ConfigMap/shop/${nameOf(target)}@exists`)
       .join(", ");
     return manifest(`ConfigMap/shop/${nameOf(index)}`, {
-      ...(after === "" ? {} : { after }),
+      ...(dependencies === "" ? {} : { after: dependencies }),
       extraFields: `data: {x: '${value}'}`,
     });
   });

@@ -119,8 +119,10 @@ async function measureFirstSync(
   async function readCreateTimes(): Promise<readonly number[]> {
     return (await readRequests()).filter((each) => each.isCreateOfApp).map(({ atMs }) => atMs);
   }
+  // The second argument turns preflight (dry runs before the writes) on or off.
   const agent = await cluster.startAgent(run, row === "sync");
-  // The times come from the audit log, because frequent polling would slow down the agent but not the raw applies.
+  // The times come from the audit log. Polling often enough to time the creates would slow down the
+  // agent, and make the comparison with the raw applies unfair.
   await agent.until(async () => (await readCreateTimes()).length >= objects, 500);
   const { cpuMs } = await agent.usage();
   const timesMs = (await readCreateTimes()).toSorted((a, b) => a - b);
@@ -155,6 +157,7 @@ async function measureIdle(
   report("idle", await measureCpuShare(agent, async () => delay(IDLE_MS)));
   const requests = (await readRequests()).filter((each) => !isWatch(each));
   const watches = earlierRequests.filter(isWatch).length;
+  // Jitter shortens a watch by up to a tenth, so it lasts 0.95 times `watchSeconds` on average.
   const value = Math.round(requests.length + (watches * 60) / (WATCH_TIMES.watchSeconds * 0.95));
   const text = `${value} (${watches} watches)`;
   report("idle-requests", { value, text, requests: describeRequests(requests) });
@@ -184,7 +187,7 @@ async function measureCpuShare(agent: AgentProcess, work: () => Promise<void>): 
   return { value, text: `${value.toFixed(1)}% (CPU ${seconds(cpuMs)})` };
 }
 
-/** Counts the requests by verb and resource, without groups below 0.5% of the total. */
+/** Counts the requests by verb and resource, and omits groups below 0.5% of the total. */
 function describeRequests(requests: readonly LoggedRequest[]): string {
   return [...groupBy(requests, ({ verbAndResource }) => verbAndResource)]
     .toSorted(([, a], [, b]) => b.length - a.length)
@@ -194,11 +197,12 @@ function describeRequests(requests: readonly LoggedRequest[]): string {
 }
 
 /**
- * Measures the time from an edit to its revert. Each edit targets another object, because repeated
- * edits are backed off as a fight.
+ * Measures the time from an edit to its revert. Each edit targets a different object, because the
+ * agent treats repeated edits as a fight and delays their reverts.
  */
 async function measureReverts(activeRun: ActiveRun): Promise<Figure> {
   return measureLatency(activeRun, async (file, sample) => {
+    // Skips ConfigMap 0, which the commits change, and ConfigMap 8, which the Deployment uses.
     const name = `app-${file}-${1 + (sample % 7)}`;
     const namespace = namespaceOf(activeRun.size, file);
     const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name };
@@ -271,7 +275,7 @@ async function measureLatency(
 
 async function measureRestart(run: Run, cluster: BenchCluster): Promise<Figure> {
   const readRequests = await cluster.recordRequests();
-  const agent = await cluster.startAgent(run, true);
+  const agent = await cluster.startAgent(run, /* preflight */ true);
   await agent.untilInSync(countStacks(run.size));
   const elapsedMs = performance.now() - agent.startedAtMs;
   await agent.untilIdle(1_500);

@@ -60,22 +60,23 @@ async function measure(
   print("plan --ref, ms", `${median(planTimesMs)} (${planTimesMs.join(", ")})`);
   print("ratio", (median(previewTimesMs) / median(planTimesMs)).toFixed(2));
 
-  const pulls = [];
+  const pullsThatChangeStack = [];
   for (const index of range(OPEN_PULL_REQUESTS)) {
     const changesStack = index % 2 === 0;
     const pull = await previewedStack.openPullRequest(
       `open-${index}`,
       changesStack ? fileOf(1, `open-${index}`) : { "notes.md": String(index) },
     );
-    if (changesStack) pulls.push(pull);
+    if (changesStack) pullsThatChangeStack.push(pull);
   }
-  for (const pull of pulls) await previewedStack.previewOf(pull);
+  for (const pull of pullsThatChangeStack) await previewedStack.previewOf(pull);
 
   /**
    * Counts the renders of unchanged pull requests. It pushes twice, because the second push is
-   * previewed only after all open pull requests have been checked.
+   * previewed only after all open pull requests have been checked. The renders of these two pushes
+   * are subtracted.
    */
-  async function countOtherRenders(label: string): Promise<number> {
+  async function countUnchangedRenders(label: string): Promise<number> {
     const before = previewedStack.countRenders();
     await push(`${label}-1`);
     await push(`${label}-2`);
@@ -83,21 +84,21 @@ async function measure(
   }
   print(
     `renders of ${OPEN_PULL_REQUESTS} unchanged pull requests`,
-    await countOtherRenders("running"),
+    await countUnchangedRenders("running"),
   );
   await previewedStack.stop();
   await rm(join(previewedStack.workspace.folder, ".lockstep"), { recursive: true });
   previewedStack.start();
   print(
     "the same after a restart with an empty work directory",
-    await countOtherRenders("restarted"),
+    await countUnchangedRenders("restarted"),
   );
 }
 
-const [plane, context] = await Promise.all([startControlPlane(), makeGiteaFixture()]);
+const [plane, gitea] = await Promise.all([startControlPlane(), makeGiteaFixture()]);
 try {
   await provideCluster(async () => plane.address);
-  const previewedStack = await openPreviewedStack(context);
+  const previewedStack = await openPreviewedStack(gitea);
   try {
     await measure(previewedStack);
   } finally {
@@ -105,5 +106,5 @@ try {
   }
 } finally {
   await admin().close();
-  await Promise.all([context.close(), plane.stop()]);
+  await Promise.all([gitea.close(), plane.stop()]);
 }

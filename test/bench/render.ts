@@ -18,7 +18,7 @@ import { SYSTEM_CLOCK } from "../support/time/system-ports.ts";
 import { renderTable } from "./render-table.ts";
 
 const ROUNDS = 7;
-const OTHER_FILES = 2_000;
+const UNRELATED_FILES = 2_000;
 const BARE_ARGS = {
   helm: ["template", "shop", "app", "--include-crds"],
   kustomize: ["build", "app"],
@@ -161,7 +161,7 @@ function filesFor(tool: Tool, objects: number): Record<string, string> {
   const names = Array.from({ length: objects }, (_, index) => `web-${index}`);
   const resources = "{ requests: { cpu: 100m, memory: 64Mi } }";
   const files: Record<string, string> = {};
-  for (let index = 0; index < OTHER_FILES; index += 1) {
+  for (let index = 0; index < UNRELATED_FILES; index += 1) {
     files[`other/${index % 100}/${index}.yaml`] = `a: ${index}`;
   }
   if (tool === "helm") {

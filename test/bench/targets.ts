@@ -55,6 +55,7 @@ function compareChildren(column: Column, mergedColumn: Column | undefined): read
   );
 }
 
+/** One table row that compares a figure with its target, or none if it was not measured. */
 function lineOf(
   { size, figures }: Column,
   row: Row,

@@ -21,7 +21,7 @@ export interface FrameSeries {
 }
 
 /**
- * Creates a series of frames of one route, in which each differs from the one before.
+ * Creates a series of frames of one route. Each frame differs from the one before.
  *
  * @param seriesId Unique among all series, even across restarts of the agent.
  */

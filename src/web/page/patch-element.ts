@@ -86,7 +86,7 @@ function findMatch(
   return hasSameTag(cursor, child) ? cursor : undefined;
 }
 
-/** Whether an element has no id and the same tag. */
+/** Whether `cursor` is an element without an id that has the same tag as `child`. */
 function hasSameTag(cursor: ChildNode, child: PageNode | UnchangedNode): boolean {
   if ("kept" in child || !(cursor instanceof Element)) return false;
   return cursor.id === "" && cursor.localName === child.tag;

@@ -1,7 +1,8 @@
 const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 
 /**
- * Draws the dependencies of the object under the pointer, or else of the focused one.
+ * Draws lines to the dependencies (targets) and dependents of the object under the pointer, or else
+ * of the focused one.
  * @returns a function that redraws them after objects have moved.
  */
 export function startEdgeHighlighting(main: Element): () => void {
@@ -31,7 +32,7 @@ export function startEdgeHighlighting(main: Element): () => void {
     redraw();
   });
   for (const type of ["focusin", "focusout", "toggle", "change"]) {
-    // The focus moves only after the event.
+    // Redraw in the next animation frame, because the focus moves only after the event.
     main.addEventListener(type, () => requestAnimationFrame(redraw), { capture: true });
   }
   addEventListener("resize", redraw);

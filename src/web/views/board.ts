@@ -26,6 +26,7 @@ const GROUPS: readonly {
 /** The objects of a stack: tiers from left to right, with a filter and a switch for each group. */
 export function renderBoard(context: StackContext): PageNode {
   const { name: stackName, objects } = context.stack.status;
+  // In a very large stack, only some objects get a card.
   const visibleObjects = objects.filter(({ id }) => context.cardIdOf(id) !== undefined);
   const hiddenCount = objects.length - visibleObjects.length;
   return element(

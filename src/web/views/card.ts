@@ -22,7 +22,7 @@ import { appearanceOf } from "./appearance.ts";
 import { commitLink } from "./forge-links.ts";
 import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
 
-/** The most edges of one object that are listed as text, and the most that are drawn as lines. */
+/** The most dependency edges of one object to list as text, and the most to draw as lines. */
 const LISTED_EDGES_MAX = 12;
 const DRAWN_EDGES_MAX = 150;
 const BLOCKERS_MAX = 8;

@@ -48,8 +48,8 @@ const RESTARTS_MAX = 5;
 const WORKLOADS_PER_RESTART_MAX = 5;
 
 /**
- * The lists below the objects: promotion, drift, fights, restarts, the drift pull request, changes that
- * were declined in it, orphans, and warnings (the status field `lints`).
+ * The lists below the objects: promotion, drift, fights, restarts, the pull request that proposes
+ * drift as a change in Git, declined proposals, orphans, and warnings (the status field `lints`).
  */
 export function renderFindings(context: StackContext): readonly PageNode[] {
   const {

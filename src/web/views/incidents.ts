@@ -13,7 +13,10 @@ const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
   next: "Next step",
 };
 
-/** The stack's rollback, window, hot-fixes and revert pull request, and the next step after a stall. */
+/**
+ * Renders notes on the stack's rollback, deployment window, hot-fixes, revert pull request and
+ * hooks, and on what to do after a stall.
+ */
 export function renderIncidents({ status }: PageStack): PageNode | undefined {
   const notes = listIncidentNotes(status);
   if (notes.length === 0) return undefined;

@@ -28,7 +28,7 @@ import { objectLink, type StackContext } from "./stack-context.ts";
 
 /**
  * How many rollouts are shown expanded. More are shown if that is needed to include the last good
- * one.
+ * rollout, which is the newest one that succeeded and was not rolled back.
  */
 const EXPANDED_MIN = 5;
 /** The most held objects that an entry lists, and the most version changes that it shows expanded. */

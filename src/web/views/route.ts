@@ -4,7 +4,7 @@ import { STACK_GROUPS, type StackGroup } from "../../core/report/messages/overvi
 export type Route =
   | { readonly kind: "home" }
   | { readonly kind: "stack"; readonly name: string }
-  /** One page of a group's stacks, counted from 1. */
+  /** One page of the stacks that are in one state, such as `failing`. Pages count from 1. */
   | { readonly kind: "group"; readonly group: StackGroup; readonly page: number }
   | { readonly kind: "search"; readonly query: string };
 
@@ -22,8 +22,8 @@ export function parseRoute(path: string, query: URLSearchParams): Route | undefi
   if (path === "/stacks") {
     const group = STACK_GROUPS.find((each) => each === query.get("state"));
     const page = query.get("page") ?? "1";
-    const isPage = /^[1-9]\d{0,5}$/.test(page);
-    return group !== undefined && isPage ? { kind: "group", group, page: Number(page) } : undefined;
+    const isValidPage = /^[1-9]\d{0,5}$/.test(page);
+    return group !== undefined && isValidPage ? { kind: "group", group, page: Number(page) } : undefined;
   }
   const [, name] = /^\/stacks\/([^/]+)$/.exec(path) ?? [];
   if (name === undefined) return undefined;

@@ -140,7 +140,7 @@ function findObjects(
 
 function objectText(object: ObjectStatus): string {
   const { id, phase, version } = object;
-  // Messages name an object without its API group.
+  // Also match the id without its API group, because users copy that form from messages.
   const shortId = id.replace(/^([^./]+)[^/]*/, "$1");
   const { label } = appearanceOf(object);
   return [id, shortId, label, phase, version.declared, ...version.running].join(" ").toLowerCase();

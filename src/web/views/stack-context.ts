@@ -9,6 +9,7 @@ import { type ElementContent, element, joinWith } from "../html/node.ts";
 export interface EdgeView {
   readonly id: string;
   readonly gate: string;
+  /** Where the dependency comes from, such as an annotation. */
   readonly origin: string;
 }
 
@@ -19,10 +20,12 @@ export interface StackContext {
   readonly name: ObjectNamer;
   /** The `id` of the object's card; `undefined` when it has none. */
   readonly cardIdOf: (id: string) => string | undefined;
+  /** The objects that this one depends on. */
   readonly targetsOf: (id: string) => readonly EdgeView[];
   readonly dependentsOf: (id: string) => readonly EdgeView[];
 }
 
+/** The most objects of one stack that get a card (a box with their status) on the page. */
 const CARDS_MAX = 2000;
 
 export function createStackContext(stack: PageStack): StackContext {

@@ -33,7 +33,7 @@ export function readWebhookSignatures(headers: IncomingHttpHeaders): readonly We
     return hex === undefined ? [] : [{ kind: "hmac", digest: Buffer.from(hex, "hex") }];
   });
   const token = textOf(headers[TOKEN_HEADER]);
-  // Node decodes header bytes as Latin-1.
+  // Node decodes headers as Latin-1, so encoding the token the same way restores its bytes.
   if (token !== "") {
     signatures.push({ kind: "token", digest: sha256(Buffer.from(token, "latin1")) });
   }

@@ -32,7 +32,7 @@ import { type MovableClock, movableClock } from "../../../support/time/movable-c
 
 const REPORT_INTERVAL_MS = 1_000;
 const BATCHES = suiteSize({ sample: 1, soak: 5 });
-/** Edits per pull request. The limit is 100. */
+/** Edits per pull request. One pull request can propose at most 100. */
 const EDITS_PER_BATCH = suiteSize({ sample: 20, soak: 60 });
 const ENFORCED_EDITS = 40;
 
@@ -96,8 +96,8 @@ describeReal("Adopting many live edits through Gitea", () => {
       await runPasses(stack, 2);
       const writes = await writesSince(stack, mark);
       expect(writes.length).toBeLessThanOrEqual(ENFORCED_EDITS);
-      const names = writes.map(({ uri }) => uri.split("?")[0]);
-      expect(names).toEqual([...new Set(names)]);
+      const writtenPaths = writes.map(({ uri }) => uri.split("?")[0]);
+      expect(writtenPaths).toEqual([...new Set(writtenPaths)]);
       for (const { target, steps, value } of edits) {
         const live = valueAt(await admin().get(target), ...steps);
         expect(live, `${target.name} ${steps.join(".")}`).toBe(value ?? undefined);
@@ -147,9 +147,9 @@ async function editAndPropose(fixture: Fixture, edits: readonly FieldEdit[]): Pr
 
 async function merge(fixture: Fixture): Promise<StackStatus> {
   const { stack, ownerClient, repository, clock } = fixture;
-  const open = (await fixture.listPullRequests()).filter(({ state }) => state === "open");
-  expect(open).toHaveLength(1);
-  await ownerClient.merge(repository, open[0]?.number ?? 0);
+  const openPulls = (await fixture.listPullRequests()).filter(({ state }) => state === "open");
+  expect(openPulls).toHaveLength(1);
+  await ownerClient.merge(repository, openPulls[0]?.number ?? 0);
   clock.move(REPORT_INTERVAL_MS);
   await runPasses(stack, 2);
   await settle(stack);

@@ -16,8 +16,8 @@ data: { sky: blue }
 `;
 
 /**
- * The value of `reports.every`. No timer fires within it, so an agent that the test has replaced
- * publishes nothing.
+ * The value of `reports.every`. It is longer than a test, so an agent that the test has replaced
+ * does not publish again on its timer.
  */
 const REPORT_INTERVAL = "5m";
 const REPORT_INTERVAL_MS = 300_000;

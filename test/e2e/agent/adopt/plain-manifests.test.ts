@@ -164,8 +164,8 @@ async function expectAppliedOnce(stack: TestStack): Promise<void> {
   const applies = (await writesSince(enforcer, mark)).filter(({ uri }) =>
     uri.includes("force=true"),
   );
-  const names = applies.map(({ resource }) => resource);
-  expect(names).toEqual([...new Set(names)]);
+  const resources = applies.map(({ resource }) => resource);
+  expect(resources).toEqual([...new Set(resources)]);
   expect(await readLiveValues(stack)).toEqual(before);
 }
 

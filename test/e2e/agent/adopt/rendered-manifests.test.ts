@@ -29,8 +29,8 @@ const TOOLS = {
 };
 
 /**
- * A kubectl command that changes one field (`#` stands for a number), and the expected reason for
- * each tool that cannot adopt the change.
+ * A kubectl command that changes one field (`#` stands for a number). `reasons` has an entry for
+ * each tool whose files cannot take the change: the reason code that `lockstep adopt` must report.
  */
 type Edit = readonly [command: string, reasons?: Partial<Record<keyof typeof TOOLS, string>>];
 
@@ -87,6 +87,7 @@ function drawRounds(seed: number): readonly (readonly Edit[])[] {
   return suiteSize({ sample: rounds.slice(1), soak: rounds });
 }
 
+/** Runs a command and returns its JSON for the first stack. Only `sync` must exit with 0. */
 async function runCliForStackJson<Stack>(
   { folder }: Workspace,
   ...args: readonly string[]

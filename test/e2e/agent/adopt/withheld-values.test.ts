@@ -42,6 +42,7 @@ describeReal("Values withheld from reports and pull requests", () => {
     const giteaStack = await openGiteaStack(gitea());
     const { namespace } = giteaStack.stack;
     const blog = secretConsumer("blog", "db", "cache");
+    // The `{}` creates the Secret `cache` without the default label that makes Lockstep watch it.
     await runKubectl(["-n", namespace, "apply", "--filename=-"], {
       input: [secret("db", { url: values.live }), secret("cache", { url: values.unlabelled }, {})]
         .map((each) => JSON.stringify(each))

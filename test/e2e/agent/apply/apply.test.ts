@@ -51,8 +51,8 @@ describeReal("Applying", () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const web = addressIn(namespace, WEB);
-    const config = configMapManifest("web", { mode: "fast" });
-    await stack.commit(manifestFiles(WEB, config));
+    const configMap = configMapManifest("web", { mode: "fast" });
+    await stack.commit(manifestFiles(WEB, configMap));
     const mark = await auditMark();
     await stack.sync();
     const created = await admin().get(web);
@@ -81,7 +81,7 @@ describeReal("Applying", () => {
     expect(preconditions[1]?.[0]).toBe(uidOf(created));
     expect(Number(preconditions[1]?.[1])).toBeLessThan(Number(resourceVersionOf(changed)));
 
-    // A managedFields entry is named `<manager> <operation>`.
+    // The helpers name a managedFields entry as `<manager> <operation>`.
     expect(entriesOf(changed).filter((each) => each.startsWith("lockstep"))).toEqual([
       "lockstep Apply",
     ]);
@@ -91,7 +91,7 @@ describeReal("Applying", () => {
     expect(ownedPaths(changed, "lockstep Apply")).toEqual(
       [...LOCKSTEP_METADATA_PATHS, ...WEB_PATHS, "metadata.annotations.note"].toSorted(),
     );
-    expect(ownedPaths(await admin().get(addressIn(namespace, config)), "lockstep Apply")).toEqual(
+    expect(ownedPaths(await admin().get(addressIn(namespace, configMap)), "lockstep Apply")).toEqual(
       [...LOCKSTEP_METADATA_PATHS, "data.mode"].toSorted(),
     );
   });
@@ -125,9 +125,9 @@ describeReal("Applying", () => {
 
   test("a dropped field stays if an allowed manager co-owns it, and the status names that manager", async () => {
     const stack = await openTestStack({ config: ["ownership: { allow: [{ manager: tuner }] }"] });
-    const config = configMapManifest("web", { mode: "fast", colour: "red" });
-    const target = addressIn(stack.namespace, config);
-    await stack.commit(manifestFiles(config));
+    const configMap = configMapManifest("web", { mode: "fast", colour: "red" });
+    const target = addressIn(stack.namespace, configMap);
+    await stack.commit(manifestFiles(configMap));
     await stack.sync();
     await admin().apply(
       {
@@ -147,6 +147,6 @@ describeReal("Applying", () => {
     expect(status.inSync).toBe(true);
     expect(
       status.drift.map(({ id, path, manager, action }) => `${id} ${path} ${manager} ${action}`),
-    ).toEqual([`${idIn(stack.namespace, config)} /data/colour tuner ignored`]);
+    ).toEqual([`${idIn(stack.namespace, configMap)} /data/colour tuner ignored`]);
   });
 });

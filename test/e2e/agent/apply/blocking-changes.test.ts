@@ -178,6 +178,7 @@ describeReal("Changes that could block a rollout forever", () => {
     await runPasses(stack, 2);
     await commitExactlyAndSync(stack, TOKEN, ACCOUNT);
     const written = (await writesSince(stack, mark)).map(({ name }) => name);
+    // `commitExactly` adds the ConfigMap `kept` to every commit.
     expect(written).toEqual(["kept", "robot", "token"]);
   });
 

@@ -15,7 +15,7 @@ import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-h
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
-/** The number of objects. Even the sample size exceeds the agent's write concurrency. */
+/** The number of objects. Even the smaller number exceeds the agent's write concurrency. */
 const COUNT = suiteSize({ sample: 40, soak: 200 });
 const NAMES = Array.from({ length: COUNT - 1 }, (_, index) => `settings-${index}`);
 
@@ -135,9 +135,9 @@ async function edit(stack: TestStack, names: readonly string[]): Promise<void> {
 }
 
 async function dataByName(namespace: string): Promise<ReadonlyMap<string, string>> {
-  const dataAfterCommit = await admin().list({ apiVersion: "v1", kind: "ConfigMap", namespace });
+  const configMaps = await admin().list({ apiVersion: "v1", kind: "ConfigMap", namespace });
   return new Map(
-    dataAfterCommit.map((each) => [
+    configMaps.map((each) => [
       textAt(each, "metadata", "name") ?? "",
       JSON.stringify(each["data"]),
     ]),

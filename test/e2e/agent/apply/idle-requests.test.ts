@@ -70,8 +70,8 @@ async function openNormalizedStack(): Promise<{
   return { stack, targets };
 }
 
-async function requestsSince(stack: TestStack, mark: number): Promise<readonly AuditEntry[]> {
-  const entries = await auditSince(mark, { user: stack.user.name });
+async function requestsSince(stack: TestStack, auditPosition: number): Promise<readonly AuditEntry[]> {
+  const entries = await auditSince(auditPosition, { user: stack.user.name });
   return entries.filter(({ verb }) => verb !== "watch");
 }
 
@@ -124,10 +124,10 @@ describeReal("A stack that is in sync", () => {
     const requests = await requestsSince(restarted, restartMark);
     const dryRuns = requests.filter(({ isDryRun }) => isDryRun);
     expect(dryRuns.map(({ resource }) => resource)).toEqual(["secrets"]);
-    const others = requests.filter(
+    const writes = requests.filter(
       ({ isDryRun, verb }) => !isDryRun && !["get", "list"].includes(verb),
     );
-    expect(others.map(summarizeEntry)).toEqual([]);
+    expect(writes.map(summarizeEntry)).toEqual([]);
     await passUntilIdle(restarted);
     const quietMark = await auditMark();
     await runPasses(restarted, 5);

@@ -22,6 +22,7 @@ const DEPENDENT = configMapManifest(
   { annotations: { "lockstep.dev/after": "Job.batch/migrate" } },
 );
 
+/** `annotations` go on the pod, where they tell the fake kubelet how it behaves. */
 function migrationJob(
   tag: string,
   specOverrides: JsonObject = {},
@@ -44,8 +45,9 @@ function migrationJob(
 
 const ALLOW_RECREATE = { annotations: { "lockstep.dev/recreate": "allowed" } };
 
-async function writesOfJob(stack: TestStack, mark: number): Promise<readonly string[]> {
-  const entries: readonly AuditEntry[] = await auditSince(mark, {
+/** The agent's successful writes of Jobs, as `<verb> <HTTP code>`. `patch 201` is a create. */
+async function writesOfJob(stack: TestStack, auditPosition: number): Promise<readonly string[]> {
+  const entries: readonly AuditEntry[] = await auditSince(auditPosition, {
     user: stack.user.name,
     resource: "jobs",
     isWrite: true,

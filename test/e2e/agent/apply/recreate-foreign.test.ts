@@ -22,6 +22,8 @@ const FOREIGN_LABELS = { labels: { evil: "yes" } };
 describeReal("Immutable objects with foreign changes", () => {
   test.each(
     sampleRows(
+      // `writes` are the agent's requests and their HTTP codes. The first patch takes over the
+      // foreign label, and the second removes it. `patch 201` is a create.
       [
         {
           when: "when recreation is not allowed",

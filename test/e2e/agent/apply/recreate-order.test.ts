@@ -19,6 +19,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
+/** Makes an object a dependent of the target `db`. It may never run a higher version than `db`. */
 const AFTER_DB = { annotations: { "lockstep.dev/after": "Deployment.apps/db@lockstep" } };
 
 function apiAfterDb(version: string, labels: JsonObject): JsonObject {
@@ -31,7 +32,7 @@ function apiAfterDb(version: string, labels: JsonObject): JsonObject {
 describeReal("The order of recreation", () => {
   test("after a kill between the delete and the create, the next agent creates the object once", async () => {
     const stack = await openTestStack();
-    // Pod annotations for the fake kubelet.
+    // The fake kubelet takes 3 seconds to stop each pod, which leaves time to kill the agent.
     const podAnnotations = { "test.lockstep.dev/stops-after": "3s" };
     const before = withMetadata(
       twoPodDeployment("web", "1.0.0", { podAnnotations }),
@@ -44,7 +45,7 @@ describeReal("The order of recreation", () => {
     );
     const target = addressIn(stack.namespace, before);
     await stack.commit(manifestFiles(before));
-    const first = await startAgent(stack);
+    const firstAgent = await startAgent(stack);
     await eventually(
       "both pods are ready",
       async () => numberAt(await admin().find(target), "status", "readyReplicas") === 2,
@@ -55,7 +56,7 @@ describeReal("The order of recreation", () => {
     await eventually("the agent has sent the delete", async () => {
       return (await listAgentWrites(stack, mark, after)).includes("delete 200");
     });
-    await first.kill();
+    await firstAgent.kill();
     await clearDeadAgent(stack);
     await eventually(
       "the Deployment is gone",
@@ -66,12 +67,13 @@ describeReal("The order of recreation", () => {
     );
     expect(await listAgentWrites(stack, mark, after)).toEqual(["delete 200"]);
 
-    const second = await startAgent(stack);
+    const secondAgent = await startAgent(stack);
     await eventually(
-      `the Deployment is recreated; agent output: ${second.output()}`,
+      `the Deployment is recreated; agent output: ${secondAgent.output()}`,
       async () => textAt(await admin().find(target), "spec", "selector", "matchLabels", "part"),
       { timeoutMs: 25_000 },
     );
+    // `patch 201` is the apply that creates the object.
     expect(await listAgentWrites(stack, mark, after)).toEqual(["delete 200", "patch 201"]);
   }, 120_000);
 

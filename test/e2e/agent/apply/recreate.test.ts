@@ -57,7 +57,7 @@ const ROWS: readonly Row[] = [
     after: service("web", { type: "NodePort" }),
   },
   {
-    what: "a Deployment with another selector",
+    what: "a Deployment with a changed selector",
     field: "spec.selector",
     before: twoPodDeployment("web", "1.0.0"),
     after: twoPodDeployment("web", "1.0.0", { labels: { app: "web", part: "front" } }),
@@ -72,13 +72,13 @@ const ROWS: readonly Row[] = [
     }),
   },
   {
-    what: "a StatefulSet with another Service",
+    what: "a StatefulSet with a changed serviceName",
     field: "spec.serviceName",
     before: statefulSet("db", { serviceName: "db" }),
     after: statefulSet("db", { serviceName: "data" }),
   },
   {
-    what: "a RoleBinding with another role",
+    what: "a RoleBinding with a changed role",
     field: "roleRef",
     before: objectWithBody("RoleBinding", `${RBAC}/v1`, { roleRef: roleRef("view") }),
     after: objectWithBody("RoleBinding", `${RBAC}/v1`, { roleRef: roleRef("edit") }),
@@ -164,7 +164,7 @@ describeReal("Immutable fields", () => {
 
   test("a dry run precedes the delete with preconditions, and the create waits until the old pods are gone", async () => {
     const stack = await openTestStack();
-    // Pod annotations for the fake kubelet.
+    // The fake kubelet takes a second to stop each pod, so an early create would be noticed.
     const podAnnotations = { "test.lockstep.dev/stops-after": "1s" };
     const before = withMetadata(
       twoPodDeployment("web", "1.0.0", { podAnnotations }),

@@ -166,6 +166,7 @@ describeReal("Refused manifests", () => {
         `patch configmaps/bad ${code}`,
         "patch configmaps/good 201",
         "patch configmaps/on-good 201",
+        // The revert takes two writes: one takes over the added key, and one removes it.
         "patch configmaps/steady 200",
         "patch configmaps/steady 200",
       ]);

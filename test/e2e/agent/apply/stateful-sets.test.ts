@@ -86,8 +86,8 @@ describeReal("StatefulSets that need a manual step", () => {
   test.concurrent("for larger claim templates, the status gives a command that expands the claims, and no pod stops", async ({
     onTestFinished,
   }) => {
-    const stack = await openWithVolumes(onTestFinished, true);
-    const pods = await podUids(stack);
+    const stack = await openWithVolumes(onTestFinished, /* canExpand */ true);
+    const podUidsBefore = await podUids(stack);
     const larger = withClaims(stack, "2Gi");
     await commitExactly(stack, larger);
     expect(await stack.sync()).toMatchObject({ inSync: false });
@@ -98,14 +98,14 @@ describeReal("StatefulSets that need a manual step", () => {
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
     const requestsPath = ["spec", "volumeClaimTemplates", 0, "spec", "resources", "requests"];
     expect(textAt(await findLive(stack, larger), ...requestsPath, "storage")).toBe("2Gi");
-    expect(await podUids(stack)).toEqual(pods);
+    expect(await podUids(stack)).toEqual(podUidsBefore);
   });
 
   test.concurrent("claims that cannot be expanded keep the StatefulSet out of sync, even after it is recreated", async ({
     onTestFinished,
   }) => {
-    const stack = await openWithVolumes(onTestFinished, false);
-    const pods = await podUids(stack);
+    const stack = await openWithVolumes(onTestFinished, /* canExpand */ false);
+    const podUidsBefore = await podUids(stack);
     await commitExactly(stack, withClaims(stack, "2Gi"));
     expect(await stack.sync()).toMatchObject({ inSync: false });
     expect(statusMessages(stack)).toContain("does not allow expansion");
@@ -121,7 +121,7 @@ describeReal("StatefulSets that need a manual step", () => {
     );
     expect(inSync).toBe(false);
     expect(statusMessages(stack)).toContain("data-db-0, data-db-1");
-    expect(await podUids(stack)).toEqual(pods);
+    expect(await podUids(stack)).toEqual(podUidsBefore);
   });
 
   test.concurrent("a broken pod that remains after a rollback is reported with the command that deletes it", async ({

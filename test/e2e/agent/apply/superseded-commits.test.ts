@@ -16,8 +16,8 @@ import { blockersOf, writesSince } from "../../../support/stack/stack-helpers.ts
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 /**
- * Ways in which a commit fails, and how each shows in the status. `deniedData` is ConfigMap data
- * that an admission policy rejects.
+ * Ways in which a commit fails, and how each shows in the status. `tag` is the image tag of `db`,
+ * and `deniedData` is ConfigMap data that an admission policy rejects.
  */
 const BAD_COMMITS: readonly {
   readonly what: string;
@@ -99,8 +99,8 @@ describeReal("a push during a bad rollout", () => {
       "the restored commit is in sync",
       (status) => status.inSync && status.revision === restoredCommit,
     );
-    const successfulWrites = await writesSince(stack, mark);
-    expect(new Set(successfulWrites.map(revisionOf))).toEqual(new Set([restoredCommit]));
+    const writes = await writesSince(stack, mark);
+    expect(new Set(writes.map(revisionOf))).toEqual(new Set([restoredCommit]));
     await eventually("db runs its earlier version", () => {
       const running = stack.object(idOf(stack, "db"))?.version.running;
       return running?.join() === "1.0.0";

@@ -21,7 +21,7 @@ import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 
 const PRE_SYNC = argoHook("PreSync");
 const MIGRATE = hookJob("migrate", PRE_SYNC);
-const PAUSED = { spec: { suspend: true } };
+const SUSPENDED = { spec: { suspend: true } };
 const RESUMED = { spec: { suspend: false } };
 const NOT_IN_SYNC = { inSync: false };
 /**
@@ -53,6 +53,7 @@ async function untilComplete(stack: HookStack, job: JsonObject): Promise<void> {
 describeReal("hook order", () => {
   test.concurrent.for(
     sampleRows(
+      // The tool, and the annotations of its hooks before and after the sync.
       [
         ["Argo CD", PRE_SYNC, argoHook("PostSync")],
         ["Helm", helmHook("pre-install"), helmHook("post-install")],
@@ -63,7 +64,7 @@ describeReal("hook order", () => {
     const stack = await HookStack.open(context);
     const web = deployment("web", { spec: { minReadySeconds: 1 } });
     const announce = hookJob("announce", post);
-    await stack.commit(hookJob("migrate", pre, PAUSED), web, announce);
+    await stack.commit(hookJob("migrate", pre, SUSPENDED), web, announce);
     await runPasses(stack.agent, 3);
     expect(await stack.writes()).toEqual(["+jobs/migrate"]);
     await stack.patch(MIGRATE, RESUMED);
@@ -196,10 +197,10 @@ describeReal("hook failures", () => {
   });
 });
 
-describeReal("hooks that would wait for ever", () => {
+describeReal("hooks that would wait forever", () => {
   test.concurrent("a new commit replaces a hook Job that has exceeded the progress deadline", async (context) => {
     const stack = await HookStack.open(context, { config: ["gates: { progressDeadline: 2s }"] });
-    await stack.commit(hookJob("migrate", PRE_SYNC, PAUSED), app(1));
+    await stack.commit(hookJob("migrate", PRE_SYNC, SUSPENDED), app(1));
     await stack.agent.pass();
     await stack.commit(hookJob("renamed", PRE_SYNC), app(1));
     await passUntil(stack.agent, "the stack is in sync", ({ inSync }) => inSync);
@@ -212,17 +213,18 @@ describeReal("hooks that would wait for ever", () => {
   });
 
   test.concurrent.for(
-    sampleRows([["helm: { wait: false }"], ["helm: {}"]] as const, ([line]) =>
-      line.includes("wait"),
+    sampleRows([["helm: { wait: false }"], ["helm: {}"]] as const, ([configLine]) =>
+      configLine.includes("wait"),
     ),
   )(
     "with %s, a post-install hook starts although the pods crash",
     { timeout: 90_000 },
-    async ([line], context) => {
-      const stack = await HookStack.open(context, { config: [line] });
+    async ([configLine], context) => {
+      const stack = await HookStack.open(context, { config: [configLine] });
       const pod = { containers: [{ name: "web", image: "web:crash-1" }] };
       await stack.commit(deployment("web", { pod }), hookJob("migrate", helmHook("post-install")));
-      await stack.agent.sync(line.includes("wait") ? 25_000 : 60_000);
+      // By default, the hook starts only after the pods have made no progress for 30 seconds.
+      await stack.agent.sync(configLine.includes("wait") ? 25_000 : 60_000);
       expect(await stack.writes()).toEqual(["+deployments/web", "+jobs/migrate"]);
     },
   );
@@ -230,6 +232,7 @@ describeReal("hooks that would wait for ever", () => {
 
 describeReal("a stack whose objects were all deleted", () => {
   test.concurrent.for([
+    // The title, whether a claim survived, and the expected writes.
     ["runs its install hook again", false, ["+jobs/setup", "+statefulsets/db", "-jobs/setup"]],
     ["is restored without its install hook if a claim survived", true, ["+statefulsets/db"]],
   ] as const)("%s", async ([, hasClaim, writes], context) => {
@@ -265,10 +268,11 @@ describeReal("hook permissions", () => {
       hookJob("create", helmHook("pre-install,pre-upgrade", "hook-succeeded"), { pod }),
       hookJob("patch", helmHook("post-install,post-upgrade", "hook-succeeded"), { pod }),
     ];
-    async function rollOut(version: number, write: string): Promise<void> {
+    async function rollOut(version: number, appWrite: string): Promise<void> {
       await stack.commit(...hooks, app(version));
       const writes = await stack.sync();
-      expect(writes.slice(3, 7)).toEqual(["+jobs/create", write, "-jobs/create", "+jobs/patch"]);
+      // The first three writes create the ServiceAccount, the Role and the RoleBinding.
+      expect(writes.slice(3, 7)).toEqual(["+jobs/create", appWrite, "-jobs/create", "+jobs/patch"]);
       expect(writes.slice(7).toSorted()).toEqual([
         "-jobs/patch",
         "-rolebindings/runner",

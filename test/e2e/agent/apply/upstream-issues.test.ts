@@ -17,10 +17,10 @@ function withEnv(variable: JsonObject, metadata: JsonObject = {}): JsonObject {
 
 /** A CRD with these spec fields for each version. The last version is stored. */
 function serverCrd(group: string, fields: Readonly<Record<string, JsonObject>>): JsonObject {
-  const versions = Object.entries(fields).map(([name, properties], at, all) => ({
+  const versions = Object.entries(fields).map(([name, properties], index, all) => ({
     name,
     served: true,
-    storage: at === all.length - 1,
+    storage: index === all.length - 1,
     schema: {
       openAPIV3Schema: { type: "object", properties: { spec: { type: "object", properties } } },
     },
@@ -63,16 +63,16 @@ describeReal("Problems reported against other tools", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    const range = {
+    const limitRange = {
       apiVersion: "v1",
       kind: "LimitRange",
       metadata: { name: "limits", ...HELD },
       spec: { limits: [{ type: "Container", default: { cpu: "1m" } }] },
     };
-    await commitExactly(stack, range, deployment("web"));
+    await commitExactly(stack, limitRange, deployment("web"));
     await stack.pass();
     expect(await findLive(stack, deployment("web"))).toBeUndefined();
-    await commitExactlyAndSync(stack, range, deployment("web"), configMapManifest("go", {}));
+    await commitExactlyAndSync(stack, limitRange, deployment("web"), configMapManifest("go", {}));
     await commitExactlyAndSync(stack, deployment("web"));
   });
 

@@ -83,7 +83,7 @@ describeReal("The test control plane", () => {
     await client.close();
   });
 
-  test("a user without rights is refused, and kubectl works with its kubeconfig", async () => {
+  test("a user without permissions is refused, both with its token and through its kubeconfig", async () => {
     const namespace = await freshNamespace();
     const user = await reserveUser({ isAdmin: false });
     const client = new KubeClient({ ...realCluster(), token: user.token });

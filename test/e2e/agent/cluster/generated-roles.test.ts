@@ -42,6 +42,8 @@ function stateConfigMapOf({ agentNamespace: namespace, name }: TestStack) {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
 }
 
+// A test stack runs as a ServiceAccount with the RBAC roles that Lockstep generates for it. These
+// tests check that the roles permit each operation.
 describeReal("the generated roles", () => {
   test.concurrent.for([
     { what: "without a ConfigMap", hasSettings: false },

@@ -19,6 +19,8 @@ describeReal("LeasePort on a real API server", () => {
     const first = await connectTestCluster({ namespace, holder: "first", clock });
     const second = await connectTestCluster({ namespace, holder: "second", clock });
 
+    // The holder stops writing 8 s after a renewal. Other replicas wait 5 s longer, so that writes
+    // in flight can finish.
     expect(describeState(await first.lease.hold("shop"), clock)).toBe("held, renew within 8 s");
     expect(describeState(await second.lease.hold("shop"), clock)).toBe("taken by first for 13 s");
     clock.move(9_000);

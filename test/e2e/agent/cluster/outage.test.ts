@@ -75,7 +75,7 @@ describeReal("ClusterPort across API server restarts", () => {
     await cluster.close();
   });
 
-  test("a server with another certificate is unreachable", async () => {
+  test("a server whose certificate is not signed by the configured CA is unreachable", async () => {
     const path = `${plane.address.folder}/other-ca.kubeconfig`;
     const { caFile } = await makeCertificate(await mkdtemp(`${plane.address.folder}/other-ca-`));
     const ca = await readFile(caFile, "utf8");

@@ -139,7 +139,7 @@ describeReal("ClusterPort on a real API server", () => {
       await Promise.all(names.map(async (name) => admin().create(configMap(namespace, name))));
       const mark = await auditMark();
       const items = await cluster.list({ ...CONFIG_MAPS, namespace, labelSelector: "app=test" });
-      expect(items.map(briefObject).toSorted()).toEqual(
+      expect(items.map(describeObject).toSorted()).toEqual(
         names.map((name) => `v1 ConfigMap ${name}`).toSorted(),
       );
       const requests = await auditSince(mark, { user: user.name, namespace });
@@ -148,6 +148,6 @@ describeReal("ClusterPort on a real API server", () => {
   });
 });
 
-function briefObject(object: JsonObject): string {
+function describeObject(object: JsonObject): string {
   return `${textAt(object, "apiVersion")} ${textAt(object, "kind")} ${textAt(object, "metadata", "name")}`;
 }

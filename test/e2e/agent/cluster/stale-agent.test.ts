@@ -41,6 +41,7 @@ describeReal("An agent with an outdated commit", () => {
     await rename(stack.repository, `${stack.repository}.away`);
     const mark = await auditMark();
     pausedAgent.resume();
+    // The stored status contains the repository's path once it reports the failed fetch.
     await eventually(
       `the resumed agent leads the stack and cannot reach its repository; its output: ${pausedAgent.output()}`,
       async () => (await statusOf(stack)).includes(stack.repository),

@@ -50,15 +50,15 @@ describeReal("ClusterPort on a real API server", () => {
       const label = "applyset.kubernetes.io/part-of";
       // Each entry is `<stack index>: <names of its members>`.
       const notifications: string[] = [];
-      const stacks = Array.from({ length: 30 }, (_, index) =>
+      const stackWatches = Array.from({ length: 30 }, (_, index) =>
         cluster.watch(
           { ...CONFIG_MAPS, namespace, labelSelector: `${label}=set-${index}` },
           (key) => {
-            if (key !== undefined) notifications.push(`${index}: ${namesIn(stacks[index]).join()}`);
+            if (key !== undefined) notifications.push(`${index}: ${namesIn(stackWatches[index]).join()}`);
           },
         ),
       );
-      await eventually("synced", () => stacks.every((each) => each.state().kind === "synced"));
+      await eventually("synced", () => stackWatches.every((each) => each.state().kind === "synced"));
       await admin().create(configMap(namespace, "a"));
       for (const set of ["set-1", "set-2", null]) {
         await admin().patch(
@@ -135,7 +135,7 @@ describeReal("ClusterPort on a real API server", () => {
       expect(namesIn(watch)).toContain("a");
     });
 
-    test("closes its connection when it is stopped", async () => {
+    test("delivers no changes after it is stopped", async () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       let calls = 0;
@@ -146,8 +146,8 @@ describeReal("ClusterPort on a real API server", () => {
       watch.stop();
       const callsAtStop = calls;
       await admin().create(configMap(namespace, "later"));
-      const other = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {});
-      await eventually("another watch has the new object", () => namesIn(other).includes("later"));
+      const secondWatch = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {});
+      await eventually("another watch has the new object", () => namesIn(secondWatch).includes("later"));
       expect([calls, namesIn(watch).includes("later")]).toEqual([callsAtStop, false]);
     });
   });

@@ -92,18 +92,18 @@ describeReal("ClusterPort on a real API server", () => {
         { op: "replace", path: "/metadata/managedFields", value: lockstepEntries },
         { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(snapshot) },
       ] as const;
-      const later = await admin().patch(
+      const latest = await admin().patch(
         target,
         { merge: { data: { c: "3" } } },
         { fieldManager: "third" },
       );
       expect((await errorOf(cluster.patchMetadata({ ref, patch }))).code).toBe("conflict");
-      expect(managersOf(await admin().get(target))).toEqual(managersOf(later));
+      expect(managersOf(await admin().get(target))).toEqual(managersOf(latest));
 
       const precondition = {
         op: "replace",
         path: "/metadata/resourceVersion",
-        value: resourceVersionOf(later),
+        value: resourceVersionOf(latest),
       } as const;
       const patched = await cluster.patchMetadata({ ref, patch: [patch[0], precondition] });
       expect(managersOf(patched)).toEqual(["lockstep Apply"]);

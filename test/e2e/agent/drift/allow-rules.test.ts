@@ -26,28 +26,28 @@ describeReal("Allow rules", () => {
   test("rules match by name, prefix, expression, operation, kind and path, and all other additions are reverted", async () => {
     const stack = await openTestStack({ config: [`ownership: { allow: [${RULES.join(", ")}] }`] });
     const objects = [configMapManifest("a", { one: "1" }), service("a")];
-    const [config, web] = objects.map((each) => addressIn(stack.namespace, each));
-    if (config === undefined || web === undefined) throw new Error("expected two targets");
+    const [configMap, web] = objects.map((each) => addressIn(stack.namespace, each));
+    if (configMap === undefined || web === undefined) throw new Error("expected two targets");
     await stack.commit(manifestFiles(...objects));
     await stack.pass();
     for (const fieldManager of UPDATERS) {
       const merge = { metadata: { annotations: { [fieldManager]: "1" } } };
-      await admin().patch(config, { merge }, { fieldManager });
+      await admin().patch(configMap, { merge }, { fieldManager });
     }
-    const { apiVersion, kind, ...metadata } = config;
+    const { apiVersion, kind, ...metadata } = configMap;
     const applied = { apiVersion, kind, metadata: { ...metadata, annotations: { applied: "1" } } };
     await admin().apply(applied, { fieldManager: "applier" });
     const ofPath = { metadata: { annotations: { "of-path": "1", beside: "1" } } };
-    await admin().patch(config, { merge: ofPath }, { fieldManager: "of-path" });
-    for (const target of [config, web]) {
+    await admin().patch(configMap, { merge: ofPath }, { fieldManager: "of-path" });
+    for (const target of [configMap, web]) {
       const merge = { metadata: { annotations: { "of-kind": "1" } } };
       await admin().patch(target, { merge }, { fieldManager: "of-kind" });
     }
-    await untilWatchDelivers(stack, config, web);
+    await untilWatchDelivers(stack, configMap, web);
 
     await stack.pass();
 
-    expect(await foreignAnnotationKeys(config)).toEqual([
+    expect(await foreignAnnotationKeys(configMap)).toEqual([
       "applied",
       "blue-1",
       "exact",

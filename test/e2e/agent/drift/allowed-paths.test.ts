@@ -36,7 +36,7 @@ describeReal("Ignored and allowed differences", () => {
     const id = idIn(stack.namespace, sea);
     const expected = [
       `${id}: tuner changed data.depth from "9" to "11"`,
-      // The attribution: managedFields records the manager.
+      // `recorded` means that managedFields shows which manager made the change.
       "recorded",
       "not reverted: ignored by a rule (ownership.allow tuner on /data/depth)",
       `${id}: painter-1 changed data.sky from "blue" to "red"`,

@@ -96,7 +96,8 @@ describeReal("Attribution of removals", () => {
       ),
     );
     const live = await admin().get(target);
-    // The last column classifies the manager: foreign, allowed by a rule, or Lockstep's own.
+    // The field, its managedFields entry, and whether that manager is foreign, allowed by a rule,
+    // or Lockstep itself.
     for (const [where, entryName, standing] of [
       ["data.sky", "lockstep Update", "foreign"],
       ["data.moon", "kube-controller-manager Update", "allowed"],

@@ -16,7 +16,7 @@ const DEFAULT_RANGE = suiteSize({ sample: "0-11", soak: "0-319" });
 
 /** The seeds to run. `ATTRIBUTION_SEEDS=7` or `0-299` overrides the default. */
 function seeds(): readonly number[] {
-  // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
+  // oxlint-disable-next-line node/no-process-env -- `npx vitest` can pass options to a test only through the environment
   const [first = "0", last = first] = (process.env["ATTRIBUTION_SEEDS"] ?? DEFAULT_RANGE).split(
     "-",
   );
@@ -50,6 +50,7 @@ describeReal("Attribution", () => {
       watchingAgent,
       ...HISTORIES.map(({ manifest }) => addressIn(synced.namespace, manifest)),
     );
+    // This agent starts after the writes, so its watch has seen none of them.
     const lateAgent = await openTestStack({ reuseFrom: synced, config: ["mode: observe"] });
 
     for (const stack of [watchingAgent, lateAgent]) {

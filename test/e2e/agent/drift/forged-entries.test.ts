@@ -18,7 +18,7 @@ function containers(fields: JsonObject): JsonObject {
   return { "f:spec": { "f:template": { "f:spec": { "f:containers": fields } } } };
 }
 
-/** A forged entry of `managedFields`. */
+/** A forged entry of `managedFields`. `what` describes the `fields` that it claims to own. */
 interface Forgery {
   readonly what: string;
   readonly kind: "ConfigMap" | "Deployment";

@@ -16,8 +16,8 @@ import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
-const OLD = "8.19.2";
-const NEW = "9.1.0";
+const OLD_VERSION = "8.19.2";
+const NEW_VERSION = "9.1.0";
 
 function elasticsearch(version: string): JsonObject {
   return elasticObject("Elasticsearch", { name: "logs" }, { version });
@@ -26,7 +26,7 @@ function elasticsearch(version: string): JsonObject {
 const OLD_KIBANA = elasticObject(
   "Kibana",
   { name: "ui", labels: { team: "blue" } },
-  { version: OLD, count: 1, elasticsearchRef: { name: "logs" }, config: { theme: "light" } },
+  { version: OLD_VERSION, count: 1, elasticsearchRef: { name: "logs" }, config: { theme: "light" } },
 );
 
 /** The pending change: a new version, count and label, and no theme. */
@@ -34,7 +34,7 @@ const NEW_KIBANA = withMetadata(
   elasticObject(
     "Kibana",
     { name: "ui", labels: { team: "blue" } },
-    { version: NEW, count: 3, elasticsearchRef: { name: "logs" }, config: { mode: "dark" } },
+    { version: NEW_VERSION, count: 3, elasticsearchRef: { name: "logs" }, config: { mode: "dark" } },
   ),
   { labels: { stage: "next" } },
 );
@@ -51,9 +51,9 @@ async function openHeld(): Promise<HeldFixture> {
   const { namespace } = stack;
   const logs = elasticTarget("Elasticsearch", namespace, "logs");
   const ui = elasticTarget("Kibana", namespace, "ui");
-  await stack.commit(manifestFiles(elasticsearch(OLD), OLD_KIBANA));
+  await stack.commit(manifestFiles(elasticsearch(OLD_VERSION), OLD_KIBANA));
   await rollOutAll(stack, [logs, ui]);
-  await stack.commit(manifestFiles(elasticsearch(NEW), NEW_KIBANA));
+  await stack.commit(manifestFiles(elasticsearch(NEW_VERSION), NEW_KIBANA));
   await passUntil(stack, "Kibana is held", () => isHeld(stack));
   return { stack, logs, ui };
 }
@@ -67,7 +67,7 @@ function isHeld(stack: TestStack): boolean {
 
 /** Makes the pending change by hand with kubectl, and also edits a label and adds an annotation. */
 async function editAll(ui: ObjectAddress): Promise<void> {
-  const spec = { version: NEW, count: 3, config: { theme: null, mode: "dark" } };
+  const spec = { version: NEW_VERSION, count: 3, config: { theme: null, mode: "dark" } };
   const patch = JSON.stringify({ spec });
   const namespaceArgs = [`--namespace=${ui.namespace}`];
   await runKubectl([
@@ -143,7 +143,7 @@ describeReal("Drift on a held object", () => {
     const { stack, logs, ui } = await openHeld();
     const before = await admin().get(ui);
     // The running version is unknown until the operator has observed the new spec.
-    await rollOut(logs, { version: OLD, phase: "ApplyingChanges" });
+    await rollOut(logs, { version: OLD_VERSION, phase: "ApplyingChanges" });
     await admin().delete(ui);
     const after = await passUntil(stack, "Kibana is restored", () => isHeld(stack)).then(async () =>
       admin().find(ui),

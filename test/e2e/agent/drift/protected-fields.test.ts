@@ -42,7 +42,7 @@ const CLUSTER_SCOPED: readonly string[] = [
 ];
 const ROWS = [...PROTECTED_FIELDS, ...TOOL_FIELDS];
 
-/** A protected field, and the object that carries it. */
+/** A protected field (one that others set and a revert must keep), and the object that has it. */
 interface ProtectedObject {
   readonly field: ProtectedField;
   readonly manifest: JsonObject;

@@ -52,6 +52,8 @@ async function openScheduled(): Promise<{
 }
 
 describeReal("Protected fields of a Pod", () => {
+  // After the reset, the fields have no owner. If another manager (`peer`) then applies the object,
+  // the server assigns them to `before-first-apply`.
   test.each([
     { owner: "nobody", peer: undefined },
     { owner: "before-first-apply", peer: "peer" },
@@ -69,8 +71,8 @@ describeReal("Protected fields of a Pod", () => {
       }
       await untilWatchDelivers(stack, target);
       const before = await admin().get(target);
-      const names = entriesOf(before).filter((name) => !name.includes("status"));
-      expect(names).toEqual(peer === undefined ? [] : [`${peer} Apply`, `${owner} Update`]);
+      const entryNames = entriesOf(before).filter((name) => !name.includes("status"));
+      expect(entryNames).toEqual(peer === undefined ? [] : [`${peer} Apply`, `${owner} Update`]);
 
       await runPasses(stack, 4);
 

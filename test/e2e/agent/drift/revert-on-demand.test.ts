@@ -111,6 +111,7 @@ describeReal("A revert on demand", () => {
     );
     await annotate(target, `${REVERT}=anna`);
     const observer = await openTestStack({ reuseFrom: stack, config: ["mode: observe"] });
+    // The three writes are the ownership transfer, the revert, and the removal of the annotation.
     await passUntil(observer, "the request is acknowledged", ({ writes }) => writes === 3);
 
     const live = await admin().get(target);

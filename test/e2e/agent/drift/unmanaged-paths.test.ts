@@ -177,6 +177,7 @@ describeReal("Unmanaged paths", () => {
     await untilWatchDelivers(stack, target);
     await passUntilInSync(stack);
     expect(await replicasOf(target)).toBe(2);
+    // Unlike kubectl above, `scale` writes with an autoscaler's field manager.
     await scale(target, 5);
     await untilWatchDelivers(stack, target);
     await stack.commit(manifestFiles(web({ tier: "b" })));

@@ -37,17 +37,17 @@ async function openSky(config: readonly string[] = []): Promise<SkyFixture> {
 
 /** Changes the colour as another manager. */
 async function changeColour(
-  sky: SkyFixture,
+  fixture: SkyFixture,
   colour: string,
   fieldManager = "painter",
 ): Promise<PassWithWrites> {
-  return changeAndReconcile(sky, sky.target, { fieldManager, patch: { data: { sky: colour } } });
+  return changeAndReconcile(fixture, fixture.target, { fieldManager, patch: { data: { sky: colour } } });
 }
 
 /** Changes the colour five times, which uses up the revert budget. */
-async function exhaustBudget(sky: SkyFixture): Promise<void> {
+async function exhaustBudget(fixture: SkyFixture): Promise<void> {
   for (let round = 1; round <= 5; round += 1) {
-    const { status, writes } = await changeColour(sky, `green-${round}`);
+    const { status, writes } = await changeColour(fixture, `green-${round}`);
     expect(writes).toEqual(ONE_WRITE);
     expect(status.drift[0]).toMatchObject({ path: "/data/sky", action: "reverted" });
   }
@@ -55,27 +55,27 @@ async function exhaustBudget(sky: SkyFixture): Promise<void> {
 
 /** Changes a field whose revert budget is used up, and checks that the revert comes after `minutes`. */
 async function expectDelayedRevert(
-  sky: SkyFixture,
+  fixture: SkyFixture,
   { colour, minutes }: { readonly colour: string; readonly minutes: number },
 ): Promise<void> {
-  const { clock, id } = sky;
-  const rateLimited = await changeColour(sky, colour);
+  const { clock, id } = fixture;
+  const rateLimited = await changeColour(fixture, colour);
   expect(rateLimited.writes).toEqual([]);
   expect(rateLimited.status.inSync).toBe(false);
   expect(rateLimited.status.drift[0]).toMatchObject({ path: "/data/sky", action: "contested" });
   const dueMs = Date.parse(rateLimited.status.drift[0]?.nextRevertAt ?? "");
   expect(Math.ceil((dueMs - clock.now()) / MINUTE_MS)).toBe(minutes);
   expect(contestedMessage(rateLimited.status, id)).toMatch(/^painter changed data\.sky \d times/);
-  expect(await liveSkyColour(sky)).toBe(colour);
+  expect(await liveSkyColour(fixture)).toBe(colour);
 
   clock.move(dueMs - clock.now() - 5_000);
-  const early = await reconcile(sky, sky.target);
+  const early = await reconcile(fixture, fixture.target);
   expect([early.writes, contestedMessage(early.status, id)]).toEqual([[], expect.any(String)]);
   clock.move(5_000);
-  const due = await reconcile(sky, sky.target);
+  const due = await reconcile(fixture, fixture.target);
   expect(due.writes).toEqual(ONE_WRITE);
-  expect(await liveSkyColour(sky)).toBe("blue");
-  const after = await reconcile(sky, sky.target);
+  expect(await liveSkyColour(fixture)).toBe("blue");
+  const after = await reconcile(fixture, fixture.target);
   expect([after.writes, after.status.inSync]).toEqual([[], true]);
   expect(contestedMessage(after.status, id)).toBeDefined();
   expect(after.status.drift[0]).toMatchObject({ action: "contested" });
@@ -88,36 +88,36 @@ async function liveSkyColour({ target }: SkyFixture): Promise<string | undefined
 /** The stored Events with this reason, each as `count message`. */
 async function eventsOf({ stack }: SkyFixture, reason: string): Promise<readonly string[]> {
   const { namespace } = stack;
-  const all = await admin().list({ apiVersion: "v1", kind: "Event", namespace });
-  return all
+  const events = await admin().list({ apiVersion: "v1", kind: "Event", namespace });
+  return events
     .filter((each) => textAt(each, "reason") === reason)
     .map((each) => `${numberAt(each, "count")} ${textAt(each, "message")}`);
 }
 
 describeReal("Fights", () => {
   test("five reverts are immediate, later ones wait 1, 2 and then 5 minutes, and the warning stays until the fight ends", async () => {
-    const sky = await openSky();
-    const { clock, id, stack } = sky;
-    await exhaustBudget(sky);
+    const fixture = await openSky();
+    const { clock, id, stack } = fixture;
+    await exhaustBudget(fixture);
     for (const [index, minutes] of [1, 2, 5, 5].entries()) {
-      await expectDelayedRevert(sky, { colour: `grey-${index}`, minutes });
+      await expectDelayedRevert(fixture, { colour: `grey-${index}`, minutes });
     }
     // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert budget.
     expect(formatFights(stack.reconciler.status.fights)).toEqual([
       "/data/sky by painter: 9, contested",
     ]);
-    expect(await eventsOf(sky, "Contested")).toEqual([
+    expect(await eventsOf(fixture, "Contested")).toEqual([
       "5 painter changed data.sky 9 times: further reverts are rate-limited",
     ]);
 
     clock.move(10 * MINUTE_MS);
-    const afterExpiry = await reconcile(sky, sky.target);
+    const afterExpiry = await reconcile(fixture, fixture.target);
     expect([contestedMessage(afterExpiry.status, id), afterExpiry.status.inSync]).toEqual([
       undefined,
       true,
     ]);
     expect(formatFights(afterExpiry.status.fights)).toEqual(["/data/sky by painter: 9"]);
-    expect((await changeColour(sky, "red")).writes).toEqual(ONE_WRITE);
+    expect((await changeColour(fixture, "red")).writes).toEqual(ONE_WRITE);
 
     for (const _ of ["report of the fight", "report of its end"]) {
       await readReportBranch(stack);
@@ -181,6 +181,7 @@ describeReal("Fights", () => {
         });
         writeCounts.push(writes.length);
       }
+      // The third revert exceeds the budget, so it is delayed by a minute but not given up.
       expect(writeCounts.map((each) => each > 0)).toEqual([true, true, false]);
       fixture.clock.move(MINUTE_MS);
       expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);

@@ -92,7 +92,7 @@ describeReal("Fights over any kind", () => {
         writeCounts.push((await changeAndReconcile(fixture, target, change)).writes.length);
       }
       expect(writeCounts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
-      // A removal leaves no entry in `managedFields`.
+      // A removal leaves no entry in `managedFields`, so its manager is unknown.
       const isRemoval = row.what === "a removed label";
       // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert
       // budget.
@@ -119,27 +119,27 @@ describeReal("Fights over any kind", () => {
     const group = `fight-${Date.now().toString(36)}.test.lockstep.dev`;
     const crd = serviceCrd(group);
     onTestFinished(async () => admin().delete(objectAddressOf(crd)));
-    const other: JsonObject = {
+    const customService: JsonObject = {
       apiVersion: `${group}/v1`,
       kind: "Service",
       metadata: { name: "web", labels: { team: "blue" } },
     };
-    const core = service("web", {}, { labels: { team: "blue" } });
+    const coreService = service("web", {}, { labels: { team: "blue" } });
     await admin().create(crd);
-    const fixture = await openFightFixture([core, other], { config: BUDGET });
+    const fixture = await openFightFixture([coreService, customService], { config: BUDGET });
     const { namespace, reconciler } = fixture.stack;
-    const [coreId, otherId] = [idIn(namespace, core), idIn(namespace, other)];
+    const [coreId, customId] = [idIn(namespace, coreService), idIn(namespace, customService)];
     const patch = { metadata: { labels: { team: "red" } } };
     for (let round = 0; round < 4; round += 1) {
-      await changeAndReconcile(fixture, addressIn(namespace, core), {
+      await changeAndReconcile(fixture, addressIn(namespace, coreService), {
         fieldManager: "rival",
         patch,
       });
     }
     expect(contestedMessage(reconciler.status, coreId)).toMatch(/^rival changed /);
-    expect(contestedMessage(reconciler.status, otherId)).toBeUndefined();
+    expect(contestedMessage(reconciler.status, customId)).toBeUndefined();
 
-    const { status, writes } = await changeAndReconcile(fixture, addressIn(namespace, other), {
+    const { status, writes } = await changeAndReconcile(fixture, addressIn(namespace, customService), {
       fieldManager: "visitor",
       patch,
     });
@@ -147,7 +147,7 @@ describeReal("Fights over any kind", () => {
     expect(status.fights).toMatchObject([{ id: coreId, managers: ["rival"], count: 3 }]);
     expect(status.drift.map(({ id, action }) => `${id} ${action}`)).toEqual([
       `${coreId} contested`,
-      `${otherId} reverted`,
+      `${customId} reverted`,
     ]);
   });
 });

@@ -65,6 +65,7 @@ describeReal("Fights and restarts", () => {
     const firstAgent = await openFightFixture([COLOURS, UNTOUCHED]);
     const target = addressIn(firstAgent.stack.namespace, COLOURS);
     const id = idIn(firstAgent.stack.namespace, COLOURS);
+    // The default budget is five reverts, so the sixth is delayed.
     for (let round = 1; round <= 6; round += 1) {
       await changeColour(firstAgent, target, `grey-${round}`);
     }
@@ -91,6 +92,7 @@ describeReal("Fights and restarts", () => {
     expect((await reconcile(restartedAgent, target)).writes).toEqual([
       "patch configmaps/colours 200",
     ]);
+    // The next delay is two minutes.
     expect((await changeColour(restartedAgent, target, "grey-7")).writes).toEqual([]);
     restartedAgent.clock.move(MINUTE_MS);
     expect((await reconcile(restartedAgent, target)).writes).toEqual([]);

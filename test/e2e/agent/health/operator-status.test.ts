@@ -136,6 +136,7 @@ const CASES = [
 
 describeReal("the status that operators write", () => {
   test("holds dependents while it is unhealthy, stalls on a failure, and opens the gate when healthy", async () => {
+    // The test cluster already has Elastic's CRDs.
     const kinds = new Set(
       CASES.map(([kind]) => kind).filter((kind) => !kind.endsWith(".elastic.co")),
     );
@@ -164,7 +165,7 @@ describeReal("the status that operators write", () => {
     );
     await eventually("every status is assessed", async () => {
       await stack.pass();
-      // A reported failure stalls the object only after ten seconds.
+      // Time must pass, because a reported failure stalls the object only after ten seconds.
       clock.move(2_000);
       for (const { expectedVerdict, blockerText, target, dependent } of cases) {
         expect(blockersOf(stack, idIn(stack.namespace, dependent))).toEqual([
@@ -215,6 +216,7 @@ describeReal("the status that operators write", () => {
       stack,
       "only the dependents with a version gate are held",
       ({ writes }) =>
+        // The two targets and the one dependent that is not held.
         writes === 3 &&
         heldDependents.every((each) =>
           blockersOf(stack, idIn(stack.namespace, each)).join().includes("VersionUnknown"),
