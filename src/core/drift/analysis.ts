@@ -60,7 +60,7 @@ export interface DriftInput {
 /** A drift with the ownership changes needed to revert it. */
 export interface FoundDrift {
   readonly drift: Drift;
-  /** `drift.path` in parsed form. It is empty for ownership drift and for unowned additions. */
+  /** `drift.path` in parsed form. It is empty for ownership drift. */
   readonly parsedPath: FieldPath;
   /**
    * What differs:

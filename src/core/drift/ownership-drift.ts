@@ -81,6 +81,7 @@ export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDri
         value: before,
         owners: [],
       }),
+      parsedPath: path,
       category: "value",
       unownedPaths: fieldSetOf([path]),
     }));

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { applyJsonPatch, editObject } from "../../../../support/agent/server-side-apply.ts";
+import { rawEntry } from "../../../../support/ownership/managed-object.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
@@ -112,5 +113,26 @@ describe("tampering with Lockstep's labels, annotations and managedFields", () =
   ])("$title", ({ snapshot, queries, lines }) => {
     const result = planWithQueryResults(snapshotOf(snapshot));
     expect({ queries: result.queries, lines: result.lines }).toEqual({ queries, lines });
+  });
+
+  test.each([
+    { gitData: "{x: '2'}", drift: [{ class: "added", path: "/data/y", desired: undefined }] },
+    { gitData: "{x: '1', y: other}", drift: [{ class: "changed", desired: "other" }] },
+    { gitData: "{x: '1', y: added}", drift: [] },
+  ])("in observe mode, an unowned field is compared with Git's $gitData", ({ gitData, drift }) => {
+    const previous = appliedAt(a, OLD_COMMIT);
+    const foreignEntry = rawEntry("eve", { "f:data": { "f:x": {} } });
+    const edited = applyJsonPatch(previous, [
+      { op: "replace", path: "/metadata/managedFields", value: [foreignEntry] },
+      { op: "add", path: "/data/y", value: "added" },
+    ]);
+    const git = [manifest("ConfigMap/shop/a", { extraFields: `data: ${gitData}` })];
+    const { plan } = planWithQueryResults(
+      snapshotOf({ git, before: [a], live: [edited], rules: { mode: "observe" } }),
+      { dryRunCreate: { kind: "created", object: previous } },
+    );
+    expect(
+      plan.objects[0]?.drifts.map((each) => each.drift).filter(({ path }) => path === "/data/y"),
+    ).toMatchObject(drift);
   });
 });
