@@ -28,7 +28,10 @@ export class PrivateValues {
   constructor(manifests: readonly Manifest[], secrets: SecretValues, variables: readonly string[]) {
     this.#manifests = manifests;
     this.#secrets = secrets;
-    this.#variableValues = variables.filter(({ length }) => length >= VARIABLE_LENGTH_MIN);
+    // Longest first, because hiding a value inside a longer one would leave the rest visible.
+    this.#variableValues = variables
+      .filter(({ length }) => length >= VARIABLE_LENGTH_MIN)
+      .toSorted((a, b) => b.length - a.length);
   }
 
   /**

@@ -47,3 +47,12 @@ test("a blocker does not quote a version that comes from a variable", () => {
   const { objects } = PRIVATE_VALUES.hideInBlockers(stackStatus({ objects: [held] }));
   expect(objects[0]?.blockers).toMatchObject([{ want: "(hidden)", have: "8.19.2" }]);
 });
+
+test("a variable's value is hidden completely, even if it contains another variable's value", () => {
+  const values = new PrivateValues([], new SecretValues([]), ["prod", "prod-internal-4711"]);
+  const held = objectStatus("ConfigMap/shop/a", {
+    blockers: [{ ...blockerStatus("Deployment.apps/shop/db"), want: "prod-internal-4711" }],
+  });
+  const { objects } = values.hideInBlockers(stackStatus({ objects: [held] }));
+  expect(objects[0]?.blockers).toMatchObject([{ want: "(hidden)" }]);
+});
