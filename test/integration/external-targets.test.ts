@@ -75,7 +75,7 @@ describe("querying a target outside the cluster", () => {
       respondWithStatus(200, { "x-long": "x".repeat(20_000) }),
       "not-connected",
     ],
-  ] as const)("%s", async (_name, handle, errorCode) => {
+  ] as const)("%s makes the target unreachable", async (_name, handle, errorCode) => {
     const server = await startVersionServer();
     server.handle = handle;
     expect(await queryServer(server, { timeoutMs: 700 })).toEqual({
@@ -117,7 +117,7 @@ describe("TLS", () => {
     ["another server's CA", otherServerCa, "tls-failed"],
     ["no CA, so only the default roots", noCa, "tls-failed"],
     ["an invalid CA certificate", brokenCa, "bad-ca"],
-  ] as const)("%s", async (_name, caOf, errorCode) => {
+  ] as const)("with %s, no request is sent", async (_name, caOf, errorCode) => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
     const secretValues = { "ca.crt": await caOf() };
@@ -212,7 +212,7 @@ describe("the allow list", () => {
       "no-credentials",
     ],
     ["a kind that has no version", { kind: "Deployment.apps" }, "unknown-kind"],
-  ])("%s", async (_name, options, errorCode) => {
+  ])("with %s, the query fails without a request", async (_name, options, errorCode) => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
     expect(await queryServer(server, options)).toEqual({ kind: "unreachable", error: errorCode });

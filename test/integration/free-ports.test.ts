@@ -11,6 +11,7 @@ test("ports are below the ephemeral range", async () => {
 
 test("a port is handed out only once, even if nothing listens on it", async () => {
   const ports = await freePorts(3);
+  // The second argument is the port at which the search starts.
   expect(new Set([...ports, ...(await freePorts(3, ports[0]))]).size).toBe(6);
 });
 

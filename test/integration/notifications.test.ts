@@ -84,6 +84,9 @@ test("a Slack message has the commit's subject, the next step and a link, which 
   ]);
 });
 
+// Columns: the receiver's type, its subscribed events, the notification, and whether it is sent.
+// `unchanged` means that the commit changed nothing in the stack. `repeats` lists earlier events
+// that reported the same thing.
 test.each([
   ["slack", ["rolled-out"], { event: "rolled-out", unchanged: true }, false],
   ["webhook", ["rolled-out"], { event: "rolled-out", unchanged: true }, true],
@@ -121,6 +124,7 @@ test.each([
     );
     const { deliver, warnings } = openReceiver({ url });
     expect([await deliver(), requests.length, warnings.length]).toEqual(["dropped", attempts, 1]);
+    // The path of the receiver's URL contains this secret.
     expect(warnings[0]).not.toContain("s3cret");
   },
 );
@@ -144,6 +148,7 @@ test.each([
 test("at most 100 notifications are queued for an unresponsive receiver, and they do not block shutdown", async () => {
   const { url } = await startReceiver(() => undefined);
   const { receiver, warnings } = openReceiver({ url });
+  // One is being sent, 100 are queued, and the last is dropped.
   for (let count = 0; count < 102; count += 1) void receiver.send(DRIFT);
   expect(warnings).toEqual(["dropped a notification: the queue is full"]);
   await receiver.close();

@@ -14,6 +14,7 @@ import { folderWith } from "../support/stack/render-stack.ts";
 import { SILENT_LOG, SYSTEM_CLOCK } from "../support/time/system-ports.ts";
 
 const TOO_OLD = { body: { major: "1", minor: "21+", gitVersion: "v1.21.14-eks-18ef993" } };
+/** Checking a permission sends a POST, which stands for any write in these tests. */
 const PERMISSION = { namespace: "", group: "", resource: "pods", name: "", verb: "get" };
 
 /** An API server that gives the next of these responses for `/version`. `undefined` drops the connection. */
@@ -84,7 +85,7 @@ test.each<JsonResponse | undefined>([
   { body: {} },
   { status: 403, body: {} },
   undefined,
-])("a cluster whose /version gives %j gets writes, and is not asked for each", async (version) => {
+])("a cluster whose /version gives %j gets writes, without a version request before each", async (version) => {
   const api = await startServer(version);
   const { inspector } = await connect(api);
   await inspector.isAllowed(PERMISSION, undefined);

@@ -54,6 +54,7 @@ test("a program sees only its inputs, in a private folder that is then removed",
   expect(existsSync(folder)).toBe(false);
 });
 
+// A chart is rendered twice, to detect values that differ on each render.
 test.each<[string, Files, string, number]>([
   ["a kustomization", APP, "app/a.yaml", 1],
   ["a chart", { ...chart("app", "words"), "app/.helmignore": "*.md" }, "app/values.yaml", 2],
@@ -128,6 +129,7 @@ test("a hanging program keeps the last good revision active, and is retried with
     { code: "timed-out", message: "app/kustomization.yaml: kustomize timed out after 0.2s" },
   ];
   await fetchAndPass(fake);
+  // The backoff is 5 s after the first failure, and 10 s after the second.
   await fake.clock.advance(5_000);
   await fetchAndPass(fake);
   // Removes the program, so that a retry before the backoff ends would show as a different error.

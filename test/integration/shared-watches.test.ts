@@ -17,6 +17,7 @@ const KIND = {
   hasStatusSubresource: false,
 };
 
+/** A ConfigMap that belongs to a stack's ApplySet. */
 function member(applySetId: string, name: string, resourceVersion: string) {
   const metadata = { name, resourceVersion, labels: { [PART_OF]: applySetId } };
   return { apiVersion: "v1", kind: "ConfigMap", metadata };
@@ -134,6 +135,8 @@ test("a relist notifies only the stacks whose objects changed, or whose own writ
   expect([...notifiedStacks].toSorted()).toEqual(["b", "c"]);
 });
 
+// If the stacks use more than 16 namespaces, one cluster-wide watch is shared. A first list then
+// counts the objects. Up to 10,000 are read in one shared list, and more in one list per namespace.
 test.each([
   { namespaces: 16, remainingItemCount: 0, lists: 3, watches: 3 },
   { namespaces: 17, remainingItemCount: 0, lists: 2, watches: 1 },
@@ -176,6 +179,7 @@ test("when one stack's list shows a rebuilt cluster, all stacks list again", asy
   const { server, stacks, sendEvent, waitForResourceVersion } = await startStacks();
   sendEvent("b", "lost", "11");
   await waitForResourceVersion("11");
+  // Resource versions start again in a rebuilt cluster.
   server.version = "3";
   stacks[0].relist();
   await waitForResourceVersion("3");

@@ -18,7 +18,7 @@ const KIND = {
   hasStatusSubresource: false,
 };
 
-/** The production timings, shortened about a thousandfold. */
+/** The informer's timings, most of them much shorter than in production. */
 const TIMINGS = {
   watchSeconds: 290,
   idleMs: 1_500,
@@ -108,11 +108,11 @@ describe("Informer", () => {
 
   test("a watch that opens late and has expired does not make the cache synced again", async () => {
     const watches: ServerResponse[] = [];
-    const kindsAtList: string[] = [];
+    const statesAtList: string[] = [];
     const api = await startScriptedApi((request, response) => {
       if (request.url?.includes("watch=true") === true) watches.push(response);
       else {
-        kindsAtList.push(informer.state().kind);
+        statesAtList.push(informer.state().kind);
         const body = { kind: "ConfigMapList", metadata: { resourceVersion: "10" }, items: [] };
         sendJson(response, { body });
       }
@@ -127,8 +127,8 @@ describe("Informer", () => {
       () => watches.length === 2 && informer.state().kind === "syncing",
     );
     watches[1].end(eventLine("ERROR", { kind: "Status", code: 410 }));
-    await eventually("the objects are listed again", () => kindsAtList.length === 2);
-    expect(kindsAtList[1]).toBe("syncing");
+    await eventually("the objects are listed again", () => statesAtList.length === 2);
+    expect(statesAtList[1]).toBe("syncing");
   });
 
   test("the deletion of an earlier object with the same name does not remove the current one", async () => {

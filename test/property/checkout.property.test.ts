@@ -166,8 +166,8 @@ it("a cached checkout equals an uncached one after any sequence of changes, and 
       const cache = openSourceCache();
       let state = INITIAL;
       let activeDesiredState: DesiredState | undefined;
-      for (const each of [{}, ...changes]) {
-        const next = { ...state, ...each };
+      for (const stateChange of [{}, ...changes]) {
+        const next = { ...state, ...stateChange };
         const commit = source.commit(filesOf(next));
         const cachedCheckout = await checkOut(commit, optionsOf(next, source, cache));
         expect(cachedCheckout).toEqual(await checkOut(commit, optionsOf(next, source)));
@@ -180,6 +180,7 @@ it("a cached checkout equals an uncached one after any sequence of changes, and 
           ),
         );
         expect(copiedManifests).toEqual([]);
+        // The previous revision must also read the same with and without the cache.
         const cachedActiveManifests =
           activeDesiredState &&
           (await readManifests(

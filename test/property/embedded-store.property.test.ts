@@ -57,6 +57,7 @@ test("a reopened store has the same state after any sequence of writes", () => {
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const folder = newFolder();
       const inMemory = openTestStore();
+      // The small `logBytesMin` makes the store compact its change log often.
       let onDisk = openTestStore({ folder, logBytesMin: 500 });
       for (const each of steps) {
         if (each.kind === "reopen") {

@@ -81,6 +81,7 @@ describe("field sets", () => {
         const isSame = compareElements(a, b) === 0;
         fc.pre(a.kind === b.kind);
         expect(formatPath([a]) === formatPath([b])).toBe(isSame);
+        // `+ 0` turns -0 into 0, which `toBe` tells apart.
         expect(Math.sign(compareElements(a, b))).toBe(-Math.sign(compareElements(b, a)) + 0);
       }),
     );

@@ -33,6 +33,10 @@ const foreignChanges: fc.Arbitrary<readonly TimedChange[]> = fc
     });
   });
 
+/**
+ * `budget` is the number of undelayed reverts of one field per window, and a whole object has four
+ * times as many. Once a budget is spent, the object is "contested" and `onBudget` applies.
+ */
 const rules: fc.Arbitrary<FightRules> = fc.record({
   budget: fc.integer({ min: 1, max: 8 }),
   windowMs: fc.constant(WINDOW_MS),

@@ -12,6 +12,7 @@ const token = fc
     minLength: 4,
     maxLength: 40,
   })
+  // Excludes tokens that could occur in correctly masked text by coincidence.
   .filter((text) => !/^[*.:/@]+$/.test(text) && !"https://***@host/shop.git: fatal".includes(text));
 const surroundingText = fc.string({
   unit: fc.constantFrom(...Array.from("mnopq \n\"'<>:")),

@@ -1,3 +1,6 @@
+// An object (the dependent) has lockstep gates on its targets. The version skew rule says that a
+// dependent must not run a higher version than any of its targets.
+
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {

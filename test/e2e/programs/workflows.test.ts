@@ -52,6 +52,7 @@ test("the release notes are one changelog section, with links to the tag", () =>
   const { status, output } = run(".ci/release", "notes", repository, "registry.example/lockstep");
   expect(status).toBe(0);
   expect(output).toMatch(/^Image: `registry.example\/lockstep`\n\n\S/);
+  // No version heading, and no wrapped line, because a release page would keep the line break.
   expect(output).not.toMatch(/^## |^ +[a-z]/m);
   const links = output.match(/(?<=\]\()[^)]+/g) ?? [];
   expect(links.filter((link) => !link.startsWith("https://"))).toEqual([]);

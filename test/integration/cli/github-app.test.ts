@@ -11,7 +11,7 @@ import { GITHUB } from "../../support/forge/mock-github.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 
-/** In the format `ghs_<app id>_<JWT>`. */
+/** An installation token, in the format `ghs_<app id>_<JWT>`. */
 const TOKEN = `ghs_7_eyJhbGciOiJFUzI1NiJ9.${"p".repeat(400)}.${"s".repeat(86)}`;
 const KEYS = generateKeyPairSync("rsa", { modulusLength: 2048 });
 const PEM = KEYS.privateKey.export({ type: "pkcs1", format: "pem" });
@@ -106,6 +106,7 @@ test("another app's comment is not taken for a preview, even with Lockstep's mar
     { configFolder: folder },
   );
   onTestFinished(async () => client.close());
+  // Only a bot's comment counts, and only if it names our app (1) or no app (4).
   expect((await client.previews.listComments(1, "marker")).map(({ id }) => id)).toEqual([1, 4]);
 });
 
@@ -145,6 +146,7 @@ test("an invalid key is reported, and its replacement needs no restart", async (
   await writeFile(join(folder, "app.pem"), "not a key");
   await expect(app.readToken()).rejects.toThrow("is not an RSA private key");
   await writeFile(join(folder, "app.pem"), PEM);
+  // A failed token request is cached for five seconds.
   clock.aheadMs = 5_000;
   expect(await app.readToken()).toBe(TOKEN);
 });

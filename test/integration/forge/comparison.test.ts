@@ -3,6 +3,8 @@ import { openScriptedForge, RESPONSE_BYTES_MAX } from "../../support/forge/scrip
 
 const [HEAD, TIP, BASE] = ["a", "b", "c"].map((digit) => digit.repeat(40));
 
+// `total` is the number of commits, and `large` lists the commits whose diff exceeds the response
+// limit. `commits` is the expected list, which is returned only if it is complete.
 test.each([
   { name: "one commit", total: 1, large: [], hasSecondPage: false, commits: [HEAD] },
   { name: "more commits than a page holds", total: 101, large: [], hasSecondPage: false },

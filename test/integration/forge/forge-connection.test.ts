@@ -42,6 +42,7 @@ describe.each([
     await fixture.close();
   });
   beforeEach(async () => {
+    // `fault` sees each request first, and returns true if it has sent the response itself.
     fixture.forge.fault = () => false;
     repository = await fixture.makeRepository();
     await fixture.push(repository, HEAD);
@@ -84,7 +85,7 @@ describe.each([
         response.writeHead(200, { "x-long": "x".repeat(1024 * 1024) }).end("[]");
       },
     ],
-  ])("%s", async (_title, code, respond) => {
+  ])("%s fails with %s", async (_title, code, respond) => {
     fixture.forge.fault = (request, response) => {
       respond(request, response);
       return true;
@@ -98,6 +99,7 @@ describe.each([
     const other = await createFixture();
     const { origin, pathname } = new URL(fixture.forge.api);
     const tokens: unknown[] = [];
+    // Records each Authorization header, and always returns false.
     other.forge.fault = (request) => tokens.push(request.headers.authorization) === 0;
     for (const location of [
       `${other.forge.api}/stolen`,
@@ -141,6 +143,7 @@ describe.each([
     expect((await forgeErrorOf(forge.findPullRequest(REQUEST), fixture.token)).code).toBe(
       "bad-answer",
     );
+    // The request itself, and the three redirects that the client follows.
     expect(fixture.forge.requests).toHaveLength(4);
   });
 

@@ -15,7 +15,7 @@ const NOW_MS = Date.parse("2030-01-01T12:00:00Z");
 interface MockResponse {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
-  /** A response of the API. It is judged by the forge's description. */
+  /** A valid body. The mock checks it against the forge's API description, if it has one. */
   readonly json?: Json;
   /** Instead of `json`: a body that is broken on purpose, or comes from a gateway or another forge. */
   readonly faultyBody?: Json;
@@ -104,6 +104,7 @@ describe.each([
     expect(error.retryAtMs).toBeUndefined();
   });
 
+  // Columns: title, response, and the expected wait in seconds.
   test.each<[string, MockResponse, number]>([
     ["Retry-After in seconds", { status: 429, headers: { "retry-after": "30" } }, 30],
     ["Retry-After as a date", { status: 429, headers: { "retry-after": dateIn(90) } }, 90],
@@ -157,7 +158,7 @@ describe.each([
       { status: 429, headers: { "retry-after": "99999999" } },
       86400,
     ],
-  ])("too many requests: %s", async (_title, mockResponse, seconds) => {
+  ])("a rate limit sets the time to retry: %s", async (_title, mockResponse, seconds) => {
     respondWith(mockResponse);
     const error = await forgeErrorOf(forge.findPullRequest(REQUEST), fixture.token);
     expect(error).toMatchObject({ code: "rate-limited", retry: "after-wait" });

@@ -1,3 +1,6 @@
+// The GitHub mock has a "judge", which validates each request and response against GitHub's OpenAPI
+// description. These tests show that it covers the whole adapter and rejects invalid messages.
+
 import { generateKeyPairSync } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -38,7 +41,7 @@ async function openGitHub() {
 }
 
 describe.runIf(isGitHubJudged())("GitHub's API description (needs npm run parts)", () => {
-  test("judges an exchange of every method of the adapter, and of every listed operation", async () => {
+  test("every method of the adapter is validated, and together they use every listed operation", async () => {
     const { server, commit, config, forge } = await openGitHub();
     onTestFinished(async () => server.close());
     const privateKeyFile = join(dirname(server.caFile), "app.pem");
@@ -140,7 +143,7 @@ describe.runIf(isGitHubJudged())("GitHub's API description (needs npm run parts)
     expect(() => gitHubPushBody({ git_http_url: "" })).toThrow("unknown property git_http_url");
   });
 
-  test("fails the test that closes the mock, and judges a request even during a fault", async () => {
+  test("closing the mock throws its violations, even those of a request that got an injected fault", async () => {
     const { server, forge } = await openGitHub();
     server.override = () => ({ status: 200, json: {} });
     await forge.comment(1, "b");

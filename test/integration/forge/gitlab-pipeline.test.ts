@@ -2,11 +2,14 @@ import { expect, test } from "vitest";
 import { openScriptedForge } from "../../support/forge/scripted-forge.ts";
 
 const PULL = { number: 1, url: "url", branch: "bump", headCommit: "head" };
+// GitLab's pipelines. `DETACHED` is a merge request pipeline, and `MERGED` is a merged results
+// pipeline. The `OLD` ones ran for an earlier commit.
 const BRANCH = { id: 1, sha: "head", ref: "bump" };
 const DETACHED = { id: 2, sha: "head", ref: "refs/merge-requests/1/head" };
 const MERGED = { id: 3, sha: "merge-of-head", ref: "refs/merge-requests/1/merge" };
 const OLD = { id: 4, sha: "old", ref: "refs/merge-requests/1/head" };
 const OLD_MERGED = { id: 5, sha: "merge-of-old", ref: "refs/merge-requests/1/merge" };
+/** The pipeline that GitLab creates for a status that matches no existing pipeline. */
 const CREATED_ID = 99;
 
 /**

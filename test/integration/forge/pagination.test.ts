@@ -6,19 +6,23 @@ function range(length: number): number[] {
   return Array.from({ length }, (_, index) => index + 1);
 }
 
+/** The head or base of a pull request. */
 const SIDE = { ref: "main", sha: "a".repeat(40), repo: { id: 1 } };
 
 function gitHubPull(number: number) {
   return { number, head: SIDE, base: SIDE };
 }
 
-/** GitHub repeats the repository twice in each pull request, so a page needs a higher limit. */
+/**
+ * Opens a GitHub mock with a higher response limit. The mock fills in the fields that GitHub's API
+ * description requires, which include two whole repositories per pull request.
+ */
 async function openGitHub(pulls: readonly ReturnType<typeof gitHubPull>[]) {
   return openScriptedForge("github", (request) => pageOf(pulls, request), 8_000_000);
 }
 
-/** A pull request with the fields of Gitea and GitLab at once. `length` is its description's. */
-function pull(number: number, length = 0) {
+/** A pull request with the fields of both Gitea and GitLab. */
+function pull(number: number, descriptionLength = 0) {
   return {
     ...gitHubPull(number),
     iid: number,
@@ -27,7 +31,7 @@ function pull(number: number, length = 0) {
     target_branch: "main",
     source_project_id: 1,
     target_project_id: 1,
-    description: "x".repeat(length),
+    description: "x".repeat(descriptionLength),
   };
 }
 
@@ -59,9 +63,9 @@ test.each([
   ["far apart", [7, 60, 130, 230]],
 ])(
   "long descriptions %s are read in smaller pages, and the next listing reuses those page sizes",
-  async (_, long) => {
+  async (_, longPullNumbers) => {
     const pulls = range(230).map((number) =>
-      pull(number, long.includes(number) ? RESPONSE_BYTES_MAX * 0.6 : 0),
+      pull(number, longPullNumbers.includes(number) ? RESPONSE_BYTES_MAX * 0.6 : 0),
     );
     const forge = await openScriptedForge("gitlab", (request) => pageOf(pulls, request));
     expect(await listNumbers(forge)).toEqual(range(230));

@@ -8,6 +8,7 @@ import { openScriptedForge } from "../../support/forge/scripted-forge.ts";
 const [HEAD, TIP, BASE] = ["a", "b", "c"].map((digit) => digit.repeat(40));
 const PULL_URL = "https://forge.example/a/b/pull/1";
 
+/** A GitHub pull request into repository 1. With another `repo` as its head, it is from a fork. */
 function pull(number: number, repo: object | null, base = "main") {
   return {
     number,
@@ -17,6 +18,7 @@ function pull(number: number, repo: object | null, base = "main") {
   };
 }
 
+/** A GitLab merge request into project 1. With another source `project`, it is from a fork. */
 function mergeRequest(iid: number, project: number) {
   return {
     iid,
@@ -29,6 +31,7 @@ function mergeRequest(iid: number, project: number) {
   };
 }
 
+/** Comments that contain the marker. Lockstep's token belongs to user 5. */
 function comments(authorField: string) {
   return [
     { id: 11, body: "marker ours", [authorField]: { id: 5, type: "Bot" } },

@@ -5,7 +5,7 @@ import { makeServedFixture, type ServedFixture } from "../../support/git/git-fix
 import { git } from "../../support/git/git-repository.ts";
 import { BRANCH, logOfBranch, reportChange } from "../../support/git/report-branch.ts";
 
-/** Leaves more loose objects than a small clone may keep. */
+/** A commit that leaves so many loose objects that the clone must be replaced by a new one. */
 const LARGE_CHANGE = {
   message: "Report many stacks",
   files: new Map(Array.from({ length: 520 }, (_, index) => [`${index}.md`, `${index}`])),

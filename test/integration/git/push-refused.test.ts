@@ -22,7 +22,7 @@ afterAll(async () => {
 const WORKFLOWS_ADVICE =
   "grant write access to Workflows (the workflow scope of a classic token), which GitHub may require after a workflow has changed on the source branch";
 
-/** What forges print when a rule rejects a push, and the advice that Lockstep adds. */
+/** Columns: the rule that rejects a push, the forge's message, and the advice that Lockstep adds. */
 const RULES = [
   [
     "GitHub's protected branch",

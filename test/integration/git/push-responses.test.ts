@@ -32,6 +32,10 @@ describe("a server's response to a push", () => {
     await fixture.close();
   });
 
+  /**
+   * Pushes a report, and returns the commit or the error. `get` replaces the server's ref
+   * advertisement, and `post` replaces its response to the push.
+   */
   async function push(responses: { get?: Buffer; post?: Buffer }): Promise<unknown> {
     const { url } = await fixture.makeRepository();
     const reportBranch = fixture.openReportBranch(url, {

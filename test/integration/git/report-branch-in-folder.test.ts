@@ -15,6 +15,7 @@ import { errorOf } from "../../support/git/source-helpers.ts";
 
 const REF = `refs/heads/${BRANCH}`;
 
+/** Backdates the lock file, so that a lock of Lockstep's counts as abandoned. */
 async function ageLock(folder: string): Promise<void> {
   const minuteAgo = new Date(Date.now() - 60_000);
   await utimes(join(folder, `${REF}.lock`), minuteAgo, minuteAgo);
@@ -69,7 +70,7 @@ describe("a report branch in a local repository", () => {
     ["before", false],
     ["after", true],
   ])(
-    "takes over the old lock of an agent that was killed %s it moved the branch",
+    "takes over the stale lock of an agent that was killed %s it moved the branch",
     async (_, hasMoved) => {
       const { folder, branch, lock } = await openLockedBranch();
       if (hasMoved) await lock.commit();

@@ -200,6 +200,7 @@ describe("a source over HTTPS", () => {
     const source = fixture.openSource(url);
     let packCount = 0;
     fixture.server.intercept = (request, response) => {
+      // Only the listing of refs uses protocol version 2, and so sends this header.
       const isPack = request.method === "POST" && request.headers["git-protocol"] === undefined;
       if (!isPack || packCount > 0) return false;
       packCount += 1;

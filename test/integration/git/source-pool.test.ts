@@ -12,6 +12,7 @@ beforeAll(async () => {
 });
 afterAll(async () => fixture.close());
 
+/** Opens the pooled sources of two stacks in one repository, over HTTPS or as a local folder. */
 async function openStacks(isLocal = false) {
   const { folder, url } = await fixture.makeRepository();
   const commit = await commitFiles(folder, { files: { "a/x": "1", "b/y": "2" } });
@@ -49,6 +50,7 @@ test("a stack that requests the tip during a fetch sees a push made in the meant
   let pushedCommit: string | undefined;
   let secondTip: Promise<string> | undefined;
   fixture.server.intercept = async ({ method, headers }) => {
+    // Only the listing of refs uses protocol version 2, and so sends this header.
     const isPackRequest = method === "POST" && headers["git-protocol"] === undefined;
     if (isPackRequest && secondTip === undefined) {
       pushedCommit = await commitFiles(folder, { files: { "b/y": "3" } });

@@ -258,6 +258,7 @@ describe.each([
   });
 });
 
+/** Writes a tree with `count` entries that all point to `entry` (`<mode> <type> <id>`). */
 async function makeTree(folder: string, count: number, entry: string): Promise<string> {
   const lines = Array.from({ length: count }, (_, index) => `${entry}\tn${index}\n`);
   return (await git(folder, ["mktree"], Buffer.from(lines.join("")))).trim();

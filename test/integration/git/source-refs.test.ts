@@ -9,6 +9,7 @@ import {
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { errorOf, readFileAt } from "../../support/git/source-helpers.ts";
 
+/** Commits a file `version` that contains the tag's name, and tags it. `-m` annotates the tag. */
 async function commitAndTag(folder: string, tag: string, ...options: string[]): Promise<string> {
   const commit = await commitFiles(folder, { files: { version: tag } });
   await git(folder, ["tag", "--force", ...options, tag]);

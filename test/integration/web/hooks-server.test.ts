@@ -124,6 +124,7 @@ describe("a webhook with a valid signature", () => {
     const sockets = Array.from({ length: 100 }, () => connect(fixture.port, "127.0.0.1"));
     onTestFinished(() => sockets.forEach((each) => each.destroy()));
     for (const each of sockets) each.on("error", () => undefined).write(partialRequest);
+    // The server allows 64 connections, and drops the oldest to make room.
     await Promise.all(sockets.slice(0, 30).map(async (each) => once(each, "close")));
     const headers = githubHeaders(WEBHOOK_SECRET, GITHUB_PUSH);
     const response = await sendWebhook(fixture.port, { body: GITHUB_PUSH, headers });
@@ -211,6 +212,7 @@ describe("the secret", () => {
       await sendWebhook(port, { headers: gitlabHeaders("the next, which is longer") }),
     ];
     expect(responses.map(({ status }) => status)).toEqual([401, 202]);
+    // Both secrets were registered for masking in the log.
     expect(new Set(masked)).toEqual(new Set([WEBHOOK_SECRET, "the next, which is longer"]));
   });
 
@@ -229,6 +231,7 @@ describe("the secret", () => {
         await sendWebhook(port, { headers: gitlabHeaders(" ") }),
         await sendWebhook(port, { headers: githubHeaders("", "") }),
       ];
+      // A blank token counts as no signature (401). A signature cannot be checked (503).
       expect(responses.map(({ status }) => status)).toEqual([401, 503]);
       expect(triggered).toEqual([]);
     },

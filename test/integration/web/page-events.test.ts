@@ -65,6 +65,7 @@ async function waitForEvents(stream: EventStream, count: number): Promise<readon
   return eventTypes(stream);
 }
 
+// A reader is a browser that has the event stream of a page open.
 describe("/events", () => {
   test("starts with the whole page, and forbids caching and content sniffing", async () => {
     const { port } = await serve();
@@ -138,8 +139,8 @@ describe("/events", () => {
     }
     setDocument(pageOf(...stacks));
     const home = await subscribe(port);
-    const single = await subscribe(port, "/events?page=/stacks/cart-api");
-    await Promise.all([waitForEvents(home, 1), waitForEvents(single, 1)]);
+    const stackPage = await subscribe(port, "/events?page=/stacks/cart-api");
+    await Promise.all([waitForEvents(home, 1), waitForEvents(stackPage, 1)]);
     showFailing("cart-web");
     expect(await waitForEvents(home, 2)).toEqual(["whole frame", "delta frame"]);
     const [whole = "", delta = ""] = home.events.map(({ data }) => data);
@@ -147,9 +148,9 @@ describe("/events", () => {
     expect(whole.length).toBeLessThan(60_000);
     expect(delta.length).toBeLessThan(20_000);
     showFailing("cart-api");
-    await waitForEvents(single, 2);
-    expect(single.events[1]?.data).toContain("cart-api is down");
-    expect(single.events.map(({ data }) => data).join("")).not.toContain("cart-web");
+    await waitForEvents(stackPage, 2);
+    expect(stackPage.events[1]?.data).toContain("cart-api is down");
+    expect(stackPage.events.map(({ data }) => data).join("")).not.toContain("cart-web");
   });
 
   test("a stack's page is updated when the stack is added and removed", async () => {
@@ -169,6 +170,7 @@ describe("/events", () => {
     const { port, setDocument, subscriberCount } = await serve();
     const stream = await subscribe(port);
     for (let count = 0; count < 10; count += 1) await httpRequest(port, `/search?q=${count}`);
+    // Each kept page subscribes to the view: the one with a reader, and four without.
     expect(subscriberCount()).toBe(5);
     setDocument(pageWithConfigMaps("a", "b"));
     expect(await waitForEvents(stream, 2)).toEqual(["whole frame", "delta frame"]);

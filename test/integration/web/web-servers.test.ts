@@ -72,7 +72,7 @@ describe("the probes", () => {
     expect(response.headers["content-type"]).toBe("text/plain; version=0.0.4");
   });
 
-  test("an oversized header is refused", async () => {
+  test("a URL that exceeds the header size limit is refused", async () => {
     const response = await httpRequest(await startProbes(), `/${"x".repeat(20_000)}`);
     expect(response.status).toBe(431);
   });
@@ -164,6 +164,7 @@ describe("an address that cannot be listened on", () => {
   });
 });
 
+// A server allows 100 connections.
 describe("closing connections", () => {
   test("closing the server ends idle connections and those with a partial request, and frees the port", async () => {
     const port = await startProbes();

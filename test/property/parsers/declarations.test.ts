@@ -1,4 +1,7 @@
 // Declarations of child stacks in Lockstep's, Flux's and Argo CD's forms, from the file to the child's settings.
+//
+// `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
+// as `[start, unit, end]` repeats `unit` between `start` and `end`, up to `length` characters.
 
 import {
   type Declaration,

@@ -1,4 +1,7 @@
 // The parts of requests, and the files, that the embedded cluster reads.
+//
+// `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
+// as `[start, unit, end]` repeats `unit` between `start` and `end`, up to `length` characters.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,6 @@
 // Whole requests to the embedded cluster: each gives a result or a Status, never an internal error.
+//
+// `describeParser` fuzzes a parser with damaged copies of its valid `samples`.
 
 import { IncomingMessage } from "node:http";
 import { Socket } from "node:net";
@@ -49,6 +51,7 @@ const DEPLOYMENT = {
   },
 };
 
+/** The CRD of the kind Widget in this API group. */
 function definitionOf(group: string): Sample {
   const spec = {
     type: "object",
@@ -79,6 +82,7 @@ function definitionOf(group: string): Sample {
   };
 }
 
+// The controllers run until the CRD is served. They are then stopped, so nothing changes by itself.
 const fixture = openControllerFixture();
 fixture.create(definitionOf("a.example"));
 fixture.timers.advance(1_000);
@@ -86,7 +90,7 @@ fixture.stop();
 fixture.create({ ...DEPLOYMENT, metadata: { name: "a", namespace: "shop" } });
 const { context } = fixture;
 
-/** Sends a dry run, so that no input sees the effect of another, and prints the result's columns. */
+/** Sends a dry run, so that no input sees the effect of another, and computes its table cells. */
 function send(sample: Sample, call: Partial<ObjectCall>): CallResult {
   const resource = resourceOf(context.servedResources, sample);
   invariant(resource !== undefined, "the sample's kind is served");
@@ -192,6 +196,7 @@ const PATCHES = {
   [APPLY_PATCH]: DEPLOYMENT,
 };
 
+/** A JSON patch in which each of 64 operations doubles the size of the object. */
 const DOUBLING_PATCH = JSON.stringify(
   Array.from({ length: 64 }, (_, index) => ({ op: "copy", from: "/spec", path: `/spec/${index}` })),
 );
@@ -208,7 +213,7 @@ for (const [contentType, patch] of Object.entries(PATCHES)) {
 
 describeParser("the options of a delete", {
   parse(body) {
-    // Options in a body replace those in the query, so this is no dry run.
+    // Options in a body replace the query's `dryRun`, so the object must be restored afterwards.
     const location = { group: "apps", plural: "deployments", namespace: "shop", name: "a" };
     const stored = context.store.get(location) ?? {};
     try {

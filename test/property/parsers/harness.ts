@@ -23,9 +23,12 @@ interface Parser<Value> {
   readonly acceptsAll?: true;
   /** The inverse of `parse`. */
   readonly write?: (value: NoInfer<NonNullable<Awaited<Value>>>) => string;
-  /** The length of repetitions. The default is 1 MiB, the limit of a ConfigMap, Secret or configuration. */
+  /**
+   * The length to which a `Repetition` is expanded. The default is 1 MiB, the limit of a ConfigMap,
+   * Secret or configuration.
+   */
   readonly length?: number;
-  /** Inputs that were slow or crashed, or that are built to. */
+  /** Inputs that are likely to make the parser slow or crash it. */
   readonly worstCases?: readonly (Repetition | string | (() => string))[];
   /** Worst cases that take a second or more even in linear time, and so run only under `test:soak`. */
   readonly soakCases?: Parser<Value>["worstCases"];
@@ -34,6 +37,7 @@ interface Parser<Value> {
 /** Vitest's timeout cannot interrupt synchronous code, and would not name the input. */
 const TIMEOUT_MS = 60_000;
 
+/** Text in a message that shows an internal value or error, and so makes the message unclear. */
 const LEAKED_VALUE = /undefined|\[object Object\]|native code|call stack|Invalid string length/;
 const MESSAGE_KEYS: ReadonlySet<string> = new Set(["where", "what", "expected", "error"]);
 
@@ -59,7 +63,7 @@ function checkResult(result: unknown, input: string): void {
   if (Object.keys(Object.prototype).length > 0) throw new Error("Object.prototype was changed");
 }
 
-/** Throws unless the parser gives a result or a clear error. */
+/** Returns the parser's result, or `undefined` for a clear rejection. Throws on anything else. */
 async function run<Value>(
   parser: Parser<Value>,
   input: string,
@@ -80,8 +84,9 @@ async function run<Value>(
   return isRejected ? undefined : (value ?? undefined);
 }
 
+/** Runs the parser on a long input, under a timeout. */
 async function runLong<Value>(parser: Parser<Value>, shape: Repetition | string): Promise<void> {
-  // Quadratic work exceeds the timeout at half of the default length too.
+  // Outside a soak run, half the length is enough, because quadratic work still times out.
   const { length = IS_SOAK ? MIB : MIB / 2 } = parser;
   const input = typeof shape === "string" ? shape : expandRepetition(shape, length);
   await run(parser, input, async () =>
@@ -89,6 +94,7 @@ async function runLong<Value>(parser: Parser<Value>, shape: Repetition | string)
   );
 }
 
+/** Defines the tests of one parser: its samples, damaged copies of them, and its worst cases. */
 export function describeParser<Value>(name: string, parser: Parser<Value>): void {
   const { samples, write, worstCases = [], soakCases = [] } = parser;
   describe(`parsing ${name}`, () => {
@@ -104,7 +110,8 @@ export function describeParser<Value>(name: string, parser: Parser<Value>): void
         await check(sample);
         expect(outcomes.has("rejected") ? sample : "valid").toBe("valid");
       }
-      // The few runs of CI may all damage a strict format, so there the samples count as accepted.
+      // The check below needs an accepted input. In a soak run, that must be a generated one. Other
+      // runs generate so few that a strict parser may reject them all, so the samples count too.
       if (IS_SOAK) outcomes.clear();
       await fc.assert(
         fc.asyncProperty(damagedInputs(samples), check),
@@ -134,7 +141,7 @@ export function describeParser<Value>(name: string, parser: Parser<Value>): void
   });
 }
 
-/** Adapts a parser of bytes. */
+/** Adapts a parser of bytes. Each character of the input stands for one byte. */
 export function fromBytes<Value>(parse: (bytes: Buffer) => Value): (text: string) => Value {
   return (text) => parse(Buffer.from(text, "latin1"));
 }

@@ -102,13 +102,14 @@ function countMembers(value: Json): number {
 }
 
 function applyEdit(sample: string, change: Edit): string {
+  // One edit in seven treats JSON as plain text, so that its syntax gets damaged too.
   const document = /^[[{]/.test(sample) && change.at % 7 > 0 ? parseJson(sample) : undefined;
   return document === undefined
     ? editText(sample, change)
     : JSON.stringify(editJson(document, change));
 }
 
-/** Arbitrary text, and samples with up to three edits, which reach the deep branches. */
+/** Arbitrary text, and samples with up to three edits, which get further into a parser. */
 export function damagedInputs(samples: readonly string[]): fc.Arbitrary<string> {
   const edited = fc
     .tuple(fc.constantFrom(...samples), fc.array(edit, { minLength: 1, maxLength: 3 }))
@@ -124,7 +125,7 @@ export function damagedInputs(samples: readonly string[]): fc.Arbitrary<string> 
 /** A long input in short form: `unit` is repeated between `start` and `end`. */
 export type Repetition = readonly [start: string, unit: string, end?: string];
 
-/** Samples in which a piece is repeated, as makes a regular expression backtrack or a parser recurse. */
+/** Samples with a repeated piece, which can make a regular expression backtrack or a parser recurse. */
 export function repetitions(samples: readonly string[]): fc.Arbitrary<Repetition> {
   return fc
     .tuple(
@@ -148,7 +149,10 @@ export function expandRepetition([start, unit, end = ""]: Repetition, length: nu
 /** Lists that are nested deeper than the call stack allows. */
 export const DEEP_LISTS = "[".repeat(20_000) + "]".repeat(20_000);
 
-/** YAML that is a billion values once its aliases are expanded. The `yaml` package counts none of them. */
+/**
+ * YAML that has billions of values once its aliases are expanded. The alias limit of the `yaml`
+ * package does not catch it, because the values are empty lists.
+ */
 export const ALIAS_BOMB = Array.from(
   { length: 10 },
   (_, level) =>

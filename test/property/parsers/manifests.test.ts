@@ -1,4 +1,7 @@
 // Files in Git: the configuration, manifests, values, variables and ignore files.
+//
+// `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
+// as `[start, unit, end]` repeats `unit` between `start` and `end`, up to `length` characters.
 
 import { expect, test } from "vitest";
 import { matchFolders } from "../../../src/core/config/children/folders.ts";

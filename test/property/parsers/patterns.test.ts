@@ -24,13 +24,14 @@ test("a glob matches what its regular expression matches", () => {
   );
 });
 
-test("a variable loses its shortest or longest matching prefix or suffix", () => {
+test("variable expansion removes the shortest or longest matching prefix or suffix", () => {
   const chunks = fc
     .array(chunk, { minLength: 1, maxLength: 2 })
     .filter((each) => each.join("") !== "");
   fc.assert(
     fc.property(fc.constantFrom("#", "##", "%", "%%"), chunks, text, (operator, parts, value) => {
       const pattern = new RegExp(`^${parts.join(".*")}$`);
+      // What remains after each possible removal, from the shortest removal to the longest.
       const rests = Array.from({ length: value.length + 1 }, (_, length) => {
         const cut = operator.startsWith("#") ? length : value.length - length;
         const [head, tail] = [value.slice(0, cut), value.slice(cut)];
@@ -61,7 +62,7 @@ test("a tag of an ApplicationSet ends at the next closing braces, however far aw
 });
 
 test.each(["eyJ", "eyJabcdefgh.", "ghs_", "glpat-", "basic 1", "token "])(
-  "the masks accept a word of 8 MiB after %s",
+  "masking credentials does not throw on a word of 8 MiB that starts with %s",
   (start) => {
     const long = ` ${start}`.padEnd(8 * 2 ** 20, "a");
     expect(() => [maskCredentials(long), maskHttpCredentials(long)]).not.toThrow();

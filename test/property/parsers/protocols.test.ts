@@ -1,4 +1,7 @@
 // Properties of the parsers of Git objects, keys, and the messages of forges and the API server.
+//
+// `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
+// as `[start, unit, end]` repeats `unit` between `start` and `end`, up to `length` characters.
 
 import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -129,6 +132,7 @@ describeParser("a file for editing", {
 /** The content of an OpenSSH private key file, without its armor. */
 function openSshKey(type: string, ...fields: readonly Uint8Array[]): string {
   const privatePart = Buffer.concat([Buffer.alloc(8), ...[type, ...fields].map(sshString)]);
+  // Cipher, key derivation and its options, number of keys, public key, and private key.
   const parts = [
     ...["none", "none", ""].map(sshString),
     Buffer.of(0, 0, 0, 1),
@@ -147,6 +151,7 @@ describeParser<{ readonly kind: string }>("an OpenSSH private key", {
   isRejection: ({ kind }) => kind !== "key",
   samples: [
     openSshKey("ssh-ed25519", Buffer.alloc(32, 1), Buffer.alloc(64, 2)),
+    // A tiny RSA key: n, e, d, the inverse of q modulo p, p and q.
     openSshKey("ssh-rsa", ...[143, 7, 103, 6, 11, 13].map((number) => Buffer.of(number))),
   ],
   length: 64 * KIB,

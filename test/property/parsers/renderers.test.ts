@@ -1,4 +1,7 @@
 // What the renderers read: kustomizations, charts, repositories, registries and SOPS files.
+//
+// `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
+// as `[start, unit, end]` repeats `unit` between `start` and `end`, up to `length` characters.
 
 import { gunzipSync, gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
@@ -158,7 +161,7 @@ describeParser("the tar stream of a chart or artifact", {
   ],
 });
 
-test("an archive that is compressed twice is rejected, because the limit would count only once", () => {
+test("an archive that is compressed twice is rejected, because the size limit covers only the outer layer", () => {
   expect(() => unpackChart(gzipSync(CHART), "web")).toThrow("it is compressed twice");
 });
 

@@ -1,4 +1,7 @@
 // The replies of forges, OCI registries and credential plugins, and what is read back from a cluster.
+//
+// `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
+// as `[start, unit, end]` repeats `unit` between `start` and `end`, up to `length` characters.
 
 import { expect, test } from "vitest";
 import { sha256Hex } from "../../../src/adapters/digest/digests.ts";
@@ -57,7 +60,10 @@ function headersOf(json: JsonObject): Readonly<Record<string, string>> {
   );
 }
 
-/** Replies with the first member whose key is part of the request's path. It opens no connection. */
+/**
+ * A client that opens no connection. It responds with the first value in `replies` whose key occurs
+ * in the request's path, and with the headers in `replies.headers`.
+ */
 class ScriptedClient extends ForgeClient {
   readonly #replies: JsonObject;
   #requestCount = 0;
@@ -97,7 +103,7 @@ describeParser("the installation token of a GitHub App", {
 
 const FORGES = { github: createGitHubForge, gitea: createGiteaForge, gitlab: createGitLabForge };
 
-/** Calls every method that reads a reply, also after another has failed. */
+/** Calls every method that reads a reply, even if some of them fail. */
 async function readReplies(name: keyof typeof FORGES, replies: JsonObject): Promise<unknown> {
   const http = new ScriptedClient(replies);
   const forge = FORGES[name](http, TARGET);
@@ -290,6 +296,7 @@ describeParser("the output of a credential plugin", {
 
 const TEMPLATE_PATH = ["spec", "template"];
 
+// Restart marks are the annotations and labels that track a workload's Secrets and ConfigMaps.
 describeParser<ReturnType<typeof readMarks> | undefined>("the restart marks of a workload", {
   parse: fromJson((live) => readMarks(live, { managers: ["a"], templatePath: TEMPLATE_PATH })),
   write: (marks) => JSON.stringify(withMarks({}, marks, TEMPLATE_PATH)),

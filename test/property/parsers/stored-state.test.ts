@@ -1,5 +1,8 @@
-// What Lockstep wrote and reads back, after anything may have edited it: the state ConfigMap, the inputs
-// Secret, the report branch and comments on pull requests.
+// Data that Lockstep writes and reads back, and that anyone may edit in between: the state
+// ConfigMap, the inputs Secret, the report branch and comments on pull requests.
+//
+// `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
+// as `[start, unit, end]` repeats `unit` between `start` and `end`, up to `length` characters.
 
 import { parseMarker, renderMarker } from "../../../src/agent/previews/marker.ts";
 import { parseInputHistory } from "../../../src/agent/source/input-history.ts";
@@ -108,7 +111,7 @@ describeParser<ReturnType<typeof parseRollouts>>("rollouts, in the state or on t
       location: LOCATION,
       links: { source: { url: "https://github.com/team/stack" } },
     };
-    // The text is once the source of the new rows, and once the page that they are appended to.
+    // The input is used first as the records to append, and then as the page to append to.
     appendRollouts({ number: 1, json: "", markdown: "" }, records, context);
     appendRollouts({ number: 2, json: text, markdown: text }, rolloutRecords(2), context);
     return records;

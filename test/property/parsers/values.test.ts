@@ -1,4 +1,7 @@
 // Short values of the configuration, the command line, annotations and requests.
+//
+// `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
+// as `[start, unit, end]` repeats `unit` between `start` and `end`, up to `length` characters.
 
 import { parseSecretOrConfigMapId } from "../../../src/cli/context/object-ids.ts";
 import { parseExpression, parseFieldPath } from "../../../src/core/catalogue/expression/parser.ts";

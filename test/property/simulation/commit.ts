@@ -305,7 +305,6 @@ function lockstepTargetVersions(
     .flatMap(({ target }) => targetSpecs[target]?.version ?? []);
 }
 
-/** One shared empty list, because the catalogue is resolved once per list. */
 const NO_ASSOCIATIONS: readonly Association[] = [];
 
 function commitOf(

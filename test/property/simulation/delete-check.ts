@@ -52,6 +52,7 @@ function checkDependent(
   // An unmanaged object that is not in Git does not block the delete.
   if (desiredSpec === undefined && !isMember(other)) return [];
   const desiredRevision = desiredSpec === undefined ? undefined : revisionText(desiredSpec);
+  // The delete is excused if the agent could have seen any state without the dependency.
   const isInUse = statesSinceRead(other).every((each) =>
     dependsOnTarget(each, index, desiredRevision),
   );

@@ -107,6 +107,7 @@ export function pushCommit(environment: SimEnvironment, generatedCommit: Commit)
     ? recommit(generatedCommit, commits.length, drawMessage())
     : generatedCommit;
   commits.push(commit);
+  // Only a message with the trailer that overrides a window has more than one line.
   const trailer = commit.message.includes("\n") ? " (override)" : "";
   trace(() => `commit ${formatCommit(commit, server.objects)}${trailer}`);
 }

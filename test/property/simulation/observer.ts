@@ -115,6 +115,7 @@ export class Observer {
       const target = write.target(index);
       if (gate !== "lockstep" || target === undefined) return [];
       const statesSinceRead = this.statesSince(target, write.readAt(target));
+      // The agent may have seen any of these states, so the highest versions count.
       const specVersion = Math.max(
         ...statesSinceRead.map((each) => (each.isActive ? each.specVersion : -1)),
       );
@@ -131,6 +132,7 @@ export class Observer {
   #checkDowngrade(write: ObservedWrite, version: number): readonly string[] {
     return write.dependents.flatMap((object) => {
       const statesSinceRead = this.statesSince(object, write.readAt(object));
+      // The agent may have seen any of these states, so the lowest versions count.
       const specVersion = Math.min(...statesSinceRead.map((each) => each.specVersion));
       const podVersion = Math.min(...statesSinceRead.map((each) => each.highestPodVersion));
       const highestRunning = Math.max(specVersion, podVersion);

@@ -1,3 +1,6 @@
+// In the test workspace, the stack `prod` has the children `shop` and `web` (folders of /apps) and
+// `team`. `team` has the child `db`, whose manifests are in values/db.
+
 import { expect, test } from "vitest";
 import { openFamilyWorkspace, settings } from "../../../support/cli/children-workspace.ts";
 import { startLockstep } from "../../../support/cli/run-lockstep.ts";

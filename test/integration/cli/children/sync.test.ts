@@ -1,3 +1,6 @@
+// In the test workspace, the stack `prod` has the children `shop` and `web` (folders of /apps) and
+// `team`. `team` has the child `db`, whose manifests are in values/db.
+
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";

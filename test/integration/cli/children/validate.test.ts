@@ -1,3 +1,6 @@
+// In the test workspace, the stack `prod` has the children `shop` and `web` (folders of /apps) and
+// `team`. `team` has the child `db`, whose manifests are in values/db.
+
 import { writeFileSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -10,6 +13,7 @@ import {
 } from "../../../support/cli/children-workspace.ts";
 import { runInProcess } from "../../../support/cli/run-in-process.ts";
 
+/** Writes the workspace's files, with `changes`, to checkout/. Returns a command runner. */
 async function openCheckout(changes: Readonly<Record<string, string>> = {}) {
   const { folder } = await openFamilyWorkspace();
   await mkdir(join(folder, "checkout/.git"), { recursive: true });
@@ -65,6 +69,7 @@ test("children and grandchildren stay at their parent's commit while the branch 
   await writeFile(branch, firstCommit);
   const { stdout } = await runInProcess(["graph", "-o", "json"], {
     folder,
+    // Moves the branch whenever a child opens its source, which is after `prod` has read the tip.
     onOpenSource: (stack) => {
       if (stack !== "prod") writeFileSync(branch, later);
     },

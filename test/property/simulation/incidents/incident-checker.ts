@@ -108,6 +108,8 @@ export class IncidentChecker {
     const [rollbackBefore, [previousRollout]] = [readRollback(server), readRecords(server)];
     const result = send();
     const [rollbackAfter, [newestRollout]] = [readRollback(server), readRecords(server)];
+    // A running agent learns the current state from the response. The late write of a killed agent
+    // resets the acceptable rollback targets only if it changes the rollback.
     if (!agent.port.isDead || rollbackBefore?.to !== rollbackAfter?.to) this.onStateSeen();
     if (rollbackBefore !== undefined && rollbackAfter === undefined) {
       this.#checkRollbackEnd(rollbackBefore, agent);
@@ -137,14 +139,15 @@ export class IncidentChecker {
    */
   checkChange(key: string, agent: SimAgent): void {
     const context = this.#contextOf(key, agent);
-    const name = `${key}: ${agent.commit?.revision.slice(0, 6) ?? ""}`;
+    const subject = `${key}: ${agent.commit?.revision.slice(0, 6) ?? ""}`;
     if (this.#mayApply(agent.commit, context)) return;
     const mayHaveNoRollback = context.rollbackTargets.includes(undefined);
     this.#violations.push(
-      `${name} is applied ${mayHaveNoRollback ? "in a closed window" : "during a rollback"}`,
+      `${subject} is applied ${mayHaveNoRollback ? "in a closed window" : "during a rollback"}`,
     );
   }
 
+  /** Checks that a delete is allowed now, spares hot-fixes, and removes no data in a rollback. */
   checkDelete(key: string, object: SimObject, before: JsonObject, agent: SimAgent): void {
     this.checkChange(key, agent);
     if (this.#findActiveHotfix(object, before, this.#contextOf(key, agent)) !== undefined) {

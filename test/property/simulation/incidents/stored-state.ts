@@ -9,12 +9,14 @@ import {
 import type { RolloutRecord } from "../../../../src/core/report/documents/rollout-record.ts";
 import type { SimServer } from "../sim-server.ts";
 
+/** The key of the simulated stack's state ConfigMap. */
 export const STATE_KEY = objectKey(stateConfigMapId("shop", "agents"));
 
 export function readRollback(server: SimServer): StoredRollback | undefined {
   return parseRollback(textAt(server.read(STATE_KEY), "data", "rollback"));
 }
 
+/** The stored rollouts, newest first. */
 export function readRecords(server: SimServer): readonly RolloutRecord[] {
   return parseRollouts(textAt(server.read(STATE_KEY), "data", "rollouts"));
 }
