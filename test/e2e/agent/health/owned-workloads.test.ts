@@ -108,8 +108,8 @@ async function untilStatusMatches(
 }
 
 /**
- * Runs passes and advances the clock until the object stalls. The status may name a failing pod
- * before its workload counts as failed.
+ * Runs passes and advances the clock until the object stalls. A single clock jump may come too
+ * early, because the status can name a failing pod before the workload counts as failed.
  */
 async function untilStalled(
   stack: TestStack,
@@ -124,6 +124,7 @@ async function untilStalled(
   });
 }
 
+/** Commits the objects, and runs passes until the first of them is applied. */
 async function commitAndApply(stack: TestStack, objects: readonly JsonObject[]): Promise<void> {
   const revision = await stack.commit(manifestFiles(...objects));
   await untilStatusMatches(stack, objects[0] ?? {}, new RegExp(`"appliedRevision":"${revision}"`));
@@ -150,6 +151,8 @@ function templateDeployment(version: string): JsonObject {
   return deployment("api", { spec: { replicas: 0 }, pod: { containers } });
 }
 
+// In the test cluster, a pod with an image tag `crash-…` crash-loops, and one with `broken-…`
+// cannot pull its image.
 describeReal("a custom resource that runs pods", () => {
   test("is not rolled out while its new pods crash, although its operator reports green", async () => {
     const clock = stoppedClock();
@@ -205,7 +208,7 @@ describeReal("a custom resource that runs pods", () => {
     expect(await dependentStep(stack)).toBe("two");
   });
 
-  test("(APIcast) keeps rolling out during a transient error or while a pod is pending, and stalls on a lasting error", async () => {
+  test("keeps rolling out during a transient error or while a pod is pending, and stalls on a lasting error (APIcast)", async () => {
     await installCrd(APICAST, ANY_OBJECT_SCHEMA);
     const clock = stoppedClock();
     const stack = await openTestStack({ clock });
@@ -239,6 +242,7 @@ describeReal("a custom resource that runs pods", () => {
 
     await writeOperatorStatus(stack, gateway, error);
     await untilStatusMatches(stack, gateway, /ReconcilliationError/);
+    // A reported failure stalls the object only after ten seconds.
     clock.advance(10_000);
     const { cause } = await untilStatusMatches(stack, gateway, /"phase":"Stalled"/);
     expect(cause?.message).toContain("ReconcilliationError");
@@ -329,6 +333,7 @@ describeReal("a custom resource that runs pods", () => {
     await untilStatusMatches(stack, rollout, /CanaryPauseStep; it waits for promotion/);
     expect(await dependentStep(stack)).toBe("one");
 
+    // Argo Rollouts sets this annotation on an old ReplicaSet that it keeps for a rollback.
     await applyReplicaSet("a", "2.0.0", { "scale-down-deadline": "2100-01-01T00:00:00Z" });
     await writeRolloutStatus({ phase: "Healthy", message: null });
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
@@ -370,6 +375,7 @@ describeReal("a custom resource that runs pods", () => {
     await untilStatusMatches(stack, invalid, /"Stalled".*Validation: it needs a master node/);
     await untilStatusMatches(stack, bus, /"Stalled".*volumes cannot shrink/);
     expect(stack.object(idIn(stack.namespace, withoutStatus))?.phase).toBe("ApplyingChanges");
+    // Without a status, the object stalls only after the progress deadline (10 minutes).
     clock.advance(3_600_000);
     await untilStatusMatches(
       stack,
@@ -398,6 +404,7 @@ describeReal("a custom resource that runs pods", () => {
     await commitAndApply(stack, [silo, dependent(`${kind}/grain`, "one")]);
     await writeOperatorStatus(stack, silo, READY);
     // `refusals` lists the errors of rejected manifests and requests.
+    // `lints` are the stack's warnings.
     const { lints, refusals } = await passUntil(stack, "in sync", ({ inSync }) => inSync);
     expect(refusals).toEqual([]);
     expect(lints.map(({ what }) => what)).toContainEqual(

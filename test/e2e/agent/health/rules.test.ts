@@ -33,6 +33,7 @@ describeReal("health rules of the config", () => {
       annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db` },
     });
     await stack.commit(manifestFiles(manifestWith({}), app));
+    // `writes` counts the stack's writes over all passes so far.
     await passUntil(stack, "the database exists", ({ writes }) => writes === 1);
     await writeStatus(database, { phase: "Broken" });
     const id = idIn(stack.namespace, manifestWith({}));
@@ -57,7 +58,7 @@ describeReal("health rules of the config", () => {
     await passUntil(stack, "the app exists", ({ writes }) => writes === 2);
   });
 
-  test("without a rule or a status, a kind opens no gate and its health is unknown after a minute", async () => {
+  test("an object without a health rule or a status holds its dependents, and its health is unknown after a minute", async () => {
     const clock = movableClock();
     const { stack, database, object: manifestWith } = await openDatabase([], clock);
     const app = withMetadata(configMapManifest("app", { a: "1" }), {
@@ -119,9 +120,12 @@ describeReal("health rules of the config", () => {
   });
 });
 
-/** A stack with its own custom kind, which has no conditions. The test acts as its controller. */
+/**
+ * Opens a stack with its own custom kind, for which the test acts as the controller. `ruleLines`
+ * are the YAML lines of the kind's health rule, if it has one.
+ */
 async function openDatabase(
-  rule: readonly string[],
+  ruleLines: readonly string[],
   clock: ClockPort = SYSTEM_CLOCK,
 ): Promise<{
   readonly stack: TestStack;
@@ -141,9 +145,9 @@ async function openDatabase(
   const stack = await openTestStack({
     clock,
     config:
-      rule.length === 0
+      ruleLines.length === 0
         ? []
-        : ["health:", `  - kind: Database.${group}`, ...rule.map((line) => `    ${line}`)],
+        : ["health:", `  - kind: Database.${group}`, ...ruleLines.map((line) => `    ${line}`)],
   });
   const apiVersion = `${group}/v1`;
   await eventually("the kind is served", async () =>

@@ -12,7 +12,10 @@ import {
 } from "../../../support/rollout/health-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 
-/** Checks health against the status that the real API server and controllers write. */
+/**
+ * Checks health against the status that the real API server and controllers write. A verdict is
+ * `ok`, `failed: <message>`, or `<reason>: <message>` for an object that is not ready.
+ */
 describeReal("Health of objects with real controllers", () => {
   test("a PersistentVolume is healthy until its phase is Released, and a claim once it is Bound", async () => {
     const fixture = await openHealthFixture();

@@ -88,7 +88,7 @@ describeReal("Modes", () => {
     expect(await admin().find(addressIn(stack.namespace, SEA))).toBeUndefined();
   });
 
-  test("drift under observe is reverted when a running agent is reconfigured", async () => {
+  test("drift found in observe mode is reverted once a running agent is reconfigured to enforce", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(SKY));
     await stack.sync();

@@ -110,7 +110,7 @@ describeReal("Skip", () => {
     expect(colour).toBe("blue");
   });
 
-  test("a timer ends the skip at skip-until, and the label stays", async () => {
+  test("the skip ends at skip-until without a scheduled pass, and the label stays", async () => {
     const clock = movableClock();
     const stack = await openSkyStack({ clock, config: ['schedule: "0 0 1 1 *"'] });
     stack.start();
@@ -134,18 +134,18 @@ describeReal("Skip", () => {
     ]);
   });
 
-  test("a label that is set between the decision and the write prevents the write", async () => {
-    const pendingWrites: (() => Promise<void>)[] = [];
+  test("a skip label that is set between planning and the write prevents the write", async () => {
+    const writesBeforeApply: (() => Promise<void>)[] = [];
     const stack = await openSkyStack({
       wrapCluster: (cluster) =>
         interpose(cluster, {
           beforeApply: async ({ ref }) => {
-            if (ref.id.name === "sky") await pendingWrites.shift()?.();
+            if (ref.id.name === "sky") await writesBeforeApply.shift()?.();
           },
         }),
     });
     await stack.pass();
-    pendingWrites.push(async () => label(skyTarget(stack), `${SKIP_LABEL}=true`));
+    writesBeforeApply.push(async () => label(skyTarget(stack), `${SKIP_LABEL}=true`));
     await stack.commit(manifestFiles(GREY_SKY));
     const mark = await auditMark();
     await stack.pass();

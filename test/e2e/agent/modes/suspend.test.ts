@@ -51,6 +51,7 @@ describeReal("A suspended stack", () => {
     await stack.commit(manifestFiles(SKY));
     stack.start();
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
+    // A second instance of the stack stands in for the `lockstep suspend` command.
     const cli = await openTestStack({ reuseFrom: stack });
     await suspendStack(cli.reconciler, { reason: "freeze", until: "" });
     await stack.until(

@@ -22,8 +22,10 @@ import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.
 const GROUP = "additions.example";
 const READY = { status: { conditions: [{ type: "Ready", status: "True" }] } };
 const SECRET = { apiVersion: "v1", kind: "Secret", metadata: { name: "webhook-cert" } };
+/** An unrelated change to a manifest, which makes the agent apply the object again. */
 const RELABELLED = { labels: { tier: "b" } };
 
+/** A custom resource. In these tests, its controller is the field manager `provider`. */
 function bucket(spec: JsonObject = { public: false }): JsonObject {
   return { apiVersion: `${GROUP}/v1`, kind: "Bucket", metadata: { name: "photos" }, spec };
 }
@@ -108,7 +110,7 @@ describeReal("What operators add", () => {
           { ...SECRET, type: "kubernetes.io/tls", data: { "tls.crt": "", "tls.key": "" } },
         ],
       ] as const,
-      ([data]) => data === "empty TLS keys",
+      ([what]) => what === "empty TLS keys",
     ),
   )(
     "keys that a controller adds to a Secret with %s stay, and keys added with kubectl are reverted",
@@ -128,6 +130,7 @@ describeReal("What operators add", () => {
 
   test.concurrent.for(
     sampleRows(
+      // Columns: title, the first manifest, and the empty placeholder keys that later commits keep.
       [
         ["a Secret", SECRET, {}],
         ["a ConfigMap", { ...SECRET, kind: "ConfigMap" }, {}],
@@ -241,6 +244,7 @@ describeReal("What operators add", () => {
     );
     const edit = { metadata: { labels: { "example.org/team": "red" } }, data: { colour: "red" } };
     for (let round = 0; round < 3; round += 1) {
+      // The suggested entries must cope with the special characters in this manager name.
       await object.patch("painter: v2*", edit);
       await object.reconcile();
     }

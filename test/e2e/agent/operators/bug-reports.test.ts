@@ -16,8 +16,8 @@ const WEBHOOK = {
 };
 
 /**
- * Public bug reports in which a GitOps tool undid a controller's write. `laterChange` is merged
- * into the manifest in a later commit.
+ * Public bug reports in which a GitOps tool undid a controller's write. `written` is the patch that
+ * the controller sends as `manager`. `laterChange` is merged into the manifest in a later commit.
  */
 const REPORTS = [
   {
@@ -92,14 +92,15 @@ describeReal("Harmful reverts from public bug reports", () => {
     },
   );
 
-  test.concurrent("scaling down without the downscaler's marker, or by a person, is reverted", async ({
+  test.concurrent("a scale-down is reverted if it lacks kube-downscaler's annotation, or if a person made it", async ({
     onTestFinished: registerCleanup,
   }) => {
     const object = await OperatedObject.open({ registerCleanup }, deployment("web"));
-    const marker = { annotations: { "downscaler/original-replicas": "1" } };
+    const downscalerMetadata = { annotations: { "downscaler/original-replicas": "1" } };
+    // `pykube-ng` is kube-downscaler's field manager.
     for (const [manager, metadata] of [
       ["pykube-ng", {}],
-      ["kubectl-edit", marker],
+      ["kubectl-edit", downscalerMetadata],
     ] as const) {
       await object.patch(manager, { metadata, spec: { replicas: 0 } });
       await eventually("the replicas are restored", async () => {
@@ -107,6 +108,6 @@ describeReal("Harmful reverts from public bug reports", () => {
         return numberAt(await object.live(), "spec", "replicas") === 1;
       });
     }
-    expect(await object.live()).not.toMatchObject({ metadata: marker });
+    expect(await object.live()).not.toMatchObject({ metadata: downscalerMetadata });
   });
 });

@@ -78,8 +78,8 @@ const VERSION_RULES = [
 ];
 
 /**
- * Waits until, of `objects`, exactly `expected` exist, and checks that further passes create no
- * more.
+ * Waits until the `expected` objects exist and the rest of `objects` do not. Then checks that
+ * further passes create no more.
  */
 async function expectExactlyLive(
   stack: TestStack,
@@ -111,11 +111,13 @@ describeReal("Operators' references and versions", () => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const rows = REFERENCES.map(([kind, spec, target, ...status]) => ({
       dependent: withMetadata(customResource(kind, "user", parse(spec)), {
+        // A KafkaTopic names its Kafka in this label, not in its spec.
         labels: { "strimzi.io/cluster": "main" },
       }),
       target: withMetadata(
         target === "Service" ? service("main") : customResource(target, "main", {}),
         {
+          // Holds every target until the test commits the ConfigMap `go`.
           annotations: { "lockstep.dev/after": "ConfigMap/go@exists" },
         },
       ),
@@ -138,6 +140,7 @@ describeReal("Operators' references and versions", () => {
     );
 
     for (const { target, status } of rows) {
+      // `writeStatus` takes `| <conditions> | <other status fields>`.
       if (status !== "") await writeStatus(stack, target, `| ${status}`);
     }
     await expectExactlyLive(stack, dependents);
@@ -156,8 +159,10 @@ describeReal("Operators' references and versions", () => {
       dependentConfigMap(`user-${index}`, `${kind}/main@>=17`),
     );
     async function reportRunningVersion(version: string): Promise<void> {
-      for (const [index, [, , conditions, fields, name]] of VERSIONS.entries()) {
-        if (name !== undefined) {
+      for (const [index, [, , conditions, fields, containerName]] of VERSIONS.entries()) {
+        if (containerName !== undefined) {
+          // For Zalando's `postgresql`, Lockstep reads PGVERSION from the pods that the
+          // `cluster-name` label selects.
           const env = [{ name: "PGVERSION", value: version.split(".")[0] }];
           const labels = {
             app: `db-${index}`,
@@ -165,7 +170,7 @@ describeReal("Operators' references and versions", () => {
           };
           const template = {
             metadata: { labels },
-            spec: { containers: [{ name, image: `db:${version}`, env }] },
+            spec: { containers: [{ name: containerName, image: `db:${version}`, env }] },
           };
           await applyOwnedWorkload(
             await admin().get(addressIn(stack.namespace, targets[index])),

@@ -55,6 +55,7 @@ function serializedSpec(...nodeSets: JsonObject[]): JsonObject {
   };
 }
 
+/** The fields of a node set that the autoscaler writes. */
 const SCALED = {
   count: 7,
   podTemplate: podWith({ memory: "8Gi" }),
@@ -129,6 +130,7 @@ describeReal("Operators that scale and rewrite custom resources", () => {
     );
     const scaled = { spec: { nodeSets: [{ ...HOT, ...SCALED }] } };
     await object.patch(OPERATOR, scaled);
+    // `lints` are the stack's warnings. Each one here ends with the path to ignore.
     const { lints } = await object.reconcile();
     expect(await nodeSetsOf(object)).toEqual([HOT]);
     const ignore = lints.map(({ what }) => ({ path: what.split("ignore rule for ")[1] }));

@@ -33,7 +33,7 @@ describeReal("Changes while a gate is closed", () => {
     await rollOutAll(stack, [es, kibana, apm]);
 
     const written = await writesSince(stack, mark);
-    expect(written.map(briefWrite)).toEqual([
+    expect(written.map(describeWrite)).toEqual([
       `elasticsearches/logs at ${firstCommit} version ${NEW}`,
       `elasticsearches/logs at ${secondCommit} version ${NEWER}`,
       `kibanas/ui at ${secondCommit} version ${NEWER}`,
@@ -69,7 +69,7 @@ describeReal("Changes while a gate is closed", () => {
     expect(order.slice(3)).toEqual(["a0 2", "a1 2", "a2 2", "a3 2", "a4 2", "a5 2"]);
   });
 
-  test("a target that the agent recreates holds its dependents until it runs", async () => {
+  test("a deleted target that the agent recreates holds its dependents until it has rolled out", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana } = fixture;
     const mark = await auditMark();
@@ -94,7 +94,7 @@ describeReal("Changes while a gate is closed", () => {
   });
 });
 
-function briefWrite(entry: AuditEntry): string {
+function describeWrite(entry: AuditEntry): string {
   const version = textAt(entry.body, "spec", "version") ?? "";
   return `${entry.resource}/${entry.name} at ${revisionOf(entry)} version ${version}`;
 }

@@ -69,6 +69,7 @@ describeReal("cycles of references", () => {
   });
 });
 
+/** An Elastic Agent manifest, which may refer to another Agent as its Fleet Server. */
 function agent(name: string, fleetServer?: string): ReturnType<typeof elasticObject> {
   const ref = fleetServer === undefined ? {} : { fleetServerRef: { name: fleetServer } };
   return elasticObject("Agent", { name }, { ...VERSION, ...ref });

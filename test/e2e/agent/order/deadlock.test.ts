@@ -35,6 +35,8 @@ describeReal("A deadlock caused by running versions", () => {
     await rollOutAll(stack, targets);
 
     const mark = await auditMark();
+    // In a downgrade, Elasticsearch waits for Kibana. Here Kibana also waits for the ConfigMap,
+    // which waits for Elasticsearch to run the older version.
     const range = "8.19 - 8.20";
     await stack.commit(downgradeFiles({ kibana: rules, rules: `${es}@${range}` }));
     const message =
@@ -58,7 +60,7 @@ describeReal("A deadlock caused by running versions", () => {
       "patch kibanas/ui 200",
       "patch elasticsearches/logs 200",
     ]);
-    // Once everything is applied, the edge can be restored without a deadlock.
+    // Once everything is applied, the ConfigMap's annotation can be restored without a deadlock.
     await stack.commit(downgradeFiles({ kibana: rules, rules: `${es}@${range}` }));
     await rollOutAll(stack, targets);
     expect(deadlocks(stack.reconciler.status)).toEqual(new Map());
@@ -96,8 +98,8 @@ function elasticPair(version: string, annotations: JsonObject = {}): readonly Js
 }
 
 /**
- * Downgrades both objects and adds a ConfigMap. `after` holds their `lockstep.dev/after`
- * annotations.
+ * Downgrades Elasticsearch and Kibana, and adds the ConfigMap `rules`. `after` holds the
+ * `lockstep.dev/after` annotations of Kibana and of that ConfigMap.
  */
 function downgradeFiles(after: { readonly kibana: string; readonly rules?: string }): Files {
   const order = after.rules === undefined ? {} : { "lockstep.dev/after": after.rules };

@@ -19,6 +19,7 @@ const CLAIM = {
   spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
 };
 
+/** A Deployment that waits until the Deployment named `after` runs at least its version. */
 function deploymentYaml(name: string, version: string, after?: string, tag = version): string {
   const annotations = { "lockstep.dev/version": version };
   const template = {
@@ -63,6 +64,7 @@ describeReal("onFailure on Gitea", () => {
     async function readStoredStatus() {
       return readStatus(await readState("status.json"));
     }
+    /** The rollout history, newest first, as `<trigger> <outcome>`. */
     async function readOutcomes() {
       return parseRollouts(await readState("rollouts")).map(
         (each) => `${each.trigger} ${each.outcome}`,
@@ -87,14 +89,14 @@ describeReal("onFailure on Gitea", () => {
     );
 
     const mark = await auditMark();
-    async function readImages(): Promise<readonly (string | undefined)[]> {
+    async function readWrittenImages(): Promise<readonly (string | undefined)[]> {
       const writes = await writesSince(stack, mark);
       return writes.flatMap(({ resource, body, code }) =>
         resource === "deployments" && code < 300 ? [imageOf(body)] : [],
       );
     }
     function hasWritten(count: number) {
-      return async () => (await readImages()).length >= count;
+      return async () => (await readWrittenImages()).length >= count;
     }
     const badCommit = await shop.commit({
       ...files("2.0.0", "broken-2.0.0"),
@@ -115,7 +117,7 @@ describeReal("onFailure on Gitea", () => {
     });
 
     const images = ["db:2.0.0", "api:broken-2.0.0", "api:1.0.0", "db:1.0.0"];
-    expect(await readImages()).toEqual(images);
+    expect(await readWrittenImages()).toEqual(images);
     expect(await readStoredStatus()).toMatchObject({
       inSync: false,
       rollback: { from: badCommit, to: goodCommit },
@@ -139,7 +141,7 @@ describeReal("onFailure on Gitea", () => {
       const status = await readStoredStatus();
       return status?.inSync === true && status.revision === merged && !(await readState("failure"));
     });
-    expect(await readImages()).toEqual(images);
+    expect(await readWrittenImages()).toEqual(images);
     expect(await shop.listPullRequests()).toMatchObject([{ isMerged: true }]);
   }, 120_000);
 });

@@ -65,12 +65,13 @@ describeReal("gates of a reference", () => {
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(OLD);
   });
 
-  test("unknownVersion: allow on an association opens the gate and reports that", async () => {
+  test("unknownVersion: allow on an association opens the gate, and the status reports the override", async () => {
     const association = `{ kind: Kibana.kibana.k8s.elastic.co, field: spec.elasticsearchRef, target: Elasticsearch.elasticsearch.k8s.elastic.co, unknownVersion: allow }`;
     const stack = await openTestStack({ config: [`associations: [${association}]`] });
     const es = elasticTarget("Elasticsearch", stack.namespace, "logs");
     const kibana = elasticTarget("Kibana", stack.namespace, "ui");
     await stack.commit(elasticFiles(OLD));
+    // `writes` counts the stack's writes over all passes so far.
     await passUntil(stack, "Elasticsearch exists", (status) => status.writes >= 1);
     expect(await admin().find(kibana)).toBeUndefined();
     await setElasticStatus(admin(), es, {
@@ -129,7 +130,7 @@ describeReal("gates of a reference", () => {
     },
   );
 
-  test("by default, both the target without a version and the lagging one are listed", async () => {
+  test("by default, a target without a version and a lagging target are both listed as blockers", async () => {
     const stack = await openTestStack();
     await admin().create(elasticsearch(stack.namespace, "unversioned", NEW));
     await admin().create(elasticsearch(stack.namespace, "lagging", NEW));

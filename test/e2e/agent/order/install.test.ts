@@ -15,6 +15,7 @@ const asAdminBecause = "the agent must create the namespace, but generated Roles
 describeReal("the first install", () => {
   test("CRDs and the namespace are created first, and dependents wait for their target's version", async () => {
     const stack = await openTestStack({ asAdminBecause });
+    // Two CRDs, a namespace and five objects in it. `ORDERED_PAIRS` below names them.
     const product = createNewProduct("1.4.0");
     const { database, app, es, kibana } = product;
     const mark = await auditMark();
@@ -22,6 +23,7 @@ describeReal("the first install", () => {
     await passUntil(
       stack,
       "the objects without a version gate exist",
+      // `writes` counts the stack's writes over all passes so far.
       ({ writes }) => writes === 6,
     );
     await runPasses(stack, 5);
@@ -78,7 +80,8 @@ describeReal("the first install", () => {
 });
 
 /**
- * The entries of `ORDERED_PAIRS` whose first write preceded the second, such as `namespace, db`.
+ * The entries of `ORDERED_PAIRS` whose two writes have happened in that order, such as
+ * `namespace, db`.
  */
 async function pairsWrittenInOrder(mark: number, product: NewProduct): Promise<readonly string[]> {
   const written = await auditSince(mark, { isWrite: true });

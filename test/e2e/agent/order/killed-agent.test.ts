@@ -32,13 +32,13 @@ describeReal("an agent that is killed", () => {
     const mark = await auditMark();
     await stack.commit(elasticFiles(NEW));
     await untilVersion(es, NEW, first);
-    await killAndExpireLease(stack, first);
+    await killAndFreeLease(stack, first);
     // Elasticsearch becomes ready while no agent runs.
     await rollOut(es);
 
     const second = await startAgent(stack);
     await untilVersion(kibana, NEW, second);
-    await killAndExpireLease(stack, second);
+    await killAndFreeLease(stack, second);
 
     const state = {
       apiVersion: "v1",
@@ -46,8 +46,8 @@ describeReal("an agent that is killed", () => {
       namespace: stack.agentNamespace,
       name: `lockstep-${stack.name}`,
     };
-    // Deletes the receipts (digests of the applied objects), so that the next agent must send a dry run for
-    // each object. The test waits for those dry runs.
+    // Deletes the receipts (digests of the applied objects), so that the next agent must send a dry
+    // run for each object. Those dry runs show the test that the agent has begun to reconcile.
     await admin().patch(
       state,
       { merge: { data: { receipts: null } } },
@@ -82,7 +82,7 @@ describeReal("an agent that is killed", () => {
       "some objects are written",
       async () => (await writesSince(stack, mark)).length >= 5,
     );
-    await killAndExpireLease(stack, first);
+    await killAndFreeLease(stack, first);
     const writtenCount = (await writesSince(stack, mark)).length;
     expect(writtenCount).toBeLessThan(names.length);
 
@@ -99,7 +99,7 @@ describeReal("an agent that is killed", () => {
 });
 
 /** Kills the agent and frees its Lease, so that the next agent need not wait 15 s for it to expire. */
-async function killAndExpireLease(stack: TestStack, agent: KillableAgent): Promise<void> {
+async function killAndFreeLease(stack: TestStack, agent: KillableAgent): Promise<void> {
   await agent.kill();
   const lease = {
     apiVersion: "coordination.k8s.io/v1",

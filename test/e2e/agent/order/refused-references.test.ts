@@ -20,6 +20,7 @@ describeReal("references with mutually exclusive fields", () => {
     const es = elasticObject("Elasticsearch", { name: "logs" }, VERSION);
     const kibana = { ...VERSION, elasticsearchRef: { name: "logs" } };
     await stack.commit(manifestFiles(es, elasticObject("Kibana", { name: "ui" }, kibana)));
+    // `writes` counts the stack's writes over all passes so far.
     await passUntil(stack, "Elasticsearch exists", ({ writes }) => writes === 1);
     await rollOut(elasticTarget("Elasticsearch", namespace, "logs"));
     await passUntil(stack, "Kibana exists", ({ writes }) => writes === 2);
@@ -30,6 +31,7 @@ describeReal("references with mutually exclusive fields", () => {
     const invalidKibanaSpec = {
       ...kibana,
       count: 3,
+      // `name` and `secretName` are mutually exclusive.
       elasticsearchRef: { name: "logs", secretName: "x" },
     };
     await stack.commit(

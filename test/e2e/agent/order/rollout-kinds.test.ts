@@ -106,8 +106,9 @@ function db(kind: Kind, version: string, spec: JsonObject): JsonObject {
   };
 }
 
-function api(kind: Kind, version: string): JsonObject {
-  const annotations = { "lockstep.dev/after": `${kind}.apps/db@lockstep` };
+/** A Deployment that waits until `db`, a workload of `dbKind`, runs at least its version. */
+function api(dbKind: Kind, version: string): JsonObject {
+  const annotations = { "lockstep.dev/after": `${dbKind}.apps/db@lockstep` };
   const selector = { matchLabels: { app: "api" } };
   return {
     apiVersion: "apps/v1",

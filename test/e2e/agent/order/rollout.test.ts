@@ -61,6 +61,7 @@ function workload(name: string, version: string): JsonObject {
 
 function apiAfterDb(version: string): JsonObject {
   const { spec, ...manifest } = workload("api", version);
+  // `@lockstep` waits until the target runs at least the dependent's version.
   const annotations = { "lockstep.dev/after": "Deployment.apps/db@lockstep" };
   return { ...manifest, metadata: { name: "api", annotations }, spec: spec ?? {} };
 }

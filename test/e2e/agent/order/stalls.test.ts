@@ -28,7 +28,7 @@ const DEADLINE_MS = 60_000;
 const CONFIG = ["gates: { progressDeadline: 60s }"];
 
 describeReal("A stalled upgrade", () => {
-  test("the object stalls with the first cause, its dependents show that cause without stalling, and others proceed", async () => {
+  test("the object stalls with the root cause, its dependents are held without stalling, and other objects proceed", async () => {
     const clock = movableClock();
     const stack = await openTestStack({ config: CONFIG, clock });
     const { namespace } = stack;
@@ -51,6 +51,7 @@ describeReal("A stalled upgrade", () => {
       await runPasses(stack, 2);
       for (const id of [api, web]) phases.add(String(stack.object(id)?.phase));
     }
+    // `DelayingChanges` is the phase of a held object.
     expect([...phases]).toEqual(["DelayingChanges"]);
     expect(stack.object(db)?.phase).toBe("Stalled");
     expect(stack.object(db)?.cause?.reason).toBe("ImagePullBackOff");
@@ -125,8 +126,8 @@ function files(dbTag: string, version: string): ReturnType<typeof manifestFiles>
 }
 
 /**
- * A Deployment whose old pod stops only after a new one is ready. Kubernetes' own progress deadline
- * is not reached.
+ * A Deployment whose old pod stops only after a new one is ready. The tests move only the agent's
+ * clock, so Kubernetes' own progress deadline is never reached.
  */
 function workload(name: string, tag: string): JsonObject {
   return deployment(name, {

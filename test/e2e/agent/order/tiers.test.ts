@@ -15,7 +15,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 
 describeReal("the order of tiers", () => {
-  test("one commit upgrades Elasticsearch, Kibana and ApmServer in turn, with their other changes", async () => {
+  test("one commit upgrades Elasticsearch, Kibana and ApmServer in turn, and holds Kibana's other changes with its upgrade", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana, apm } = fixture;
     const kibanaBefore = await admin().get(kibana);

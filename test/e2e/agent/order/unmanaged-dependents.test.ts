@@ -67,7 +67,7 @@ async function readsSince({ user }: TestStack, mark: number): Promise<readonly s
   return entries.filter(({ verb }) => verb === "list" || verb === "get").map(summarizeEntry);
 }
 
-/** A user who can do everything except read Kibanas. `widen` grants that too. */
+/** A user with full access to `READABLE_GROUPS`, but none to Kibanas. `widen` grants all groups. */
 async function createRestrictedUser(): Promise<{ user: TestUser; widen: () => Promise<unknown> }> {
   const user = await reserveUser({ isAdmin: false });
   const apiGroup = "rbac.authorization.k8s.io";
@@ -90,6 +90,7 @@ async function createRestrictedUser(): Promise<{ user: TestUser; widen: () => Pr
   };
 }
 
+/** The API groups that the restricted user may access. Kibana's group is left out. */
 const READABLE_GROUPS = [
   "",
   "agent.k8s.elastic.co",

@@ -24,7 +24,7 @@ import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.
 const SHARED = configMapManifest("shared", { from: "one", only: "one" });
 const SHARED_IN_SECOND_STACK = configMapManifest("shared", { from: "two" });
 
-/** `secondStackOptions` returns the options that open the second stack, given the first. */
+/** The ways in which two stacks can be related. `secondStackOptions` configures the second one. */
 const PAIRS: readonly {
   readonly who: string;
   readonly secondStackOptions: (first: TestStack) => TestStackOptions;
@@ -39,6 +39,7 @@ const PAIRS: readonly {
   },
 ];
 
+/** The second stack's manifest, annotated to take the object over from `stack`. */
 function takeOverManifest(stack: TestStack): ReturnType<typeof withMetadata> {
   return withMetadata(SHARED_IN_SECOND_STACK, {
     annotations: { "lockstep.dev/take-over": stack.name },
@@ -117,7 +118,7 @@ describeReal("An object has only one owning stack", () => {
     },
   );
 
-  test("two agents that share a repository with a take-over move the object only once", async () => {
+  test("if two agents share a repository whose manifest has a take-over annotation, the object moves only once", async () => {
     const first = await openTestStack();
     await first.commit(manifestFiles(SHARED));
     await first.sync();
@@ -190,6 +191,7 @@ describeReal("An object has only one owning stack", () => {
       { apiVersion: "discovery.k8s.io/v1", kind: "EndpointSlice", namespace },
       `lockstep.dev/stack=${stack.name}`,
     );
+    // The slice from Git, and the one that Kubernetes creates with the labels of the Service `web`.
     expect(mirrored.length).toBe(2);
     await untilWatchDelivers(stack, {
       apiVersion: "v1",

@@ -43,7 +43,10 @@ async function openStackWithSky(): Promise<{
   return { stack, target };
 }
 
-/** Releases `sky`, and runs a concurrent write once at the given point. */
+/**
+ * Releases `sky` as `lockstep release` does, by removing Lockstep's labels and managedFields entry.
+ * Runs a concurrent write once, at the given point between the requests.
+ */
 async function releaseSky(
   stack: TestStack,
   point: keyof RequestHooks,
@@ -172,7 +175,7 @@ describeReal("A second writer between two requests of a release", () => {
 
   test("an object that another manager writes before every patch is not released, and the result gives advice", async () => {
     const { stack, target } = await openStackWithSky();
-    const originalStack = await admin().get(target);
+    const before = await admin().get(target);
     let count = 0;
     const cluster = interpose(stack.reconciler.setup.ports.agentCluster, {
       beforePatch: async () => {
@@ -193,7 +196,8 @@ describeReal("A second writer between two requests of a release", () => {
     expect(result.objects.map(({ outcome }) => outcome)).toEqual(["refused"]);
     expect(result.objects[0]?.message).toMatch(/stop it, then retry$/);
     const after = await admin().get(target);
-    expect(entryOf(after, "lockstep Apply")).toEqual(entryOf(originalStack, "lockstep Apply"));
+    expect(entryOf(after, "lockstep Apply")).toEqual(entryOf(before, "lockstep Apply"));
+    // The release gives up after five conflicts.
     expect([valueAt(after, "data", "count"), labelOf(after, STACK_LABEL)]).toEqual([
       "5",
       stack.name,

@@ -91,8 +91,11 @@ describeReal("Several foreign managers at once", () => {
     },
   );
 
+  // A revert takes two writes: the ownership patch moves the foreign fields into Lockstep's
+  // managedFields entry, and the following apply removes them.
   test("a write before Lockstep's ownership patch causes a conflict and a new plan, and no ownership is lost", async () => {
     const manifest = configMapManifest("web", { mode: "fast" });
+    // Pushing a target here triggers one concurrent write to it.
     const raceTargets: ObjectAddress[] = [];
     async function beforePatch(): Promise<void> {
       const target = raceTargets.pop();

@@ -55,7 +55,7 @@ function metadataKeysOf(object: JsonObject): readonly string[] {
   );
 }
 
-/** The message of the `OtherAgent` condition. */
+/** The message of the `OtherAgent` condition, which names another GitOps agent of the object. */
 function otherAgentMessage({ conditions }: ObjectStatus): string {
   return conditions.find(({ type }) => type === "OtherAgent")?.message ?? "";
 }
@@ -77,6 +77,7 @@ describeReal("Taking over", () => {
       }
       const before = await eventually("the workloads have created their pods", async () => {
         const found = await workloadUids(namespace);
+        // Two pods, a ReplicaSet and a ControllerRevision.
         return found.length === 4 ? found : undefined;
       });
       const stack = await openTestStack({ namespace });
@@ -91,7 +92,7 @@ describeReal("Taking over", () => {
         false,
       ]);
       const reported = plan.objects.map(otherAgentMessage);
-      // A tool that does not reconcile by itself gets no condition.
+      // For a tool that is not a GitOps agent, there is no condition and `displayName` is empty.
       expect(reported.map((each) => each.split(" manages ")[0])).toEqual(
         GIT_MANIFESTS.map(() => displayName),
       );
@@ -127,6 +128,7 @@ describeReal("Taking over", () => {
     await tool?.install(namespace, WEB);
     const before = await eventually("the workloads have created their pods", async () => {
       const found = await workloadUids(namespace);
+      // A pod and a ReplicaSet.
       return found.length === 2 ? found : undefined;
     });
     const observingStack = await openTestStack({ namespace, config: ["mode: observe"] });

@@ -94,6 +94,8 @@ describeReal("The first sync of a manually created object", () => {
     },
   );
 
+  // Lockstep finds the server's defaults by a dry-run create under another name. That fails for a
+  // CRD, whose name must be `<plural>.<group>`.
   test("for a kind that cannot be dry-run under another name, kubectl's fields are removed and defaults are not drift", async () => {
     const stack = await openTestStack();
     const group = `${stack.namespace}.example.com`;

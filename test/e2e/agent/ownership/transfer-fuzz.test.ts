@@ -59,8 +59,8 @@ describeReal("Ownership transfer from random starting states", () => {
 });
 
 /**
- * Whether the agent reconciles between the foreign writes and the last commit. Groups alternate,
- * and a single seed always does.
+ * Whether the agent reconciles between the foreign writes and the last commit. It does for every
+ * other group of seeds, and always for a group with a single seed.
  */
 function shouldReconcileBetween([first = 0, second]: readonly number[]): boolean {
   return second === undefined || Math.floor(first / GROUP_SIZE) % 2 === 0;
@@ -108,9 +108,10 @@ async function runCases(
 }
 
 /**
- * Whether `managedFields` is empty. Ownership cannot be transferred then: the list was reset or a
- * proxy hides it, and writing it would erase all other entries. The first apply makes the server
- * record `before-first-apply`, from which the next pass removes what Git dropped.
+ * Whether `managedFields` is empty, in which case removing the dropped fields takes two passes. The
+ * first cannot transfer ownership, because a proxy might be hiding entries that a write to the list
+ * would erase. Its apply makes the server assign the existing fields to `before-first-apply`, and
+ * the second pass takes them over from that manager.
  * @see
  * https://github.com/kubernetes/kubernetes/blob/v1.34.0/staging/src/k8s.io/apimachinery/pkg/util/managedfields/internal/skipnonapplied.go
  */

@@ -17,7 +17,10 @@ import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.
 const INITIAL_MANIFEST = configMapManifest("a", { one: "1", two: "2" });
 const CONFIG = ["ownership: { allow: [{ manager: keeper }] }"];
 
-/** The points at which the agent is killed. `never` is the control case. */
+/**
+ * The points at which the agent is killed. A revert patches `managedFields` and then applies the
+ * manifest. `never` is the control case.
+ */
 const KILL_POINTS = ["never", "beforePatch", "afterPatch", "beforeApply", "afterApply"] as const;
 
 /** A foreign change, and the manifest in Git afterwards. */

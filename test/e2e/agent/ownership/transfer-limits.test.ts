@@ -117,7 +117,7 @@ const UNUSUAL_ENTRIES: readonly {
 ];
 
 describeReal("Ownership transfer in extreme cases", () => {
-  test("a dropped field with many co-owners is removed, with each of their additions", async () => {
+  test("a dropped field with many co-owners is removed, and so is the key that each of them added", async () => {
     const { stack, target } = await openWithConfigMap();
     const names = Array.from({ length: MANAGER_COUNT }, (_, index) => `m-${index}`);
     const data = Object.fromEntries(names.map((name) => [name, "1"]));
@@ -191,6 +191,7 @@ describeReal("Ownership transfer in extreme cases", () => {
   test.each(["beforePatch", "beforeApply"] as const)(
     "%s: an object that is deleted between the read and the write is recreated",
     async (point) => {
+      // Pushing a target here triggers one concurrent delete of it.
       const raceTargets: ObjectAddress[] = [];
       const stack = await openTestStack({
         wrapCluster: (cluster) =>

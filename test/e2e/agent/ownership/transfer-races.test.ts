@@ -34,6 +34,7 @@ describeReal("A second writer between two requests", () => {
   )(
     "%s: dropped fields and the writer's additions are removed, and allowed fields stay",
     async (point) => {
+      // Pushing a target here triggers one concurrent write to it.
       const raceTargets: ObjectAddress[] = [];
       async function writeConcurrently(): Promise<void> {
         const target = raceTargets.pop();

@@ -131,6 +131,8 @@ describeReal("Ownership transfer from different initial managedFields", () => {
 
     const after = await admin().get(target);
     expect(mergedKeys.length).toBeGreaterThan(1);
+    // The merged keys stay, except `m2`, which the `revert` rule lists. `m1` stays even if it was
+    // not merged, because its manager is allowed.
     const remainingKeys = mergedKeys.filter((key) => key !== "m2");
     expect(Object.keys(objectAt(after, "data") ?? {}).toSorted()).toEqual(
       [

@@ -42,8 +42,8 @@ function inventoryKinds({ reconciler }: TestStack): readonly string[] {
 }
 
 /**
- * Removes the foreground finalizer, because the garbage collector may take a minute to discover a
- * new kind.
+ * Runs passes until the gadget is being deleted, and removes its `foregroundDeletion` finalizer.
+ * The garbage collector would do that too, but may take a minute to discover a new kind.
  */
 async function finishDeletion(stack: TestStack, gadget: JsonObject): Promise<void> {
   const target = addressIn(stack.namespace, gadget);
@@ -61,6 +61,7 @@ describeReal("Pruning custom kinds", () => {
   test("a CRD is pruned with its resources, and their kinds are removed from the inventory", async () => {
     const { definition, gadget } = createGadgetManifests();
     const stack = await openTestStack({
+      // Despite its name, `prune.protected` allows pruning: it is an alias of `prune.allowKinds`.
       config: ["prune: { protected: [CustomResourceDefinition.apiextensions.k8s.io] }"],
     });
     const files = manifestFiles(definition, BASE, gadget);

@@ -46,31 +46,31 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
   });
 
   test("the cycle is resolved when two replicas lead one stack each", async () => {
-    // Stacks that share `agentStacks` belong to one agent.
     const { shop, billing, stackPair } = await openCycle(TWO);
+    // A second replica of the same agent has its own registry of stacks.
     const replica = { ...stackPair, registry: new StackRegistry() };
-    const [otherShop, otherBilling] = [
+    const [replicaShop, replicaBilling] = [
       await openTestStack({ reuseFrom: shop, agentStacks: withRepositoryOf(replica, billing) }),
       await openTestStack({ reuseFrom: billing, agentStacks: withRepositoryOf(replica, shop) }),
     ];
     // Each replica leads one stack and observes both.
     setLeader(billing.reconciler, false);
-    setLeader(otherShop.reconciler, false);
+    setLeader(replicaShop.reconciler, false);
     await removeFromGit(shop, "one");
     await removeFromGit(billing, "two");
     await eventually("both ConfigMaps are pruned", async () => {
-      for (const each of [shop, billing, otherBilling, otherShop]) {
+      for (const each of [shop, billing, replicaBilling, replicaShop]) {
         await each.pass();
       }
-      return [shop, otherBilling].every(({ reconciler }) => reconciler.status.orphans.length === 0);
+      return [shop, replicaBilling].every(({ reconciler }) => reconciler.status.orphans.length === 0);
     });
     const found = [ONE, TWO].map(async (each) => admin().find(addressIn(shop.namespace, each)));
     expect(await Promise.all(found)).toEqual([undefined, undefined]);
   });
 
   test("an orphan stays while another stack keeps an orphan that depends on it", async () => {
-    const kept = withMetadata(TWO, { annotations: { "lockstep.dev/prune": "disabled" } });
-    const { shop, billing } = await openCycle(kept);
+    const unprunable = withMetadata(TWO, { annotations: { "lockstep.dev/prune": "disabled" } });
+    const { shop, billing } = await openCycle(unprunable);
     await removeFromGit(shop, "one");
     await removeFromGit(billing, "two");
     await runPasses(billing, 2);

@@ -30,8 +30,8 @@ function ingressTo(name: string): JsonObject {
 }
 
 /**
- * A NodePort Service. The API server assigns ports below 30086 only on request, so these cannot
- * collide.
+ * A NodePort Service. The API server assigns node ports below 30086 only on request, so those used
+ * here cannot collide with the Services of other tests.
  */
 function nodePortService(name: string, nodePort: number, port = 80): JsonObject {
   return service(name, { type: "NodePort", ports: [{ port, nodePort }] });
@@ -94,6 +94,7 @@ describeReal("Pruning that could deadlock", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     await commitExactlyAndSync(stack, nodePortService("web", 30_072), ingressTo("web"));
+    // Port 99999 is out of range, so the replacement is invalid.
     await commitExactly(stack, nodePortService("shop", 30_072, 99_999), ingressTo("shop"));
     expect((await stack.sync()).orphans).toMatchObject([{ action: "hold" }]);
     await commitExactlyAndSync(stack, nodePortService("shop", 30_072), ingressTo("shop"));
@@ -116,6 +117,8 @@ describeReal("Pruning that could deadlock", () => {
     expect(await findLive(stack, ingressTo("admin"))).toBeUndefined();
   });
 
+  // The Queue's previous spec refers to the ConfigMap `named`, and its older pod mounts `mounted`.
+  // That pod might also call the Service `backend`.
   test.concurrent.for([
     { pods: "no pods", held: ["named"] },
     { pods: "an older pod", held: ["mounted", "named", "backend"] },

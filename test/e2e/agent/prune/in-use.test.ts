@@ -234,6 +234,7 @@ describeReal("Pruning objects that are replaced under a new name", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     for (const level of ["info", "debug"]) {
+      // Eleven ConfigMaps, one more than the prune limit allows.
       const configMapGenerator = "abcdefghijk".split("").map((name) => ({
         name,
         literals: [`LOG=${level}`],

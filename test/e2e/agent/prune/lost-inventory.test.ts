@@ -135,7 +135,8 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     stack.start();
     await admin().patch(addressIn(stack.namespace, KEPT), { merge: { data: { a: "2" } } });
     await stack.until("the edit is reverted", ({ inSync, drift }) => inSync && drift.length > 0);
-    // Waits for the last status write, which would otherwise recreate the ConfigMap by itself.
+    // Waits until the status is stored. A pending status write would recreate the ConfigMap, and
+    // the test would pass without the agent noticing the deletion.
     const before = await eventually("the status is stored", async () => {
       const live = await admin().get(objectAddressOf(stateConfigMapOf(stack)));
       return (
@@ -210,7 +211,7 @@ describeReal("Pruning while an aggregated API is down", () => {
   test("its kinds stay in the inventory, and orphans that their objects might depend on are not pruned", async () => {
     const stack = await openSyncedStack(DROPPED);
     const { group, api } = await createUnavailableApi(stack.namespace);
-    // Recreates the inventory of an earlier run, during which the group was served.
+    // Records `Boat` in the inventory, as an earlier run would have while the API was up.
     await admin().patch(objectAddressOf(stateConfigMapOf(stack)), {
       merge: {
         metadata: {
@@ -251,6 +252,7 @@ describeReal("Pruning while an aggregated API is down", () => {
     const clock = movableClock();
     const restartedStack = await openTestStack({ reuseFrom: stack, clock });
     await passUntil(restartedStack, "the stack is in sync", ({ inSync }) => inSync);
+    // Seven retries raise the backoff to its maximum of one minute.
     for (let minutes = 0; minutes < 7; minutes += 1) {
       clock.move(MINUTE_MS);
       await restartedStack.pass();

@@ -59,7 +59,7 @@ describeReal("Protections of other tools", () => {
     expect(await existenceOf(stack, [before])).toEqual([true]);
   });
 
-  test("objects that Flux metadata protects are kept, and Prune=confirm waits without holding other prunes", async () => {
+  test("objects that Flux metadata protects are kept, and Argo CD's Prune=confirm waits for a confirmation without holding other prunes", async () => {
     const protectedObjects = [
       { labels: { [`${FLUX_PREFIX}/prune`]: "disabled" } },
       { annotations: { [`${FLUX_PREFIX}/prune`]: "Disabled" } },
@@ -79,6 +79,7 @@ describeReal("Protections of other tools", () => {
 
     const commit = await removeFromGit(stack, ...all);
     await stack.sync();
+    // In the order of `all`: the four protected objects, `needsConfirmation`, and `plain`.
     expect(await existenceOf(stack, all)).toEqual([true, true, true, true, true, false]);
 
     await confirmPrune(stack.reconciler, commit);
@@ -144,6 +145,7 @@ describeReal("Protections of other tools", () => {
       secret("a", { [`${FLUX_PREFIX}/ssa`]: "IfNotPresent" }),
       secret("b", { "client.lifecycle.config.k8s.io/mutation": "ignore" }),
     ];
+    // `allowSkip: false` disregards such annotations on live objects, but not those in Git.
     const stack = await openTestStack({ config: ["allowSkip: false"] });
     await stack.commit(manifestFiles(...secrets));
     await stack.sync();

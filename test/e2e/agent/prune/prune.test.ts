@@ -110,6 +110,7 @@ describeReal("Prune", () => {
     const names = entries
       .filter(({ resource }) => resource !== "events" && resource !== "leases")
       .map(({ verb, name }) => `${verb} ${name}`);
+    // Leaves out the writes to the state ConfigMap, `lockstep-<stack>`.
     expect(names.filter((line) => !line.includes("lockstep-"))).toEqual([
       "patch two",
       "patch web",
@@ -186,6 +187,7 @@ describeReal("Prune", () => {
     const mark = await auditMark();
     await stack.commit({ "configmap-kept.yaml": null, "broken.yaml": "apiVersion: v1\nkind: [\n" });
     const status = await stack.sync();
+    // `problems` are the errors in the commit.
     expect(status.problems).not.toEqual([]);
     expect(await deletesSince(stack, mark)).toEqual([]);
   });

@@ -20,7 +20,10 @@ import { commitExactly } from "../../../support/stack/whole-commits.ts";
 const SEEDS = Array.from({ length: suiteSize({ sample: 1, soak: 80 }) }, (_, seed) => seed);
 const COMMIT_COUNT = 5;
 
-/** One commit: a Deployment behind a Service, and a CronJob, each with a hashed ConfigMap. */
+/**
+ * One commit: a Deployment behind a Service, and a CronJob. Each mounts a ConfigMap whose name ends
+ * in a hash. `name` and `health` are those of the Deployment.
+ */
 interface Commit {
   readonly name: string;
   readonly health: "healthy" | "crashing" | "pending";
@@ -155,6 +158,7 @@ describeReal("Random histories with crashing and pending pods, renames and hashe
       const kind = { apiVersion: "v1", kind: "ConfigMap", namespace: stack.namespace };
       expect((await admin().list(kind, "lockstep.dev/stack")).map(nameOf)).toEqual([
         `job-${commit.jobHash}`,
+        // `commitExactly` adds this ConfigMap to every commit.
         "kept",
         `web-${commit.webHash}`,
       ]);

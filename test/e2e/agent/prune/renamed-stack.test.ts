@@ -48,6 +48,7 @@ describeReal("Pruning in a renamed stack", () => {
     expect(await deletesSince(renamedStack, mark)).toEqual([
       "web",
       "database",
+      // The state ConfigMap of the old name.
       `lockstep-${oldStack.name}`,
     ]);
     expect(renamedStack.reconciler.state.current?.content.scope.kinds).toEqual(["ConfigMap"]);

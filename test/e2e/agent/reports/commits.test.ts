@@ -28,6 +28,7 @@ import {
 import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
+/** The default of `reports.every`, the shortest time between two report commits. */
 const REPORT_INTERVAL_MS = 5 * 60_000;
 const COLOURS = configMapManifest("colours", { sky: "blue" });
 
@@ -80,6 +81,7 @@ describeReal("The drift report in the repository", () => {
       await editConfigMap(fixture, { sky: "green" });
 
       const driftReport = await readReportBranch(stack);
+      // `test` is the cluster's name.
       expect(driftReport.messages).toEqual([
         `Drift of ${stack.name} on test: ${idIn(stack.namespace, COLOURS)} data.sky by painter\n\n1 reverted\n\nLockstep-Report: test/${stack.name}`,
       ]);
@@ -155,7 +157,7 @@ describeReal("The drift report in the repository", () => {
     const fixture = await openReportingStack("a folder");
     const { stack, clock } = fixture;
     for (let round = 0; round < 10; round += 1) {
-      const names = Array.from({ length: 5 }, (_, each) => `drift-${round * 5 + each}`);
+      const names = Array.from({ length: 5 }, (_, index) => `drift-${round * 5 + index}`);
       const addedKeys = Object.fromEntries(names.map((name) => [name, "here"] as const));
       await editConfigMap(fixture, addedKeys, `painter-${round}`);
       clock.move(6_000);
@@ -173,8 +175,8 @@ describeReal("The drift report in the repository", () => {
       new Set(
         Array.from(
           { length: 50 },
-          (_, each) =>
-            `ConfigMap/colours /data/drift-${each} = "here" by painter-${Math.floor(each / 5)}: reverted`,
+          (_, index) =>
+            `ConfigMap/colours /data/drift-${index} = "here" by painter-${Math.floor(index / 5)}: reverted`,
         ),
       ),
     );

@@ -24,11 +24,13 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue" });
 const QUARTER_HOUR_MS = 900_000;
+/** How long the agent waits before it retries a failed report. */
 const RETRY_MS = 30_000;
 
 /**
  * A fault that makes Gitea reject reports, and its repair. `errors` lists the expected errors as
- * `<operation> <code>`; `request` is the pull request update.
+ * `<operation> <code>`. The operation is `source` (the fetch), `report` (the push), or `request`
+ * (the pull request update).
  */
 interface Fault {
   readonly fault: string;
@@ -116,7 +118,6 @@ describeReal("Report outages on Gitea", () => {
       clock.move(RETRY_MS);
       const status = await passAndPublish(outage);
       expect(await liveConfigMapData(outage)).toEqual({ sky: "blue" });
-      // `refusals` is the status field that lists failed requests.
       expect(describeErrors(status)).toEqual(errors);
       await repair(outage);
       clock.move(QUARTER_HOUR_MS);
@@ -152,6 +153,7 @@ describeReal("Report outages on Gitea", () => {
         "the drift is reverted",
         async () => textAt(await liveConfigMapData(outage), "sky") === "blue",
       );
+      // The error code for a failure to write to the agent's work folder.
       await untilStatusContains(outage, "no-work-folder");
       await limitFileSize(agent.pid, "unlimited");
       await eventually(
@@ -228,6 +230,7 @@ async function limitFileSize(pid: number, softLimit: string): Promise<void> {
   await promisify(execFile)("prlimit", [`--pid=${pid}`, `--fsize=${softLimit}:unlimited`]);
 }
 
+/** The failed requests in the status (`refusals`), in the format of `Fault.errors`. */
 function describeErrors({ refusals }: StackStatus): readonly string[] {
   return refusals
     .map(({ code, message }) => {

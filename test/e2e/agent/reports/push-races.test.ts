@@ -21,6 +21,7 @@ import { type MovableClock, movableClock } from "../../../support/time/movable-c
 const COLOURS = configMapManifest("colours", { sky: "blue" });
 const FILES = manifestFiles(COLOURS);
 const REPORT_INTERVAL_MS = 1_000;
+/** How long the agent waits before it retries a failed report. */
 const RETRY_MS = 30_000;
 const RACE_COUNT = 5;
 const ROUNDS = suiteSize({ sample: 2, soak: 20 });
@@ -205,8 +206,8 @@ describeReal("Drift reports on Gitea", () => {
 });
 
 /**
- * Whether to push a competing commit before this request: the push itself in even races, the ref
- * advertisement in odd ones.
+ * Whether to push a competing commit before this request. In even-numbered races, the commit goes
+ * in just before the agent's push. In odd-numbered ones, it precedes the push's ref advertisement.
  */
 function isRaceRequest({ method, url = "" }: IncomingMessage, race: number): boolean {
   return race % 2 === 0

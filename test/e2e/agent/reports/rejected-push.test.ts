@@ -20,6 +20,7 @@ import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue" });
+/** How long the agent waits before it retries a failed report. */
 const RETRY_MS = 30_000;
 
 /** A fault that makes a repository reject reports, and its repair. */
@@ -28,7 +29,7 @@ interface Fault {
   readonly host: (typeof HOSTS)[number];
   readonly inject: (repository: HostedRepository) => Promise<void>;
   readonly repair: (repository: HostedRepository) => Promise<void>;
-  /** The codes of the expected errors in the status. */
+  /** The expected error codes in the status. A code appears twice if the fetch fails as well. */
   readonly errors: readonly string[];
 }
 

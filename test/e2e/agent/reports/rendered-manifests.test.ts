@@ -65,6 +65,7 @@ describeReal("Drift of overlays and charts on Gitea", () => {
       await edit(giteaStack, "fixed", { value: "grey" });
       const { title, body } = await untilPullRequest(giteaStack);
       expect(title).toMatch(/^Report 1 change/);
+      // `no-value`: no Helm value sets the field, so the edit cannot be written to Git.
       expect(body).toContain(`${explainUnadopted("no-value")} (\`chart/templates/fixed.yaml\`)`);
       expect(await editedFiles(giteaStack)).toEqual([]);
     },

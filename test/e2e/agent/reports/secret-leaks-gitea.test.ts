@@ -208,6 +208,7 @@ async function causeDrift(namespace: string, planted: PlantedSecrets): Promise<v
       more: `see ftp://anna:${planted.generate("added URL")}@files.example/`,
     },
   });
+  // The last change is not secret, so the test can wait for it to appear in the pull request.
   await patch("configmap", "notes", { data: { note: "harmless" } });
 }
 

@@ -123,6 +123,7 @@ describeReal("The agent's output", () => {
       const output = await allOutput(stack);
 
       expect(report["entries"]).not.toHaveLength(0);
+      // A control: the output must mention the changes, or the leak check would pass trivially.
       for (const what of ["DriftReverted", "/data/password", "/data/added", "(secret)", "linker"]) {
         expect(output).toContain(what);
       }

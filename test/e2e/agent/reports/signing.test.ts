@@ -20,6 +20,7 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue" });
 const EMAIL = "bot@team.example";
+/** How long the agent waits before it retries a failed report. */
 const RETRY_MS = 30_000;
 
 describeReal("A signed drift report", () => {

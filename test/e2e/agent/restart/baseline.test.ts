@@ -18,6 +18,8 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 const WEB = secretConsumer("web", "db");
 const DB = secret("db", { password: "one" });
 
+// `passUntilRolled` and `countRollouts` count pod templates, including the first one, so 2 means
+// one restart.
 describeReal("Changes that restart nothing", () => {
   test("running workloads are taken over without a restart", async () => {
     const stack = await openTestStack({ config: [SHORT_WINDOW] });
@@ -26,6 +28,7 @@ describeReal("Changes that restart nothing", () => {
     await stack.commit(manifestFiles(WEB));
     await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     await runPasses(stack, 3);
+    // A restart would add a `lockstep.dev/content-…` annotation to the pod template.
     expect([await countRollouts(stack, WEB), await contentAnnotationKeys(stack, WEB)]).toEqual([
       1,
       [],
@@ -55,6 +58,7 @@ describeReal("Restart annotations and labels within the API server's size limits
     const stack = await openInSync(consumers, [secret(name, { x: "one" })]);
     await setData(stack, name, { x: "two" });
     await passUntilRolled(stack, consumers, 2);
+    // Each consumer gets one restart annotation, under the same key.
     const [first, second] = await Promise.all(
       consumers.map(async (each) => contentAnnotationKeys(stack, each)),
     );

@@ -64,6 +64,7 @@ async function openTwoStacks(
   return [await open(), await open()];
 }
 
+/** Lockstep's annotations on the workload, except the revision. They hold the Secret's digest. */
 async function annotationsOf({ namespace }: TestStack): Promise<JsonObject> {
   const live = await admin().get(addressIn(namespace, WEB));
   const { "lockstep.dev/revision": _, ...annotations } =
@@ -73,11 +74,15 @@ async function annotationsOf({ namespace }: TestStack): Promise<JsonObject> {
   );
 }
 
+// Lockstep detects changes to Secrets by HMAC digests, whose keys are in one Secret per agent
+// namespace.
 describeReal("the digest keys that two agents share", () => {
   test.each(
     sampleRows(
       [
-        // Both agents fail on the missing namespace, create it, and retry.
+        // `pairCount` is the number of requests that the two agents send at the same moment.
+        // Without the namespace there are three: the failed create of the keys, the namespace, and
+        // the retry.
         { what: "and their missing namespace", pairCount: 3, hasNamespace: false },
         { what: "in an existing namespace", pairCount: 1, hasNamespace: true },
       ],
@@ -105,6 +110,7 @@ describeReal("the digest keys that two agents share", () => {
       expect(second).toEqual(first);
       // `lints` are the stack's warnings.
       expect(stacks.flatMap(({ reconciler }) => reconciler.status.lints)).toEqual([]);
+      // The counts below are pod templates, including the first one, so 2 means one restart.
       for (const stack of stacks) {
         await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
         await runPasses(stack, 3);

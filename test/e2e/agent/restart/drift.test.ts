@@ -55,6 +55,7 @@ async function untilNoWrites(stack: TestStack): Promise<void> {
   });
 }
 
+// The count in `passUntilRolled` includes a workload's first pod template, so 2 means one restart.
 describeReal("Changes to a workload that affect only managedFields", () => {
   test("an agent with a new manager name keeps the digests and restarts nothing", async () => {
     const stack = await openRestarted();
@@ -123,6 +124,7 @@ describeReal("A manual edit of a Secret that Git manages", () => {
     await untilNoWrites(restartedStack);
     await runPasses(restartedStack, 2);
     await templates.untilDelivered(await admin().get(addressIn(stack.namespace, WEB)));
+    // One pod template for the deleted Deployment, and one for the recreated Deployment.
     expect(templates.count("web")).toBe(2);
   });
 });

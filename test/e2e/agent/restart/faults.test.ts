@@ -29,8 +29,8 @@ import {
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
 /**
- * A configuration with a high budget, so that the rate limit does not delay these frequent
- * restarts.
+ * `secrets.budget` limits the rate of restarts. It is high here, so that it does not delay these
+ * frequent ones.
  */
 const CONFIG = ["secrets: { window: 300ms, budget: 100 }"];
 const CONTENT_PREFIX = "lockstep.dev/content-";
@@ -115,7 +115,7 @@ interface TestState {
   change(): Promise<void>;
 }
 
-/** A change, and the workloads that it restarts. */
+/** A way to change the Secret `db`, which restarts the workloads `web` and `api`. */
 interface ChangeCase {
   readonly what: string;
   readonly manifests: (value: number) => readonly JsonObject[];
@@ -175,6 +175,7 @@ describeReal("a fault at each request of a restart", () => {
           if (!outcome.wasInjected) break;
         }
         expect(failures).toEqual([]);
+        // Each iteration changes the content once, so this checks that the loop did not end early.
         expect(state.contentVersion).toBeGreaterThan(5 / STRIDE);
       },
     );

@@ -96,12 +96,13 @@ describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
 
   test("Jobs, CronJobs, Elastic kinds and unconfigured custom kinds are not restarted, and those with a known pod template are listed as consumers", async () => {
     await installThirdPartyCrd("Engine");
-    const others = [ENGINE, job("Job"), job("CronJob"), ELASTICSEARCH];
-    const stack = await openWithManifests([WEB, ...others], "secrets: { window: 300ms }");
+    const notRestarted = [ENGINE, job("Job"), job("CronJob"), ELASTICSEARCH];
+    const stack = await openWithManifests([WEB, ...notRestarted], "secrets: { window: 300ms }");
     const mark = await auditMark();
     await setData(stack, "db", { a: "two" });
     await eventually("web restarts", async () => {
       await stack.pass();
+      // The first pod template counts too, so 2 means one restart.
       return (await countRollouts(stack, WEB)) === 2 ? true : undefined;
     });
     await runPasses(stack, 3);

@@ -28,7 +28,10 @@ import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const WEB = secretConsumer("web", "db");
-/** A Secret without the watch label, so the workload has no recorded digest (baseline) for it. */
+/**
+ * A Secret with no labels. Without the watch label, the agent records no digest of it on the
+ * workload during the first sync.
+ */
 const DB = secret("db", { password: "one" }, {});
 
 /** A wait that is longer than `secrets.window` of these stacks. */
@@ -42,6 +45,7 @@ async function addWatchLabel({ namespace }: TestStack): Promise<void> {
   );
 }
 
+/** The message of the workload's `RestartDue` condition, with the namespace shown as `shop`. */
 function restartDueMessage(stack: TestStack, { objects }: StackStatus): string {
   const web = objects.find(({ id }) => id === idIn(stack.namespace, WEB));
   const message = web?.conditions.find(({ type }) => type === "RestartDue")?.message ?? "";
@@ -49,8 +53,8 @@ function restartDueMessage(stack: TestStack, { objects }: StackStatus): string {
 }
 
 /**
- * Labels the Secret and then changes it. Returns the status message, the planned message and the
- * writes.
+ * Adds the watch label to the Secret and then changes its data. Returns the `RestartDue` message in
+ * the status (`reported`) and in a preview (`planned`), and the agent's writes.
  */
 async function watchAndChangeSecret(stack: TestStack): Promise<{
   readonly reported: string;
@@ -87,7 +91,7 @@ function isWatched({ reconciler }: TestStack, id: string): boolean {
 
 interface Row {
   readonly what: string;
-  /** Puts a synced stack into a state in which it writes nothing. */
+  /** Makes a synced stack stop writing the workload. */
   readonly stopEnforcing: (stack: TestStack) => Promise<TestStack>;
   readonly reason: string;
 }
@@ -150,6 +154,8 @@ const ROWS: readonly Row[] = [
   },
 ];
 
+// `passUntilRolled` and `countRollouts` count pod templates, including the first one, so 2 means
+// one restart.
 describeReal("A Secret that changes while its consumer is not enforced", () => {
   test.each(sampleRows(ROWS, ({ what }) => what === "the stack is suspended"))(
     "$what: nothing restarts, and the status gives the reason",

@@ -34,6 +34,7 @@ import {
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const WEB = secretConsumer("web", "db");
+/** The prefix of restart annotations, which put a Secret's digest into the pod template. */
 const CONTENT_PREFIX = "lockstep.dev/content-";
 
 async function annotationsOf(stack: TestStack, workload: JsonObject): Promise<JsonObject> {
@@ -59,6 +60,8 @@ function secretAndConsumer(value: string, tag: string): readonly JsonObject[] {
   ];
 }
 
+// `passUntilRolled` and `countRollouts` count pod templates, including the first one, so 2 means
+// one restart.
 describeReal("restarts among other changes", () => {
   test("other pod template annotations stay, and the restart annotation is owned only by Lockstep and is not drift", async () => {
     const web = deployment("web", {
@@ -72,6 +75,7 @@ describeReal("restarts among other changes", () => {
     const stack = await openInSync([web], [secret("db", { a: "one" })]);
     await runKubectl(["rollout", "restart", "deployment/web", `--namespace=${stack.namespace}`]);
     await setData(stack, "db", { a: "two" });
+    // The first pod template, kubectl's restart, and Lockstep's restart.
     await passUntilRolled(stack, [web], 3);
     const annotations = await annotationsOf(stack, web);
     const contentKeys = Object.keys(annotations).filter((key) => key.startsWith(CONTENT_PREFIX));
@@ -169,6 +173,7 @@ describeReal("restarts among other changes", () => {
     });
     await stack.commit(manifestFiles(slowDb, scaledApp));
     const id = idIn(stack.namespace, app);
+    // `DelayingChanges` is the phase of a held object.
     await passUntil(stack, "app is held", () => stack.object(id)?.phase === "DelayingChanges");
     expect(blockersOf(stack, id)[0]).toMatch(/^Deployment\/db RollingOut /);
     await makePodsReady(stack);

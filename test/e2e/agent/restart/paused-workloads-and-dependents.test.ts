@@ -57,7 +57,7 @@ async function untilPhase(
   );
 }
 
-/** Runs passes until the workload has had this many pod templates. */
+/** Runs passes until the workload has had this many pod templates, including its first one. */
 async function untilRolled(
   stack: TestStack,
   workload: JsonObject,

@@ -35,8 +35,10 @@ async function countPatchesSince(stack: TestStack, mark: number): Promise<number
   ).length;
 }
 
-describeReal("a restart that the server refuses", () => {
-  test("a restart that a policy rejects is reported, retried with backoff, blocks no other restart, and succeeds once the policy is removed", async () => {
+// `passUntilRolled` and `countRollouts` count pod templates, including the first one, so 2 means
+// one restart.
+describeReal("a restart that an admission policy rejects", () => {
+  test("is reported, retried with backoff, blocks no other restart, and succeeds once the policy is removed", async () => {
     const clock = movableClock();
     const stack = await openInSync([WEB, OTHER], [DB], {
       config: ["secrets: { window: 0s }"],
@@ -45,15 +47,15 @@ describeReal("a restart that the server refuses", () => {
     const removePolicy = await denyRollouts(addressIn(stack.namespace, WEB));
     await changeSecret(stack, "two");
     const id = idIn(stack.namespace, WEB);
-    const other = idIn(stack.namespace, OTHER);
+    const otherId = idIn(stack.namespace, OTHER);
     await passUntil(
       stack,
       "the restart of web is rejected, and the other workload has restarted",
       // `refusals` is the status field that lists failed requests.
       ({ refusals }) =>
         refusals.some((each) => each.id === id) &&
-        stack.object(other)?.phase === "Ready" &&
-        stack.object(other)?.conditions.length === 0,
+        stack.object(otherId)?.phase === "Ready" &&
+        stack.object(otherId)?.conditions.length === 0,
     );
     expect(stack.object(id)).toMatchObject({
       phase: "Stalled",

@@ -40,7 +40,10 @@ async function baselineKeyPrefixes(stack: TestStack): Promise<readonly string[]>
     .filter((key) => key !== "");
 }
 
-/** Opens a stack whose workload was restarted and then released. */
+/**
+ * Opens a stack whose workload was restarted and then released, which removes Lockstep's ownership
+ * as `lockstep release` does.
+ */
 async function openReleased(): Promise<TestStack> {
   const stack = await openInSync([WEB], [DB], {
     config: ["secrets: { window: 0s }"],
@@ -63,6 +66,8 @@ async function openReleased(): Promise<TestStack> {
   return stack;
 }
 
+// `passUntilRolled` and `countRollouts` count pod templates, including the first one, so 2 means
+// one restart.
 describeReal("lockstep release of a workload that was restarted", () => {
   test.each(
     sampleRows(
@@ -95,7 +100,8 @@ describeReal("lockstep release of a workload that was restarted", () => {
       await runPasses(stack, 3);
       expect(await countRollouts(stack, WEB)).toBe(3);
       expect(await contentAnnotationKeys(stack, WEB)).toEqual(initialAnnotationKeys);
-      // Lockstep owns the annotation again, so the next rollout removes it once it is unused.
+      // Lockstep owns the restart annotation again, and removes it when the workload stops using
+      // the Secret.
       await stack.commit(manifestFiles(deployment("web")));
       await passUntilRolled(stack, [WEB], 4);
       expect(await contentAnnotationKeys(stack, WEB)).toEqual([]);

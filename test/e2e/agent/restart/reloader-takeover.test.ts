@@ -22,7 +22,10 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 const WEB = secretConsumer("web", "db");
 const RELOADER_ANNOTATIONS = { "reloader.stakater.com/auto": "true" };
 
-/** The patch with which Reloader restarts a workload. It combines both of Reloader's strategies. */
+/**
+ * The patch with which Reloader restarts a workload. It combines Reloader's two strategies: an
+ * annotation and an environment variable.
+ */
 const RELOADER_PATCH = {
   spec: {
     template: {
@@ -34,9 +37,12 @@ const RELOADER_PATCH = {
   },
 };
 
+// `passUntilRolled` and `countRollouts` count pod templates, including the first one, so 2 means
+// one restart.
 describeReal("Taking over restarts from another tool", () => {
   test("a workload that Reloader restarted is taken over without a restart, and Lockstep restarts it afterwards", async () => {
     const stack = await openTestStack({ config: [SHORT_WINDOW] });
+    // The Secret has no labels, so the agent does not watch it until the workload opts in below.
     await create(stack, secret("db", { a: "one" }, {}));
     await create(stack, withMetadata(WEB, { annotations: RELOADER_ANNOTATIONS }));
     await eventually("the first ReplicaSet", async () => (await countRollouts(stack, WEB)) === 1);

@@ -38,6 +38,8 @@ async function rolloutsOf(stack: TestStack): Promise<readonly number[]> {
   );
 }
 
+// `passUntilRolled` and `countRollouts` count pod templates, including the first one, so 2 means
+// one restart.
 describeReal("the content of a Secret changes", () => {
   test("each consumer in its namespace rolls once, and no other workload does", async () => {
     const workloads = [WEB, STATEFUL_SET, DAEMON_SET, NON_CONSUMER];

@@ -61,6 +61,7 @@ async function addDigestKey({ agentNamespace: namespace }: TestStack, name: stri
   await admin().patch(keysSecret, { merge: { data } }, { fieldManager: "person" });
 }
 
+// The count in `passUntilRolled` includes a workload's first pod template, so 2 means one restart.
 describeReal("Secrets and ConfigMaps that are not in Git", () => {
   test.each(sampleRows(["labelled", "all"], (watch) => watch === "labelled"))(
     "restarts leave them completely unchanged (watch: %s)",
@@ -84,8 +85,10 @@ describeReal("Secrets and ConfigMaps that are not in Git", () => {
       await runPasses(restartedStack, 3);
 
       expect(await readSources(stack)).toEqual(changed);
+      // The last argument lists the writes that are expected.
       expect(await strayWrites(stack, mark, ["secrets/own"])).toEqual([]);
-      // A control: when no write is excepted, the check must find the write to the Secret that is in Git.
+      // A control: when no write is expected, the check must find the write to the Secret that is
+      // in Git.
       expect(await strayWrites(stack, mark, [])).not.toEqual([]);
     },
   );

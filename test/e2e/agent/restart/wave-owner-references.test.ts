@@ -81,7 +81,7 @@ async function createUnrelatedOwner(stack: TestStack): Promise<JsonObject> {
 
 /**
  * Gives the Secret three owner references: two from Wave (to the stack's workload and to another
- * workload), and an unrelated one.
+ * workload), and an unrelated one. `others` are the two that `lockstep disown` must keep.
  */
 async function openSecretWithOwners(): Promise<{
   readonly stack: TestStack;

@@ -66,6 +66,7 @@ async function syncAfterRestart(stack: TestStack, values: string): Promise<reado
   await stack.commit({ "values.yaml": values });
   const mark = await auditMark();
   const restarted = await openTestStack({ reuseFrom: stack, config: ["secrets: { window: 0s }"] });
+  // `refusals` is the status field that lists failed requests.
   expect(await restarted.sync()).toMatchObject({ inSync: true, drift: [], refusals: [] });
   const { user, namespace } = stack;
   const writes = await auditSince(mark, { user: user.name, namespace, isWrite: true });
@@ -97,6 +98,7 @@ describeReal("generated values that depend on a chart's values", () => {
     expect(leaf.checkPrivateKey(createPrivateKey(await readSecretValue(stack, "web", "key")))).toBe(
       true,
     );
+    // `slice(6)` drops the prefix `robot:` from the htpasswd line.
     expect(compareSync("new", (await readSecretValue(stack, "hash", "auth")).slice(6))).toBe(true);
     expect(await readSecretValue(stack, "users", "passwords")).toMatch(
       new RegExp(`^${password},\\w{10}$`),
@@ -104,9 +106,9 @@ describeReal("generated values that depend on a chart's values", () => {
     expect(await syncAfterRestart(stack, `${values} # unrelated`)).toEqual([]);
   });
 
-  test("a random pod annotation restarts pods only when their ConfigMap changes, even on a workload that has no restart marks yet", async () => {
-    // With `secrets.watch: off` the workload gets no restart marks, as if an earlier Lockstep release had
-    // applied it.
+  test("a random pod annotation restarts pods only when their ConfigMap changes, even on a workload that has none of Lockstep's restart annotations yet", async () => {
+    // With `secrets.watch: off` the workload gets no restart annotations, as if an earlier
+    // version of Lockstep had applied it.
     const stack = await openTestStack({ config: ['secrets: { watch: "off" }'] });
     const { namespace } = stack;
     await stack.commit({

@@ -41,6 +41,8 @@ function newRouteKind() {
   return { target, crd, chart, liveFields };
 }
 
+// In a status, `lints` are warnings, `problems` are errors in the commit, and `refusals` are failed
+// requests.
 describeReal("the CRDs of a chart", () => {
   test("an existing CRD with more fields than the chart's is left unchanged, unless helm.takeOverCrds is set", async () => {
     const { target, crd, chart, liveFields } = newRouteKind();

@@ -89,6 +89,7 @@ describeReal("a chart that generates values", () => {
     const mark = await auditMark();
     await stack.commit({ "values.yaml": "level: info\nunused: 1\n" });
     const restarted = await openTestStack({ reuseFrom: stack });
+    // `lints` are the stack's warnings.
     expect(JSON.stringify((await restarted.preview()).lints)).toMatch(
       /live values are kept.*data\.password/,
     );
@@ -111,6 +112,7 @@ describeReal("a chart that generates values", () => {
       reuseFrom: renamedStack,
       config: [renamedFromLine],
     });
+    // `problems` are configuration and manifest errors, and `expected` says how to fix one.
     expect((await withoutReleaseName.sync()).problems[0]?.expected).toContain("helm.releaseName");
     const withReleaseName = await openTestStack({
       reuseFrom: renamedStack,

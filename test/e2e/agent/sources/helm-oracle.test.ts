@@ -23,7 +23,10 @@ interface Circumstances {
   readonly before: Observation | undefined;
   /** The objects that Helm deleted in the step in which Lockstep took over. */
   readonly droppedAtTakeOver: readonly string[];
-  /** Whether Lockstep took over without a change, and nothing has changed since. */
+  /**
+   * Whether the release is still at Helm's last revision: neither the take-over nor a later step
+   * changed it.
+   */
   readonly isAtHelmRevision: boolean;
 }
 
@@ -99,6 +102,8 @@ describeReal("a chart under Helm and under Lockstep", () => {
     { concurrent: !IS_SOAK },
     async ([seed, program], { expect, onTestFinished }) => {
       const options = { helm: program, registerCleanup: onTestFinished };
+      // Only Helm manages `helmRelease`. Lockstep installs `lockstepRelease`, or takes it over from
+      // Helm.
       const [helmRelease, lockstepRelease] = await Promise.all([
         Release.open(options),
         Release.open(options),

@@ -12,6 +12,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 const CHART = {
   "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
   "values.yaml": "level: info\n",
+  // Renders as `<revision> <IsInstall> <IsUpgrade> <level>`, such as `1 true false info`.
   "templates/release.yaml": configMap(
     "release",
     "{{ cat .Release.Revision .Release.IsInstall .Release.IsUpgrade .Values.level | quote }}",
@@ -114,7 +115,7 @@ describeReal("the revision number of a Helm release", () => {
     expect(await configMapValue(stack, "release")).toBe("2 false true debug");
   });
 
-  test("is not replayed with a stale password when the Secret is rotated twice while a hook holds the upgrade", async () => {
+  test("while a hook holds the next revision, a password that is rotated twice is never reverted to an older one", async () => {
     const stack = await install({ "templates/login.yaml": LOGIN_TEMPLATE });
     await stack.commit({ "values.yaml": "level: debug\n" });
     await stack.sync();
@@ -154,6 +155,7 @@ describeReal("the revision number of a Helm release", () => {
       await stack.commit({ "values.yaml": `level: ${level}\n` });
       await stack.sync();
     }
+    // The Secret in which the agent stores the inputs of earlier renders.
     const name = `lockstep-${stack.name}-inputs`;
     await admin().delete({
       apiVersion: "v1",
@@ -201,6 +203,7 @@ describeReal("the revision number of a Helm release", () => {
         "values.yaml": `level: ${level}\n`,
         "templates/other.yaml": "",
       });
+      // A warning names the object that Helm installed and that the chart no longer renders.
       expect((await stack.preview()).lints).toEqual([
         { where: "take-over", what: expect.stringMatching(/: ConfigMap\/other$/) },
       ]);
@@ -281,6 +284,7 @@ describeReal("Helm's lookup function", () => {
     await editValue(stack, "other");
     await eventually(
       "the edit is reverted",
+      // `x` is the value in Git.
       async () => (await configMapValue(stack, "other")) === "x",
     );
     expect(stack.reconciler.status.inSync).toBe(false);

@@ -62,6 +62,7 @@ spec:
 `,
 };
 
+/** The Helm program (`helm` is Helm 4), and a node port that no other test uses. */
 const RELEASES = [
   { helm: "helm", port: 30_004 },
   { helm: "helm3", port: 30_003 },
@@ -107,8 +108,8 @@ describeReal("taking over a Helm release", () => {
 
       // Without its release Secret, Helm installs over existing objects only if they have its ownership
       // label and annotations.
-      const record = `sh.helm.release.v1.${name}.v1`;
-      await admin().delete({ apiVersion: "v1", kind: "Secret", namespace, name: record });
+      const releaseSecretName = `sh.helm.release.v1.${name}.v1`;
+      await admin().delete({ apiVersion: "v1", kind: "Secret", namespace, name: releaseSecretName });
       await runTool(helm, `${install} --dry-run=server`, folder);
     },
   );

@@ -76,6 +76,7 @@ describeReal("A push webhook", () => {
     ];
     expect(responses.map(({ status }) => status)).toEqual([202, 401]);
     expect(triggerFetch).not.toHaveBeenCalled();
+    // A control: a valid webhook that names no repository triggers every stack.
     await sendWebhook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
     expect(triggerFetch).toHaveBeenCalledOnce();
   });

@@ -27,6 +27,7 @@ async function unreachableDependency() {
 describeReal("a commit that cannot be rendered", () => {
   test.each(
     sampleRows(
+      // Columns: title, a function that returns the broken files, and the expected error.
       [
         [
           "a template error",

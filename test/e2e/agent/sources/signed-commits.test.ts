@@ -99,8 +99,11 @@ describeReal("a stack that requires signed commits", () => {
 
     await sign(elasticManifestFiles("9.1.0", 1));
     const id = elasticId("Kibana", namespace, "ui");
+    // `DelayingChanges` is the phase of a held object.
     await passUntil(stack, "Kibana is held", () => stack.object(id)?.phase === "DelayingChanges");
     await runPasses(stack, 3);
+    // Drift of a held object is normally reverted to the commit that it was applied at. That commit
+    // is unsigned, so the edit stays.
     expect(valueAt(await admin().get(ui), "spec", "count")).toBe(2);
     expect(stack.logLines.join("\n")).toContain(`commit ${unsignedCommit} is not signed`);
   });

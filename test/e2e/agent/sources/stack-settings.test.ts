@@ -19,6 +19,7 @@ import {
 } from "../../../support/stack/test-stack.ts";
 
 const CREATE_NAMESPACE = "createNamespace: true";
+/** `problems` are errors in the commit, and `refusals` are failed requests. */
 const IN_SYNC = { inSync: true, problems: [], refusals: [], drift: [] };
 const SETTINGS = configMapManifest("settings", { url: "git" });
 const HOOK = configMapManifest(
@@ -44,6 +45,7 @@ async function findNamespace({ namespace }: TestStack): Promise<JsonObject | und
   return admin().find({ apiVersion: "v1", kind: "Namespace", name: namespace });
 }
 
+/** Syncs the stack, and returns its writes as `<resource>/<name>`. */
 async function syncWrites(stack: TestStack): Promise<readonly string[]> {
   const mark = await auditMark();
   expect(await stack.sync()).toMatchObject(IN_SYNC);
@@ -138,6 +140,10 @@ describeReal("createNamespace", () => {
   });
 });
 
+/**
+ * Kustomize patches that set the ConfigMap's URL. A non-zero `minReadySeconds` also adds a replica
+ * to the Deployment, so that its rollout does not finish during the test.
+ */
 function kustomizePatchConfig(url: string, minReadySeconds: number): readonly string[] {
   const patches = [
     ["ConfigMap", "/data/url", url],

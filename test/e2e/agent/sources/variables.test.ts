@@ -29,7 +29,10 @@ async function urlOf({ namespace }: TestStack) {
   return textAt(await admin().get(addressIn(namespace, ADDRESS)), "data", "url");
 }
 
-/** Syncs, then changes the variable while `address` waits for a Deployment that cannot roll out. */
+/**
+ * Syncs, and then restarts the agent with new variables. They change `address`, which waits for the
+ * Deployment `db`, and give `db` a rollout that takes 500 seconds.
+ */
 async function openWithHeldChange() {
   const first = await openTestStack({ config: ["substitute: { vars: { DOMAIN: old.example } }"] });
   const after = { annotations: { "lockstep.dev/after": "Deployment.apps/db@rolled-out" } };
@@ -127,6 +130,7 @@ describeReal("variables", () => {
     expect(JSON.stringify([status, stack.logLines])).not.toContain("classified");
   });
 
+  // Digests of manifests that contain secret values use an HMAC key, which the first sync stores.
   test("an agent that rendered before the digest key was stored switches to the stored key, and rewrites nothing", async () => {
     const staleStack = await openTestStack({ config: SUBSTITUTE_CONFIG });
     await applyConfigMap(staleStack, "vars", {});

@@ -78,10 +78,11 @@ describeReal("CronJobs and versions", () => {
       ),
     );
     await runPasses(stack, 5);
+    // A blocker reads `<target> <reason> wants <required> has <observed>`.
     expect(blockersOf(stack, idIn(namespace, target))).toEqual([
       "CronJob/dump VersionAhead wants 1.0.0 has 2.0.0",
     ]);
-    // An old Job does not hold the CronJob itself, because it ends on its own.
+    // The CronJob is ready although its old Job still runs, because that Job ends on its own.
     expect(stack.object(idIn(namespace, dependent))?.phase).toBe("Ready");
 
     await runKubectl(["delete", "job", JOB_NAME, `--namespace=${namespace}`]);

@@ -40,6 +40,7 @@ describeReal("Version gates on custom kinds outside the catalogue", () => {
           database("main", { [field]: prefix + version }),
           // `@lockstep` waits until the target runs at least the dependent's version.
           deploymentAt("api", version, `database.${group}/main@lockstep`),
+          // An unrelated workload, whose pods must not count toward the database's version.
           deploymentAt("neighbour", "1.0"),
         );
       }
@@ -55,6 +56,7 @@ describeReal("Version gates on custom kinds outside the catalogue", () => {
       await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
       await commit("16.4");
       await runPasses(stack, 3);
+      // A blocker reads `<target> <reason> wants <required> has <observed>`.
       expect(blockersOf(stack, id)).toEqual([
         "database/main VersionBehind wants 16.4 has 16.3-alpine",
       ]);

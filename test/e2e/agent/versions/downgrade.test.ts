@@ -119,7 +119,8 @@ describeReal("Downgrades", () => {
         return false;
       });
       const attempts: number[] = [];
-      // The backoff starts at 30 s and doubles, up to 10 minutes.
+      // The backoff starts at 30 s and doubles, up to 10 minutes. Each step advances the clock by
+      // `seconds`, and records the number of attempts so far.
       for (const seconds of [0, 10, 10, 11, 50, 11, 125, 245]) {
         clock.move(seconds * 1000);
         await runPasses(stack, 4);

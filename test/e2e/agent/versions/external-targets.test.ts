@@ -212,7 +212,10 @@ interface Fixture {
   readonly createSecret: () => Promise<void>;
 }
 
-/** A stack that may query a local server, which the Secret `outside` describes. */
+/**
+ * A stack that may query a local server, which stands in for an external Elasticsearch. The Secret
+ * `outside` holds its URL and credentials. If `ca` is set, the Secret has another server's CA.
+ */
 async function openFixture({
   poll = "1s",
   host = "127.0.0.1",
