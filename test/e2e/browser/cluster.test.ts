@@ -17,6 +17,7 @@ describe("the status page of many stacks", () => {
   test("without scripts, the keyboard searches for an object and opens its card", async () => {
     const tab = await openPage(browser, clusterPage(30), { javaScriptEnabled: false });
     const { page } = tab;
+    // The second tab stop is the search box.
     await page.keyboard.press("Tab");
     await page.keyboard.press("Tab");
     await page.keyboard.type("cart-web deployment");
@@ -36,6 +37,7 @@ describe("the status page of many stacks", () => {
     await page.waitForSelector('[data-connection="live"]');
     expect(await findViolations(page)).toEqual([]);
     await page.getByRole("searchbox").fill("half a wor");
+    // A live update removes the only stack that matches the search.
     tab.show(pageOf(...cluster.stacks.filter(({ status }) => status.name !== "payments-api")));
     await page.getByRole("heading", { name: "0 stacks and 0 objects match “stalled”" }).waitFor();
     expect(await page.evaluate("document.activeElement.value")).toBe("half a wor");

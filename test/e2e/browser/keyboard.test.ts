@@ -53,9 +53,11 @@ describe("keyboard use of the status page", () => {
   test("the keyboard opens an object, follows its dependencies, and hides ready objects", async () => {
     const tab = await openPage(browser, heldPage());
     const { page } = tab;
+    // The first control is the link "Skip to the stacks".
     await page.keyboard.press("Tab");
     await page.keyboard.press("Enter");
     expect(await page.evaluate("document.activeElement.id")).toBe("main");
+    // The fourth control after it is the "Ready" switch, which hides ready objects.
     await press(page, "Tab", 4);
     await page.keyboard.press("Space");
     expect(await page.locator(".card[data-group=ready]:visible").count()).toBe(0);

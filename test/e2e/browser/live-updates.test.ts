@@ -28,7 +28,7 @@ describe("live updates of the page", () => {
     tab.show(inSyncPage());
     await untilPageCondition(tab.page, "document.title.includes('in sync')");
     expect(await tab.page.locator(".state").innerText()).toBe("in sync at 1a2b3c4 (8 objects)");
-    // Every card still has the `mark` property that MARK_CARDS_SCRIPT set, so no element was replaced.
+    // A replaced card would lack the `mark` property that MARK_CARDS_SCRIPT set.
     expect(await tab.page.evaluate("cards().filter((card) => !card.mark).length")).toBe(0);
     expect(await tab.page.locator(".notes").count()).toBe(0);
     expect(tab.consoleErrors).toEqual([]);
@@ -67,7 +67,7 @@ describe("live updates of the page", () => {
     await tab.close();
   });
 
-  test("adding an object moves no other, and removing the focused one returns the focus to the page", async () => {
+  test("adding an object replaces no other card, and removing the focused one returns the focus to the page", async () => {
     const tab = await open(pageWithConfigMaps("a", "c"));
     await tab.page.evaluate(MARK_CARDS_SCRIPT);
     await tab.page.locator("summary", { hasText: /^c/ }).focus();
@@ -160,11 +160,12 @@ describe("live updates of the page", () => {
     await tab.close();
   });
 
-  test("hovering over an object highlights its dependencies and dependents", async () => {
+  test("hovering over or focusing an object highlights its dependencies and dependents", async () => {
     const tab = await open(heldPage());
     await tab.page
       .locator(".card", { has: tab.page.locator(".card-name", { hasText: /^kb$/ }) })
       .hover();
+    // A `target` is a dependency of the hovered card.
     expect(await highlightedCards(tab.page)).toEqual([
       "elastic: target",
       "main: target",
@@ -219,7 +220,7 @@ async function outline(page: Page): Promise<unknown> {
   })()`);
 }
 
-/** Polls from outside the page, whose Content Security Policy forbids `eval`. */
+/** Polls from the test, because the page's Content Security Policy forbids `eval` in the page. */
 async function untilPageCondition(page: Page, condition: string): Promise<void> {
   await expect.poll(async () => page.evaluate(condition)).toBe(true);
 }

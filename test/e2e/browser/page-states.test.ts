@@ -33,7 +33,8 @@ const STATES: readonly (readonly [name: string, document: PageDocument, text: st
 ];
 
 /**
- * Viewports and colour schemes. The default run uses each once, and the soak run all combinations.
+ * The default run covers each viewport and each colour scheme once. `npm run test:soak` covers all
+ * combinations.
  */
 const SCREENS = (
   [

@@ -33,6 +33,10 @@ function helmReleaseYaml(name: string, spec = {}): string {
 }
 
 const POST_RENDERERS = [{ kustomize: { images: [{ name: "web", newTag: "2" }] } }];
+/**
+ * Three HelmReleases: `patched` is in the base and has a patch in the overlay `prod`, `bare` is
+ * only in the base, and `own` has its own file in the overlay.
+ */
 const FILES = {
   "chart/Chart.yaml": "{ apiVersion: v2, name: chart, version: 1.0.0 }",
   "chart/values.yaml": "colour: red\n",

@@ -106,6 +106,7 @@ describeReal("The agent as a process", () => {
     const source = { url: `${server.url}/repository.git`, caFile: server.caFile };
     await workspace.configure({ source });
     const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
+    // The server never answers a push.
     server.intercept = (request) => request.url?.includes("receive-pack") === true;
     const driftPatch = { merge: { data: { sky: "green" } } };
     await admin().patch(addressIn(workspace.namespace, COLOURS), driftPatch, {

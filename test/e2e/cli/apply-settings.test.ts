@@ -25,8 +25,8 @@ function files(value: string): Record<string, string> {
   };
 }
 
-describeReal("the settings of Flux and Argo CD", () => {
-  test("a CEL health check, apply.force and an ignore pointer into a list work under the generated roles", async () => {
+describeReal("settings that match those of Flux and Argo CD", () => {
+  test("a CEL health check, apply.force and an ignore rule for a field in a list work under the roles that install generates", async () => {
     const workspace = await openWorkspace();
     const { folder, namespace, agentNamespace } = workspace;
     const server = await startGitServer({ root: folder, token: TOKEN });
@@ -70,6 +70,7 @@ describeReal("the settings of Flux and Argo CD", () => {
       "-o",
       fields,
     ]);
+    // The edit of the ignored port stays, and apply.force has recreated the immutable ConfigMap.
     expect(live.stdout).toBe("9090 2");
   }, 90_000);
 });

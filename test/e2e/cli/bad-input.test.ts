@@ -71,7 +71,7 @@ describeReal("Bad input", () => {
     await workspace.reset(goodCommit);
   });
 
-  test("an unknown kind: exit code 1, the object is held with advice, the rest is applied, and a rollback recovers", async () => {
+  test("an unknown kind: exit code 1, the object is held with advice, the rest is applied, and resetting the branch recovers", async () => {
     const widget = { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "w" } };
     await workspace.commit({ ...CHANGED_FILES, ...manifestFiles(widget) }, goodCommit);
     const { code, stdout } = await run("sync");
@@ -79,6 +79,7 @@ describeReal("Bad input", () => {
     expect(code).toBe(1);
     const blockers = listAt(stack, "objects").flatMap((each) => listAt(each, "blockers"));
     expect(blockers).toMatchObject([{ reason: "NotServed" }]);
+    // A blocker's `have` field describes the current state, here with advice.
     expect(textAt(blockers[0] ?? null, "have")).toContain("install its CRD");
     expect(await liveSkyColour()).toBe("grey");
     await workspace.reset(goodCommit);

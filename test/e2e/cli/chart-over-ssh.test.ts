@@ -162,6 +162,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
       resource: "jobs",
       isWrite: true,
     });
+    // The hook Job was created (HTTP 201) only once.
     expect(jobWrites.filter(({ code }) => code === 201)).toHaveLength(1);
 
     await kubectl(["-n", namespace, "edit", "configmap/settings"], {

@@ -19,8 +19,8 @@ const KILL_COUNT = suiteSize({ sample: 1, soak: 8 });
 const LONG_WAIT = { timeoutMs: 150_000 };
 
 /**
- * The names of the child stacks. Each commit declares four consecutive names, wrapping around, so a removed
- * child is declared again later.
+ * The names of the child stacks. Each step declares four consecutive names, starting two further on
+ * than the step before. The range wraps around, so a removed child is declared again later.
  */
 const CHILD_NAMES = Array.from({ length: 10 }, (_, index) => `child${index}`);
 
@@ -60,8 +60,8 @@ function writesWithoutLease(writes: readonly AuditEntry[]): readonly string[] {
     }
     const stack = name.replace("lockstep-", "");
     const lease = recordedLeaseNameOf(stack, stack === "prod" ? undefined : "prod");
-    const isForeign = resource === "configmaps" && holders.get(lease) !== user;
-    return isForeign ? [`${user} ${summarizeEntry(entry)}`] : [];
+    const lacksLease = resource === "configmaps" && holders.get(lease) !== user;
+    return lacksLease ? [`${user} ${summarizeEntry(entry)}`] : [];
   });
 }
 
@@ -114,6 +114,7 @@ test("while replicas are killed and children are added and removed, only a stack
   let [older, newer] = [await start(), await start()];
   await untilClusterIsAt(0);
   for (let step = 2; step <= 2 * KILL_COUNT; step += 2) {
+    // There are three Leases: one for prod, and one for each of the two groups of children.
     await untilEqual("each replica leads a group", replicas.leaseCounts, [1, 2]);
     const mark = await auditMark();
     await replicas.commit(filesAt(step - 1));
@@ -122,8 +123,8 @@ test("while replicas are killed and children are added and removed, only a stack
       async () => Object.values(await replicas.values()).includes(String(step - 1)),
       LONG_WAIT,
     );
-    // Pauses the replica before killing it, so that the server can answer its requests in flight. Otherwise
-    // a write could be stored without a successful audit entry.
+    // Pauses the replica before killing it, so that the server can answer its requests in flight.
+    // Otherwise a write could be stored without a successful audit entry.
     older.signal("SIGSTOP");
     await replicas.commit(filesAt(step));
     await delay(3_000);
@@ -138,6 +139,7 @@ test("while replicas are killed and children are added and removed, only a stack
 
   const writes = await writesSince(firstMark);
   expect(writesWithoutLease(writes)).toEqual([]);
+  // No value was written twice or out of order.
   for (const name of CHILD_NAMES) {
     const values = valuesOf(writes, name);
     expect(values).toEqual([...new Set(values)].toSorted((a, b) => a - b));

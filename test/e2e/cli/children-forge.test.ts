@@ -55,35 +55,35 @@ describeReal("Children on Gitea", () => {
       const comments = await fixture().commentsOf(repository, number);
       return [...comments, ...(await forge.statusesOf(repository, head))];
     }
-    const app = `${workspace.namespace}-web`;
+    const appName = `${workspace.namespace}-web`;
     async function readColour(): Promise<string | undefined> {
-      const ref = { apiVersion: "v1", kind: "ConfigMap", namespace: app, name: "web" };
+      const ref = { apiVersion: "v1", kind: "ConfigMap", namespace: appName, name: "web" };
       return textAt(await admin().find(ref), "data", "colour");
     }
     const chart = {
-      [`apps/${app}/Chart.yaml`]: "{ apiVersion: v2, name: web, version: 1.0.0 }\n",
-      [`apps/${app}/values.yaml`]: "colour: red\n",
-      [`apps/${app}/templates/web.yaml`]:
+      [`apps/${appName}/Chart.yaml`]: "{ apiVersion: v2, name: web, version: 1.0.0 }\n",
+      [`apps/${appName}/values.yaml`]: "colour: red\n",
+      [`apps/${appName}/templates/web.yaml`]:
         "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: web\ndata:\n  colour: {{ .Values.colour }}\n",
     };
-    const success = "lockstep/test/shop/preview success";
+    const previewSuccess = "lockstep/test/shop/preview success";
 
     expect(await merge("add", chart)).toEqual([
-      expect.stringContaining(`| \`${app}\` | added | 2 to create |`),
-      `${success} 1 stack added: 2 to create`,
+      expect.stringContaining(`| \`${appName}\` | added | 2 to create |`),
+      `${previewSuccess} 1 stack added: 2 to create`,
     ]);
     expect(await readColour()).toBe("red");
 
-    expect(await merge("change", { [`apps/${app}/values.yaml`]: "colour: blue\n" })).toEqual([
+    expect(await merge("change", { [`apps/${appName}/values.yaml`]: "colour: blue\n" })).toEqual([
       expect.stringContaining("-   red\n+   blue"),
-      `${success} 1 stack changed: 1 to change`,
+      `${previewSuccess} 1 stack changed: 1 to change`,
     ]);
     expect(await readColour()).toBe("blue");
 
     const removal = Object.fromEntries(Object.keys(chart).map((path) => [path, null]));
     expect(await merge("remove", removal)).toEqual([
       expect.stringMatching(/`ConfigMap\S+web` is \*\*pruned\*\*\n/),
-      `${success} 1 stack removed: 1 to prune`,
+      `${previewSuccess} 1 stack removed: 1 to prune`,
     ]);
     expect(await readColour()).toBeUndefined();
   }, 120_000);

@@ -8,6 +8,7 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
+/** The password changes on a reinstall, and the hook records the Helm revision. */
 const CHART = {
   "db/Chart.yaml": "{ apiVersion: v2, name: db, version: 1.0.0 }\n",
   "db/templates/secret.yaml": `apiVersion: v1
@@ -59,6 +60,7 @@ describeReal("a child stack with a chart", () => {
         return labelOf((await find("Secret", "db")) ?? {}, "lockstep.dev/stack") === name;
       });
     }
+    /** Waits until a stack's state ConfigMap and the Secret with its Helm values are deleted. */
     async function waitUntilGone(name: string): Promise<void> {
       await eventually(`the state of ${name} is gone`, async () => {
         const state = await find("ConfigMap", `lockstep-${name}`, agentNamespace);

@@ -17,7 +17,7 @@ import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 const TOKEN = "git-t0ken-of-the-test";
 
 describeReal("child stacks", () => {
-  test("sync under the roles that install generates, which also cover the children on the branch given with --ref", async () => {
+  test("the roles that install generates let children sync, including those on the branch given with --ref", async () => {
     const workspace = await openWorkspace();
     const { folder, namespace, agentNamespace } = workspace;
     const server = await startGitServer({ root: folder, token: TOKEN });
@@ -39,22 +39,22 @@ describeReal("child stacks", () => {
     async function run(commandLine: string) {
       return lockstep(commandLine.split(" "), { folder, env });
     }
-    const [app, moved] = [`${namespace}-app`, `${namespace}-moved`];
+    const [appNamespace, webNamespace] = [`${namespace}-app`, `${namespace}-moved`];
     const base = await workspace.commit({
       "prod/settings.yaml": settings("prod"),
-      [`apps/${app}/settings.yaml`]: settings("app"),
+      [`apps/${appNamespace}/settings.yaml`]: settings("app"),
     });
     const topic = await workspace.commit({
       "prod/web.yaml": stackDocument("web", {
         source: { path: "web" },
-        namespace: moved,
+        namespace: webNamespace,
         createNamespace: true,
-        kustomize: { namespace: moved },
+        kustomize: { namespace: webNamespace },
       }),
       "web/service.yaml": stringify(service("web", {}, { namespace: "elsewhere" })),
     });
     await git(workspace.repository, ["update-ref", "refs/heads/topic", topic]);
-    await workspace.commit({ [`apps/${app}/broken.yaml`]: "kind: [" });
+    await workspace.commit({ [`apps/${appNamespace}/broken.yaml`]: "kind: [" });
     expect((await run("install --image registry.example/lockstep:1")).stderr).toMatch(
       /do not cover stack \S+-app, .*broken\.yaml/,
     );
@@ -84,7 +84,7 @@ describeReal("child stacks", () => {
     const sync = await run(`sync --timeout 30s --kubeconfig ${kubeconfig}`);
     expect(sync.stdout + sync.stderr).not.toMatch(/forbidden|error/i);
     expect(sync).toMatchObject({ code: 0, stdout: expect.stringContaining("2 of 2 in sync") });
-    expect(await kubectl(["-n", moved, "get", "service", "web"])).toMatchObject({ code: 0 });
+    expect(await kubectl(["-n", webNamespace, "get", "service", "web"])).toMatchObject({ code: 0 });
 
     const init = await run(
       `init ${url} --token-env GIT_TOKEN --path prod --children /apps/* --config new.yaml --kubeconfig ${kubeconfig}`,

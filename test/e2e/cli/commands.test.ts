@@ -25,7 +25,7 @@ const DB = deployment("db");
 const WEB = withMetadata(deployment("web"), {
   annotations: { "lockstep.dev/after": "Deployment.apps/db" },
 });
-// `problems` lists errors in the manifests, and `refusals` errors from Git or the cluster.
+// `problems` lists errors in the manifests, and `refusals` lists errors from Git or the cluster.
 const IN_SYNC = {
   code: 0,
   stack: { name: "shop", inSync: true, problems: [], refusals: [] },
@@ -33,7 +33,7 @@ const IN_SYNC = {
 };
 const ESCAPE = "\u001B";
 /** Matches the escape code for a colour, bold or faint text. */
-const COLOUR = new RegExp(`${ESCAPE}\\[[0-9;]*m`);
+const COLOUR_ESCAPE = new RegExp(`${ESCAPE}\\[[0-9;]*m`);
 
 // Each test continues from the state that the previous one left.
 describeReal("The commands on a cluster", () => {
@@ -96,6 +96,7 @@ describeReal("The commands on a cluster", () => {
 
   test("in a pipe, `plan`, `sync` and `status` print their result on stdout, without escape codes", async () => {
     await workspace.commit(manifestFiles(configMapManifest("colours", { sky: "red" }), DB, WEB));
+    // Columns: command, exit code, expected stdout.
     const cases: readonly (readonly [string, number, RegExp])[] = [
       [
         "plan",
@@ -119,8 +120,8 @@ describeReal("The commands on a cluster", () => {
 
   test("a terminal gets colours, and none with NO_COLOR", async () => {
     await workspace.commit(manifestFiles(COLOURS, DB, WEB));
-    expect(await runOnTerminal(workspace, "status", {})).toMatch(COLOUR);
-    expect(await runOnTerminal(workspace, "sync", { NO_COLOR: "1" })).not.toMatch(COLOUR);
+    expect(await runOnTerminal(workspace, "status", {})).toMatch(COLOUR_ESCAPE);
+    expect(await runOnTerminal(workspace, "sync", { NO_COLOR: "1" })).not.toMatch(COLOUR_ESCAPE);
   });
 });
 

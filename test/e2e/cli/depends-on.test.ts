@@ -95,7 +95,7 @@ describeReal("stacks[].dependsOn", () => {
     expect(await sync.exited).toMatchObject({ code: 0 });
   });
 
-  test.concurrent("a downgrade across an `@lockstep` gate runs in reverse order instead of blocking both stacks", async (context) => {
+  test.concurrent("a downgrade runs in reverse order instead of blocking both stacks when web waits for db's version (`@lockstep`)", async (context) => {
     const { workspace, run } = await openTwoStacks(context);
     const { expect } = context;
     for (const version of ["2.0.0", "1.0.0"]) {

@@ -60,12 +60,12 @@ describeReal("lockstep disown", () => {
       code: 0,
       stdout: `shop: ${id} would no longer be owned by\n  ${web}\n${finalizerNote}`,
     });
-    const owners = "metadata.ownerReferences.0";
-    expect(await admin().get(addressIn(namespace, DB))).toHaveProperty(owners);
+    const firstOwnerPath = "metadata.ownerReferences.0";
+    expect(await admin().get(addressIn(namespace, DB))).toHaveProperty(firstOwnerPath);
     expect(await run("disown", "Secret/db")).toMatchObject({
       code: 0,
       stdout: `shop: ${id} is no longer owned by\n  ${web}\n${finalizerNote}`,
     });
-    expect(await admin().get(addressIn(namespace, DB))).not.toHaveProperty(owners);
+    expect(await admin().get(addressIn(namespace, DB))).not.toHaveProperty(firstOwnerPath);
   });
 });

@@ -26,7 +26,7 @@ async function imageOfWeb({ kubeconfig }: EmbeddedWorkspace): Promise<string> {
   return (await kubectl(args, { kubeconfig })).stdout;
 }
 
-/** Runs a command from the printed hint, unchanged. */
+/** Runs a command exactly as Lockstep printed it in its usage hint. */
 async function runInShell(command: string, folder: string): Promise<string> {
   const env = { PATH: pathWith("kubectl"), HOME: "/nonexistent" };
   return (await promisify(execFile)("sh", ["-c", command], { cwd: folder, env })).stdout;
@@ -98,7 +98,7 @@ describe("`cluster`", () => {
   test("runs until Ctrl-C, and prints commands that work", async () => {
     const { folder } = await openEmbeddedWorkspace();
     const cluster = startLockstep(["cluster"], { folder });
-    // The hint mentions the example image tag `broken-3.0.0`.
+    // The example image tag `broken-3.0.0` appears only in the hint.
     await eventually("the cluster prints its usage hint", () =>
       cluster.output().includes("broken-3.0.0"),
     );

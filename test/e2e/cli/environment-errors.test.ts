@@ -83,7 +83,7 @@ const ERROR_CASES: readonly ErrorCase[] = [
   },
 ];
 
-/** One error from Git and one from the cluster. */
+/** The cases of the default run: one error from Git and one from the cluster. */
 const SAMPLE = new Set(["no such branch", "wrong credentials"]);
 
 /** The user's kubeconfig with another server or token. */

@@ -40,7 +40,10 @@ function kubectlIn(namespace: string) {
   };
 }
 
-/** A running stack whose Deployments have had the tags 1 and 2. */
+/**
+ * Starts a stack whose Deployments have rolled out the image tag 1, then 2. `messages` collects the
+ * event names of its notifications.
+ */
 async function openShop(forge: GiteaFixture) {
   const shop = await openGiteaStack(forge);
   const { stack } = shop;
@@ -75,7 +78,7 @@ async function openShop(forge: GiteaFixture) {
     run,
     workspace,
     hotfix: async (line: string) => lockstep(["hotfix", ...line.split(" ")], workspace),
-    running: async (each: string) => run(`get deploy/${each} -o ${IMAGE_AND_REVISION}`),
+    running: async (workload: string) => run(`get deploy/${workload} -o ${IMAGE_AND_REVISION}`),
     untilPullRequestNumber: async () =>
       (
         await stack.until(
@@ -167,6 +170,7 @@ describeReal("hot-fixes with Gitea and kubectl", () => {
       "closed",
     ]);
 
+    // `rollout undo` copies annotations from the old ReplicaSet, which must not start a hot-fix.
     await run(`annotate rs -l app=api --overwrite ${HOTFIX_ANNOTATION}=3h`);
     await run("rollout undo deploy/api");
     await eventually("the undo is reverted", async () => (await running("api")) === "api:2#6");

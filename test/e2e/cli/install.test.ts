@@ -53,7 +53,7 @@ async function apply(items) {
   expect(await kubectl(["apply", "-f", "-"], { input })).toMatchObject({ code: 0 });
 }
 
-// The tests are the steps of one installation.
+// The tests are the steps of one installation, so each continues from the previous one.
 describeReal("init, check and install", () => {
   let workspace;
   let gitServer;
@@ -180,6 +180,7 @@ describeReal("init, check and install", () => {
     );
     expect(stdout + stderr).not.toContain(TOKEN);
     const writes = await auditSince(mark, { user: workspace.user.name, isWrite: true });
+    // Access reviews are POST requests, but they change nothing.
     expect(writes.filter(({ group }) => group !== "authorization.k8s.io")).toEqual([]);
 
     expect(await kubectl(["apply", "-f", "-"], { input: stdout })).toMatchObject({
@@ -206,9 +207,9 @@ describeReal("init, check and install", () => {
     const mark = await auditMark();
     const agent = startLockstep(pod.args, pod);
     await waitUntilInSyncAt(expect.any(String));
-    for (const each of [secret("db", {}), INGRESS, AUTOSCALER, ROLE, BINDING]) {
-      expect(await admin().get(addressIn(workspace.namespace, each))).toMatchObject({
-        kind: each.kind,
+    for (const manifest of [secret("db", {}), INGRESS, AUTOSCALER, ROLE, BINDING]) {
+      expect(await admin().get(addressIn(workspace.namespace, manifest))).toMatchObject({
+        kind: manifest.kind,
       });
     }
     const [ingressFile] = Object.keys(manifestFiles(INGRESS));
@@ -226,7 +227,8 @@ describeReal("init, check and install", () => {
     await waitUntilInSyncAt(await workspace.commit(manifestFiles(NEW_WEB)));
     await waitUntilInSyncAt(await workspace.commit(manifestFiles(WEB)));
     const { stacks } = await (await fetch(`${workspace.pageUrl}/status.json`)).json();
-    // `lints` lists the warnings, and `where` is the subject of each.
+    // `lints` lists the warnings, and `where` is the subject of each. The generated roles cannot
+    // list across namespaces, which the agent warns about.
     expect(stacks[0].lints.map(({ where }) => where)).toContain("permissions");
     expect(await lockstep(["check"], pod)).toMatchObject({ code: 0 });
     agent.signal("SIGTERM");
@@ -245,6 +247,7 @@ describeReal("init, check and install", () => {
     "`check` lists exactly the RBAC rules that were removed (every second rule, from index %i)",
     async (parity) => {
       const roles = installedObjects.filter(({ rules }) => rules !== undefined);
+      /** Returns the rules that the test removes (`isRemoved`), or else those that it keeps. */
       function selectRules(role, isRemoved) {
         return role.rules.filter((_, index) => (index % 2 === parity) === isRemoved);
       }
@@ -281,7 +284,7 @@ describeReal("init, check and install", () => {
     await apply(roles);
   });
 
-  test("a tenant's permissions are checked by check, but never granted by install", async () => {
+  test("`check` verifies the permissions of a stack's own service account, but `install` never grants them", async () => {
     await editConfig({ serviceAccount: "default" }, "tenant.yaml");
     const { items } = JSON.parse((await run("install --config tenant.yaml -o json")).stdout);
     expect(

@@ -65,7 +65,7 @@ describeReal("files of a repository", () => {
     return join(workspace.folder, "clone");
   }
 
-  test("a manifest that moves behind a symlink is kept; once replaced by Jsonnet, it is pruned only when .lockstepignore lists that file", async () => {
+  test("an object whose manifest moves behind a symlink is kept; if a Jsonnet file replaces the manifest, the object is pruned only once .lockstepignore lists the Jsonnet file", async () => {
     await workspace.commit({ "prod/a.yaml": A, "prod/common/b.yaml": B });
     expect(await run("sync")).toMatchObject({ code: 0 });
     await workspace.commit({ "prod/common": { symlink: "../common" }, "common/b.yaml": B });
@@ -100,6 +100,7 @@ describeReal("files of a repository", () => {
     });
     const folder = await clone();
     await mkdir(join(folder, "prod/sub"));
+    // Mode 160000 marks a submodule.
     await git(folder, [
       "update-index",
       "--add",
@@ -145,6 +146,7 @@ describeReal("files of a repository", () => {
     const agent = startLockstep(["run"], { folder: workspace.folder });
     await eventually("a is applied", async () => (await liveConfigMapNames()).includes("a"));
     const { kubeconfig } = workspace.user;
+    // The new context points at a server that is not the cluster: the agent's own probes port.
     const switchedKubeconfig = (await readFile(kubeconfig, "utf8"))
       .replace('"current-context":"test"', '"current-context":"other"')
       .replace('"contexts":[', '$&{"name":"other","context":{"cluster":"other"}},')

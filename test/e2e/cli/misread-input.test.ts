@@ -8,7 +8,7 @@ import { pathWith } from "../../support/real/programs.ts";
 import { IS_SOAK } from "../../support/runner/soak.ts";
 
 const CHART = "{apiVersion: v2, name: shop, version: 1.0.0}";
-const POINTER = `version https://git-lfs.github.com/spec/v1\noid sha256:${"7".repeat(64)}\nsize 524288\n`;
+const LFS_POINTER = `version https://git-lfs.github.com/spec/v1\noid sha256:${"7".repeat(64)}\nsize 524288\n`;
 
 describeReal("input that could be misread", () => {
   let workspace: Workspace;
@@ -62,7 +62,7 @@ describeReal("input that could be misread", () => {
       "image/logo.png",
     ];
     await workspace.commit({
-      ...Object.fromEntries([...pointers, "unused/logo.png"].map((path) => [path, POINTER])),
+      ...Object.fromEntries([...pointers, "unused/logo.png"].map((path) => [path, LFS_POINTER])),
       ...Object.fromEntries(
         ["values", "files", "archive", "image", "unused"].map((name) => [
           `${name}/Chart.yaml`,

@@ -65,6 +65,7 @@ describeReal("Monitoring", () => {
     await eventually("the rollout is announced", () => webhookReceiver.requests.length > 0);
 
     const target = addressIn(workspace.namespace, SKY);
+    // The agent reverts two edits. The third exceeds `fights.budget`, so it counts as a fight.
     for (const colour of ["red", "green", "grey"]) {
       await eventually(
         "the colour is reverted to blue",
@@ -76,8 +77,8 @@ describeReal("Monitoring", () => {
         { fieldManager: "other-manager" },
       );
     }
-    for (const each of await dashboardQueries()) {
-      await eventually(each, async () => (await query(each)).length > 0);
+    for (const expression of await dashboardQueries()) {
+      await eventually(expression, async () => (await query(expression)).length > 0);
     }
     const commit = await commitFiles(folder, { files: BROKEN_FILES });
     async function isFiring(name: string): Promise<boolean> {
@@ -90,6 +91,7 @@ describeReal("Monitoring", () => {
       true,
       false,
     ]);
+    // The Git server drops every connection.
     server.intercept = (request) => request.socket.destroy().destroyed;
     await eventually("the Git alert fires", async () => isFiring("LockstepFetchFailing"));
 

@@ -19,7 +19,7 @@ import { startReceiver } from "../../support/network/webhook-receiver.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-const GUIDE = join(import.meta.dirname, "../../../docs/install.md");
+const INSTALL_GUIDE = join(import.meta.dirname, "../../../docs/install.md");
 
 /** Applies the ConfigMap of an installation, as `install` and the chart render it. */
 async function install(namespace: string, name: string, config): Promise<void> {
@@ -41,6 +41,7 @@ describeReal("on call with only a kubeconfig", () => {
   let workspace;
   let agent;
   let user;
+  /** The folder of the person on call. It has a kubeconfig, but no Lockstep configuration. */
   let laptop = "";
   let config;
 
@@ -73,7 +74,7 @@ describeReal("on call with only a kubeconfig", () => {
 
     user = await reserveUser({ isAdmin: false });
     const [, role = ""] =
-      /```yaml\n(# on-call\.yaml[^`]*)```/.exec(await readFile(GUIDE, "utf8")) ?? [];
+      /```yaml\n(# on-call\.yaml[^`]*)```/.exec(await readFile(INSTALL_GUIDE, "utf8")) ?? [];
     const input = role.replaceAll("lockstep-system", agentNamespace);
     await runKubectl(["apply", "-f", "-"], input);
     for (const commandLine of [
@@ -150,10 +151,10 @@ describeReal("on call with only a kubeconfig", () => {
 
     expect(untouchedServer.requests).toEqual([]);
     const requests = await auditSince(mark, { user: user.name });
-    const others = requests.filter(
+    const unexpectedRequests = requests.filter(
       ({ resource }) => !["", "configmaps", "leases"].includes(resource),
     );
-    expect(others.map(summarizeEntry)).toEqual([]);
+    expect(unexpectedRequests.map(summarizeEntry)).toEqual([]);
     const writes = await auditSince(mark, { user: user.name, isWrite: true });
     expect(new Set(writes.map(({ name }) => name))).toEqual(
       new Set(["lockstep-db", "lockstep-shop"]),
@@ -162,17 +163,17 @@ describeReal("on call with only a kubeconfig", () => {
 
   test("with several installed agents the user must choose one, and a missing --config file is an error rather than a fallback", async () => {
     const { agentNamespace, user: administrator } = workspace;
-    const other = await freshNamespace();
-    await install(other, "other", config);
+    const otherNamespace = await freshNamespace();
+    await install(otherNamespace, "other", config);
     const results = await Promise.all([
       run("status", administrator.kubeconfig),
-      run(`status --agent ${other}`, administrator.kubeconfig),
-      run(`status --agent ${other}`),
+      run(`status --agent ${otherNamespace}`, administrator.kubeconfig),
+      run(`status --agent ${otherNamespace}`),
       run(`status --agent ${agentNamespace}/lockstep -o json`, administrator.kubeconfig),
       run("status --config agent.config.yaml"),
     ]);
     expect(results).toMatchObject([
-      { code: 2, stderr: expect.stringContaining(`--agent ${other}/other (shop)`) },
+      { code: 2, stderr: expect.stringContaining(`--agent ${otherNamespace}/other (shop)`) },
       { code: 2, stderr: expect.stringContaining(`has agent.namespace ${agentNamespace}, but`) },
       { code: 2, stderr: expect.stringContaining("you may not list its ConfigMaps") },
       { stdout: expect.stringContaining('"name": "db"') },

@@ -44,11 +44,11 @@ function documentOf(stdout: string): JsonObject {
   return isJsonObject(document) ? document : {};
 }
 
-/** The planned action for each object and orphan, sorted. */
+/** The planned writes as `<action> <name>`, sorted. */
 function actionsIn({ stdout }: LockstepResult): readonly string[] {
   const [stack] = listAt(documentOf(stdout), "stacks");
   const objects = listAt(stack, "objects").map((each) => [each, textAt(each, "action")] as const);
-  // An orphan that waits for a rollout is still pruned in the same sync.
+  // Every orphan counts as a prune: one that waits for a rollout is still pruned in the same sync.
   const orphans = listAt(stack, "orphans").map((each) => [each, "prune"] as const);
   return [...objects, ...orphans]
     .map(([each, action]) => `${action} ${textAt(each, "id")?.split("/").at(-1)}`)
@@ -123,8 +123,8 @@ describeReal("a plan of unmerged changes", () => {
       3,
       expect.stringContaining("branch nowhere not found; existing branches: main, topic"),
     ]);
-    const folder = await run("plan", "--path", "nowhere");
-    expect([folder.code, folder.stdout]).toEqual([
+    const missingFolderPlan = await run("plan", "--path", "nowhere");
+    expect([missingFolderPlan.code, missingFolderPlan.stdout]).toEqual([
       2,
       expect.stringContaining("there is no such folder"),
     ]);

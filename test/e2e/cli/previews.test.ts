@@ -12,6 +12,7 @@ import { manifestText } from "../../support/manifests/manifest-text.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 import { runTool } from "../../support/stack/render-stack.ts";
 
+/** A Deployment as text. It waits until the Deployment named `after` runs at least its version. */
 function app(
   name: string,
   version: string,
@@ -32,12 +33,14 @@ function secret(name: string, stringData: JsonObject): JsonObject {
   return { apiVersion: "v1", kind: "Secret", metadata: { name }, stringData };
 }
 
+/** The file of the ConfigMap `colours`, with these values for its keys `a` and `c`. */
 function colours(a: string, c: string) {
   return {
     "shop/colours.yaml": manifestText(configMapManifest("colours", { a, b: "red", c })),
   };
 }
 
+/** A chart template with a Secret that holds a random value, and a ConfigMap with this data. */
 function chart(data: string): string {
   return [
     '{{ $generated := printf "hidden%s" (randAlpha 16) }}',
@@ -58,6 +61,7 @@ describeReal("Previews on Gitea", () => {
   test.concurrent("a pull request keeps one up-to-date comment and status through new commits, base changes and an agent restart", async (context) => {
     const { expect } = context;
     const shop = await openShop(context);
+    // Removing these ConfigMaps would exceed the prune limit.
     const spareConfigMaps = Array.from({ length: 30 }, (_, index) =>
       configMapManifest(`spare-${index}`, {}),
     );
@@ -93,6 +97,7 @@ describeReal("Previews on Gitea", () => {
       "shop/cycle.yaml": `${app("hen", "1.0.0", "egg")}---\n${app("egg", "1.0.0", "hen")}`,
       "shop/spare.yaml": "# none\n",
     });
+    // The first `####` section of the comment lists what would fail.
     const failures = (await shop.previewOf(brokenPull)).split("####")[1];
     for (const cause of [/web`.*2\.0\.0/, /immutable/, /cycle/, /prune limit/]) {
       expect.soft(failures).toMatch(cause);
@@ -131,6 +136,7 @@ describeReal("Previews on Gitea", () => {
       { ...lastPull, head: await shop.commit("last", { "shop/bad.yaml": "# none\n" }) },
       "no changes",
     );
+    // Since the restart, only the two commits of the last pull request were rendered.
     expect(shop.countRenders()).toBe(2);
     expect(await fixture().commentsOf(shop.repository, bumpPull.number)).toEqual([updatedComment]);
     expect(await fixture().statusesOf(shop.repository, head)).toEqual([
@@ -217,6 +223,7 @@ describeReal("Previews on Gitea", () => {
     );
     // Every secret value starts with "hidden", which is `aGlkZGVu` in base64.
     expect(published).not.toMatch(/hidden|aGlkZGVu|untouched|Would fail/);
+    // The ConfigMap `chart` holds the generated value without that six-letter prefix.
     expect(published).not.toContain(atob(generatedSecret.data.a).slice(6));
     expect(text).toContain("-   web:1.0.0\n+   web:1.1.0\n");
     expect(text).toMatch(/login`\n\n```diff\n {2}\w+\.a:\n- {3}\(secret\)\n\+ {3}\(secret\)/);

@@ -54,6 +54,7 @@ describeReal("Promotion through Gitea", () => {
         },
         wait: async (commit: string, timeout = "120s") =>
           lockstep(["wait", "--commit", commit, "--timeout", timeout], options),
+        /** Waits until the promotion of the commit has this state, and returns its status. */
         promotion: async (commit: string, state: string) =>
           eventually(
             `the promotion is ${state}`,
@@ -147,7 +148,8 @@ describeReal("Promotion through Gitea", () => {
     });
     staging.start();
     await staging.promotion(stalled, "held");
-    // On a busy machine, `lockstep wait` may time out before it has read the repository, so it is retried.
+    // On a busy machine, `lockstep wait` may time out before it has read the repository, so it is
+    // retried.
     const waitResults = await eventually(
       "both waits have read the repository",
       async () => {
@@ -177,7 +179,7 @@ describeReal("Promotion through Gitea", () => {
   test.concurrent("a commit made directly on the production branch is kept, and promotion resumes once it is merged back into main", async (context) => {
     const { repository, giteaAdmin, openCluster, commitVersion } = await openRepository(context);
     const { expect } = context;
-    const hotfix = await giteaAdmin.commitFiles(repository, {
+    const directCommit = await giteaAdmin.commitFiles(repository, {
       branch: "production",
       files: { "fix.md": "fix" },
     });
@@ -187,7 +189,7 @@ describeReal("Promotion through Gitea", () => {
     expect((await staging.promotion(commit, "failed")).reason).toContain(
       "cannot fast-forward production",
     );
-    expect(await giteaAdmin.tipOf(repository, "production")).toBe(hotfix);
+    expect(await giteaAdmin.tipOf(repository, "production")).toBe(directCommit);
 
     // The agent is restarted because it would wait a minute before it retries. The promoter's unit
     // tests cover the retry with a fake clock.
@@ -222,6 +224,7 @@ describeReal("Promotion through Gitea", () => {
     const healthy = await commitVersion("main", "1.1.0");
     await staging.promotion(healthy, "proposed");
     await staging.promotion(await commitVersion("main", "1.2.0", NEVER_READY), "held");
+    // Gives the agent time to update the pull request, which it must not do.
     await delay(1_500);
     expect(listAt(await giteaAdmin.request("GET", `/repos/${repository}/pulls`))).toMatchObject([
       {

@@ -17,6 +17,7 @@ const ELASTIC_API_PATHS = [
   "/apis/apm.k8s.elastic.co/v1/apmservers",
 ];
 const REPORT_BRANCH = "lockstep/demo/example";
+/** The drift report as `<branch>:<path>`, without the file extension. */
 const REPORT = `${REPORT_BRANCH}:drift-reports/demo/example`;
 
 /** The subjects of the report branch's commits, oldest first. */
@@ -27,7 +28,7 @@ async function reportSubjectsOf({ repository }: QuickStart): Promise<readonly st
   return subjects.trim().split("\n");
 }
 
-async function imageOf({ cluster }: QuickStart): Promise<string> {
+async function imageOfWeb({ cluster }: QuickStart): Promise<string> {
   const web = await cluster.get(WEB);
   return textAt(web, "spec", "template", "spec", "containers", 0, "image") ?? "";
 }
@@ -74,7 +75,7 @@ test("the first start serves the page and syncs; a kubectl edit is reverted and 
   const page = await request(quickStart.pageUrl);
   expect(page.statusCode).toBe(200);
   expect(await page.body.text()).toContain("in sync");
-  const before = await imageOf(quickStart);
+  const before = await imageOfWeb(quickStart);
 
   const edited = await kubectl(["edit", "-n", "shop", "deployment/web"], {
     kubeconfig: quickStart.kubeconfig,
@@ -82,7 +83,7 @@ test("the first start serves the page and syncs; a kubectl edit is reverted and 
   });
 
   expect(edited).toMatchObject({ code: 0, stdout: "deployment.apps/web edited\n" });
-  await eventually("the edit is reverted", async () => (await imageOf(quickStart)) === before);
+  await eventually("the edit is reverted", async () => (await imageOfWeb(quickStart)) === before);
   await eventually("the report has the edit", async () => {
     const report = await git(quickStart.repository, ["show", `${REPORT}.md`]);
     return report.includes("kubectl-edit") && report.includes("6.6.6");

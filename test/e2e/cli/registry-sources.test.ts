@@ -16,8 +16,8 @@ describeReal("a private registry", () => {
     const workspace = await openWorkspace();
     onTestFinished(async () => workspace.close());
     const { namespace, folder } = workspace;
-    const ref = { name: "login", namespace };
-    const refs = { secretRef: ref, certSecretRef: ref };
+    const loginSecret = { name: "login", namespace };
+    const secretRefs = { secretRef: loginSecret, certSecretRef: loginSecret };
     const repository = `oci://${registry.host}/team`;
     await workspace.configure({
       source: { path: "prod", allowHosts: [registry.host] },
@@ -27,13 +27,13 @@ describeReal("a private registry", () => {
       "prod/app.yaml": stackDocument("app", {
         source: {
           path: "app",
-          artifact: { url: `${repository}/manifests`, semver: "1.x", ...refs },
+          artifact: { url: `${repository}/manifests`, semver: "1.x", ...secretRefs },
         },
         children: { from: ["lockstep"] },
       }),
     });
     const db = stackDocument("db", {
-      helm: { chart: { repository, name: "db", version: "1.x", ...refs }, versionSuffix: "digest" },
+      helm: { chart: { repository, name: "db", version: "1.x", ...secretRefs }, versionSuffix: "digest" },
     });
     async function publish(version: string): Promise<string> {
       const settings = configMap("settings", `\${COLOUR}-${version}`);
@@ -52,7 +52,7 @@ describeReal("a private registry", () => {
     await publish("1.0.0");
     expect((await sync()).output).toContain("(source.artifact.certSecretRef) does not exist");
     const stringData = { ...LOGIN, "ca.crt": await readFile(registry.caFile, "utf8") };
-    await admin().create({ apiVersion: "v1", kind: "Secret", metadata: ref, stringData });
+    await admin().create({ apiVersion: "v1", kind: "Secret", metadata: loginSecret, stringData });
     expect(await sync()).toMatchObject({ code: 0 });
     expect(await admin().get({ ...target, name: "db-db" })).toMatchObject({
       data: { value: "hello" },

@@ -46,10 +46,10 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
       if (!resources.includes(resource)) return [rule];
       const verbs = listAt(rule, "verbs").filter((each) => each !== verb);
       const apiGroups = listAt(rule, "apiGroups");
-      const others = resources.filter((each) => each !== resource);
+      const otherResources = resources.filter((each) => each !== resource);
       return [
         { apiGroups, resources: [resource], verbs },
-        { apiGroups, resources: others, verbs: listAt(rule, "verbs") },
+        { apiGroups, resources: otherResources, verbs: listAt(rule, "verbs") },
       ];
     });
     await admin().patch(target, { merge: { rules } });

@@ -25,8 +25,8 @@ const WEB = deployment("web", { metadata: { annotations: { team: "red" } } });
 const SKY = configMapManifest("sky", { colour: "blue", only: "here" });
 
 /**
- * The manifest as a file, with `mode: "off"`. Without the quotes, YAML 1.1 would read `off` as
- * false.
+ * The manifest as a file, annotated with `lockstep.dev/mode: "off"`. It is written as YAML 1.1 to
+ * get the quotes, without which `off` would be read as false.
  */
 function fileWithModeOff(manifest: JsonObject): Files {
   const off = withMetadata(manifest, { annotations: { "lockstep.dev/mode": "off" } });
@@ -80,7 +80,7 @@ describeReal("lockstep release", () => {
     expect((await run("sync")).code).toBe(0);
     await kubectl(["-n", workspace.namespace, "annotate", "deployment/web", "seen=here"]);
     const before = await live(WEB);
-    const pods = await workloadUids();
+    const uidsBefore = await workloadUids();
     const mark = await auditMark();
 
     const releaseResult = await run("release", idIn(workspace.namespace, WEB));
@@ -102,7 +102,7 @@ describeReal("lockstep release", () => {
     await workspace.commit({ "deployment-web.yaml": null });
     expect((await run("sync")).code).toBe(0);
     expect(lockstepMetadataKeys(await live(WEB))).toEqual([]);
-    expect(await workloadUids()).toEqual(pods);
+    expect(await workloadUids()).toEqual(uidsBefore);
 
     await workspace.commit(manifestFiles(deployment("web")));
     const secondSync = await run("sync");
@@ -113,7 +113,7 @@ describeReal("lockstep release", () => {
     expect(textAt(managedAgain, "metadata", "annotations", "team")).toBeUndefined();
     expect(entriesOf(managedAgain)).toContain("lockstep Apply");
     expect(entriesOf(managedAgain).filter((each) => each.includes("released"))).toEqual([]);
-    expect(await workloadUids()).toEqual(pods);
+    expect(await workloadUids()).toEqual(uidsBefore);
   });
 
   test("after releasing an object that only Lockstep owned, managedFields still records later managers, and their applies do not conflict", async () => {
@@ -128,12 +128,12 @@ describeReal("lockstep release", () => {
       { fieldManager: "person" },
     );
     expect(entriesOf(await live(SKY))).toContain("person Update");
-    const other = {
+    const otherToolManifest = {
       ...SKY,
       metadata: { name: "sky", namespace: workspace.namespace },
       data: { colour: "grey" },
     };
-    const applied = await admin().apply(other, { fieldManager: "other-tool" });
+    const applied = await admin().apply(otherToolManifest, { fieldManager: "other-tool" });
     expect(applied["data"]).toEqual({ colour: "grey", only: "here", cloud: "white" });
 
     await workspace.commit(manifestFiles(configMapManifest("sky", { colour: "blue" })));
@@ -144,12 +144,12 @@ describeReal("lockstep release", () => {
   test("releases a stack that is no longer configured; a dry run writes nothing, and adding the stack again restarts no pod", async () => {
     await workspace.commit(manifestFiles(SKY, WEB));
     await run("sync");
-    const pods = await eventually("the ReplicaSet and its pod exist", async () => {
+    const uidsBefore = await eventually("the ReplicaSet and its pod exist", async () => {
       const found = await workloadUids();
       return found.length === 2 ? found : undefined;
     });
-    const other = { name: "other", source: { url: "repository.git", path: "none" } };
-    await workspace.configure({ stack: other });
+    const otherStack = { name: "other", source: { url: "repository.git", path: "none" } };
+    await workspace.configure({ stack: otherStack });
     const mark = await auditMark();
     const dryRun = await run("release", "shop", "--dry-run", "--output", "json");
     expect(dryRun.code).toBe(0);
@@ -184,7 +184,7 @@ describeReal("lockstep release", () => {
     await workspace.configure();
     expect((await run("sync")).code).toBe(0);
     expect(lockstepMetadataKeys(await live(WEB))).toHaveLength(3);
-    expect(await workloadUids()).toEqual(pods);
+    expect(await workloadUids()).toEqual(uidsBefore);
   });
 
   test("waits until a running agent stops managing the object, which then stays released", async () => {

@@ -60,7 +60,7 @@ describeReal("A configuration that changes while the agent runs", () => {
     onTestFinished(async () => ownWorkspace.close());
     const { namespace, probesUrl } = ownWorkspace;
     const [kept, moved] = [JSON.stringify(configMapManifest("kept", {})), JSON.stringify(COLOURS)];
-    async function readMoved(): Promise<readonly (string | undefined)[]> {
+    async function readUidAndStack(): Promise<readonly (string | undefined)[]> {
       const live = (await admin().find(addressIn(namespace, COLOURS))) ?? {};
       return [textAt(live, "metadata", "uid"), labelOf(live, "lockstep.dev/stack")];
     }
@@ -68,15 +68,15 @@ describeReal("A configuration that changes while the agent runs", () => {
     await ownWorkspace.configure({ source });
     await ownWorkspace.commit({ "shop/kept.yaml": kept, "shop/moved.yaml": moved });
     const agent = startLockstep(["run"], { folder: ownWorkspace.folder });
-    await eventually("the object is applied", async () => (await readMoved())[1] === "shop");
-    const [uid] = await readMoved();
+    await eventually("the object is applied", async () => (await readUidAndStack())[1] === "shop");
+    const [uid] = await readUidAndStack();
 
-    // The agent sees a commit at once, but only polls the configuration file. So it may see the object leave
-    // `shop` before it knows the new stack.
+    // The agent sees a commit at once, but only polls the configuration file. So it may see the
+    // object leave `shop` before it knows the new stack, and must still not prune the object.
     const paint = { name: "paint", namespace, source: { url: "repository.git", path: "paint" } };
     await ownWorkspace.configure({ source, extraStacks: [paint] });
     await ownWorkspace.commit({ "shop/moved.yaml": null, "paint/moved.yaml": moved });
-    await eventually("the object has moved", async () => (await readMoved())[1] === "paint");
+    await eventually("the object has moved", async () => (await readUidAndStack())[1] === "paint");
     await eventually("the new stack has metrics", async () =>
       (await read(`${probesUrl}/metrics`)).includes('lockstep_passes_total{stack="paint"'),
     );
@@ -87,7 +87,8 @@ describeReal("A configuration that changes while the agent runs", () => {
       async () => !(await read(`${probesUrl}/metrics`)).includes('stack="paint"'),
     );
     expect(await read(`${ownWorkspace.pageUrl}/status.json`)).not.toMatch(/"name": ?"paint"/);
-    expect(await readMoved()).toEqual([uid, "paint"]);
+    expect(await readUidAndStack()).toEqual([uid, "paint"]);
+    // Each of the three startup messages was logged once, so nothing has restarted.
     expect(agent.output().match(/status page at|using the API server|folder shop/g)).toHaveLength(
       3,
     );

@@ -31,6 +31,7 @@ const STACK_COUNT = suiteSize({ sample: 6, soak: 30 });
 
 type Values = Record<string, string>;
 
+/** One ConfigMap per entry, with the key as its name and the value as `data.value`. */
 function manifests(values: Values): string {
   return Object.entries(values)
     .map(([name, value]) => JSON.stringify(configMapManifest(name, { value })))
@@ -62,13 +63,13 @@ function writesWithoutLease(writes: readonly AuditEntry[]): readonly string[] {
     if (entry.resource === "leases") {
       holders.set(stack, textAt(entry.body, "spec", "holderIdentity") === "" ? "" : entry.user);
     }
-    const isForeign = entry.resource === "configmaps" && holders.get(stack) !== entry.user;
-    return isForeign ? [`${entry.user} ${summarizeEntry(entry)}`] : [];
+    const lacksLease = entry.resource === "configmaps" && holders.get(stack) !== entry.user;
+    return lacksLease ? [`${entry.user} ${summarizeEntry(entry)}`] : [];
   });
 }
 
-// Not concurrent: if a replica is starved of CPU and misses a Lease hand-over, the others stop
-// handing over Leases for five minutes.
+// This test is not concurrent, because if a replica is starved of CPU and misses a Lease hand-over,
+// the others stop handing over Leases for five minutes.
 test(
   "three replicas share the stacks, and only a stack's leader writes it, even when replicas get SIGKILL and SIGSTOP",
   LONG_TEST,
@@ -95,6 +96,7 @@ test(
     const killed = await replicas.start(stacks);
     await untilEqual(replicas.values, first);
     const [paused, survivor] = [await replicas.start(stacks), await replicas.start(stacks)];
+    // `leaseCounts` has one number per replica that holds Leases.
     await untilEqual(replicas.leaseCounts, [STACK_COUNT / 3, STACK_COUNT / 3, STACK_COUNT / 3]);
 
     const second = await commit("2", ["x", "y"]);
@@ -168,6 +170,7 @@ test
       const mark = await auditMark();
       standby.signal("SIGCONT");
       const filter = { user: standby.user, isWrite: true };
+      // Two Lease writes show that the standby has acquired the Lease and renewed it.
       await untilEqual(
         async () => (await auditSince(mark, { ...filter, resource: "leases" })).length > 1,
         true,
@@ -261,6 +264,7 @@ test.concurrent(
     const agent = await start();
     await untilEqual(async () => syncedRevision(agent), first);
 
+    // `choose` picks the fault to inject into a request, and `injected` lists the faults so far.
     proxy.choose = ({ method, url }) =>
       method === "PATCH" && url?.includes("/configmaps/x?") ? "hang" : undefined;
     await replicas.edit("x");
@@ -338,7 +342,7 @@ test
       };
       const mark = await auditMark();
       let agent: Replica | undefined;
-      // Each letter is the name of a ConfigMap, so each later round adds one and removes one.
+      // Each letter is the name of a ConfigMap. Each later round adds one and removes one.
       for (const [round, names] of ["abcdefgh", "bcdefghi", "cdefghij"].entries()) {
         const values = Object.fromEntries(names.split("").map((name) => [name, String(round)]));
         const commit = await replicas.commit({ "all.yaml": manifests(values) });

@@ -24,33 +24,35 @@ import { suiteSize } from "../../support/runner/soak.ts";
 // The Secret `managed` is in Git, and `external` is not.
 const WEB = secretConsumer("web", "external", "managed");
 const API = secretConsumer("api", "external");
+/** The agent's Secret with the HMAC keys that it uses for the digests of Secret contents. */
 const DIGEST_KEYS_SECRET = "lockstep-digest-keys";
 
 /** Generates random secret values, and finds them in outputs. */
 class CanarySecrets {
-  readonly #texts = new Map<string, string>();
+  readonly #valuesByName = new Map<string, string>();
   /** The complete `data` of each Secret. */
   readonly secretData: JsonObject[] = [];
 
   randomValue(name: string): string {
     const value = randomBytes(18).toString("hex");
-    this.#texts.set(name, value);
+    this.#valuesByName.set(name, value);
     return value;
   }
 
-  /** A Secret with one random value, labelled so that the agent watches it. */
-  secret(name: string, label: string): JsonObject {
-    const value = secret(name, {
-      password: this.randomValue(label),
-      [`key of ${label}`.replaceAll(" ", "-")]: "x",
+  /** A Secret that the agent watches, with one random value that leak reports call `valueName`. */
+  secret(name: string, valueName: string): JsonObject {
+    const manifest = secret(name, {
+      password: this.randomValue(valueName),
+      [`key of ${valueName}`.replaceAll(" ", "-")]: "x",
     });
-    this.secretData.push(objectAt(value, "data") ?? {});
-    return value;
+    this.secretData.push(objectAt(manifest, "data") ?? {});
+    return manifest;
   }
 
   leaksIn(outputs: Readonly<Record<string, string>>): readonly string[] {
+    // Needles are the strings to search for: encodings of the values, and their unkeyed digests.
     const needles = [
-      ...[...this.#texts].flatMap(([name, text]) => needlesOf(name, text)),
+      ...[...this.#valuesByName].flatMap(([name, text]) => needlesOf(name, text)),
       ...this.secretData.flatMap((data, index) => [
         ...digestNeedles(`JSON of data ${index}`, JSON.stringify(data)),
         ...digestNeedles(`canonical data ${index}`, canonicalText(data)),
@@ -78,9 +80,9 @@ describeReal("Secrets that restart workloads", () => {
     await until(workspace, ({ inSync }) => inSync === true);
 
     // Covers a changed Secret, drift, rejected Secrets and a new digest key.
-    for (const label of ["second", "third"]) {
-      await applySecret(workspace, canaries.secret("external", label));
-      await untilRestarted(workspace, label === "second" ? 1 : 2);
+    for (const valueName of ["second", "third"]) {
+      await applySecret(workspace, canaries.secret("external", valueName));
+      await untilRestarted(workspace, valueName === "second" ? 1 : 2);
     }
     await editManagedSecret(workspace, {
       password: base64(canaries.randomValue("drifted")),
@@ -136,10 +138,10 @@ describeReal("Secrets that restart workloads", () => {
     const keys = objectAt(await admin().get(keysSecret), "data") ?? {};
     expect(Object.keys(keys)).toEqual(["k1", "k2"]);
     const keyNeedles = Object.entries(keys).flatMap(([name, value]) => {
-      const bytes = typeof value === "string" ? value : "";
-      const hex = Buffer.from(bytes, "base64").toString("hex");
+      const encodedKey = typeof value === "string" ? value : "";
+      const hex = Buffer.from(encodedKey, "base64").toString("hex");
       return [
-        ...needlesOf(name, bytes),
+        ...needlesOf(name, encodedKey),
         ...needlesOf(`${name} in hex`, hex),
         ...digestNeedles(name, hex),
       ];
@@ -237,8 +239,8 @@ async function list(apiVersion: string, kind: string, namespace: string): Promis
 async function readClusterAndReports(workspace: Workspace): Promise<Record<string, string>> {
   const { agentNamespace, namespace, repository } = workspace;
   const events = await Promise.all(
-    [namespace, agentNamespace, "default"].map(async (where) =>
-      list("events.k8s.io/v1", "Event", where),
+    [namespace, agentNamespace, "default"].map(async (eventNamespace) =>
+      list("events.k8s.io/v1", "Event", eventNamespace),
     ),
   );
   return {

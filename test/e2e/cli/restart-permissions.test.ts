@@ -136,15 +136,16 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
   });
 
   test("with access to the digest keys only, ConfigMaps restart their consumers, and Secrets get a warning", async () => {
+    // The digest keys are a Secret in the agent's namespace, which the Role `own` still covers.
     await admin().delete(roleIn(workspace, "sources"));
-    const map = deployment("map", { pod: podWithEnv({ configMapRef: { name: "map" } }) });
-    await workspace.commit(manifestFiles(WEB, map, watchedConfigMap("one")));
+    const mapConsumer = deployment("map", { pod: podWithEnv({ configMapRef: { name: "map" } }) });
+    await workspace.commit(manifestFiles(WEB, mapConsumer, watchedConfigMap("one")));
     expect((await run("sync")).code).toBe(0);
-    await workspace.commit(manifestFiles(WEB, map, watchedConfigMap("two")));
+    await workspace.commit(manifestFiles(WEB, mapConsumer, watchedConfigMap("two")));
     await changePassword("two");
     const synced = await run("sync", "--output", "json");
     expect(synced.code).toBe(0);
-    expect([await revisionOf(map), await revisionOf(WEB)]).toEqual(["2", "1"]);
+    expect([await revisionOf(mapConsumer), await revisionOf(WEB)]).toEqual(["2", "1"]);
     const [lint, ...otherLints] = lintsIn(synced);
     expect([textAt(lint, "what"), otherLints]).toEqual([
       expect.stringMatching(/^changes to Secrets in namespace \S+ do not restart pods: /),

@@ -57,7 +57,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
     await admin().patch(target, { merge: { data } }, { fieldManager: "person" });
   }
 
-  async function status(): Promise<string> {
+  async function storedStatusJson(): Promise<string> {
     const stateConfigMap = {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -69,12 +69,12 @@ describeReal("a change of the restart settings while restarts are due", () => {
 
   async function untilInSync(): Promise<void> {
     await eventually("the stack is in sync", async () =>
-      (await status()).includes('"inSync":true'),
+      (await storedStatusJson()).includes('"inSync":true'),
     );
   }
 
   async function untilRestartDue(): Promise<void> {
-    await eventually("a restart is due", async () => (await status()).includes("RestartDue"));
+    await eventually("a restart is due", async () => (await storedStatusJson()).includes("RestartDue"));
   }
 
   /**
@@ -110,10 +110,10 @@ describeReal("a change of the restart settings while restarts are due", () => {
     const { namespace } = workspace;
     const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
     for (const pod of pods) {
-      const others = listAt(pod, "status", "conditions").filter(
+      const otherConditions = listAt(pod, "status", "conditions").filter(
         (each) => textAt(each, "type") !== "Ready",
       );
-      const conditions = [...others, { type: "Ready", status: "True" }];
+      const conditions = [...otherConditions, { type: "Ready", status: "True" }];
       await admin().patch(
         { apiVersion: "v1", kind: "Pod", namespace, name: nameOf(pod) },
         { merge: { status: { conditions } } },
@@ -123,7 +123,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
     expect(pods).toHaveLength(2);
   }
 
-  test("shortening the window starts a pending restart", async () => {
+  test("shortening secrets.window starts a pending restart", async () => {
     await startAgent({ window: "1h" }, secret("db", { a: "one" }), secretConsumer("web"));
     await untilInSync();
     await changeSecret("two");
@@ -136,6 +136,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
   });
 
   test("watch: off cancels a pending restart, and changes made meanwhile cause no restart later", async () => {
+    // The last argument of `secret` gives it no labels.
     await startAgent(
       { window: "1h", watch: "all" },
       secret("db", { a: "one" }, {}),
@@ -152,7 +153,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
     expect(await revisionOf("web")).toBe("1");
     await changeSecret("four");
     await untilRevision("web", "2");
-    // The Secret has no label, so `labelled` does not watch it.
+    // The Secret has no label, so it is not watched with `watch: labelled`.
     await configure({ window: "0s", watch: "labelled" });
     await untilDigest(/^none k1/);
     await changeSecret("five");
@@ -174,7 +175,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
     await untilInSync();
     await changeSecret("two");
     await eventually("one restart waits for the other", async () =>
-      (await status()).includes("at most 1 restarting at a time"),
+      (await storedStatusJson()).includes("at most 1 restarting at a time"),
     );
     expect(new Set([await revisionOf("a"), await revisionOf("b")])).toEqual(new Set(["1", "2"]));
     await configure({ window: "0s", rollAtOnce: 2 });

@@ -160,14 +160,14 @@ describeReal("roles", () => {
       await install();
       await workspace.configure({ source });
       const sync = await runAsAgent("sync");
-      const logged = await runAsAgent("sync --log-format json");
+      const jsonLogSync = await runAsAgent("sync --log-format json");
       const status = await runAsAgent("status");
-      for (const output of [sync.stdout, sync.stderr, logged.stderr, status.stdout]) {
+      for (const output of [sync.stdout, sync.stderr, jsonLogSync.stderr, status.stdout]) {
         expect(linesWith(account, output)).toEqual([
           expect.stringContaining("run lockstep install and apply its output, or add the rule"),
         ]);
       }
-      expect(linesWith("Service/", sync.stderr + logged.stderr)).toEqual([]);
+      expect(linesWith("Service/", sync.stderr + jsonLogSync.stderr)).toEqual([]);
     },
   );
 
@@ -329,7 +329,8 @@ describeReal("roles", () => {
       expect((await admin().get(deployment)).metadata.deletionTimestamp).toBeUndefined();
       expect(await isAgentAllowed("create secrets -n default")).toBe(true);
 
-      // Without the agent, kubectl restores the configuration of a good commit.
+      // With the agent stopped, kubectl restores the configuration from the checkout of the first
+      // commit.
       agent.signal("SIGTERM");
       await agent.exited;
       await applyKustomization();
@@ -370,6 +371,7 @@ describe.runIf(IS_SOAK)("on Gitea", () => {
       const pull = await shop.openPullRequest("web", {
         "shop/b.yaml": objects.map((each) => stringify(each)).join("---\n"),
       });
+      // Each error in the comment is a list item that starts in bold.
       expect(linesWith("- **", await shop.previewOf(pull))).toEqual([
         expect.stringMatching(
           `Missing permission.*list secrets.*list services.*lockstep install --ref ${pull.head}`,

@@ -45,6 +45,7 @@ describeReal("a rollback of a parent", () => {
     async function run(commandLine: string) {
       return lockstep(commandLine.split(" "), { folder, env });
     }
+    /** Returns the Secret's password, and its `release` key: `<Helm revision> <level>`. */
     async function readLogin() {
       const id = { apiVersion: "v1", kind: "Secret", namespace, name: "login" };
       const secret = await admin().get(id);

@@ -34,7 +34,7 @@ function app(name: string, tag: string, after?: string): JsonObject {
   };
 }
 
-function shop(apiTag: string, webTag: string): readonly JsonObject[] {
+function shopManifests(apiTag: string, webTag: string): readonly JsonObject[] {
   return [MIGRATE, app("api", apiTag), app("web", webTag, "Deployment.apps/api")];
 }
 
@@ -59,9 +59,9 @@ describeReal("lockstep rollback under the generated roles", () => {
     }
     const prune = { allowKinds: ["PersistentVolumeClaim"] };
     await workspace.configure({ source, stack: { prune, schedule: "* * * * * *" } });
-    const goodCommit = await workspace.commit(manifestFiles(...shop("1.0.0", "1.0.0")));
+    const goodCommit = await workspace.commit(manifestFiles(...shopManifests("1.0.0", "1.0.0")));
     const added = [CLAIM, configMapManifest("flags", { on: "yes" })];
-    const badCommit = await workspace.commit(manifestFiles(...shop("2.0.0", "broken-2"), ...added));
+    const badCommit = await workspace.commit(manifestFiles(...shopManifests("2.0.0", "broken-2"), ...added));
     const roles = await run("install --image registry.example/lockstep:1");
     expect(await kubectl(["apply", "-f", "-"], { input: roles.stdout })).toMatchObject({ code: 0 });
     const token = await kubectl(["-n", agentNamespace, "create", "token", "lockstep"]);

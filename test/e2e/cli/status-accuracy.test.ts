@@ -21,7 +21,7 @@ import { IS_SOAK, suiteSize } from "../../support/runner/soak.ts";
 
 const WEB = deployment("web");
 
-/** Rows of a title, the stack's settings, and the image name in Git. */
+/** Columns: title, the stack's settings, the image name in Git. */
 const SOURCES: readonly [string, JsonObject, string][] = [
   ["plain manifests", {}, "web"],
   ["manifests with variables", { substitute: { vars: { IMAGE: "web" } } }, "${IMAGE}"],
@@ -158,9 +158,9 @@ describeReal("status is either current or marked as stale", () => {
       const workspace = await openFixture();
       await workspace.configure({ stack });
       startLockstep(["run"], { folder: workspace.folder });
-      for (const [index, each] of [`${image}:1.0.0`, `${image}:2.0.0`].entries()) {
+      for (const [index, taggedImage] of [`${image}:1.0.0`, `${image}:2.0.0`].entries()) {
         const values = configMapManifest("settings", { step: String(index) });
-        const commit = await workspace.commit(manifestFiles(web(each), values));
+        const commit = await workspace.commit(manifestFiles(web(taggedImage), values));
         await workspace.until(
           "the commit is in sync",
           ({ inSync, revision }) => inSync && revision === commit,
@@ -180,14 +180,15 @@ describeReal("status is either current or marked as stale", () => {
           "the rolled-back version runs",
           ({ objects }) => objects.at(-1)?.version.running.join() === "1.0.0",
         );
+        // An `open` drift is unresolved.
         expect(rolledBackStatus.drift).toMatchObject([{ ...change, action: "open" }]);
         const { differences } = JSON.parse((await workspace.run("drift -o json")).stdout).stacks[0];
         expect(differences).toMatchObject([{ ...change, open: true }]);
         expect(await liveImage()).toBe("web:1.0.0");
         await workspace.run("resume shop");
-        const after = await workspace.until("the stack is in sync again", ({ inSync }) => inSync);
-        expect(after.drift).toMatchObject([{ ...change, action: "reverted" }]);
-        expect(JSON.stringify(after.fights)).not.toContain("lockstep.dev");
+        const resumedStatus = await workspace.until("the stack is in sync again", ({ inSync }) => inSync);
+        expect(resumedStatus.drift).toMatchObject([{ ...change, action: "reverted" }]);
+        expect(JSON.stringify(resumedStatus.fights)).not.toContain("lockstep.dev");
         expect(await liveImage()).toBe("web:2.0.0");
       }
     },

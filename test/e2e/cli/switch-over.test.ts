@@ -39,11 +39,13 @@ async function metadataOf(object: JsonObject): Promise<JsonObject | undefined> {
   return objectAt(await admin().get(objectAddressOf(object)), "metadata");
 }
 
+/** Expects that a stack wrote nothing and has no errors, while Flux or Argo CD still runs. */
 function expectOnlyObserved(status: StackStatus): void {
   expect(status).toMatchObject({ inSync: true, otherAgent: { state: "running" } });
   expect([status.writes, status.drift, status.refusals]).toEqual([0, [], []]);
 }
 
+/** Expects that a stack is in sync without errors, and sees no Flux or Argo CD running. */
 function expectEnforced({ drift, inSync, objects, otherAgent, refusals }: StackStatus): void {
   expect([inSync, otherAgent, drift, refusals]).toEqual([true, undefined, [], []]);
   expect(objects.flatMap(({ conditions }) => conditions)).toEqual([]);
@@ -57,20 +59,20 @@ describeReal("switching over to Lockstep", () => {
     ]);
     const switchOver = await openSwitchOver("flux", [registry.host]);
     const { namespace, workspace } = switchOver;
-    function object(apiVersion: string, kind: string, name: string, spec: JsonObject): JsonObject {
+    function fluxObject(apiVersion: string, kind: string, name: string, spec: JsonObject): JsonObject {
       const [group, version] = apiVersion.split("/");
       const metadata = { name, namespace };
       return { apiVersion: `${group}.toolkit.fluxcd.io/${version}`, kind, metadata, spec };
     }
     function kustomization(name: string, spec: JsonObject = {}): JsonObject {
       const sourceRef = { kind: "GitRepository", name: "own" };
-      const keys = { path: `./${name}`, prune: true, sourceRef, ...spec };
-      return object("kustomize/v1", "Kustomization", name, keys);
+      const fullSpec = { path: `./${name}`, prune: true, sourceRef, ...spec };
+      return fluxObject("kustomize/v1", "Kustomization", name, fullSpec);
     }
     function release(name: string, greeting: string): JsonObject {
       const sourceRef = { kind: "HelmRepository", name: "charts" };
       const spec = { chart: { spec: { chart: "db", version: "1.0.0", sourceRef } } };
-      return object("helm/v2", "HelmRelease", name, { ...spec, values: { greeting } });
+      return fluxObject("helm/v2", "HelmRelease", name, { ...spec, values: { greeting } });
     }
     const login = { name: "login" };
     const root = kustomization("cluster");
@@ -78,11 +80,11 @@ describeReal("switching over to Lockstep", () => {
     const web = deployment("web", { metadata: { namespace }, pod: POD });
     await workspace.commit({
       "cluster/all.yaml": documents(
-        object("source/v1", "GitRepository", "own", {
+        fluxObject("source/v1", "GitRepository", "own", {
           url: switchOver.url,
           ref: { branch: "main" },
         }),
-        object("source/v1", "HelmRepository", "charts", {
+        fluxObject("source/v1", "HelmRepository", "charts", {
           type: "oci",
           url: `oci://${registry.host}/team`,
           secretRef: login,
@@ -95,7 +97,7 @@ describeReal("switching over to Lockstep", () => {
       "apps/releases.yaml": documents(release("main", `\${GREETING}`)),
     });
 
-    // Creates the objects that kustomize-controller and helm-controller would have left in the cluster.
+    // Creates the objects that kustomize-controller and helm-controller would have left behind.
     const stringData = { ...LOGIN, "ca.crt": await readFile(registry.caFile, "utf8") };
     const secret = { apiVersion: "v1", kind: "Secret" };
     await admin().create({ ...secret, metadata: { ...login, namespace }, stringData });
@@ -124,9 +126,11 @@ describeReal("switching over to Lockstep", () => {
     await switchOver.addControllers("kustomize-controller", "helm-controller");
 
     await switchOver.start();
+    // `untilAll` waits until there are that many stacks, and each passes the check.
     await switchOver.untilAll(3, expectOnlyObserved);
     const before = await switchOver.readUids("Pod", "Secret", "ConfigMap");
 
+    // Scales Flux's controllers to zero.
     await switchOver.scale(0);
     await switchOver.untilAll(3, expectEnforced);
     await workspace.commit({
@@ -181,8 +185,8 @@ describeReal("switching over to Lockstep", () => {
       ...chart("words", "db"),
     });
 
-    // The metadata that Argo CD's client-side apply leaves on an object, with both its tracking label and
-    // its tracking annotation.
+    // The metadata that Argo CD's client-side apply leaves on an object, with both the tracking
+    // label and the tracking annotation.
     function argoTrackingMetadata(name: string, object: JsonObject) {
       const { kind, name: objectName } = objectAddressOf(object);
       const group = kind === "Deployment" ? "apps" : "";

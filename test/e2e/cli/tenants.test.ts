@@ -107,19 +107,19 @@ describeReal("limited rights", () => {
   test("the error for a missing right names the RBAC rule, and rights on Secrets are needed only in namespaces where Git has some", async () => {
     const { workspace, agent } = await openRestrictedWorkspace();
     const { namespace } = workspace;
-    const other = await freshNamespace();
+    const otherNamespace = await freshNamespace();
     await grant(
       agent,
       undefined,
       { ...EVERYTHING, resources: ["configmaps"] },
-      { ...EVERYTHING, resources: ["namespaces"], resourceNames: [other] },
+      { ...EVERYTHING, resources: ["namespaces"], resourceNames: [otherNamespace] },
     );
-    const otherNamespaceConfigMap = configMapManifest("far", {}, { namespace: other });
+    const otherNamespaceConfigMap = configMapManifest("far", {}, { namespace: otherNamespace });
     await workspace.commit(
       manifestFiles(DB, otherNamespaceConfigMap, {
         apiVersion: "v1",
         kind: "Namespace",
-        metadata: { name: other },
+        metadata: { name: otherNamespace },
       }),
     );
     const denied = await lockstep(["sync"], workspace);
@@ -171,6 +171,8 @@ describeReal("limited rights", () => {
     expect(await sync(workspace)).toMatchObject({ code: 0, errors: "" });
     expect(textAt(await admin().get(addressIn(shop, word)), "data", "word")).toBe("shop-only");
 
+    // Each tenant commits an object in the other's namespace. Shop also commits objects that wait
+    // for bank's Deployment and for the agent's state ConfigMap.
     const gated = [
       `Deployment.apps/${bank}/teller`,
       `ConfigMap/${workspace.agentNamespace}/lockstep-shop`,
@@ -211,14 +213,15 @@ describeReal("limited rights", () => {
       ]),
     ).not.toContain("bank-only");
 
-    // Here the agent is an administrator and could read the variables itself, but it must still read them as
-    // the tenant.
+    // Without `cluster`, the agent is an administrator and could read the variables itself. It must
+    // still read them as the tenant.
     await workspace.configure({
       stack: {
         ...stack,
         substitute: { from: [{ kind: "ConfigMap", name: "vault", namespace: bank }] },
       },
     });
+    // `problems` lists the reasons why a commit cannot be rendered.
     expect((await sync(workspace)).stacks[0].problems[0].what).toContain(
       `${shop}:deployer" cannot get resource "configmaps"`,
     );

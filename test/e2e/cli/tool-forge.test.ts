@@ -10,9 +10,9 @@ import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 import { fluxObject, kustomization } from "../../support/stack/flux-objects.ts";
 
-const COUNT = suiteSize({ sample: 2, soak: 100 });
+const CHART_COUNT = suiteSize({ sample: 2, soak: 100 });
 const TIMEOUT_MS = suiteSize({ sample: 120_000, soak: 600_000 });
-const NAMES = Array.from({ length: COUNT }, (_, index) => `app${index}`);
+const CHART_NAMES = Array.from({ length: CHART_COUNT }, (_, index) => `app${index}`);
 const TEMPLATE = `apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -35,10 +35,10 @@ describeReal("A Flux repository on Gitea, in observe mode", () => {
   const fixture = useGitea();
 
   test(
-    `a bump of one chart among ${COUNT} gets one comment, and renders only that chart`,
+    `a bump of one chart among ${CHART_COUNT} gets one comment, and renders only that chart`,
     async () => {
       const charts = await startChartRepository();
-      await charts.publish(chartsOf(NAMES), "1.0.0");
+      await charts.publish(chartsOf(CHART_NAMES), "1.0.0");
       await charts.publish(chartsOf(["app1"]), "1.1.0");
       const source = { allowHosts: [new URL(charts.url).host] };
       const settings = { mode: "observe", children: { from: ["flux"] } };
@@ -53,8 +53,8 @@ describeReal("A Flux repository on Gitea, in observe mode", () => {
           version,
           sourceRef: { kind: "HelmRepository", name: "charts" },
         };
-        const keys = { chart: { spec }, values: { colour: "red" } };
-        return yamlOf(fluxObject("HelmRelease", `${namespace}/${name}`, keys));
+        const releaseSpec = { chart: { spec }, values: { colour: "red" } };
+        return yamlOf(fluxObject("HelmRelease", `${namespace}/${name}`, releaseSpec));
       }
       const clone = await openGiteaClone(fixture(), repository);
       const ownRepositorySpec = { url: `${url}/${repository}.git`, ref: { branch: "main" } };
@@ -64,12 +64,12 @@ describeReal("A Flux repository on Gitea, in observe mode", () => {
           fluxObject("HelmRepository", `${namespace}/charts`, { url: charts.url }),
           kustomization("apps"),
         ),
-        "apps/kustomization.yaml": yamlOf({ resources: NAMES.map((name) => `${name}.yaml`) }),
-        ...Object.fromEntries(NAMES.map((name) => [`apps/${name}.yaml`, release(name, "1.0.0")])),
+        "apps/kustomization.yaml": yamlOf({ resources: CHART_NAMES.map((name) => `${name}.yaml`) }),
+        ...Object.fromEntries(CHART_NAMES.map((name) => [`apps/${name}.yaml`, release(name, "1.0.0")])),
       };
       await clone.push("main", files, await admin.tipOf(repository, "main"));
-      const live = ["--from-literal=version=v1.0.0", "--from-literal=colour=red"];
-      const create = ["-n", namespace, "create", "configmap", "app1", ...live];
+      const liveDataFlags = ["--from-literal=version=v1.0.0", "--from-literal=colour=red"];
+      const create = ["-n", namespace, "create", "configmap", "app1", ...liveDataFlags];
       expect(await kubectl([...create, "--field-manager=helm-controller"])).toMatchObject({
         code: 0,
       });
@@ -80,7 +80,7 @@ describeReal("A Flux repository on Gitea, in observe mode", () => {
         async () => {
           const { stacks } = await (await fetch(`${workspace.pageUrl}/status.json`)).json();
           const archives = new Set(charts.requests.filter((path) => path.endsWith(".tgz")));
-          return archives.size === COUNT && stacks.every(({ revision }) => revision !== "");
+          return archives.size === CHART_COUNT && stacks.every(({ revision }) => revision !== "");
         },
         { timeoutMs: TIMEOUT_MS },
       );

@@ -36,10 +36,10 @@ function yaml(...objects) {
 }
 
 /**
- * A local clone of a Flux repository. It has a HelmRelease, a Kustomization for another cluster (`edge`),
- * and one with an unknown field (`future`).
+ * Creates a local Flux repository. It has a HelmRelease, a Kustomization for another cluster
+ * (`edge`), and one with an unknown field (`future`).
  */
-async function openRepository(chartSource = {}) {
+async function openRepository(helmRepositoryFields = {}) {
   const workspace = await openWorkspace();
   onTestFinished(async () => workspace.close());
   const { namespace, folder } = workspace;
@@ -55,7 +55,7 @@ async function openRepository(chartSource = {}) {
       kustomization("future", { path: "./sources", colour: "red" }),
     ),
     "sources/charts.yaml": yaml(
-      fluxObject("HelmRepository", `${namespace}/charts`, { url: charts.url, ...chartSource }),
+      fluxObject("HelmRepository", `${namespace}/charts`, { url: charts.url, ...helmRepositoryFields }),
     ),
     "apps/web.yaml": yaml(
       fluxObject("HelmRelease", `${namespace}/web`, {

@@ -17,6 +17,7 @@ import { eventually } from "../../support/runner/eventually.ts";
 /** The first release had neither charts nor `lockstep install`, and applied hooks as ordinary Jobs. */
 const FIRST_RELEASE = "e4b1e2e";
 
+/** Returns the path of a file in a checkout of a release, by default the program's entry point. */
 const fileOf = useReleases();
 
 function hook(name: string, annotations: string): string {
@@ -163,6 +164,7 @@ async function openInstallation(release: string, fixture: GiteaFixture) {
       (await list("pulls?state=all")).map(
         (each) => `#${numberAt(each, "number")} ${textAt(each, "state")}`,
       ),
+    /** Reads the edited file from the branch of the drift pull request. */
     readProposal: async () =>
       readFile(
         "lockstep/test/shop-adopt",
@@ -185,7 +187,7 @@ async function observe(namespace: string) {
       .filter((pod) => textAt(pod, "metadata", "labels", "app") === "web")
       .map((pod) => textAt(pod, "metadata", "uid")),
     jobs: (await list("batch/v1", "Job")).map((job) => textAt(job, "metadata", "uid")),
-    // Before 1.24, each namespace also has a Secret with a ServiceAccount token.
+    // Before Kubernetes 1.24, each namespace also has a Secret with a ServiceAccount token.
     secrets: (await list("v1", "Secret"))
       .filter((secret) => secret["type"] === "Opaque")
       .map((secret) => secret["data"]),
@@ -205,7 +207,7 @@ describeReal("an upgrade of a running agent, under the roles of its release", ()
         await shop.stop();
         await shop.workspace.close();
       });
-      /** Edits the ConfigMap as a person, and waits until that is proposed and reported. */
+      /** Edits the ConfigMap by hand, and waits until the pull request and the report show it. */
       async function edit(key: string, value: string): Promise<void> {
         const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "settings" };
         await admin().patch(
@@ -239,6 +241,7 @@ describeReal("an upgrade of a running agent, under the roles of its release", ()
         return entries.filter(({ resource }) => resource !== "events").map(summarizeEntry);
       }
       expect(await shop.plan()).toMatchObject({ code: 0 });
+      // `MAIN` is the entry point of the current code.
       shop.start(MAIN);
       await shop.waitUntilInSync(shop.firstCommit);
       await shop.waitUntilInSync(await shop.commit({ "notes.txt": "Outside the stack.\n" }));

@@ -22,6 +22,7 @@ import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 
+/** Returns the entry point of an earlier release. `MAIN` is that of the current code. */
 const mainOf = useReleases();
 
 function job(name: string, annotations: JsonObject = {}): JsonObject {
@@ -82,7 +83,7 @@ data:
 `,
 };
 
-/** Runs a command that must succeed. */
+/** Runs a command that must succeed. `main` is the entry point of the version to run. */
 async function run(main: string, { folder }: Workspace, line: string): Promise<void> {
   const result = await lockstep(line.split(" "), {
     folder,
@@ -111,7 +112,7 @@ async function workloads(workspace: Workspace): Promise<unknown> {
   ]);
 }
 
-// The Deployment name of each ReplicaSet, so a name appears once per rollout.
+// Lists the Deployment of each ReplicaSet, so a Deployment appears once per rollout.
 async function rollouts(workspace: Workspace): Promise<string> {
   return (await namesAndUids(workspace, "apps/v1", "ReplicaSet"))
     .map((each) => each.split("-")[0])
@@ -187,9 +188,9 @@ describeReal("an upgrade from a release", () => {
       expect(summarizeEntries(reportBranchAfter.report)).toContainEqual(
         expect.stringContaining("by trace: reverted"),
       );
-      const written = await writes();
+      const writesSoFar = await writes();
       await run(MAIN, workspace, "sync");
-      expect(await writes()).toEqual(written);
+      expect(await writes()).toEqual(writesSoFar);
 
       // Secret digests and the inventory still work, and the Deployment with an exported revision
       // annotation rolls out without a fight.

@@ -19,7 +19,7 @@ import { suiteSize } from "../../support/runner/soak.ts";
 
 const TOKEN = "git-t0ken-of-the-test";
 
-/** Rows of a command, its exit code and its error. `URL` stands for the repository. */
+/** Columns: command, exit code, error. `URL` stands for the repository. */
 const FAILURES = [
   ["sync URL --token-env WRONG_TOKEN", 3, /token|credentials/],
   [`sync https://me:${TOKEN}@localhost:1/shop.git`, 2, /contains credentials/],
@@ -121,6 +121,7 @@ describeReal("starting without a configuration file", () => {
   test("`init` writes a configuration for the stack that `sync URL` created, and never replaces a file", async () => {
     expect(await run("init URL --token-env VALID_TOKEN")).toMatchObject({ code: 0 });
     const written = await readFile(join(folder, "agent.config.yaml"), "utf8");
+    // `repository` is the stack's name, which comes from the URL.
     expect(await run("plan repository")).toMatchObject({ code: 0 });
     expect(await run("init ../repository.git")).toMatchObject({
       code: 2,
@@ -129,7 +130,7 @@ describeReal("starting without a configuration file", () => {
     expect(await readFile(join(folder, "agent.config.yaml"), "utf8")).toBe(written);
   });
 
-  // `NS` stands for the namespace.
+  // Columns: command, exit code, text in the output. `NS` stands for the namespace.
   test.each([
     ["blame deploy/web -n NS -o json", 0, "Deployment.apps/NS/web"],
     ["status --context prod", 3, "prod"],

@@ -8,6 +8,7 @@ import { programPath } from "../../support/real/programs.ts";
 import { MONITORING_FOLDER } from "../../support/real/prometheus.ts";
 
 const RULES = join(MONITORING_FOLDER, "alerts.yaml");
+/** The metrics of a healthy leader. */
 const LEADER = {
   stack_lease_held: 1,
   stack_in_sync: 1,
@@ -28,7 +29,10 @@ const STANDBY = {
   'contested_reverts object="old"': 5,
 };
 
-/** Each alert, the minutes after which it fires, and the leader's metrics that trigger it. */
+/**
+ * Columns: the alert, the minutes after which it fires, and the leader's metrics that trigger it.
+ * `undefined` means that there are no metrics at all.
+ */
 const CASES = [
   ["LockstepDown", 5, undefined],
   ["LockstepNoLeader", 5, { stack_lease_held: 0 }],
@@ -39,8 +43,8 @@ const CASES = [
   ["LockstepStalled", 5, { 'objects phase="Stalled"': 2 }],
   ["LockstepFight", 15, { 'contested_reverts object="web",path="/a",manager="m"': 5 }],
   ["LockstepRolledBack", 5, { stack_rolled_back: 1, stack_on_hold: 1, stack_in_sync: 0 }],
-  // The 30 minutes equal the delay of LockstepOutOfSync, so this also checks that that alert stays silent
-  // for a stack on hold.
+  // LockstepOutOfSync also has a delay of 30 minutes, so this case checks that it stays silent
+  // while `stack_on_hold` is set.
   ["LockstepHotfix", 30, { stack_hotfixes: 2, stack_on_hold: 1, stack_in_sync: 0 }],
   ["LockstepSuspended", 1440, { stack_suspended: 1, stack_in_sync: 0 }],
 ] as const;

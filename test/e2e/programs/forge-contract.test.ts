@@ -58,8 +58,9 @@ describe.each([
     expect(created.headCommit).toBe(commit);
     expect(created.url).toMatch(new RegExp(`^https?://.*${repository}/.*/1$`));
     expect(await forge.findPullRequest(newPullRequest())).toEqual(created);
-    const next = await forgeFixture.push(repository, HEAD);
-    expect((await forge.findPullRequest(newPullRequest()))?.headCommit).toBe(next);
+    const nextCommit = await forgeFixture.push(repository, HEAD);
+    expect((await forge.findPullRequest(newPullRequest()))?.headCommit).toBe(nextCommit);
+    // An open pull request is found by its head alone.
     expect(await forge.findPullRequest({ head: HEAD, base: "other" })).toMatchObject({
       number: 1,
       base: "main",
@@ -74,14 +75,15 @@ describe.each([
     await forgeFixture.retarget(repository, number, "release");
     const retargeted = { number, state: "open", base: "release" };
     expect(await forge.findPullRequest(newPullRequest())).toMatchObject(retargeted);
-    const other = await forge.createPullRequest(newPullRequest());
+    const second = await forge.createPullRequest(newPullRequest());
     expect(await forge.findPullRequest(newPullRequest())).toMatchObject({
       base: "main",
       state: "open",
     });
     await forge.closePullRequest(number);
-    await forge.closePullRequest(other.number);
-    expect((await forge.findPullRequest(newPullRequest()))?.number).toBe(other.number);
+    await forge.closePullRequest(second.number);
+    expect((await forge.findPullRequest(newPullRequest()))?.number).toBe(second.number);
+    // With another base, a closed pull request is found only by its number and its own head.
     const base = "nothing";
     expect(await forge.findPullRequest({ head: HEAD, base })).toBeUndefined();
     expect(await forge.findPullRequest({ head: HEAD, base, knownNumber: number })).toMatchObject({
@@ -204,17 +206,17 @@ describe.each([
 
   test("texts up to the limits are accepted, and longer ones are not sent", async () => {
     const { forgeFixture, repository, forge, commit } = await setUp();
-    const { title, body, description } = forge.limits;
+    const { title: titleMax, body: bodyMax, description: descriptionMax } = forge.limits;
     const longestTexts = {
-      title: "t".repeat(title),
-      body: `${"ü".repeat(1_000)}${"b".repeat(body - 1_000)}`,
+      title: "t".repeat(titleMax),
+      body: `${"ü".repeat(1_000)}${"b".repeat(bodyMax - 1_000)}`,
     };
     await forge.createPullRequest({ ...newPullRequest(), ...longestTexts });
     expect(await forge.findPullRequest(newPullRequest())).toMatchObject(longestTexts);
     await forge.setCommitStatus(commit, {
       context: "c",
       state: "success",
-      description: "d".repeat(description),
+      description: "d".repeat(descriptionMax),
     });
     const oversizedCalls = [
       forge.createPullRequest({ ...newPullRequest(), title: `${longestTexts.title}t` }),
@@ -223,7 +225,7 @@ describe.each([
       forge.setCommitStatus(commit, {
         context: "c",
         state: "success",
-        description: "d".repeat(description + 1),
+        description: "d".repeat(descriptionMax + 1),
       }),
     ];
     const codes = await Promise.all(

@@ -57,6 +57,7 @@ describe("behaviour of a real Gitea", () => {
     await forge.addLabels(1, ["label-4", "label-0"]);
     expect(await host.labelsOf(repository, 1)).toEqual(["label-0", "label-4"]);
     const lastPage = await admin.request("GET", `/repos/${repository}/labels?page=2`);
+    // A page holds three labels, so there are still five in total.
     expect(lastPage).toHaveLength(2);
   });
 

@@ -14,7 +14,7 @@ import { IS_SOAK } from "../../support/runner/soak.ts";
 const ROOT = join(import.meta.dirname, "../../..");
 const exec = promisify(execFile);
 const folder = await mkdtemp(join(tmpdir(), "lockstep-package-"));
-const released = join(folder, "released");
+const releaseFolder = join(folder, "released");
 const version = await readVersion();
 const fileList = await git(ROOT, ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
 const sources = fileList.split("\0").filter((path) => path !== "" && existsSync(join(ROOT, path)));
@@ -34,8 +34,8 @@ beforeAll(async () => {
     await git(clone, ["commit", "--quiet", "--message=Snapshot"]);
   }
   await symlink(join(ROOT, "node_modules"), join(clone, "node_modules"));
-  await exec("env", [`PATH=${pathWith("helm")}`, ".ci/release", "files", released], { cwd: clone });
-  await install("tarball", join(released, `lockstep-${version}.tgz`));
+  await exec("env", [`PATH=${pathWith("helm")}`, ".ci/release", "files", releaseFolder], { cwd: clone });
+  await install("tarball", join(releaseFolder, `lockstep-${version}.tgz`));
   if (IS_SOAK) await install("git", `git+file://${clone}`);
   await rm(clone, { recursive: true });
 }, 230_000);
@@ -77,16 +77,16 @@ test.each(INSTALLS)(
 
 test("a release has the chart, an SBOM and the tarball, with their checksums", async () => {
   const chart = `lockstep-chart-${version}.tgz`;
-  const { stdout } = await exec("sha256sum", ["--check", "SHA256SUMS"], { cwd: released });
+  const { stdout } = await exec("sha256sum", ["--check", "SHA256SUMS"], { cwd: releaseFolder });
   expect(stdout.trim().split("\n").toSorted()).toEqual(
     [`lockstep-${version}.tgz`, chart, "lockstep.cdx.json"].map((name) => `${name}: OK`),
   );
-  const shown = await exec(programPath("helm"), ["show", "chart", chart], { cwd: released });
+  const shown = await exec(programPath("helm"), ["show", "chart", chart], { cwd: releaseFolder });
   expect(shown.stdout).toContain(`\nversion: ${version}\n`);
 });
 
 test("the SBOM lists every bundled library, and no development tool", async () => {
-  const sbom = JSON.parse(await readFile(join(released, "lockstep.cdx.json"), "utf8"));
+  const sbom = JSON.parse(await readFile(join(releaseFolder, "lockstep.cdx.json"), "utf8"));
   const listed: string[] = sbom.components.map((each) => `${each.name}@${each.version}`);
   const licenses = join(folder, "tarball/node_modules/lockstep/dist/THIRD-PARTY-LICENSES.txt");
   const bundled = [

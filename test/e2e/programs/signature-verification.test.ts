@@ -16,8 +16,7 @@ let fixture: ServedFixture;
 let home: string;
 let sshKey: string;
 /**
- * The keys file's content: SSH and OpenPGP keys, each format with an unrelated key before the
- * signer's.
+ * The content of the keys file. For both SSH and OpenPGP, another key comes before the signer's.
  */
 let trustedKeys: string;
 
@@ -32,8 +31,8 @@ function exportKey(name: string): string {
 beforeAll(async () => {
   fixture = await makeServedFixture();
   home = await mkdtemp(join(fixture.root, "g"));
-  // gpg runs with its clock set to 2020, so the key that is valid for one day can sign, and has expired by
-  // now.
+  // gpg runs with its clock set to 2020. The key `expired`, which is valid for one day, can then
+  // sign, but has expired for Lockstep.
   await writeFile(
     join(home, "gpg"),
     `#!/bin/sh\nexec ${programPath("gpg")} --homedir ${home} --batch --faked-system-time 20200101T000000! "$@"\n`,
@@ -54,8 +53,8 @@ beforeAll(async () => {
   gpg("--passphrase", "", "--quick-add-key", fingerprint, "ed25519", "sign", "never");
   sshKey = await generateSshKey(join(home, "signer"));
   await generateSshKey(join(home, "outsider"));
-  const other = await generateSshKey(join(home, "other"));
-  trustedKeys = `# release keys\n${other}${exportKey("expired")}${sshKey}${exportKey("signer")}`;
+  const unrelatedKey = await generateSshKey(join(home, "other"));
+  trustedKeys = `# release keys\n${unrelatedKey}${exportKey("expired")}${sshKey}${exportKey("signer")}`;
 });
 afterAll(async () => {
   execFileSync("gpgconf", ["--homedir", home, "--kill", "gpg-agent"]);
@@ -135,6 +134,7 @@ test("a revoked OpenPGP key is rejected", async () => {
   const { folder } = await makeSignedRepository("openpgp", "revoked");
   const fingerprint = /^fpr:+(\w+)/m.exec(gpg("--with-colons", "--list-keys", "revoked"))?.[1];
   const path = join(home, `openpgp-revocs.d/${fingerprint}.rev`);
+  // gpg puts a colon before a revocation certificate to prevent an accidental import.
   await writeFile(path, (await readFile(path, "utf8")).replace(":-----BEGIN", "-----BEGIN"));
   gpg("--import", path);
   const source = await open(folder, exportKey("revoked"));

@@ -92,7 +92,7 @@ describe("a signed commit", () => {
     },
   );
 
-  test("on the pull request's branch is valid, and becomes invalid when its text changes", async () => {
+  test("is valid on the pull request's branch, and becomes invalid when its text changes", async () => {
     // The key file is named after the options, so `-a` only makes the name unique.
     const key = await makeSshKey(folder, ["-t", "ed25519", "-a", "1"]);
     const sign = openCommitSigner(key.path);
@@ -132,6 +132,7 @@ describe("a signed commit", () => {
   });
 
   test("is verified by ssh-keygen, but only in the git namespace", async () => {
+    // `-Z` only makes the key file's name unique.
     const { path, allowedSigners } = await makeSshKey(folder, [
       "-t",
       "ed25519",

@@ -93,8 +93,8 @@ describe("an unusable signing key", () => {
       const truncated = bytes.subarray(0, offset);
       const changed = Buffer.from(bytes);
       changed[offset] = (changed[offset] ?? 0) ^ 0x80;
-      for (const each of [truncated, changed]) {
-        const text = [beginLine, each.toString("base64"), lines.at(-1), ""].join("\n");
+      for (const damaged of [truncated, changed]) {
+        const text = [beginLine, damaged.toString("base64"), lines.at(-1), ""].join("\n");
         await writeFile(`${path}-changed`, text);
         const outcome = await openCommitSigner(`${path}-changed`)("x").then(
           () => "signed",

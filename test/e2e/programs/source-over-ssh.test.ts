@@ -37,11 +37,12 @@ beforeAll(async () => {
   });
   shop = await fixture.makeRepository();
   tip = await commitFiles(shop.folder, { files: { a: "1", bulk: randomBytes(300_000) } });
-  const other = await generateSshKey(join(root, "other"));
+  const unrelatedPublicKey = await generateSshKey(join(root, "other"));
   await generateSshKey(join(root, "key-with-passphrase"), "-N", "a passphrase");
-  await writeFile(join(root, "changed-known-hosts"), `[127.0.0.1]:${server.port} ${other}`);
+  await writeFile(join(root, "changed-known-hosts"), `[127.0.0.1]:${server.port} ${unrelatedPublicKey}`);
   await writeFile(join(root, "empty"), "");
 });
+// `intercept` sets a shell script that the server runs on each login, before it serves Git.
 afterEach(async () => server.intercept(""));
 afterAll(async () => {
   await fixture.close();
@@ -64,11 +65,12 @@ describe.each([
     expect(await readFileAt(source, old, "a")).toBe("old");
   });
 
-  test("serves annotated tags, even when the source is configured with the commit instead of the tag", async () => {
+  test("serves a commit that only an annotated tag reaches, by version range or by its hash", async () => {
     await server.intercept(script);
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { a: "tagged" } });
     await git(folder, ["tag", "-am", "release", "v1.0.0"]);
+    // A new root commit leaves the tag as the only ref that reaches the tagged commit.
     await commitFiles(folder, { files: { a: "unrelated" }, from: "none" });
     expect(await fixture.openSource(url, { config: { semver: "1.x" } }).findTip()).toBe(commit);
     expect(await readFileAt(fixture.openSource(url, { config: { commit } }), commit, "a")).toBe(

@@ -20,6 +20,7 @@ test.each([
   await git(folder, ["symbolic-ref", "HEAD", "refs/heads/trunk"]);
   await git(folder, ["tag", "v1.2.5", "main"]);
   await git(folder, ["tag", "v1.10.0", "trunk"]);
+  // Maps each revision to the branch whose commit it resolves to. The file `a` names that branch.
   const expected = {
     HEAD: "trunk",
     main: "main",

@@ -72,6 +72,7 @@ describeReal("ordering annotations of other tools", () => {
     },
   );
 
+  // Columns: outcome, annotations of the workload in the last wave, expected action for it.
   test.each(
     sampleRows(
       [
@@ -86,17 +87,17 @@ describeReal("ordering annotations of other tools", () => {
     ),
   )(
     "a sync wave that is rolling out %s a later wave, with an unchanged wave between them",
-    async (_, after, action) => {
+    async (_, lastWaveAnnotations, lastWaveAction) => {
       const stack = await openTestStack();
       function files(version: string, firstPodAnnotations: JsonObject) {
         const objects = [
           workload("one", version, firstPodAnnotations),
           workload("two", "1.0.0"),
-          withMetadata(workload("three", version), { annotations: after }),
+          withMetadata(workload("three", version), { annotations: lastWaveAnnotations }),
         ];
         return manifestFiles(
-          ...objects.map((each, wave) =>
-            withMetadata(each, { annotations: { "argocd.argoproj.io/sync-wave": String(wave) } }),
+          ...objects.map((object, wave) =>
+            withMetadata(object, { annotations: { "argocd.argoproj.io/sync-wave": String(wave) } }),
           ),
         );
       }
@@ -107,7 +108,7 @@ describeReal("ordering annotations of other tools", () => {
       expect(stack.reconciler.status.objects.map((each) => each.action)).toEqual([
         "keep",
         "keep",
-        action,
+        lastWaveAction,
       ]);
       await stack.commit(files("2.0.0", {}));
       expect(await stack.sync()).toMatchObject({ inSync: true, lints: [] });
@@ -143,8 +144,8 @@ function workload(name: string, version: string, annotations: JsonObject = {}): 
 }
 
 /**
- * Commits, syncs, and returns the sequence of events. The first two writes are concurrent, so they
- * are sorted.
+ * Commits, syncs, and returns the sequence of events. The first two are sorted, because db and mq
+ * are written concurrently.
  */
 async function commitAndRollOut(
   stack: TestStack,

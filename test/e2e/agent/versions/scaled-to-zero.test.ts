@@ -22,17 +22,17 @@ import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.
 
 const NOTHING_RUNS = "NothingRuns: it is scaled to 0; gates use the version in its live spec";
 
-describeReal("Targets that are scaled to zero", () => {
+describeReal("Dependencies that are scaled to zero", () => {
   test.each(sampleRows(["Deployment", "StatefulSet"], (kind) => kind === "StatefulSet"))(
     "for a %s with no replicas, gates use the version in its live spec, and the status reports that nothing runs",
     async (kind) => {
       const stack = await openTestStack();
       const { namespace } = stack;
-      const db = idIn(namespace, database(kind, { version: "1.0.0", replicas: 0 }));
+      const dbId = idIn(namespace, database(kind, { version: "1.0.0", replicas: 0 }));
       await stack.commit(manifestFiles(...databaseAndApi(kind, { version: "1.0.0", replicas: 0 })));
       await passUntil(stack, "in sync", ({ inSync }) => inSync);
-      expect(stack.object(db)?.version).toEqual({ declared: "1.0.0", running: [] });
-      expect(conditionsOf(stack, db)).toEqual([NOTHING_RUNS]);
+      expect(stack.object(dbId)?.version).toEqual({ declared: "1.0.0", running: [] });
+      expect(conditionsOf(stack, dbId)).toEqual([NOTHING_RUNS]);
 
       const mark = await auditMark();
       await stack.commit(manifestFiles(...databaseAndApi(kind, { version: "2.0.0", replicas: 0 })));
@@ -42,8 +42,8 @@ describeReal("Targets that are scaled to zero", () => {
       // The condition applies only at zero replicas.
       await stack.commit(manifestFiles(...databaseAndApi(kind, { version: "2.0.0", replicas: 1 })));
       await passUntil(stack, "db runs one pod", ({ inSync }) => inSync);
-      expect(stack.object(db)?.version.running).toEqual(["2.0.0"]);
-      expect(conditionsOf(stack, db)).toEqual([]);
+      expect(stack.object(dbId)?.version.running).toEqual(["2.0.0"]);
+      expect(conditionsOf(stack, dbId)).toEqual([]);
     },
   );
 
@@ -86,7 +86,7 @@ interface DatabaseOptions {
 /** A database whose pods take 3 s to stop, and its dependent `api`. */
 function databaseAndApi(kind: string, options: DatabaseOptions): readonly [JsonObject, JsonObject] {
   const spec = { template: template("api", options.version) };
-  // `@lockstep` waits until the target runs at least the dependent's version.
+  // `@lockstep` makes api wait until db runs at least api's version.
   const after = { "lockstep.dev/after": `${kind}.apps/db@lockstep` };
   return [
     database(kind, options),

@@ -10,12 +10,12 @@ const SCENARIOS = sampleSeeds().map((seed) => {
 });
 
 describeReal("Random version scenarios", () => {
-  // The scenarios mostly wait for pods.
+  // The scenarios spend most of their time waiting for pods, so they can overlap.
   describe.concurrent("run concurrently", () => {
     test.for(SCENARIOS)(
       "seed %i on the real server: %s",
       { timeout: 240_000 },
-      async ([_seed, _brief, scenario], { onTestFinished }) => {
+      async ([_seed, _summary, scenario], { onTestFinished }) => {
         const { violations, checkedCount, trace } = await runScenario(scenario, onTestFinished);
         // The trace is long, so it is printed only on failure.
         if (violations.length > 0) throw new Error([...violations, ...trace].join("\n"));

@@ -43,15 +43,16 @@ interface Case {
   readonly hasIdenticalStack?: boolean;
   readonly isCancelled?: () => boolean;
   /**
-   * Makes the stack a child that is declared in this file. The result then gives a file after each reason
-   * code.
+   * Makes the stack a child that is declared in this file. The result then names a file after each
+   * reason code.
    */
   readonly declaredIn?: string;
 }
 
 /**
- * Adopts the drifts, and returns one line: the rejection reason codes (see
- * src/core/drift/adopt/adoption.ts), then each edited file's path and added lines.
+ * Adopts the drifts into the kustomization or chart at `file`. Returns one line: a reason code for
+ * each drift that was not adopted (see src/core/drift/adopt/adoption.ts), then each edited file's
+ * path and added lines.
  */
 async function adopt(
   file: string,
@@ -110,11 +111,13 @@ function appendToProdKustomization(lines: string): Files {
   return { [PROD_KUSTOMIZATION]: OVERLAYS[PROD_KUSTOMIZATION] + lines };
 }
 
+/** Both containers run the same image, so an `images` entry would change both. */
 const SAME_IMAGE = {
   "base/web.yaml": OVERLAYS["base/web.yaml"].replace(/registry\S+/, "proxy:1.0.0"),
 };
 const GENERATOR = "configMapGenerator:\n  - name: flags\n    literals: [a=1]\n";
 
+// Columns: title, input, and the expected result of `adopt`.
 test.each<[string, Case, string]>([
   ["a new replica count", {}, `${PROD_KUSTOMIZATION} replicas: - name: web count: 3`],
   [
@@ -135,6 +138,7 @@ test.each<[string, Case, string]>([
   [
     "an image that changed in one of its two containers",
     { files: SAME_IMAGE, drifts: [webDrift(`${PROXY_CONTAINER}/image`, "proxy:2.0.0")] },
+    // Reason code: the edit would also change something else.
     "side-effects",
   ],
   [
@@ -249,9 +253,10 @@ const RANDOM_VALUE_TEMPLATE = {
     "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: key }\ndata: { key: a{{ randAlpha 20 }} }\n",
 };
 
+// Columns: title, input, and the expected result of `adopt`.
 test.each<[string, Case, string]>([
   [
-    "a default is overridden, beside a generated field",
+    "a default is overridden in a chart that also generates a random field",
     { files: RANDOM_VALUE_TEMPLATE },
     `${VALUES} replicaCount: 3`,
   ],
@@ -314,11 +319,11 @@ test("Helm: a packaged dependency's default is overridden in the chart that wrap
 
 test("polling an unchanged pull request renders nothing", async () => {
   let renderCount = 0;
-  const renderers = (await openRenderStack()).renderers.map((each) => ({
-    ...each,
-    async prepare(...input: Parameters<typeof each.prepare>) {
+  const renderers = (await openRenderStack()).renderers.map((renderer) => ({
+    ...renderer,
+    async prepare(...input: Parameters<typeof renderer.prepare>) {
       renderCount += 1;
-      return each.prepare(...input);
+      return renderer.prepare(...input);
     },
   }));
   const fixture = openFakeStack({ config: PROPOSAL_CONFIG, renderers });
@@ -335,6 +340,8 @@ test("polling an unchanged pull request renders nothing", async () => {
   expect(renderCount).toBe(0);
 });
 
+// Columns: kustomization file, name of the Deployment, expected edit. The image drift is rejected
+// with the reason code `kustomize`, and only the replica count is adopted.
 test.each([
   [PROD_KUSTOMIZATION, "shop-web", `${PROD_KUSTOMIZATION} replicas: - name: web count: 3`],
   ["plain/kustomization.yaml", "web", "plain/web.yaml replicas: 3"],

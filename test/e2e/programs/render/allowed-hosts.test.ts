@@ -48,6 +48,7 @@ test.each<[string, (host: string) => Files]>([
         `${HOSTNAME} has a private address, so source.allowHosts must list it`,
       ),
     ]);
+    // `authorizations` has one entry per request, so the server was never contacted.
     expect(authorizations).toEqual([]);
   },
 );

@@ -30,7 +30,10 @@ const ELEMENT = {
   map: { a: [1] },
 };
 
-/** Renders an ApplicationSet whose Application has these templates as its annotations. */
+/**
+ * Renders an ApplicationSet whose Application has these templates as its annotations. `results` has
+ * the rendered annotations of each generated Application.
+ */
 async function render(
   annotations: JsonObject,
   spec: JsonObject = {},
@@ -78,6 +81,7 @@ async function render(
   return { results, runs: helmRunCount, errors: setProblems.map(({ what }) => what) };
 }
 
+/** Columns: template, expected output. The parameters come from `ELEMENT`. */
 const TEMPLATE_CASES = [
   ["{{ .name | normalize }}", "feature-my-long.branch--name"],
   ["{{ slugify .name }}", "feature-my-long-branch-name"],
@@ -122,8 +126,8 @@ test("a matrix passes parameters to its second generator, with one helm run for 
   const generators = [
     matrix({ ...envs, selector: { matchLabels: { env: "prod" } } }, { clusters: { values } }),
   ];
-  const a = "{{ .values.outer }} {{ .values.own }} {{ .env }} {{ index .path.segments 0 }}";
-  expect(await render({ a }, { ...STRICT, generators })).toEqual({
+  const template = "{{ .values.outer }} {{ .values.own }} {{ .env }} {{ index .path.segments 0 }}";
+  expect(await render({ a: template }, { ...STRICT, generators })).toEqual({
     results: [{ a: "db in-cluster prod apps" }, { a: "web in-cluster prod apps" }],
     runs: 4,
     errors: [],
@@ -138,8 +142,8 @@ test.each([
   ['{{ lookup "v1" "Secret" "" "" }}', 'function "lookup" not defined'],
   ['{{ getHostByName "localhost" }}', 'function "getHostByName" not defined'],
   ["{{ randAlpha 20 }}", "its templates differ in each render"],
-])("the template %s gives one error", async (a, message) => {
-  const { results, errors } = await render({ a }, { ...STRICT, generators: [folders("apps/*")] });
+])("the template %s gives one error", async (template, message) => {
+  const { results, errors } = await render({ a: template }, { ...STRICT, generators: [folders("apps/*")] });
   expect(errors).toEqual([expect.stringContaining(message)]);
   expect(results).toEqual([]);
 });

@@ -33,6 +33,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
   /** Downloads from these hosts. Only the first has credentials. */
   async function openDownloads(...hosts: readonly string[]): Promise<Downloads> {
     const folder = await folderWith({});
+    // The port follows the ten characters of `127.0.0.1:`.
     const allowHosts = hosts.map((each) => ({ host: "127.0.0.1", port: Number(each.slice(10)) }));
     const credentials = allowHosts
       .slice(0, 1)
@@ -42,13 +43,14 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     const network = { httpsProxy: undefined, noProxy: undefined, timeoutMs: TIMEOUT_MS };
     const http = new Downloader(access, network);
     const scratch = { scratchParents: [folder], secretScratchParents: [] };
-    const host = { ...scratch, variables, timeoutMs: TIMEOUT_MS };
-    const puller = new ChartPuller(HELM, host, access, http);
+    const programHost = { ...scratch, variables, timeoutMs: TIMEOUT_MS };
+    const puller = new ChartPuller(HELM, programHost, access, http);
     return new Downloads(access, http, new DownloadCache(folder), puller);
   }
 
   async function pull(repository: string, ...hosts: readonly string[]): Promise<Buffer> {
     const downloads = await openDownloads(...hosts);
+    // "here" is the location that error messages start with.
     return downloads.chart({ repository, name: "db", version: "1.0.0" }, "here").read();
   }
 
@@ -73,23 +75,24 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
       }),
     );
     expect(await pull(`oci://${host}`, host, storage.host)).toEqual(ARCHIVE);
+    // `authorizations` has the Authorization header of each request that the server received.
     expect(new Set(storage.authorizations)).toEqual(new Set([undefined]));
   });
 
   test("sends a token only to the registry that asked for it, after a redirect", async () => {
     const { host } = await serve(withTokens(registryOf(ARCHIVE)));
-    const front = await serve(redirectTo(host));
-    expect(await pull(`oci://${front.host}`, host, front.host)).toEqual(ARCHIVE);
-    expect(new Set(front.authorizations)).toEqual(new Set([undefined]));
+    const redirector = await serve(redirectTo(host));
+    expect(await pull(`oci://${redirector.host}`, host, redirector.host)).toEqual(ARCHIVE);
+    expect(new Set(redirector.authorizations)).toEqual(new Set([undefined]));
   });
 
   test("does not send a registry's credentials to a token service on another host", async () => {
-    const tokens = await serve(withTokens(registryOf(ARCHIVE)));
-    const { host } = await serve(challengeWith(`http://${tokens.host}/token`));
-    await expect(pull(`oci://${host}`, host, tokens.host)).rejects.toThrow(
-      `HTTP 401; check source.credentials for ${tokens.host}`,
+    const tokenService = await serve(withTokens(registryOf(ARCHIVE)));
+    const { host } = await serve(challengeWith(`http://${tokenService.host}/token`));
+    await expect(pull(`oci://${host}`, host, tokenService.host)).rejects.toThrow(
+      `HTTP 401; check source.credentials for ${tokenService.host}`,
     );
-    expect(tokens.authorizations).toEqual([undefined]);
+    expect(tokenService.authorizations).toEqual([undefined]);
   });
 
   test("reports a token that the registry does not accept", async () => {
@@ -109,35 +112,36 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     expect(await pull(`http://${host}`, registry.host, host)).toEqual(ARCHIVE);
   });
 
-  // Go connects to a loopback address directly, whatever its proxy variables say, so a proxy for helm could
-  // not block these.
-  test.each<[string, string, (other: string) => RequestListener]>([
+  // Helm, like any Go program, ignores its proxy variables for a loopback address, so a proxy could
+  // not block these requests.
+  // Columns: title, URL scheme, and a server that sends the client to the forbidden host.
+  test.each<[string, string, (forbiddenHost: string) => RequestListener]>([
     ["a registry's redirect", "oci", redirectTo],
-    ["a token service", "oci", (other) => challengeWith(`http://${other}/token`)],
+    ["a token service", "oci", (forbiddenHost) => challengeWith(`http://${forbiddenHost}/token`)],
     ["a repository's redirect", "http", redirectTo],
     [
       "a link in an index",
       "http",
-      (other) => repositoryOf([{ version: "1.0.0", urls: [`http://${other}/db.tgz`] }]),
+      (forbiddenHost) => repositoryOf([{ version: "1.0.0", urls: [`http://${forbiddenHost}/db.tgz`] }]),
     ],
     [
       "a registry in an index",
       "http",
-      (other) => repositoryOf([{ version: "1.0.0", urls: [`oci://${other}/db:1.0.0`] }]),
+      (forbiddenHost) => repositoryOf([{ version: "1.0.0", urls: [`oci://${forbiddenHost}/db:1.0.0`] }]),
     ],
-  ])("does not reach a loopback port that is not allowed through %s", async (_, scheme, listen) => {
-    const other = await serve(registryOf(ARCHIVE));
-    const { host } = await serve(listen(other.host));
+  ])("does not reach a loopback port that is not allowed through %s", async (_, scheme, pointTo) => {
+    const forbidden = await serve(registryOf(ARCHIVE));
+    const { host } = await serve(pointTo(forbidden.host));
     await expect(pull(`${scheme}://${host}`, host)).rejects.toMatchObject({
-      message: `here: downloads from ${other.host} are not allowed`,
+      message: `here: downloads from ${forbidden.host} are not allowed`,
       isTransient: false,
     });
-    expect(other.authorizations).toEqual([]);
+    expect(forbidden.authorizations).toEqual([]);
   });
 
   test("rejects a manifest that points to layers elsewhere", async () => {
-    const other = await serve(registryOf(ARCHIVE));
-    const { host } = await serve(registryOf(ARCHIVE, { URLs: [`http://${other.host}/db`] }));
+    const layerServer = await serve(registryOf(ARCHIVE));
+    const { host } = await serve(registryOf(ARCHIVE, { URLs: [`http://${layerServer.host}/db`] }));
     await expect(pull(`oci://${host}`, host)).rejects.toThrow("layers outside the registry");
   });
 

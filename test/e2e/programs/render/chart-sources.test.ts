@@ -108,6 +108,7 @@ test("follows a range among tags that start with v, as Flux does", async () => {
   expect(await renderOnce(NO_FILES, { config })).toMatchObject(renderedVersion("v1.10.0"));
 });
 
+// Columns: Helm settings, the release's stored counter (1 if it has none), expected version.
 test.each([
   [{}, undefined, /^1\.2\.3\+1$/],
   [{ versionSuffix: "commit" }, 4, /^1\.2\.3\+[0-9a-f]{12}\.4$/],
@@ -125,8 +126,8 @@ test("pulls by digest, and rejects other content", async () => {
   const { host } = await serve(registryOf(await archiveAt()));
   const config = chartConfig(host, { digest: `sha256:${await digestAt(host)}` });
   expect(await renderOnce(NO_FILES, { config })).toMatchObject(renderedVersion("1.0.0"));
-  const other = chartConfig(host, { digest: `sha256:${"0".repeat(64)}` });
-  expect((await renderOnce(NO_FILES, { config: other })).errors.join()).toContain(
+  const wrongDigestConfig = chartConfig(host, { digest: `sha256:${"0".repeat(64)}` });
+  expect((await renderOnce(NO_FILES, { config: wrongDigestConfig })).errors.join()).toContain(
     "the content does not match its digest",
   );
 });
@@ -178,10 +179,11 @@ test("sends a Secret neither across a redirect nor to a host that the index link
     network: { readSecret: secretReaderOf({ login: LOGIN }) },
   });
   expect(rendered).toMatchObject(renderedVersion("1.0.0"));
+  // Each server got one request, without an Authorization header.
   expect([...mirror.authorizations, ...storage.authorizations]).toEqual([undefined, undefined]);
 });
 
-test("a child sends its Secret only to an allowed host, and shares no download with a child that has none", async () => {
+test("a child sends its Secret only to an allowed host, and shares no download with a child without the Secret", async () => {
   const { host, authorizations } = await serve(withPassword(registryOf(await archiveAt())));
   const child = {
     isChild: true,

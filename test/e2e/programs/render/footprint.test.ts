@@ -29,8 +29,8 @@ async function pathsAffectingRender(files: Files, config: object, paths: readonl
 test("a kustomization depends on the folder of its base", async () => {
   const files = { ...SHARED, "app/kustomization.yaml": "resources: [../base]" };
   const affectingPaths = ["base/kustomization.yaml", "base/map.yaml", "base/kustomization.yml"];
-  const others = ["values/shop.yaml", "README.md"];
-  expect(await pathsAffectingRender(files, {}, [...affectingPaths, ...others])).toEqual(
+  const unrelatedPaths = ["values/shop.yaml", "README.md"];
+  expect(await pathsAffectingRender(files, {}, [...affectingPaths, ...unrelatedPaths])).toEqual(
     affectingPaths,
   );
 });
@@ -44,8 +44,8 @@ test("a chart depends on its values files, and on every file of a local dependen
     "charts/db/values.yaml",
     "charts/db/templates/new/a.yaml",
   ];
-  const others = ["values/other.yaml", "values/new.yaml", "charts/other/values.yaml"];
-  expect(await pathsAffectingRender(files, config, [...affectingPaths, ...others])).toEqual(
+  const unrelatedPaths = ["values/other.yaml", "values/new.yaml", "charts/other/values.yaml"];
+  expect(await pathsAffectingRender(files, config, [...affectingPaths, ...unrelatedPaths])).toEqual(
     affectingPaths,
   );
 });

@@ -26,6 +26,7 @@ const OBJECTS = [
   { apiVersion: "v1", kind: "Node", metadata: { name: "b" } },
 ];
 
+/** Answers Helm's `lookup` from `OBJECTS`. An empty name lists all objects of the kind. */
 const LOOKUPS = {
   id: "test",
   isOwn: () => false,
@@ -98,6 +99,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
 
   test("an error is shown only if it does not depend on a looked-up Secret", async () => {
     const password = '(lookup "v1" "Secret" "store" "db").data.password';
+    // `[^3]` checks that "s3cret" does not follow.
     expect((await render(chartPrinting(`fail (${password} | b64dec | trunc 6)`))).errors).toEqual([
       expect.stringMatching(/the message is hidden[^3]*$/),
     ]);
@@ -121,8 +123,8 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
   });
 });
 
-// The key is a digest of the chart's inputs, and a new key starts a new Helm revision. Changing how it is
-// computed would upgrade every installed release.
+// The key that `release` receives is a digest of the chart's inputs, and a new key starts a new
+// Helm revision. Changing how it is computed would upgrade every installed release.
 test("the digest that decides whether a chart needs a new revision is stable", async () => {
   const keys: string[] = [];
   await renderOnce(chart("app", "words"), {

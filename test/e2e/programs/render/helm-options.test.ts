@@ -53,8 +53,8 @@ test("parameters override the values, and missing values files may be ignored", 
     ],
     fileParameters: [{ name: "d", path: "/run.sh" }],
   };
-  const ignoring = { helm: { ...helm, ignoreMissingValuesFiles: true } };
-  expect((await renderOnce(files, { config: ignoring })).objects).toMatchObject(
+  const configIgnoringMissing = { helm: { ...helm, ignoreMissingValuesFiles: true } };
+  expect((await renderOnce(files, { config: configIgnoringMissing })).objects).toMatchObject(
     objectsPrinting({ a: 1, b: 2, c: ["3"], d: "x,y", greeting: "hello" }),
   );
   expect((await renderOnce(files, { config: { helm } })).errors).toEqual([
@@ -115,6 +115,7 @@ test("post-renderers run in order, skip crds/, and keep each object's template p
     { apiVersion: "v1", kind: "Pod", metadata: { name: "hook", labels, annotations }, spec },
     { apiVersion: "v1", kind: "Pod", metadata: { name: "main", labels }, spec },
   ]);
+  // A file has `secondText` only if a second render gave different output, as random values do.
   expect(pods).not.toHaveProperty("secondText");
   const { text, secondText = "", isInRelease } = byPath.get("app/templates/map.yaml") ?? {};
   expect(isInRelease).toBe(true);
@@ -126,11 +127,11 @@ test.each([
   ["nohooks", "web:1"],
   ["separate", "mirror:2"],
 ])(
-  "with the strategy %s, a hook may share a name and has the image %s",
+  "with postRenderStrategy %s, a hook may have the name of another object, and has the image %s",
   async (strategy, image) => {
-    const twins = `${pod("twin")}---\n${pod("twin", "{ helm.sh/hook: pre-install }")}`;
+    const podsWithSameName = `${pod("twin")}---\n${pod("twin", "{ helm.sh/hook: pre-install }")}`;
     const helm = { postRenderers: POST_RENDERERS, postRenderStrategy: strategy };
-    const files = { ...chart("app", "words"), "app/templates/map.yaml": twins };
+    const files = { ...chart("app", "words"), "app/templates/map.yaml": podsWithSameName };
     expect((await renderOnce(files, { config: { helm } })).objects).toMatchObject(
       [image, "mirror:2"].map((each) => ({ spec: { containers: [{ image: each }] } })),
     );
@@ -144,6 +145,7 @@ test("a patch that matches nothing is an error", async () => {
   ]);
 });
 
+// Columns: Helm revision, and the policy of each rendered CRD file.
 test.each([
   [1, ["create"]],
   [2, []],
@@ -161,7 +163,7 @@ test.each([
 );
 
 test("templateOnly renders an install, with the configured capabilities", async () => {
-  const facts =
+  const printedFields =
     '.Release.Revision .Release.IsUpgrade .Capabilities.KubeVersion.Version (.Capabilities.APIVersions.Has "a.b/v1")';
   const helm = {
     templateOnly: true,
@@ -171,7 +173,7 @@ test("templateOnly renders an install, with the configured capabilities", async 
   };
   const { objects } = await renderOnce(
     {
-      ...chartPrinting("app", `list ${facts} | toJson`),
+      ...chartPrinting("app", `list ${printedFields} | toJson`),
       "app/values.schema.json": '{"required":["x"]}',
     },
     { config: { helm }, release: async () => ({ revision: 4 }) },

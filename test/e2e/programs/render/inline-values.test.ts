@@ -4,6 +4,7 @@ import { stringifyConfig } from "../../../../src/core/config/parsing/helm-values
 import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 import { configMap, folderWith, runTool } from "../../../support/stack/render-stack.ts";
 
+/** Scalars that YAML versions or parsers may read differently. */
 const SCALARS =
   `no No NO nO y N on Off true TRUE tRue ~ null Null nULL 0440 0o440 0O17 -0o7 089 00 -0 +1
   0x1F 0X1f -0x1F 0b101 0B1 1_000 1__0 _1 1e3 1E+3 1_0e3 1.0 1. .5 +.5 1.10 1e21 1e999 0.1e-7 12:30 190:20:30
@@ -50,6 +51,7 @@ test.each(["helm", "helm3"] as const)(
       "written.yaml": `${VALUES.join("\n")}\n`,
       "read.yaml": JSON.stringify(values),
     });
+    // `written.yaml` has the values as the user wrote them, and `read.yaml` as Lockstep read them.
     expect(await runTool(helm, "template app -f read.yaml", folder)).toBe(
       await runTool(helm, "template app -f written.yaml", folder),
     );

@@ -20,6 +20,7 @@ async function buildUnrestricted(files: Files): Promise<readonly object[]> {
   return objectsOf(await runTool("kustomize", args, await folderWith(files)));
 }
 
+// Columns: title, number of objects that are built, files.
 test.each<[string, number, Files]>([
   [
     "files outside its folder",
@@ -91,7 +92,7 @@ test.each<[string, number, Files]>([
       ),
     },
   ],
-])("a kustomization with %s builds as without load restrictions", async (_, count, files) => {
+])("a kustomization with %s gives the same objects as kustomize without load restrictions", async (_, count, files) => {
   const expected = await buildUnrestricted(files);
   expect(expected).toHaveLength(count);
   const { errors, objects } = await renderOnce(files);
@@ -131,6 +132,7 @@ function referencesTo(folder: string): readonly object[] {
   ];
 }
 
+/** Enough `../` to reach the file system's root from any scratch folder. */
 const TO_ROOT = "../".repeat(20);
 
 test("no field reaches a file outside the commit", async () => {

@@ -74,7 +74,7 @@ describe.each(HELMS)("with %s", (helm) => {
         "next/values.yaml": "greeting: next",
       },
     ],
-  ])("as after helm dependency build, %s", async (_, files) => {
+  ])("matches helm dependency build and helm template: %s", async (_, files) => {
     const folder = await folderWith(files);
     await runTool(helm, "dependency build db", folder);
     await runTool(helm, "dependency build app", folder);
@@ -104,9 +104,9 @@ describe.each(HELMS)("with %s", (helm) => {
       ([range, version]) => `"${version} in ${range}": {{ semverCompare "${range}" "${version}" }}`,
     );
     const folder = await folderWith({ ...app(), "app/templates/map.yaml": lines.join("\n") });
-    const lockstepResults = pairs.map(([range, each]) => [
-      `${each} in ${range}`,
-      isInRange(each, range),
+    const lockstepResults = pairs.map(([range, version]) => [
+      `${version} in ${range}`,
+      isInRange(version, range),
     ]);
     expect([Object.fromEntries(lockstepResults)]).toEqual(
       objectsOf(await runTool(helm, "template app", folder)),

@@ -11,11 +11,12 @@ import {
   packageChart,
 } from "../../../support/stack/render-stack.ts";
 
-async function openPublished(files: Files, version: string) {
+/** Publishes the files as version 1.0.0, and opens a stack that asks for `versionRange`. */
+async function openPublished(files: Files, versionRange: string) {
   const repository = await startChartRepository();
   await repository.publish(files, "1.0.0");
   const helm = {
-    chart: { repository: repository.url, name: "words", version },
+    chart: { repository: repository.url, name: "words", version: versionRange },
     valuesFiles: ["/common.yaml", "values.yaml"],
   };
   return { repository, ...(await openRenderStack({ config: { helm } })) };

@@ -57,6 +57,7 @@ test.each(["v1", "refs/tags/v1", "commit"])(
   },
 );
 
+/** Renders the chart in the folder `name` at a Git ref. Returns the errors or the objects' data. */
 async function renderAt(version: string, name = "charts/db") {
   const chart = { repository: `git+${server.url}/bases.git`, name, version };
   const config = { helm: { chart, valuesFiles: ["chart:prod.yaml", "values.yaml"] } };

@@ -35,7 +35,10 @@ function loginOptions(
   };
 }
 
-/** Starts a password-protected chart repository with an index that Helm wrote. */
+/**
+ * Starts a password-protected chart repository with an index that Helm wrote. `onArchive` returns a
+ * listener that answers the requests for the archive instead.
+ */
 async function serveRepository(
   onArchive?: (archive: Buffer) => Promise<RequestListener>,
 ): ReturnType<typeof serve> {
@@ -104,6 +107,7 @@ test("resolves a version range from Chart.lock, and downloads again only if the 
   expect((await renderOnce(files, { workDir })).errors).toEqual([
     `app/Chart.yaml:5: downloads from ${host} are not allowed`,
   ]);
+  // `authorizations` has one entry per request. A download takes two: the index and the archive.
   expect(authorizations).toHaveLength(2);
   const [entry = ""] = await readdir(join(workDir, "downloads"));
   await truncate(join(workDir, "downloads", entry), 100);
@@ -134,6 +138,7 @@ test("follows a redirect only to an allowed host, and without the credentials", 
   ]);
 });
 
+// Columns: behaviour, error code, timeout in milliseconds, server.
 test.each<[string, string, number, RequestListener]>([
   ["drops the connection", "unreachable", 60_000, (request) => request.destroy()],
   ["responds with 503", "unreachable", 60_000, (_, response) => response.writeHead(503).end()],

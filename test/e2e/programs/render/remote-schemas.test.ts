@@ -8,7 +8,7 @@ import { chart, folderWith, renderOnce, runTool } from "../../../support/stack/r
 
 const DRAFT_7 = "http://json-schema.org/draft-07/schema";
 
-/** Serves schemas with a certificate that only Lockstep trusts, so that Helm cannot load them. */
+/** Serves schemas with a certificate that only Lockstep trusts, so Helm cannot load them itself. */
 async function serveSchemas() {
   const server = await startGitServer({ root: await folderWith({}) });
   onTestFinished(async () => server.close());

@@ -59,6 +59,7 @@ test("decrypts manifests, and records as secrets only the values that were encry
   expect(files[0]?.secrets).toEqual([PASSWORD, "second"]);
 });
 
+// Columns: file name, content, and the secret value that is recorded for it.
 test.each([
   ["login.json", `{\n\t"password": "${PASSWORD}"\n}\n`, PASSWORD],
   ["login.ini", `[db]\npassword = ${PASSWORD}\n`, PASSWORD],
@@ -134,6 +135,7 @@ test("names the missing age recipient, and recovers when the key file is replace
 });
 
 test("passes plaintext to kustomize in shared memory, and removes it afterwards", async () => {
+  // The fake kustomize prints its working directory, which becomes the rendered text.
   const PATH = await folderWith({
     sops: { symlink: programPath("sops") },
     kustomize: "#!/bin/sh\npwd",
@@ -163,8 +165,8 @@ test.each([
   ["app/map.yaml", {}],
   ["app/templates/map.yaml", chart("app", "words")],
 ])("never adopts drift into the encrypted %s", async (path, otherFiles) => {
-  // The encrypted value `a` equals the ConfigMap's name, so the drift cannot be recognized by searching for
-  // secret values.
+  // The encrypted value `a` equals the ConfigMap's name, so a search for secret values cannot tell
+  // that the field is encrypted.
   const { files } = await renderOnce(
     { ...otherFiles, [path]: await encrypt("a.yaml", configMap("a", "a"), "^data$") },
     { config },
@@ -253,8 +255,8 @@ test("a child that must use its own Secret's key cannot decrypt with the agent's
   };
   const encrypted = Buffer.from(await encrypt("a.yaml", configMap("a", PASSWORD), "^data$"));
   const settings = { secretRef: SECRET_REF };
-  const trusted = await new Sops(settings, host, { readSecret }).decrypt("a.yaml", encrypted);
-  expect(trusted?.secrets).toEqual([PASSWORD]);
-  const limited = new Sops({ ...settings, hasOnlySecret: true }, host, { readSecret });
-  await expect(limited.decrypt("a.yaml", encrypted)).rejects.toThrow("none of its keys");
+  const withAgentKeys = await new Sops(settings, host, { readSecret }).decrypt("a.yaml", encrypted);
+  expect(withAgentKeys?.secrets).toEqual([PASSWORD]);
+  const childSops = new Sops({ ...settings, hasOnlySecret: true }, host, { readSecret });
+  await expect(childSops.decrypt("a.yaml", encrypted)).rejects.toThrow("none of its keys");
 });
