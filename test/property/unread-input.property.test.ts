@@ -16,6 +16,7 @@ const OBJECT = {
 };
 const YAML = stringify(OBJECT);
 
+// File contents that hold, or could hold, the manifest of `OBJECT`.
 const fileContent = fc.oneof(
   fc
     .tuple(
@@ -34,12 +35,12 @@ const fileContent = fc.oneof(
   ),
 );
 const encoding = fc.constantFrom<(text: string) => Buffer>(
-  (each) => Buffer.from(each),
-  (each) => Buffer.from(each, "latin1"),
-  (each) => Buffer.from(each, "utf16le"),
-  (each) => Buffer.from(`\uFEFF${each}`, "utf16le"),
-  (each) => Buffer.from(`\uFEFF${each}`, "utf16le").swap16(),
-  (each) => gzipSync(each),
+  (text) => Buffer.from(text),
+  (text) => Buffer.from(text, "latin1"),
+  (text) => Buffer.from(text, "utf16le"),
+  (text) => Buffer.from(`\uFEFF${text}`, "utf16le"),
+  (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16(),
+  (text) => gzipSync(text),
 );
 const extension = fc.oneof(
   fc.mixedCase(fc.constantFrom(".yaml", ".yml", ".json")),

@@ -61,6 +61,7 @@ const localTimeCache = new Map<string, number>();
 
 /** The local time in the zone at `atMs`, as the epoch milliseconds of the same date and time in UTC. */
 function localTimeAt(timeZone: string, atMs: number): number {
+  // The Swedish locale formats a time as `YYYY-MM-DD hh:mm:ss`.
   const key = `${timeZone} ${atMs}`;
   const localMs =
     localTimeCache.get(key) ??
@@ -89,6 +90,8 @@ function assessByBruteForce(windows: readonly RandomWindow[], zone: string, atMs
     }
     return false;
   });
+  // A deny window blocks while it is active. An allow window blocks unless an allow window of the
+  // same stack (the child or its parent) is active.
   const blockingWindows = windows.filter(({ kind, isInherited }, index) =>
     kind === "deny"
       ? activeWindows.some((each) => each === windows[index])

@@ -52,6 +52,7 @@ const documentText = fc.oneof(
   },
   map.map((value) => `a: ${stringify(value, { collectionStyle: "flow", lineWidth: 0 })}`),
 );
+/** A position, the number of characters deleted there, and the text inserted in their place. */
 const typo = fc.tuple(
   fc.noBias(fc.nat()),
   fc.nat(2),

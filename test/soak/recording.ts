@@ -1,4 +1,5 @@
-// The folder that a soak run leaves, and that the judge reads. All times are epoch milliseconds.
+// The format of a recording: the folder that a soak run writes, and that the checks in `judge/`
+// read. All times are epoch milliseconds.
 
 export const RECORDING_FILES = {
   /** The API server's audit log across its restarts: every write, at the level `RequestResponse`. */
@@ -36,7 +37,10 @@ export interface RunEntry {
   readonly type: "run";
   readonly atMs: number;
   readonly seed: number;
-  /** The configured stack. It has no objects of its own. */
+  /**
+   * The name of the parent, the only stack in the agent's configuration. It has no objects of its
+   * own.
+   */
   readonly parent: string;
   /** The synced branch. Its history is linear and is never rewritten. */
   readonly branch: string;

@@ -41,14 +41,14 @@ const edits = fc.tuple(
 );
 
 function filesOf(entries: Commit, includesOtherNamespace: boolean): Record<string, string> {
-  const files = entries.flatMap((each, index): [string, string][] => {
-    if (each === undefined) return [];
-    const target = NAMES.slice(0, index)[each.after];
+  const files = entries.flatMap((spec, index): [string, string][] => {
+    if (spec === undefined) return [];
+    const target = NAMES.slice(0, index)[spec.after];
     const after =
       target === undefined ? [] : [`lockstep.dev/after: ConfigMap/shop/${target}@exists`];
-    const pruneAnnotation = each.isPruneDisabled ? ["lockstep.dev/prune: disabled"] : [];
+    const pruneAnnotation = spec.isPruneDisabled ? ["lockstep.dev/prune: disabled"] : [];
     const annotations = `{ ${[...after, ...pruneAnnotation].join(", ")} }`;
-    return [[`${NAMES[index]}.yaml`, configMapText(NAMES[index] ?? "", each.value, annotations)]];
+    return [[`${NAMES[index]}.yaml`, configMapText(NAMES[index] ?? "", spec.value, annotations)]];
   });
   const otherNamespaceYaml = `apiVersion: v1
 kind: Namespace
@@ -65,12 +65,12 @@ metadata: { name: inside, namespace: other }
 }
 
 function applyUserEdits(fake: FakeStack, userEdits: readonly Edit[]): void {
-  userEdits.forEach((each, index) => {
+  userEdits.forEach((edit, index) => {
     const id = `ConfigMap/shop/${NAMES[index]}`;
     const live = fake.cluster.objects.get(keyFrom(id));
-    if (live === undefined || each === "none") return;
-    if (each === "delete") fake.cluster.remove(id);
-    else if (each === "add") fake.cluster.put(editObject(live, "x", { data: { more: "9" } }));
+    if (live === undefined || edit === "none") return;
+    if (edit === "delete") fake.cluster.remove(id);
+    else if (edit === "add") fake.cluster.put(editObject(live, "x", { data: { more: "9" } }));
     else fake.cluster.put(editObject(live, "x", { data: { x: "9" } }));
   });
 }
@@ -125,6 +125,7 @@ function idsWrittenSince({ cluster }: FakeStack, requestOffset: number): readonl
     .slice(requestOffset)
     .filter((line) => /^(?:apply|patch|delete) /.test(line));
   const ids = writes.map((line) => line.replace(/^\w+ /, ""));
+  // The agent's own objects, such as its state ConfigMap, are in the namespace `agents`.
   return [...new Set(ids)].filter((id) => !id.includes("/agents/")).toSorted();
 }
 

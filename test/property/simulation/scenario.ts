@@ -63,12 +63,13 @@ const OPERATOR_STEPS_MAX = { perEvent: 30, betweenRequests: 14 } as const;
  */
 const IDLE_PASS_PROBABILITY = 0.2;
 
-/** One seed in this many has rollbacks, hot-fixes and windows. */
+/** One seed in this many has incidents: rollbacks, hot-fixes and deployment windows. */
 const INCIDENT_SEED_INTERVAL = 5;
 
 /**
  * One random history of a stack. The seed determines commits, rollouts, user edits, lagging
- * watches, API errors, kills and Lease changes, also between requests. The agent is the real code.
+ * watches, API errors, kills and Lease changes, which can also happen between two requests of a
+ * pass. The agent is the real code. Traces and violations name the objects `o0`, `o1` and so on.
  */
 export class Scenario {
   readonly #random: Random;
@@ -83,7 +84,9 @@ export class Scenario {
   #agentCount = 0;
   #passes = 0;
   readonly #clock = new SimClock();
+  /** The simulated on-call engineer, in a scenario with incidents. */
   readonly #onCall: OnCall | undefined;
+  /** Additional keys of the stack's configuration. */
   readonly #settings: object = {};
   /** Whether something has happened since the latest pass began that the agent may not have seen. */
   #mayHaveUnseenChange = false;
@@ -286,7 +289,8 @@ export class Scenario {
     // An apply after an ownership transfer completes a write that has already started.
     const hasStarted = agent.transferred.has(object);
     if (verb === "patch") agent.transferred.add(object);
-    // A write for the tip is superseded once a newer tip has been fetched. A pinned commit is not.
+    // A write for the tip is superseded once a newer tip has been fetched. A write for a pinned
+    // commit or for a rollback is never superseded.
     const isCurrent =
       stack.source.tip === tip?.revision ||
       agent.commit !== tip ||

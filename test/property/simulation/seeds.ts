@@ -71,7 +71,7 @@ async function printTrace(seed: number): Promise<void> {
 }
 
 function numberFromEnvironment(name: "SIM_SEED" | "SIM_SEEDS"): number | undefined {
-  // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
+  // oxlint-disable-next-line node/no-process-env -- `npx vitest` can pass a value to a test only through the environment
   const text = process.env[name];
   if (text === undefined) return undefined;
   const number = Number(text);

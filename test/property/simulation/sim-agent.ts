@@ -23,7 +23,7 @@ export interface SimAgent {
   readonly name: string;
   readonly port: SimPort;
   readonly stack: Reconciler;
-  /** The server's serial number at which this pass last read each object. */
+  /** For each object, the server's change counter (`serial`) when this pass last read it. */
   readonly reads: Map<SimObject, number>;
   /** The objects whose field ownership this pass has transferred. */
   readonly transferred: Set<SimObject>;

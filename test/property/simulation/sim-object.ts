@@ -7,12 +7,13 @@ export interface SimPod {
   /** A unique number, in order of creation. */
   readonly serial: number;
   readonly ownerUid: string;
+  /** The minor version: 2 stands for 9.2.0. */
   readonly version: number;
   /** Identifies the template that the pod was created from. It is not a Git commit. */
   readonly revision: string;
   readonly isReady: boolean;
   readonly isTerminating: boolean;
-  /** The dependencies of its owner when the pod was created. */
+  /** The indexes of the objects that its owner depended on when the pod was created. */
   readonly targets: readonly number[];
 }
 

@@ -58,6 +58,7 @@ export const WRITE_VERBS: ReadonlySet<SimRequest["verb"]> = new Set(["apply", "p
  */
 export class SimPort implements ClusterPort {
   readonly watches = new Set<SimWatch>();
+  /** Whether the agent's process has been killed. */
   isDead = false;
   readonly #server: SimServer;
   readonly #hooks: PortHooks;

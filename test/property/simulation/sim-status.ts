@@ -10,8 +10,9 @@ import { hasHiddenPods, type LiveSpec, readSpec, versionText } from "./desired-s
 import { podsMatchSpec, podsOf, type SimObject, type SimPod } from "./sim-object.ts";
 
 /**
- * Writes the status from the operator's view, which may be stale. With `updatesObservedGenerationEarly`, the status
- * has the new generation and the old health, so only its old version shows that the rollout is unfinished.
+ * Writes the status from the operator's view, which may be stale. With
+ * `updatesObservedGenerationEarly`, the status has the new generation and the old health, so only
+ * its old version shows that the rollout is unfinished.
  * @returns The live object with that status.
  */
 export function writeStatus(
@@ -47,6 +48,7 @@ function statusOf(object: SimObject, spec: LiveSpec): JsonObject {
   return hasHiddenPods(object.identity) ? elasticStatus(pods, spec) : workloadStatus(pods, spec);
 }
 
+/** The status of an Elasticsearch or Kibana resource, whose pods the API does not show. */
 function elasticStatus(pods: readonly SimPod[], spec: LiveSpec): JsonObject {
   const isReady = podsMatchSpec(spec, pods);
   return {

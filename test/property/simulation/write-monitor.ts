@@ -29,7 +29,7 @@ interface AppliedRecord {
   readonly previousApply: AppliedRecord | undefined;
 }
 
-/** Intercepts each write by the agent, and has the observer check it. */
+/** Intercepts each write by the agent, and has `Observer` check it against the true state. */
 export class WriteMonitor {
   readonly violations: string[] = [];
   writes = 0;
@@ -40,6 +40,7 @@ export class WriteMonitor {
   readonly #observer = new Observer();
   /** The agent's last apply of each object. */
   readonly #lastApplies = new Map<SimObject, AppliedRecord>();
+  /** For each object, the server's change counter (`serial`) after the agent's last write. */
   readonly #lastWriteSerials = new Map<SimObject, number>();
 
   constructor(server: SimServer) {
@@ -48,7 +49,7 @@ export class WriteMonitor {
     for (const object of server.objects) this.#observer.record(object, 0);
   }
 
-  /** Drops the history once no pending write can depend on it. */
+  /** Forgets all but the latest state of each object. Call it only when no write is in flight. */
   trimHistory(): void {
     this.#observer.trimHistory();
   }
@@ -162,8 +163,8 @@ export class WriteMonitor {
   }
 
   /**
-   * Finds the live objects with a lockstep edge to the target, either in Git or, if Git has no edge
-   * between the two, in their last apply.
+   * Finds the live objects that depend on the target through a `lockstep` gate. The dependency is
+   * read from Git or, if Git has none between the two objects, from the dependent's last apply.
    */
   #dependentsOf(target: SimObject, commit: Commit | undefined): readonly SimObject[] {
     return this.#server.objects.filter((object) => {

@@ -15,8 +15,9 @@ import { readOutputs } from "./evidence/outputs.ts";
 import { formatVerdict, hasFailed } from "./verdict.ts";
 
 /**
- * Judges the recording of a soak run against the manual's promises. The facts come from the audit log and Git.
- * What the agent says is judged, and is never evidence. The judge shares no code with Lockstep.
+ * Checks the recording of a soak run against the guarantees in the manual. The facts come from the
+ * audit log and Git. The agent's own reports are checked against those facts, and are never
+ * trusted. The judge shares no code with Lockstep.
  */
 export async function judgeRecording(folder: string): Promise<{ text: string; isClean: boolean }> {
   const evidence = await readEvidence(folder);

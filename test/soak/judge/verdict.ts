@@ -46,8 +46,8 @@ export function formatVerdict(verdict: Verdict): string {
     ...(hiddenCount > 0 ? [`and ${hiddenCount} more`] : []),
     ...notes,
   ];
-  const passed = undecided === undefined ? "ok" : "UNKNOWN";
-  const result = (hasFailed(verdict) ? "FAILED" : passed).padEnd(8);
+  const resultUnlessFailed = undecided === undefined ? "ok" : "UNKNOWN";
+  const result = (hasFailed(verdict) ? "FAILED" : resultUnlessFailed).padEnd(8);
   const summary = undecided ?? counts.map(([what, count]) => `${count} ${what}`).join(", ");
   return [`${result}${rule}: ${summary}`, ...details].join(`\n${" ".repeat(10)}`);
 }

@@ -10,11 +10,15 @@ import type { Forge } from "./forge.ts";
 import { externalSecretOf } from "./installation.ts";
 import type { Recorder } from "./recorder.ts";
 
-/** Children that can be added. The first commit has them, so that the derived roles cover them. */
+/**
+ * The number of spare children, which a later commit can add. The first commit declares them, so
+ * that the RBAC roles from `lockstep install` cover them.
+ */
 const SPARE_COUNT = 2;
 
-/** A commit that edits a few children. */
-interface Commit {
+/** A kind of commit, which edits a few children. */
+interface CommitKind {
+  /** Whether the edit applies to this child. */
   readonly fits: (app: App) => boolean;
   readonly edit: (app: App, changes: Changes) => Partial<App>;
   /** The most children that it edits. The default is one. */
@@ -22,14 +26,14 @@ interface Commit {
 }
 
 const COMMITS = {
-  upgrade: { fits: isDeclared, edit: moveVersion(1), countMax: 4 },
+  upgrade: { fits: isDeclared, edit: shiftMinorVersion(1), countMax: 4 },
   "upgrade chart": {
     fits: (app) => app.isDeclared && app.renderer === "helm",
-    edit: moveVersion(1),
+    edit: shiftMinorVersion(1),
   },
   downgrade: {
     fits: (app) => app.isDeclared && app.minorVersion > 0,
-    edit: moveVersion(-1),
+    edit: shiftMinorVersion(-1),
     countMax: 4,
   },
   "add object": {
@@ -67,11 +71,11 @@ const COMMITS = {
     }),
   },
   fix: { fits: (app) => app.defect !== undefined, edit: () => ({ defect: undefined }) },
-} satisfies Record<string, Commit>;
+} satisfies Record<string, CommitKind>;
 
 export type Change = keyof typeof COMMITS | "revert" | "manual edit" | "rotate live Secret";
 
-/** One round plays all of these, in a random order. Each leaves the repository valid. */
+/** One round plays all these sequences, in a random order. Each leaves the repository valid. */
 export const SEQUENCES: readonly (readonly Change[])[] = [
   ["upgrade", "manual edit", "revert"],
   ["upgrade chart"],
@@ -86,8 +90,11 @@ export const SEQUENCES: readonly (readonly Change[])[] = [
   ["break", "manual edit", "fix"],
 ];
 
-/** The two upgrades are of a chart without `lookup` and of one with it. */
-const OPENING = new Map<string, keyof typeof COMMITS>([
+/**
+ * The changes that `pushOpening` makes, by child. The chart of `app-07` keeps its password with
+ * Helm's `lookup`, and that of `app-06` does not.
+ */
+const FIRST_CHANGES = new Map<string, keyof typeof COMMITS>([
   ["app-02", "rename object"],
   ["app-03", "downgrade"],
   ["app-06", "upgrade chart"],
@@ -98,7 +105,7 @@ function isDeclared(app: App): boolean {
   return app.isDeclared;
 }
 
-function moveVersion(step: number): Commit["edit"] {
+function shiftMinorVersion(step: number): CommitKind["edit"] {
   return ({ minorVersion }) => ({ minorVersion: minorVersion + step });
 }
 
@@ -113,12 +120,13 @@ export class Changes {
   readonly random: Random;
   apps: readonly App[];
   readonly #deps: Deps;
+  /** The latest commit's subject and the children before that commit, for reverting it. */
   #previous: { readonly subject: string; readonly apps: readonly App[] } = {
     subject: "",
     apps: [],
   };
-  /** The namespaces of the latest commit. */
-  #recent: readonly string[] = [];
+  /** The namespaces of the children that the latest random commit edited. */
+  #recentNamespaces: readonly string[] = [];
   #editCount = 0;
 
   constructor(random: Random, childCount: number, deps: Deps) {
@@ -127,7 +135,7 @@ export class Changes {
     execFileSync(programPath("age-keygen"), ["-o", deps.recorder.pathOf("ageKey")], {
       stdio: "ignore",
     });
-    deps.recorder.plantSecret("age key", this.#findInKey(/(?<=AGE-SECRET-KEY-)\w+/));
+    deps.recorder.plantSecret("age key", this.#findInAgeKey(/(?<=AGE-SECRET-KEY-)\w+/));
     this.apps = Array.from({ length: childCount + SPARE_COUNT }, (_, index) => {
       const app = firstApp(index + 1);
       return app.hasSops ? { ...app, credentials: this.encryptNewPassword(app) } : app;
@@ -144,11 +152,14 @@ export class Changes {
     await this.#push("Remove the spare children", apps);
   }
 
-  /** Gives each of a few children one change, so that no other rollout hides a missing gate or guard. */
+  /**
+   * Pushes the first change after the installation. A few children get one edit each, so that no
+   * other rollout can hide a missing gate or prune guard.
+   */
   async pushOpening(): Promise<void> {
     const apps = this.apps.map((app) => {
-      const change = OPENING.get(app.namespace);
-      const commit: Commit | undefined = change && COMMITS[change];
+      const change = FIRST_CHANGES.get(app.namespace);
+      const commit: CommitKind | undefined = change && COMMITS[change];
       return { ...app, ...commit?.edit(app, this) };
     });
     await this.#push("Upgrade, downgrade and rename an object", apps);
@@ -163,12 +174,12 @@ export class Changes {
     } else if (change === "rotate live Secret") {
       await cluster.apply(externalSecretOf(this.#pick(isDeclared), recorder));
     } else {
-      const { fits, edit, countMax = 1 }: Commit = COMMITS[change];
+      const { fits, edit, countMax = 1 }: CommitKind = COMMITS[change];
       const length = 1 + this.random.int(countMax);
       const chosen = new Set(Array.from({ length }, () => this.#pick(fits)));
-      this.#recent = [...chosen].map((app) => app.namespace);
+      this.#recentNamespaces = [...chosen].map((app) => app.namespace);
       await this.#push(
-        `${change}: ${this.#recent.join(", ")}`,
+        `${change}: ${this.#recentNamespaces.join(", ")}`,
         this.apps.map((app) => (chosen.has(app) ? { ...app, ...edit(app, this) } : app)),
       );
     }
@@ -181,19 +192,21 @@ export class Changes {
       metadata: { name: "credentials", namespace },
       stringData: { password: this.#deps.recorder.plantSecret(`${namespace}/credentials`) },
     });
-    const flags = ["--age", this.#findInKey(/age1\w+/), "--encrypted-regex", "^stringData$"];
+    const flags = ["--age", this.#findInAgeKey(/age1\w+/), "--encrypted-regex", "^stringData$"];
     const args = ["encrypt", ...flags, "--filename-override", "credentials.yaml"];
     return execFileSync(programPath("sops"), args, { input, encoding: "utf8" });
   }
 
-  #findInKey(pattern: RegExp): string {
+  #findInAgeKey(pattern: RegExp): string {
     return pattern.exec(readFileSync(this.#deps.recorder.pathOf("ageKey"), "utf8"))?.[0] ?? "";
   }
 
-  /** Often picks a child of the latest commit, so that changes meet rollouts in progress. */
+  /**
+   * Often picks a child that the latest commit edited, so that changes hit rollouts in progress.
+   */
   #pick(fits: (app: App) => boolean): App {
     const all = this.apps.filter(fits);
-    const recent = all.filter((app) => this.#recent.includes(app.namespace));
+    const recent = all.filter((app) => this.#recentNamespaces.includes(app.namespace));
     const [first, ...rest] = recent.length > 0 && this.random.chance(0.3) ? recent : all;
     if (first === undefined) throw new Error("no child fits the change");
     return this.random.pick([first, ...rest]);
@@ -207,6 +220,8 @@ export class Changes {
   }
 
   async #editByHand({ namespace, settings }: App): Promise<void> {
+    // Each edit is an apiVersion, a kind, a name and a merge patch. Without a patch, it is a
+    // delete.
     const edits = [
       ["v1", "ConfigMap", `settings-${settings}`, { data: { colour: "red" } }],
       ["apps/v1", "Deployment", "api", { spec: { replicas: 2 } }],

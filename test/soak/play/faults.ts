@@ -4,9 +4,12 @@ import type { Cluster } from "./cluster.ts";
 import type { Forge } from "./forge.ts";
 import type { Replica } from "./replica.ts";
 
-/** Longer than the Lease's 15 seconds. */
+/** How long a replica is paused. It exceeds the Lease's duration of 15 seconds. */
 const PAUSE_MS = 18_000;
-/** Longer than the 10 seconds for which the API server caches a token, plus a renewal of the Lease. */
+/**
+ * How long an outage lasts. The API server caches a revoked token for 10 seconds, and the outage
+ * must also span a Lease renewal after that.
+ */
 const OUTAGE_MS = 15_000;
 const RESTART_DELAY_MS = 2_000;
 

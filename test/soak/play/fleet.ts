@@ -9,15 +9,18 @@ export const PARENT = { name: "fleet", path: "clusters/soak" };
 export interface App {
   readonly namespace: string;
   readonly renderer: "plain" | "kustomize" | "helm";
+  /** Whether a Flux object declares the child, rather than a Stack document. */
   readonly isFlux: boolean;
   readonly hasHooks: boolean;
+  /** Whether it has a PersistentVolumeClaim. */
   readonly hasClaim: boolean;
   readonly hasSops: boolean;
   /** Whether the child is in Git. */
   readonly isDeclared: boolean;
+  /** How many times the child has been renamed. */
   readonly renames: number;
   readonly minorVersion: number;
-  /** The number in the name of the ConfigMap that `api` uses. */
+  /** The number in the name of the ConfigMap that the Deployment `api` uses. */
   readonly settings: number;
   /** The numbers in the names of the ConfigMaps that nothing uses. */
   readonly extras: readonly number[];
@@ -26,7 +29,10 @@ export interface App {
   readonly defect?: "invalid-file" | "invalid-parent" | "unready-db" | "failing-hook" | undefined;
 }
 
-/** Each ten consecutive children cover all combinations that the soak plays. */
+/**
+ * The initial state of the child with this number. Any ten consecutive children cover all the
+ * combinations that the soak run tests.
+ */
 export function firstApp(number: number): App {
   const variant = number % 10;
   const renderer = variant < 3 ? "plain" : "kustomize";
@@ -114,15 +120,15 @@ function folderOf(app: App): Record<string, string> {
 /** Some charts keep their password through `lookup`. The others rely on Lockstep to keep it. */
 function passwordTemplateOf({ namespace, hasClaim, isFlux }: App): string {
   const random = "randAlphaNum 24 | b64enc";
-  const live = `lookup "v1" "Secret" "${namespace}" "${GENERATED_SECRET}"`;
-  const password = hasClaim || isFlux ? `dig "data" "password" (${random}) (${live})` : random;
+  const lookupCall = `lookup "v1" "Secret" "${namespace}" "${GENERATED_SECRET}"`;
+  const password = hasClaim || isFlux ? `dig "data" "password" (${random}) (${lookupCall})` : random;
   const metadata = { name: GENERATED_SECRET, namespace };
   return `${yamlOf({ apiVersion: "v1", kind: "Secret", metadata })}data:\n  password: {{ ${password} | quote }}\n`;
 }
 
 function objectsOf(app: App, tag: string): JsonObject[] {
   const { namespace } = app;
-  function core(kind: string, name: string, content: JsonObject): JsonObject {
+  function coreObject(kind: string, name: string, content: JsonObject): JsonObject {
     return { apiVersion: "v1", kind, metadata: { name, namespace }, ...content };
   }
   const claim = {
@@ -132,10 +138,10 @@ function objectsOf(app: App, tag: string): JsonObject[] {
   };
   return [
     ...deploymentsOf(app, tag),
-    core("Service", "api", { spec: { selector: { app: "api" }, ports: [{ port: 80 }] } }),
-    core("ConfigMap", `settings-${app.settings}`, { data: { colour: "green" } }),
-    ...app.extras.map((number) => core("ConfigMap", `extra-${number}`, { data: { size: "1" } })),
-    ...(app.hasClaim ? [core("PersistentVolumeClaim", "data", { spec: claim })] : []),
+    coreObject("Service", "api", { spec: { selector: { app: "api" }, ports: [{ port: 80 }] } }),
+    coreObject("ConfigMap", `settings-${app.settings}`, { data: { colour: "green" } }),
+    ...app.extras.map((number) => coreObject("ConfigMap", `extra-${number}`, { data: { size: "1" } })),
+    ...(app.hasClaim ? [coreObject("PersistentVolumeClaim", "data", { spec: claim })] : []),
   ];
 }
 

@@ -11,8 +11,8 @@ import type { Recorder } from "./recorder.ts";
 const REPOSITORY = "fleet";
 
 /**
- * The repository on Gitea. The replicas reach it through a proxy that can fail Git or the API alone, and
- * that also receives their notifications. Commits are pushed past the proxy.
+ * The repository on Gitea. The replicas reach it through a proxy, which can fail Git requests and
+ * API requests separately. The proxy also receives their notifications. `push` bypasses it.
  */
 export class Forge {
   readonly outages = new Set<"git" | "api">();
@@ -61,7 +61,7 @@ export class Forge {
     this.commits.push(commit);
   }
 
-  /** Adds all that the replicas wrote to the recording. */
+  /** Saves the replicas' branches, pull requests, comments and commit statuses in the recording. */
   async record(): Promise<void> {
     await this.#git("fetch", "+refs/heads/*:refs/heads/*");
     const pullRequests = await this.#list("pulls");

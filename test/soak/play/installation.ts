@@ -20,7 +20,10 @@ export interface Installation {
   readonly config: { readonly cluster: { readonly name: string }; readonly stacks: JsonObject[] };
 }
 
-/** Applies what `lockstep install` prints for the repository's tip, with derived roles, except the Deployment. */
+/**
+ * Applies the output of `lockstep install`, whose RBAC roles are derived from the repository's tip.
+ * It skips the Deployment, because the replicas run as local processes.
+ */
 export async function install(
   { folder, program }: Pick<Installation, "folder" | "program">,
   { cluster, forge, recorder }: { cluster: Cluster; forge: Forge; recorder: Recorder },

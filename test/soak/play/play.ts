@@ -16,9 +16,11 @@ import { Replica } from "./replica.ts";
 import { sampleClaims, sampleOutput, sampleResources } from "./samples.ts";
 import { Schedule, type SoakSetup } from "./schedule.ts";
 
+/** The phases in which the stacks must get in sync, each with its time limit. */
 const INSTALLATION = { name: "the installation", limitMs: 300_000 };
-const OPENING = { name: "the first change", limitMs: 180_000 };
+const FIRST_CHANGE = { name: "the first change", limitMs: 180_000 };
 const QUIET_PERIOD = { name: "the quiet period", limitMs: 180_000 };
+/** Each sampling function, with its interval in milliseconds. */
 const SAMPLERS = [
   [sampleClaims, 2_000],
   [sampleResources, 5_000],
@@ -29,14 +31,17 @@ interface PlayOptions {
   /** An empty folder for the recording. */
   readonly folder: string;
   readonly seed: number;
-  /** It counts from the start of the replicas, and is extended to the end of a round. */
+  /** The run's duration from the start of the replicas. The last round may exceed it. */
   readonly durationMs: number;
   readonly childCount: number;
   readonly program: string;
   readonly print: (line: string) => void;
 }
 
-/** Plays a soak run and leaves its recording. Returns the problems that need no judge, such as a crash. */
+/**
+ * Performs a soak run and writes its recording. Returns the problems that are evident without
+ * checking the recording, such as a crash.
+ */
 export async function play(options: PlayOptions): Promise<readonly string[]> {
   const startMs = Date.now();
   function print(line: string): void {
@@ -115,9 +120,10 @@ async function playOn(setup: SoakSetup, options: PlayOptions): Promise<readonly 
     print("Two replicas are running.");
     problems.push(...(await converge(setup, INSTALLATION)));
     if (problems.length === 0) {
-      // Under faults, a later commit may replace a change before it rolls out, and leave a check without cases.
+      // The first change rolls out without faults. Under faults, a later commit may supersede a
+      // change before it rolls out, which could leave a check with no cases to examine.
       await setup.changes.pushOpening();
-      problems.push(...(await converge(setup, OPENING)));
+      problems.push(...(await converge(setup, FIRST_CHANGE)));
     }
     if (problems.length === 0) {
       print("All stacks are in sync.");
@@ -141,7 +147,10 @@ async function playOn(setup: SoakSetup, options: PlayOptions): Promise<readonly 
   return [...problems, ...replicas.flatMap((each) => each.crashes)];
 }
 
-/** Waits until both replicas call all stacks in sync twice in a row, or else says which they do not. */
+/**
+ * Waits until both replicas report all stacks as in sync twice in a row. After the time limit, it
+ * returns problems that name the stacks still out of sync.
+ */
 async function converge(
   { replicas, recorder, forge }: SoakSetup,
   { name, limitMs }: typeof QUIET_PERIOD,

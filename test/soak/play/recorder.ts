@@ -36,7 +36,9 @@ export class Recorder {
     appendFileSync(join(this.pathOf("output"), file), content);
   }
 
-  /** Tells the judge of a secret, by default a new one, and returns it. */
+  /**
+   * Records a secret that no output may contain, and returns it. By default it is a random value.
+   */
   plantSecret(name: string, value = randomBytes(12).toString("hex")): string {
     this.append("journal", { type: "secret", name, value });
     return value;

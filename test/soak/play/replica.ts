@@ -24,8 +24,12 @@ export class Replica {
   readonly #recorder: Recorder;
   readonly #folder: string;
   #process: ChildProcess | undefined;
+  /** How many times the replica has been started. */
   #life = 0;
   #tokenCount = 0;
+  /**
+   * The pod to which the current token is bound. Its name identifies the process in the audit log.
+   */
   #tokenPod = "";
 
   constructor(name: string, installation: Installation, cluster: Cluster, recorder: Recorder) {
@@ -37,6 +41,7 @@ export class Replica {
     this.disk = new WorkDisk(`${this.#folder}-work`);
   }
 
+  /** Identifies the replica's current process. */
   get life(): ReplicaProcess {
     return { replica: this.name, life: this.#life };
   }
@@ -97,7 +102,8 @@ export class Replica {
     this.#tokenCount += 1;
     this.#tokenPod = `${this.name}-${this.#life}-${this.#tokenCount}`;
     const token = await this.#cluster.issueToken(this.#tokenPod);
-    // The header and the claims are much the same in all tokens.
+    // Only the JWT's signature counts as the secret, because the header and the claims are much the
+    // same in all tokens.
     this.#recorder.plantSecret(`token ${this.#tokenPod}`, token.split(".")[2]);
     await writeFile(join(this.#folder, "token.new"), token);
     await rename(join(this.#folder, "token.new"), join(this.#folder, "token"));

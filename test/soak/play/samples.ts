@@ -15,7 +15,7 @@ async function read(url: string): Promise<string | undefined> {
   }
 }
 
-/** Records which stacks the replica calls in sync, and returns all of them. */
+/** Records which stacks the replica reports as in sync, and returns the status of every stack. */
 export async function sampleClaims(
   { life, pageUrl }: Replica,
   recorder: Recorder,
@@ -65,7 +65,9 @@ export async function sampleResources(replica: Replica, recorder: Recorder): Pro
   });
 }
 
-/** An entry of `/proc` can vanish at any time. */
+/**
+ * Returns an empty string if the read fails, because an entry of `/proc` can vanish at any time.
+ */
 function orEmpty(readEntry: () => string): string {
   try {
     return readEntry();

@@ -17,8 +17,9 @@ export interface SoakSetup {
 }
 
 /**
- * Plays three sequences at once: changes, faults of a replica and faults of a server. The seed fixes each
- * sequence, but not how they interleave. Each plays all its kinds in every round.
+ * Runs three sequences concurrently: changes, replica faults and server faults. The seed determines
+ * each sequence, but not how they interleave. Every round includes every kind of change and fault,
+ * except that kills stop in the last third of the run.
  */
 export class Schedule {
   readonly changeCounts = new Map<string, number>();
@@ -35,6 +36,7 @@ export class Schedule {
 
   /** Plays rounds until the time is up, and yields after each. */
   async *playRounds(seed: number): AsyncGenerator<void> {
+    // The changes use `seed` itself. These negative seeds differ from it and from each other.
     const replicaRandom = seededRandom(-3 * seed - 2);
     const serverRandom = seededRandom(-3 * seed - 3);
     do {
@@ -44,10 +46,10 @@ export class Schedule {
         this.#playServerFaults(serverRandom),
       ]);
       yield;
-    } while (this.#leftMs > 0);
+    } while (this.#remainingMs > 0);
   }
 
-  get #leftMs(): number {
+  get #remainingMs(): number {
     return this.#startMs + this.#durationMs - Date.now();
   }
 
@@ -67,8 +69,10 @@ export class Schedule {
     const { replicas } = this.#setup;
     for (const [kind, inject] of shuffled(REPLICA_FAULTS, random)) {
       await delay(random.int(5_000));
-      // Only a long life shows a leak, so `a` is killed only in the first sixth, and `b` not in the last third.
-      const progress = 1 - this.#leftMs / this.#durationMs;
+      // A leak shows only in a long-lived process. Replica `a` is therefore killed only in the
+      // first sixth of the run. Replica `b` is killed in the last third only if there has been no
+      // kill yet.
+      const progress = 1 - this.#remainingMs / this.#durationMs;
       const picked = random.pick(replicas);
       const replica = kind === "kill" && progress > 1 / 6 ? replicas[1] : picked;
       if (kind === "kill" && progress > 2 / 3 && this.faultCounts.has(kind)) continue;

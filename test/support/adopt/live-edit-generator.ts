@@ -100,6 +100,7 @@ interface Position extends Pick<LiveEdit, "steps" | "path"> {
 
 type Edit = Omit<LiveEdit, "document">;
 
+/** Adds a field or a list item at this position, or returns `undefined` to add nothing. */
 function drawAddition(draw: Draw, current: Json, { steps, path }: Position): Edit | undefined {
   if (draw(fc.nat, { max: 9 }) > 0) return undefined;
   if (isJsonObject(current)) {
@@ -117,6 +118,7 @@ function drawAddition(draw: Draw, current: Json, { steps, path }: Position): Edi
   return { steps: [...steps, current.length], path: [...path, { kind: "key", keys }], live };
 }
 
+/** Replaces or removes the value at this position, or returns `undefined` to descend further. */
 function drawChange(draw: Draw, current: Json, position: Position): Edit | undefined {
   const { steps, path, isKeyedItem, depth } = position;
   const roll = draw(fc.nat, { max: 9 });

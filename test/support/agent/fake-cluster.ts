@@ -51,7 +51,7 @@ export class FakeCluster implements ClusterPort {
    */
   readonly unavailableGroups = new Set<string>();
   #isListing = false;
-  /** Called before the guard of a write is checked. */
+  /** Called for each request before its `mayWrite` callback is checked. */
   onQueued: (line: string) => void = () => undefined;
   /** While true, watches deliver no changes. */
   isWatchBehind = false;

@@ -11,8 +11,8 @@ import { applyObject, editObject } from "./server-side-apply.ts";
 const SYNC_PASSES = 16;
 
 /**
- * A stack for tests of Helm and Argo CD hooks, the in-memory counterpart of `HookStack`. Each Job
- * that is not suspended completes after a pass.
+ * An in-memory stack for tests of Helm and Argo CD hooks. Each Job that is not suspended completes
+ * after a pass.
  */
 export class FakeHookStack {
   #fake: FakeStack;

@@ -43,7 +43,10 @@ export function runFakeManager(
   const { clock, cluster } = ports;
   const registry = new StackRegistry();
   const abortController = new AbortController();
-  /** Starts, stops, failures and changes of Leases, in order. */
+  /**
+   * The starts, stops and failed starts of stacks, and the releases and removals of Leases, in
+   * order.
+   */
   const events: string[] = [];
   /** The stack's name for each finished pass, in order. */
   const passes: string[] = [];

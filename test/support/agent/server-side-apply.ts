@@ -194,6 +194,7 @@ export function withStatus(live: JsonObject, status: JsonObject): JsonObject {
 
 /** The live object after a JSON patch. Throws if the patch is invalid for it. */
 export function applyJsonPatch(live: JsonObject, patch: readonly Operation[]): JsonObject {
+  // The flags mean: validate the operations, and do not mutate `live`.
   const patched = jsonPatch.applyPatch(live, [...patch], true, false).newDocument;
   const remainingAnnotations = objectAt(patched, "metadata", "annotations") ?? {};
   const removedKeys = Object.keys(objectAt(live, "metadata", "annotations") ?? {}).filter(

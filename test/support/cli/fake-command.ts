@@ -81,7 +81,7 @@ export async function runFakeCommand(
           key === "findTip" ? async () => commit : Reflect.get(target, key).bind(target),
       });
     },
-    // Any plain name is a branch, and `main` is the default one.
+    // Any name made of letters, digits and underscores is a branch. The default is `main`.
     async locateSource({ location, path = ".", ref = "main" }) {
       if (!/^\w+$/.test(ref)) throw new SourceError("no-such-branch", `no branch ${ref}`);
       return { url: location, path, ref: { branch: ref } };

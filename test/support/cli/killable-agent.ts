@@ -43,8 +43,9 @@ export async function startAgent(
   await access(PROGRAM).catch(() => {
     throw new Error("there is no dist/main.js: run npm run build first");
   });
-  // A test stack grants its user the RBAC roles that a commit needs when it renders that commit. The
-  // separate process does not, so render the newest commit here. Later commits get no new roles.
+  // The test stack's user gets the RBAC roles for a commit when the in-process reconciler renders
+  // that commit. The separate process grants no roles, so render the newest commit here. Later
+  // commits get no new roles.
   await stack.reconciler.source.fetch();
   await stack.reconciler.source.activate();
   const folder = await mkdtemp(join(tmpdir(), "lockstep-agent-"));

@@ -21,6 +21,7 @@ const MASKS: readonly (readonly [RegExp, string])[] = [
   [new RegExp(`-${NAME_CHARACTER}{5}(?![\\w-])`, "g"), "-RANDOM"],
   [/(?<=https:\/\/)(?:\d+\.){3}\d+:\d+/g, "ADDRESS"],
   [/(?<![\d.])(?:\d+\.){3}\d+(?![\d.])/g, "IP"],
+  // Node ports.
   [/(?<=\d:)3[0-2]\d{3}(?=\/)/g, "PORT"],
   // Ages, including those of repeated events.
   [

@@ -57,8 +57,8 @@ function createContext(
     openSource(config, stack, preview = {}) {
       onOpenSource?.(stack.name);
       const options = resolveSourceOptions({ config, stack, configFolder }, environment);
-      return openPinned(stack, preview, (own) =>
-        sources.openForPreview(stack.source, options, own),
+      return openPinned(stack, preview, (stackPreview) =>
+        sources.openForPreview(stack.source, options, stackPreview),
       );
     },
     readConfig: readConfigFile,

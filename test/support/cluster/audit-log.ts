@@ -50,7 +50,10 @@ export function summarizeEntry(entry: AuditEntry): string {
   return `${entry.verb} ${object}${entry.isDryRun ? " dry-run" : ""} ${entry.code}`;
 }
 
-/** Whether kwok, which simulates the nodes, deletes a stopped pod. Under load it may repeat the delete. */
+/**
+ * Whether the entry is the delete with which kwok, the node simulator, removes a stopped pod. Under
+ * load, kwok may send it more than once.
+ */
 export function isFinalPodDelete(entry: AuditEntry): boolean {
   return (
     entry.verb === "delete" &&

@@ -69,6 +69,7 @@ function configuration(
   rule: WebhookRule,
   endpoint: { readonly name: string; readonly port: number; readonly ca: Buffer },
 ): JsonObject {
+  // The second rule covers the ConfigMap `PROBE_NAME`.
   const rules = [
     [rule.apiGroup, rule.resource],
     ["", "configmaps"],

@@ -15,6 +15,7 @@ export const FIX = "f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1";
 
 export const ROLLBACK: RollbackStatus = { to: GOOD, from: BAD, since: ago(600), reason: "INC-42" };
 
+/** A deployment window that is closed, and opens in 20 hours. */
 export const WINDOW: WindowHoldStatus = { opensAt: ago(-20 * 3600), mayOverride: true };
 
 export const HOTFIX: HotfixStatus = {

@@ -14,7 +14,7 @@ export const HOUR_MS = 60 * MINUTE_MS;
 /** The configuration's defaults: five reverts in ten minutes, after which reverts slow down. */
 export const FIGHT_RULES: FightRules = { budget: 5, windowMs: 10 * MINUTE_MS, onBudget: "slow" };
 
-/** A foreign change of one path at a given time. */
+/** A change of one path by another field manager, at a given time. */
 export interface TimedChange extends Partial<ForeignChange> {
   readonly atMs: number;
 }

@@ -27,7 +27,7 @@ export async function serveKind(kind: string, group: string, subresources: JsonO
   );
 }
 
-/** An object that is in Git, and whose live copy Lockstep, operators and people write to. */
+/** An object that is in Git. Lockstep, operators and people all write to its live copy. */
 export class OperatedObject {
   stack: TestStack;
   readonly #manifest: JsonObject;

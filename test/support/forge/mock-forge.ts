@@ -54,11 +54,14 @@ export interface MockResponse {
   readonly status: number;
   readonly json: Json;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Exempts the response from the judge: the real forge sends it, but its description omits it. */
+  /**
+   * Skips the check of this response, which the real forge sends although its API description omits
+   * it.
+   */
   readonly isUndocumented?: true;
 }
 
-/** Compares exchanges with the forge's own API description. */
+/** Checks requests and responses against the forge's own OpenAPI description. */
 export interface Judge {
   /** The id of the request's operation in the description. */
   operationOf(request: MockRequest): string | undefined;
@@ -95,7 +98,7 @@ export interface MockForge {
   readonly statuses: number[];
   /** The operation of each exchange whose request and response were both judged, oldest first. */
   readonly judgedOperations: string[];
-  /** What the judge has objected to. */
+  /** The mismatches with the API description that the judge has found. */
   readonly violations: string[];
   /** Replaces the dialect's response, unless it returns `undefined`. The result is judged. */
   override: (request: MockRequest) => MockResponse | undefined;

@@ -16,7 +16,8 @@ import {
 
 /**
  * A mock of the GitHub Enterprise Server endpoints for pull requests and commit statuses. It sets
- * the fields that Lockstep reads, and the judge adds the others that GitHub's description requires.
+ * the fields that Lockstep reads. `openGitHubJudge` adds the other fields that GitHub's OpenAPI
+ * description requires.
  * @see https://docs.github.com/en/rest/pulls/pulls
  * @see https://docs.github.com/en/rest/commits/statuses
  */
@@ -150,7 +151,8 @@ function listPulls(request: MockRequest, repository: MockRepository): MockRespon
 }
 
 function addStatus(commit: string, body: JsonObject, repository: MockRepository): MockResponse {
-  // The description mentions validation errors for this operation, but lists only the status 201.
+  // GitHub's OpenAPI description mentions validation errors for this operation, but lists only the
+  // status 201.
   const refusal = { status: 422, isUndocumented: true } as const;
   if (![...repository.branches.values()].includes(commit)) {
     return { ...refusal, json: { message: `No commit found for SHA: ${commit}` } };

@@ -126,8 +126,8 @@ function runBackend(
     },
     stdio: ["pipe", "pipe", "ignore"],
   });
-  // Git may respond without reading everything. The body is buffered first, because the backend
-  // spins forever on a truncated request.
+  // Ignores EPIPE, because Git may respond without reading all its input. The body is sent only
+  // once it is complete, because the backend spins forever on a truncated request.
   child.stdin.on("error", () => child.stdin.destroy());
   child.stdin.end(body);
   // Collects the CGI headers. `head` becomes `undefined` once they have been sent.

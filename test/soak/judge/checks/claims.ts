@@ -9,32 +9,36 @@ import type { Verdict, Violation } from "../verdict.ts";
 import { type Difference, findDifference, type Scope } from "./differences.ts";
 
 /**
- * How long a replica may be unaware of a change in the cluster. A cache counts as synced for 10 seconds
- * without a watch, and an update waits up to 5 to share a pass. The clock stops while the replica is frozen.
+ * How long a replica may be unaware of a change in the cluster. Its cache counts as synced for 10
+ * seconds after losing its watch, and a status update may wait 5 more seconds for a pass. Time
+ * during which the replica is paused does not count.
  */
 const CLUSTER_LAG_MS = 10_000 + 5_000;
 
 /**
- * How long after a scheduled fetch a replica may be unaware of a push: the time to fetch and to render the
- * parent on a busy machine. The clock also stops while no fetch can succeed: Git is down or the disk is full.
+ * How long after a scheduled fetch a replica may be unaware of a push. It covers fetching and
+ * rendering the parent on a busy machine. Time during which the replica is paused, Git is down or
+ * the disk is full does not count.
  */
 const FETCH_LAG_MS = 15_000;
 
 const NO_CONTENT: Content = new Map();
 
+/** A replica's statement that a stack is in sync at a revision. */
 interface Claim {
   readonly stack: string;
   readonly revision: string;
   /** The span in which the cluster must have matched the revision at some time. */
   readonly span: Span;
-  /** The commits that the replica may take for the tip. */
+  /** The commits that the replica may believe to be the tip. */
   readonly tips: readonly Commit[];
 }
 
 /**
- * A stack that is shown or stored as in sync matches Git at the stated revision: all objects are as declared and
- * rolled out, hooks have completed, and no old pod or orphan is left. No later commit has changed the stack.
- * For the parent, this holds for all children.
+ * Checks that a stack matches Git at the stated revision whenever the status page or a state
+ * ConfigMap says that it is in sync. All objects must be as declared and rolled out, hooks must
+ * have completed, no old pod or orphan may be left, and no later commit may have changed the stack.
+ * If the parent is in sync, all this must hold for every child.
  */
 export async function checkClaims(
   evidence: Evidence,
@@ -50,7 +54,8 @@ export async function checkClaims(
       write.object?.data?.["inSyncAt"],
     ];
     if (agent === undefined || stack === undefined || revision === undefined) continue;
-    // A write of another key repeats the stored status, and claims nothing new.
+    // A write that changes another key of the ConfigMap repeats the stored status, so it is not a
+    // new claim.
     if (evidence.cluster.objectBefore(write)?.data?.["inSyncAt"] === revision) continue;
     storedCount += judge.add({ ...agent, startMs, endMs, inSync: { [stack]: revision } }, "stored");
   }
@@ -65,7 +70,10 @@ class ClaimJudge {
   /** A false claim is reported once, however often it is repeated. */
   readonly violations = new Map<string, Violation>();
   readonly #evidence: Evidence;
-  /** For each scope, a content and a time at which it matched. It answers most claims without a comparison. */
+  /**
+   * For each scope, the content that the cluster last matched, and when. This cache answers most
+   * claims without a comparison.
+   */
   readonly #matches = new Map<string, { readonly content: Content; readonly atMs: number }>();
 
   constructor(evidence: Evidence) {
@@ -73,52 +81,52 @@ class ClaimJudge {
   }
 
   /** @returns the number of claims in the sample. */
-  add(sample: ClaimSample, how: string): number {
+  add(sample: ClaimSample, shownOrStored: string): number {
     const { journal, repository } = this.#evidence;
     const { replica, life, startMs, endMs } = sample;
     const pauses = faultsOf(journal, sample, ["pause"]);
     const span = { startMs: timeBefore(startMs, CLUSTER_LAG_MS, pauses), endMs };
     const outages = faultsOf(journal, sample, ["pause", "git-outage", "full-disk"]);
     const fetchedMs = timeBefore(startMs, journal.run.fetchIntervalMs + FETCH_LAG_MS, outages);
-    const oldest = repository.commits.findLast(({ pushEndMs }) => pushEndMs <= fetchedMs);
+    const oldestTip = repository.commits.findLast(({ pushEndMs }) => pushEndMs <= fetchedMs);
     const tips = repository.commits
-      .slice(oldest?.index)
+      .slice(oldestTip?.index)
       .filter((each) => each.pushStartMs <= endMs);
     const claims = Object.entries(sample.inSync);
     for (const [stack, revision] of claims) {
-      const difference = this.#refute({ stack, revision, span, tips });
-      const id = `${replica} ${life} ${how} ${stack} ${revision}`;
+      const difference = this.#findContradiction({ stack, revision, span, tips });
+      const id = `${replica} ${life} ${shownOrStored} ${stack} ${revision}`;
       if (difference === undefined || this.violations.has(id)) continue;
-      const message = `${difference.message}, but ${stack} is ${how} as in sync at ${revision.slice(0, 7)}`;
+      const message = `${difference.message}, but ${stack} is ${shownOrStored} as in sync at ${revision.slice(0, 7)}`;
       this.violations.set(id, { ...difference, atMs: endMs, agent: { replica, life }, message });
     }
     return claims.length;
   }
 
-  #refute(claim: Claim): Difference | undefined {
+  #findContradiction(claim: Claim): Difference | undefined {
     const { journal, repository } = this.#evidence;
     const { stack, revision, span, tips } = claim;
-    function inGit(message: string): Difference {
+    function gitDifference(message: string): Difference {
       return { object: stack, auditId: undefined, message };
     }
     const commit = repository.commitById.get(revision);
-    if (commit === undefined) return inGit("has no such commit");
+    if (commit === undefined) return gitDifference("has no such commit");
     if (stack === journal.run.parent) {
-      if (!commit.isValid) return inGit("is invalid");
-      if (!tips.includes(commit)) return inGit("has a newer commit");
+      if (!commit.isValid) return gitDifference("is invalid");
+      if (!tips.includes(commit)) return gitDifference("has a newer commit");
       return [...new Set(repository.namespaceByStack.values())]
         .map((namespace) => this.#compare({ namespace }, commit, span))
         .find((each) => each !== undefined);
     }
     const namespace = repository.namespaceByStack.get(stack) ?? "";
     const content = commit.children.get(namespace);
-    if (content === undefined) return inGit("is not declared");
+    if (content === undefined) return gitDifference("is not declared");
     const isCurrent = tips.some(
       (tip) => !tip.isValid || isDeepStrictEqual(tip.children.get(namespace), content),
     );
     return isCurrent
       ? this.#compare({ namespace, stack }, commit, span)
-      : inGit("has a newer commit");
+      : gitDifference("has a newer commit");
   }
 
   #compare(scope: Scope, commit: Commit, span: Span): Difference | undefined {
@@ -133,8 +141,8 @@ class ClaimJudge {
     const match = this.#matches.get(key);
     const matchedAtMs = match?.content === content ? match.atMs : Number.NaN;
     if (span.startMs <= matchedAtMs && matchedAtMs <= span.endMs) return undefined;
-    const now = { startMs: span.endMs, endMs: span.endMs };
-    if (findDifference(cluster, scope, content, now) !== undefined) {
+    const spanEnd = { startMs: span.endMs, endMs: span.endMs };
+    if (findDifference(cluster, scope, content, spanEnd) !== undefined) {
       return findDifference(cluster, scope, content, span);
     }
     this.#matches.set(key, { content, atMs: span.endMs });

@@ -5,8 +5,9 @@ import type { Verdict, Violation } from "../verdict.ts";
 import { findDifference } from "./differences.ts";
 
 /**
- * When the run ends, the cluster matches the last commit, and every replica has said so since the last fault
- * and push. The manual promises no time, so the only limit is how long the player waits.
+ * Checks that, when the run ends, the cluster matches the last commit and every replica has
+ * reported this after the last fault and push. The manual promises no deadline, so the only limit
+ * is how long the run waits before it ends.
  */
 export async function checkConvergence(
   { cluster, journal, repository }: Evidence,
@@ -25,16 +26,16 @@ export async function checkConvergence(
     return difference === undefined ? [] : [{ ...difference, atMs: endMs, agent: undefined }];
   });
 
-  const calmSinceMs = Math.max(...[...faults, ...pushes].map((each) => each.endMs));
+  const lastDisruptionEndMs = Math.max(...[...faults, ...pushes].map((each) => each.endMs));
   const lastSamples = new Map<string, ClaimSample>();
-  let lastOutOfSyncMs = calmSinceMs;
+  let lastOutOfSyncMs = lastDisruptionEndMs;
   for await (const sample of samples) {
-    if (sample.startMs < calmSinceMs) continue;
+    if (sample.startMs < lastDisruptionEndMs) continue;
     lastSamples.set(nameOfProcess(sample), sample);
     if (sample.inSync[run.parent] !== tip.id) lastOutOfSyncMs = sample.endMs;
   }
-  const lives = new Map(starts.map(({ replica, life }) => [replica, { replica, life }]));
-  for (const agent of lives.values()) {
+  const lastProcesses = new Map(starts.map(({ replica, life }) => [replica, { replica, life }]));
+  for (const agent of lastProcesses.values()) {
     const inSync = lastSamples.get(nameOfProcess(agent))?.inSync ?? {};
     const stacks = [...tip.stacks].filter((name) => inSync[name] === undefined);
     if (inSync[run.parent] !== tip.id) stacks.push(run.parent);
@@ -43,12 +44,12 @@ export async function checkConvergence(
       ...stacks.map((object) => ({ atMs: endMs, object, agent, auditId: undefined, message })),
     );
   }
-  const seconds = Math.ceil((lastOutOfSyncMs - calmSinceMs) / 1000);
+  const seconds = Math.ceil((lastOutOfSyncMs - lastDisruptionEndMs) / 1000);
   return {
     rule: "convergence after the last fault",
     cases: {
       stacks: tip.stacks.size,
-      replicas: lives.size,
+      replicas: lastProcesses.size,
       commits: pushes.length,
       faults: faults.length,
     },

@@ -14,24 +14,27 @@ import {
 import type { Commit } from "../evidence/repository.ts";
 import { type Verdict, violationBy } from "../verdict.ts";
 
-/** The kinds that the manual protects by default. */
+/** Matches the keys of the kinds that are protected from pruning by default. */
 export const PROTECTED_KEY =
   /^(namespaces|customresourcedefinitions|persistentvolumes|persistentvolumeclaims)\//;
 
-/** The agent deletes nothing that is in Git, in use or protected. A hook may go once it does not run. */
+/**
+ * Checks that the agent deletes nothing that is in Git, in use or protected. A hook may be deleted
+ * unless it is running.
+ */
 export function checkDeletes(evidence: Evidence): Verdict {
   const { cluster } = evidence;
   const deletes = cluster.agentWrites.filter(
     ({ verb, outcome }) =>
       verb.startsWith("delete") && !["rejected", "not-found"].includes(outcome),
   );
-  const onceUsed = deletes.filter(({ namespace, key, startMs }) => {
+  const deletesOfUsedObjects = deletes.filter(({ namespace, key, startMs }) => {
     const span = { startMs: 0, endMs: startMs };
     return cluster.possibly(namespace, span, (each) => referencesOf(each).includes(key)).length > 0;
   });
   return {
     rule: "no delete of anything in Git or in use",
-    cases: { deletes: deletes.length, "deletes of what pods had used": onceUsed.length },
+    cases: { deletes: deletes.length, "deletes of what pods had used": deletesOfUsedObjects.length },
     violations: deletes.flatMap((write) => {
       const objection = findObjection(evidence, write);
       return objection === undefined ? [] : [violationBy(write, `deleted ${objection}`)];
@@ -39,6 +42,7 @@ export function checkDeletes(evidence: Evidence): Verdict {
   };
 }
 
+/** Why the delete was not allowed, or `undefined` if it was. */
 function findObjection(evidence: Evidence, write: Write): string | undefined {
   const { cluster, journal, repository } = evidence;
   const { namespace, key } = write;
@@ -47,7 +51,8 @@ function findObjection(evidence: Evidence, write: Write): string | undefined {
     return key.startsWith("leases/") ? undefined : findStateObjection(evidence, write);
   }
   const object = cluster.objectBefore(write);
-  // A target also waits for the pods of a dependent that is already gone.
+  // An object is in use while the pods of a Deployment that depends on it still run, even if that
+  // Deployment is already gone.
   const past = { startMs: 0, endMs: write.startMs };
   const dependents = cluster.possibly(namespace, past, (each) => targetOf(each) === key);
   const [user] = cluster.certainly(
@@ -65,7 +70,9 @@ function findObjection(evidence: Evidence, write: Write): string | undefined {
   return isOrphan ? undefined : "although it is in Git";
 }
 
-/** A stack's state may go once the stack is removed, or has another name. */
+/**
+ * A stack's state ConfigMap or inputs Secret may be deleted once the stack is removed or renamed.
+ */
 function findStateObjection(evidence: Evidence, write: Write): string | undefined {
   const stack = stackOfState(write, evidence.journal.run) ?? "";
   const namespace = evidence.repository.namespaceByStack.get(stack);
@@ -78,22 +85,23 @@ function findStateObjection(evidence: Evidence, write: Write): string | undefine
 }
 
 /**
- * The commits on which a write may be based. The manual sets no time within which a push is seen, but the
- * agent never returns to a commit before one that it has applied or recorded for the stack.
+ * The commits on which a write may be based. The manual sets no deadline for noticing a push, so
+ * they start at the newest commit that the agent had applied or recorded for the stack. The agent
+ * never returns to an earlier one.
  */
 function findPossibleCommits(
   { cluster, journal, repository }: Evidence,
   namespace: string,
   write: Write,
 ): readonly Commit[] {
-  const states = [...repository.namespaceByStack]
+  const stateChanges = [...repository.namespaceByStack]
     .filter(([, each]) => each === namespace)
     .flatMap(([stack]) =>
       cluster.changes(journal.run.agentNamespace, `configmaps/lockstep-${stack}`),
     );
   const firstIndex = [
     ...cluster.keys(namespace).flatMap((key) => cluster.changes(namespace, key)),
-    ...states,
+    ...stateChanges,
   ]
     .filter((change) => change.write.endMs < write.startMs)
     .map(({ state }) => state)
@@ -131,7 +139,7 @@ function referencesOf(object: KubeObject): readonly string[] {
     persistentvolumeclaims: volumes.map((each) => each.persistentVolumeClaim?.claimName),
     serviceaccounts: [serviceAccountName],
   };
-  return Object.entries(names).flatMap(([resource, all]) =>
-    all.flatMap((name) => (name === undefined ? [] : `${resource}/${name}`)),
+  return Object.entries(names).flatMap(([resource, resourceNames]) =>
+    resourceNames.flatMap((name) => (name === undefined ? [] : `${resource}/${name}`)),
   );
 }

@@ -15,17 +15,23 @@ import { PROTECTED_KEY } from "./deletes.ts";
 
 export interface Difference {
   readonly object: string;
-  /** The object's last write. */
+  /** The audit id of the object's last write. */
   readonly auditId: string | undefined;
   readonly message: string;
 }
 
-/** Admission adds the service account's token and default tolerations to a pod. */
+/**
+ * Lists that may be longer in the cluster than in Git, because admission adds the service account's
+ * token and default tolerations to a pod.
+ */
 const EXTENDED_LISTS = new Set(["volumes", "volumeMounts", "tolerations"]);
 
 export interface Scope {
   readonly namespace: string;
-  /** If set, only the orphans of this stack count. A renamed child leaves its orphans to its former name. */
+  /**
+   * If set, only the orphans of this stack count. After a child is renamed, its earlier orphans
+   * still have the label of its former name.
+   */
   readonly stack?: string;
 }
 

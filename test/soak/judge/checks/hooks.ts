@@ -8,19 +8,20 @@ import { type Verdict, violationBy } from "../verdict.ts";
 
 /** One Job of a hook. */
 interface Run {
-  /** The first write that shows it. */
+  /** The first write of the Job in the audit log. */
   readonly write: Write;
   readonly revision: string;
   readonly isComplete: boolean;
 }
 
 /**
- * A hook runs again only after a commit that changes a main object or the hook itself. Any change retries a
- * hook that has not completed. Restarts, failovers, drift and live Secrets run nothing. The manual's one
- * exception needs a user who deletes the Job or the state ConfigMap, which a run does not do.
+ * Checks that a hook runs again only after a commit that changes the hook itself or an object that
+ * is not a hook. If the hook has not completed, any change to its stack may retry it. Restarts,
+ * failovers, drift and changes to live Secrets must not run it. The manual allows a second run if a
+ * user deletes the Job or the state ConfigMap, which a soak run never does.
  */
 export function checkHooks({ cluster, repository }: Omit<Evidence, "journal">): Verdict {
-  const hooks = cluster
+  const runsByHook = cluster
     .namespaces()
     .flatMap((namespace) =>
       cluster.keys(namespace).map((key) => runsOf(cluster.changes(namespace, key))),
@@ -28,10 +29,10 @@ export function checkHooks({ cluster, repository }: Omit<Evidence, "journal">): 
   return {
     rule: "no hook twice",
     cases: {
-      runs: hooks.flat().length,
-      "later runs of a hook": hooks.flatMap((runs) => runs.slice(1)).length,
+      runs: runsByHook.flat().length,
+      "later runs of a hook": runsByHook.flatMap((runs) => runs.slice(1)).length,
     },
-    violations: hooks.flatMap((runs) =>
+    violations: runsByHook.flatMap((runs) =>
       runs.flatMap((run, index) => {
         const objection = findObjection(repository, run, runs[index - 1]);
         return objection === undefined ? [] : [violationBy(run.write, objection)];
@@ -51,6 +52,7 @@ function runsOf(changes: readonly Change[]): readonly Run[] {
   return [...runs.values()];
 }
 
+/** Why the hook should not have run, or `undefined` if the run was allowed. */
 function findObjection(
   { commits, commitById }: Repository,
   { write, revision }: Run,
@@ -60,16 +62,17 @@ function findObjection(
   if (commit === undefined) return `ran for "${revision}", which is not a commit of the branch`;
   const previousCommit = commitById.get(previous?.revision ?? "");
   if (previous === undefined || previousCommit === undefined) return undefined;
-  function causesIn({ children }: Commit): unknown {
+  /** The objects at a commit whose change would run the hook again. */
+  function triggersIn({ children }: Commit): unknown {
     const content = children.get(write.namespace);
     if (content === undefined || content === "invalid" || !previous?.isComplete) return content;
     return new Map([...content].filter(([key, object]) => key === write.key || !isHook(object)));
   }
-  const hasCause = commits
+  const isTriggered = commits
     .slice(previousCommit.index + 1, commit.index + 1)
     .filter(({ isValid, children }) => isValid && children.get(write.namespace) !== "invalid")
-    .some((each) => !isDeepStrictEqual(causesIn(each), causesIn(previousCommit)));
-  if (hasCause) return undefined;
-  const [now, then] = [commit, previousCommit].map(({ id }) => id.slice(0, 7));
-  return `ran again at ${now}, although nothing has changed since its run at ${then}`;
+    .some((each) => !isDeepStrictEqual(triggersIn(each), triggersIn(previousCommit)));
+  if (isTriggered) return undefined;
+  const [shortId, previousShortId] = [commit, previousCommit].map(({ id }) => id.slice(0, 7));
+  return `ran again at ${shortId}, although nothing has changed since its run at ${previousShortId}`;
 }

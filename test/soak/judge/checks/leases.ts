@@ -9,15 +9,18 @@ import { type Verdict, violationBy } from "../verdict.ts";
 const RENEWAL_VALID_MS = 8_000 + 5_000;
 
 /**
- * A request that was already sent when its replica froze may still arrive. It has this long after the replica
- * continues, which includes setting up a connection on a busy machine.
+ * A request that was already sent when its replica was paused may still arrive, up to this long
+ * after the replica resumes. That includes setting up a connection on a busy machine.
  */
 const FROZEN_REQUEST_MS = 2_000;
 
-/** Every replica may create these, because all stacks share them. */
+/** Objects that all stacks share, so that a replica may write them without holding a Lease. */
 const SHARED_KEY = /^(leases\/|namespaces\/|secrets\/lockstep-digest-keys$)/;
 
-/** A replica sends a write for a stack only while it holds the stack's Lease. A rejected write counts too. */
+/**
+ * Checks that a replica sends a write for a stack only while it holds the stack's Lease. Rejected
+ * writes are checked too.
+ */
 export function checkLeases(evidence: Evidence): Verdict {
   const { cluster, journal } = evidence;
   const { agentNamespace } = journal.run;
@@ -38,10 +41,11 @@ export function checkLeases(evidence: Evidence): Verdict {
     const message = `${write.verb} without holding ${leases.join(" or ") || "a Lease"}`;
     return isLeader ? [] : [violationBy(write, message)];
   });
-  const terms = cluster.agentWrites.flatMap(({ key, object }) =>
+  const leaseHolderPairs = cluster.agentWrites.flatMap(({ key, object }) =>
     object?.spec?.holderIdentity ? [[key, object.spec.holderIdentity] as const] : [],
   );
-  const successorCount = new Set(terms.map(String)).size - new Map(terms).size;
+  // Each holder of a Lease after its first one is a change of leader.
+  const successorCount = new Set(leaseHolderPairs.map(String)).size - new Map(leaseHolderPairs).size;
   return {
     rule: "only the holder of the Lease writes",
     cases: { writes: writes.length, "changes of leader": successorCount },
@@ -49,7 +53,10 @@ export function checkLeases(evidence: Evidence): Verdict {
   };
 }
 
-/** Only a holder writes its own identity into a Lease, so the author of the last write holds it. */
+/**
+ * Whether the process may have held the Lease during the span. A replica writes only its own
+ * identity into a Lease, so the author of the last write is the holder.
+ */
 function mayHold(
   { cluster, journal }: Evidence,
   agent: ReplicaProcess,
@@ -68,7 +75,10 @@ function mayHold(
     });
 }
 
-/** A renamed child takes over what it had under its old name, so the Lease of any of its names counts. */
+/**
+ * The Leases that allow this write. A renamed child takes over the objects of its old name, so the
+ * Lease for any of its names counts.
+ */
 function leasesOf({ journal: { run }, repository }: Evidence, write: Write): readonly string[] {
   const stack = stackOfState(write, run);
   if (stack === run.parent) return [`lockstep-${stack}`];
@@ -79,7 +89,10 @@ function leasesOf({ journal: { run }, repository }: Evidence, write: Write): rea
   return [...new Set(leases)];
 }
 
-/** Replicas of different releases must agree on this hash, so it cannot change. */
+/**
+ * Which of the parent's two Leases for children covers this stack. This is a copy of the agent's
+ * hash, which cannot change because replicas of different releases must agree on it.
+ */
 function groupOf(stack: string): number {
   return Buffer.from(stack).reduce((sum, byte) => (sum * 257 + byte) % 65_521, 0) % 2;
 }

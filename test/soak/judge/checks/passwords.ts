@@ -7,7 +7,10 @@ import { type Verdict, type Violation, violationBy } from "../verdict.ts";
 
 const KEY = `secrets/${GENERATED_SECRET}`;
 
-/** No write of the agent changes a generated value. A prune ends its life, and is judged as a delete. */
+/**
+ * Checks that the agent never changes a value that a chart generated. A Secret that is pruned and
+ * created again may get a new value. `checkDeletes` checks the prune itself.
+ */
 export function checkPasswords({ cluster }: Pick<Evidence, "cluster">): Verdict {
   const namespaces = cluster.namespaces().filter((each) => cluster.changes(each, KEY).length > 0);
   const violations: Violation[] = [];
@@ -25,7 +28,8 @@ export function checkPasswords({ cluster }: Pick<Evidence, "cluster">): Verdict 
       last = state;
     }
   }
-  // An agent that keeps a password need not write its Secret, so the occasions to change one are counted.
+  // An agent that keeps a password need not write its Secret at all. The check therefore counts the
+  // version changes, each of which could have replaced the password.
   const upgrades = cluster.agentWrites.filter((write) => {
     if (write.object?.kind !== "Deployment" || !namespaces.includes(write.namespace)) return false;
     const before = cluster.objectBefore(write);

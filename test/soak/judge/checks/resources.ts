@@ -2,42 +2,49 @@ import type { ResourceSample } from "../../recording.ts";
 import { nameOfProcess } from "../evidence/journal.ts";
 import type { Verdict, Violation } from "../verdict.ts";
 
-/** In a shorter life, the warm-up of the heap and the caches looks like a leak. */
-const LIFE_MIN_MINUTES = 15;
-/** With fewer samples in a third, its median says little. */
+/**
+ * The shortest process lifetime that is checked. In a shorter one, the warm-up of the heap and the
+ * caches looks like a leak.
+ */
+const LIFETIME_MIN_MINUTES = 15;
+/** The fewest samples in each third of a lifetime. With fewer, the median is unreliable. */
 const SAMPLES_MIN = 20;
 
 const MIB = 1024 * 1024;
 
-/** Each may grow by its share of the earlier median, or by its amount if that is more. */
+/**
+ * A resource may grow by the fraction `share` of its earlier median, or by `amount` if that is
+ * more. `amount` is in multiples of `unit`.
+ */
 const RESOURCES = [
   // V8 sizes its heap by recent load, and returns memory in large steps.
   { field: "rssBytes", name: "memory in MiB", unit: MIB, share: 0.1, amount: 0 },
   // Connection pools grow and shrink with the load, and a leader has more than a standby.
   { field: "openFiles", name: "open files", unit: 1, share: 0, amount: 8 },
   { field: "sockets", name: "sockets", unit: 1, share: 0, amount: 8 },
-  // A sample may or may not meet a running renderer.
+  // A renderer may or may not be running when a sample is taken.
   { field: "childProcesses", name: "child processes", unit: 1, share: 0, amount: 1 },
   // The clone must hold the run's new commits.
   { field: "workBytes", name: "work folder in MiB", unit: MIB, share: 0.1, amount: 4 },
 ] as const;
 
 /**
- * Each long life is cut into thirds. The first is warm-up. The median of the last third may not exceed that of
- * the middle one by more than the allowed growth.
+ * Checks for leaks. The samples of each long-lived process are split into thirds, of which the
+ * first is warm-up. The median of the last third may exceed that of the middle third only by the
+ * allowed growth.
  */
 export function checkResources(samples: readonly ResourceSample[]): Verdict {
   const rule = "memory, open files, sockets and disk use level off";
-  const lives = [...new Set(samples.map(nameOfProcess))]
+  const lifetimes = [...new Set(samples.map(nameOfProcess))]
     .map((name) => thirdsOf(samples.filter((each) => nameOfProcess(each) === name)))
     .filter((thirds) => thirds.every(({ length }) => length >= SAMPLES_MIN));
-  const longLives = lives.filter((thirds) => minutesOf(thirds.flat()) >= LIFE_MIN_MINUTES);
-  if (minutesOf(samples) < 2 * LIFE_MIN_MINUTES && longLives.length === 0) {
-    const undecided = `too short to tell; it takes a process that lives ${LIFE_MIN_MINUTES} minutes`;
+  const longLifetimes = lifetimes.filter((thirds) => minutesOf(thirds.flat()) >= LIFETIME_MIN_MINUTES);
+  if (minutesOf(samples) < 2 * LIFETIME_MIN_MINUTES && longLifetimes.length === 0) {
+    const undecided = `too short to tell; it takes a process that lives ${LIFETIME_MIN_MINUTES} minutes`;
     return { rule, cases: { samples: samples.length }, violations: [], undecided };
   }
   const [violations, notes]: [Violation[], string[]] = [[], []];
-  for (const thirds of longLives) {
+  for (const thirds of longLifetimes) {
     const last = thirds.flat().at(-1);
     if (last === undefined) continue;
     const figures = RESOURCES.map(({ field, name, unit, share, amount }) => {
@@ -60,7 +67,7 @@ export function checkResources(samples: readonly ResourceSample[]): Verdict {
       `${nameOfProcess(last)}, ${Math.round(minutesOf(thirds.flat()))} min: ${figures.join("; ")}`,
     );
   }
-  const cases = { samples: samples.length, "long-lived processes": longLives.length };
+  const cases = { samples: samples.length, "long-lived processes": longLifetimes.length };
   return { rule, cases, violations, notes };
 }
 

@@ -7,8 +7,9 @@ import type { Verdict, Violation } from "../verdict.ts";
 const LENGTH_MIN = 12;
 
 /**
- * No output contains a planted secret or a value of any Secret in the audit log: as it is, URL-encoded, in
- * hexadecimal, or anywhere inside base64.
+ * Checks that no output contains a secret from the run's journal, or a value of any Secret in the
+ * audit log. It searches for each value as plain text, URL-encoded, JSON-escaped, in hexadecimal,
+ * and at any position in base64.
  */
 export async function checkSecrets(
   evidence: Omit<Evidence, "repository">,
@@ -36,7 +37,7 @@ export async function checkSecrets(
   };
 }
 
-/** The name of each value. */
+/** Maps each secret value to the name that violations use for it. */
 function findSecrets({ cluster, journal }: Omit<Evidence, "repository">): Map<string, string> {
   const stored = cluster.namespaces().flatMap((namespace) =>
     cluster
@@ -55,6 +56,7 @@ function findSecrets({ cluster, journal }: Omit<Evidence, "repository">): Map<st
   return new Map(secrets.map(({ name, value }) => [value, name]));
 }
 
+/** Pairs of an encoding's name and the value in that encoding. */
 function encodingsOf(value: string): readonly (readonly [string, string])[] {
   const bytes = Buffer.from(value, "latin1");
   // Base64 encodes three bytes at a time, so a value has three forms, depending on the text before it.
@@ -76,12 +78,18 @@ interface Needle {
   readonly text: string;
 }
 
-/** Each character moves the hash by two bits, so it depends only on the last `LENGTH_MIN` of them. */
+/**
+ * A rolling hash. Each character shifts it by two bits, so it depends only on the last `LENGTH_MIN`
+ * characters.
+ */
 function nextHash(hash: number, code: number): number {
   return ((hash << 2) ^ code) & ((1 << (2 * LENGTH_MIN)) - 1);
 }
 
-/** Searches for thousands of texts in one pass, since an hour's outputs come to gigabytes. */
+/**
+ * Returns a function that finds the names of the needles in a text. It looks for thousands of
+ * needles in a single scan, because an hour's outputs amount to gigabytes.
+ */
 function searchFor(needles: readonly Needle[]): (text: string) => readonly string[] {
   const isCandidate = new Uint8Array(1 << (2 * LENGTH_MIN));
   const needlesByHash = new Map<number, Needle[]>();

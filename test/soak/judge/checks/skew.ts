@@ -15,9 +15,10 @@ import { type Verdict, type Violation, violationBy } from "../verdict.ts";
 type Case = readonly Violation[];
 
 /**
- * A dependent never runs a higher version than the lowest one that its target runs. A Deployment runs the
- * versions of its pods, and of its template, from which a pod may start at any time. Only the agent changes
- * images during a run, so there is no tolerance.
+ * Checks that a dependent never runs a higher version than the lowest version of its target, the
+ * Deployment that it depends on. A Deployment counts as running the versions of its pods and also
+ * that of its template, because a pod may start from the template at any time. Only the agent
+ * changes images during a run, so no skew is excused.
  */
 export function checkSkew({ cluster }: Pick<Evidence, "cluster">): Verdict {
   const [upgrades, downgrades, podStarts]: [Case[], Case[], Case[]] = [[], [], []];

@@ -33,6 +33,7 @@ export interface Write extends Span {
   readonly verb: string;
   /** Empty for a cluster-scoped object, but a Namespace has its own name here. */
   readonly namespace: string;
+  /** `<resource>/<name>`, such as `deployments/api`. */
   readonly key: string;
   /** Absent unless a replica sent it. */
   readonly agent: ReplicaProcess | undefined;
@@ -45,7 +46,7 @@ export interface Write extends Span {
 
 const WRITE_VERBS = new Set(["create", "update", "patch", "delete", "deletecollection"]);
 
-/** A dry run or a review of access stores nothing. */
+/** Dry runs and reviews, such as a SelfSubjectAccessReview, store nothing and are not writes. */
 function isWrite({ verb, requestURI, requestObject, objectRef }: AuditEvent): boolean {
   const isDryRun = requestURI.includes("dryRun=") || requestObject?.dryRun !== undefined;
   return WRITE_VERBS.has(verb) && !isDryRun && objectRef?.resource?.endsWith("reviews") === false;
@@ -88,6 +89,8 @@ function agentOf(
 ): ReplicaProcess | undefined {
   if (user.username !== agentUser) return undefined;
   const pod = user.extra?.["authentication.kubernetes.io/pod-name"]?.[0] ?? "";
+  // Each token is bound to a pod named `<replica>-<life>-<serial>`, where `life` counts the
+  // replica's starts.
   const [, replica, life] = /^(.+)-(\d+)-\d+$/.exec(pod) ?? [];
   if (replica === undefined) throw new Error(`The request ${auditID} names no replica.`);
   return { replica, life: Number(life) };

@@ -10,8 +10,9 @@ export interface Change extends Span {
 }
 
 /**
- * The cluster's past, rebuilt from the audit log. Concurrent requests have no known order, so each question
- * is about what was possible or what was certain in a span. The checks report only what is certain.
+ * The cluster's history, rebuilt from the audit log. Concurrent requests have no known order, so
+ * each method answers either what was possible or what was certain in a time span. The checks
+ * report only violations that are certain.
  */
 export class Cluster {
   /** Every write of a replica, including the rejected ones. */
@@ -100,16 +101,20 @@ export function exists(state: State): state is KubeObject {
 
 function isInformative({ key, object, outcome }: Write): boolean {
   if (key.startsWith("events/") || outcome === "rejected") return false;
-  // A replica may rely only on a renewal whose response it has received.
+  // A Lease renewal with an unknown outcome is ignored, because its replica may not rely on it.
   if (key.startsWith("leases/") && outcome === "unknown") return false;
   return outcome !== "stored" || object !== undefined;
 }
 
-/** The log is in the order of the responses. Resource versions and uids give the order of storage. */
+/**
+ * Inserts a write into an object's history, in the order of storage. The log is in the order of the
+ * responses, so resource versions and uids decide between overlapping requests.
+ */
 function insert(history: Write[], write: Write): void {
   const last = history.at(-1);
   if (write.outcome === "not-found") {
-    // It reveals a delete whose outcome was unknown, unless it raced with the create.
+    // A 404 shows that the object is gone, for example after a delete with an unknown outcome. If
+    // it overlaps the last write, it may have come before the create, so it is ignored.
     if (last !== undefined && last.endMs < write.startMs) history.push(write);
     return;
   }

@@ -6,7 +6,7 @@ import { type Journal, parseJournal } from "./journal.ts";
 import { collect, readJsonLines } from "./lines.ts";
 import { type Repository, readRepository } from "./repository.ts";
 
-/** The facts of a run. */
+/** What happened in a soak run, according to its journal, the audit log and Git. */
 export interface Evidence {
   readonly journal: Journal;
   readonly cluster: Cluster;
@@ -38,8 +38,9 @@ export function stackOfState(write: Write, run: RunEntry): string | undefined {
 }
 
 /**
- * Events and state ConfigMaps are most of the log, and would not fit in memory. A state keeps its `revision`,
- * and gets `inSyncAt` if its status says that the stack is in sync.
+ * Drops the content of Events and state ConfigMaps, which make up most of the log and would not fit
+ * in memory. A state ConfigMap keeps its `revision`, and gets that revision as `inSyncAt` if its
+ * status says that the stack is in sync.
  */
 export function shrink(write: Write, run: RunEntry): Write {
   const { object } = write;
@@ -47,7 +48,7 @@ export function shrink(write: Write, run: RunEntry): Write {
   if (object?.kind !== "ConfigMap" || stackOfState(write, run) === undefined) return write;
   const revision = object.data?.["revision"] ?? "";
   const status = JSON.parse(object.data?.["status.json"] || "{}").stacks?.[0];
-  // `lockstep status` does not show a status of another revision as in sync.
+  // `lockstep status` shows "in sync" only if the status is for the ConfigMap's own `revision`.
   const isInSync = status?.inSync === true && status.revision === revision;
   const data = { revision, ...(isInSync && { inSyncAt: revision }) };
   return { ...write, object: { ...object, data } };

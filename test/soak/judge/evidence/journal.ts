@@ -31,6 +31,7 @@ export function parseJournal(entries: readonly JournalEntry[]): Journal {
   };
 }
 
+/** The replica's name and the number of its start, such as `a-2`. */
 export function nameOfProcess({ replica, life }: ReplicaProcess): string {
   return `${replica}-${life}`;
 }
@@ -46,7 +47,7 @@ export function faultsOf(
   );
 }
 
-/** The time that lies `durationMs` before `atMs`, if the clock stops during the faults. */
+/** The time `durationMs` before `atMs`, not counting the time during the faults. */
 export function timeBefore(
   atMs: number,
   durationMs: number,

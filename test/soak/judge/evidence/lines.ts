@@ -5,7 +5,10 @@ export function readLines(file: string): AsyncIterable<string> {
   return createInterface({ input: createReadStream(file), crlfDelay: Number.POSITIVE_INFINITY });
 }
 
-/** Streams a file with one JSON value per line. A line that is not JSON is an error, since a fact may be lost. */
+/**
+ * Streams a file with one JSON value per line. A line that is not JSON throws, because skipping it
+ * could hide a violation.
+ */
 export async function* readJsonLines<Value>(file: string): AsyncIterable<Value> {
   let number = 0;
   for await (const line of readLines(file)) {

@@ -23,6 +23,7 @@ export const OUTPUT_KINDS = [
 export interface Output {
   readonly kind: (typeof OUTPUT_KINDS)[number];
   readonly text: string;
+  /** Where the text was found, such as a file and line, an API object or a commit. */
   readonly object: string;
   readonly atMs: number;
   readonly agent: ReplicaProcess | undefined;
@@ -36,7 +37,7 @@ const KIND_BY_FILE_NAME = [
 ] as const;
 
 export async function* readOutputs(folder: string, journal: Journal): AsyncIterable<Output> {
-  const unknown = { atMs: journal.endMs, agent: undefined, auditId: undefined };
+  const unknownOrigin = { atMs: journal.endMs, agent: undefined, auditId: undefined };
   for (const file of readdirSync(join(folder, RECORDING_FILES.output))) {
     const kind = KIND_BY_FILE_NAME.find(([pattern]) => pattern.test(file))?.[1] ?? "log lines";
     const [, replica, life] = /\b([a-z])-(\d+)\b/.exec(file) ?? [];
@@ -44,7 +45,7 @@ export async function* readOutputs(folder: string, journal: Journal): AsyncItera
     let number = 0;
     for await (const text of readLines(join(folder, RECORDING_FILES.output, file))) {
       number += 1;
-      yield { ...unknown, kind, text, agent, object: `${file}:${number}` };
+      yield { ...unknownOrigin, kind, text, agent, object: `${file}:${number}` };
     }
   }
 
@@ -65,13 +66,13 @@ export async function* readOutputs(folder: string, journal: Journal): AsyncItera
   );
   for (const [, id = "", seconds] of commits.matchAll(/(\w+) (\d+)/g)) {
     const [text, atMs] = [git("show", "--text", "--format=raw", id), Number(seconds) * 1000];
-    yield { ...unknown, kind: "report commits", text, atMs, object: `commit ${id}` };
+    yield { ...unknownOrigin, kind: "report commits", text, atMs, object: `commit ${id}` };
   }
 
   const { pullRequests, ...rest } = JSON.parse(
     readFileSync(join(folder, RECORDING_FILES.forge), "utf8"),
   );
-  const inForge = { ...unknown, object: RECORDING_FILES.forge };
+  const inForge = { ...unknownOrigin, object: RECORDING_FILES.forge };
   for (const each of pullRequests) {
     yield { ...inForge, kind: "pull requests", text: JSON.stringify(each) };
   }

@@ -11,11 +11,13 @@ export interface Commit {
   /** The earliest and the latest time at which it reached the branch. */
   readonly pushStartMs: number;
   readonly pushEndMs: number;
-  /** False if the parent's own files are invalid. The children then stay where they are. */
+  /**
+   * False if the parent's own files are invalid. The children then stay at their previous commit.
+   */
   readonly isValid: boolean;
   /** The names of the declared children. */
   readonly stacks: ReadonlySet<string>;
-  /** The declared children, by namespace. */
+  /** The rendered objects of each declared child, by its namespace. */
   readonly children: ReadonlyMap<string, Content | "invalid">;
 }
 
@@ -23,7 +25,7 @@ export interface Repository {
   /** Oldest first. */
   readonly commits: readonly Commit[];
   readonly commitById: ReadonlyMap<string, Commit>;
-  /** Every name that a child ever had. */
+  /** The namespace for every name that a child ever had. */
   readonly namespaceByStack: ReadonlyMap<string, string>;
 }
 

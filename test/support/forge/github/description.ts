@@ -16,7 +16,10 @@ export const PRODUCTS = ["api.github.com", "ghes-3.17"] as const;
 
 export type Product = (typeof PRODUCTS)[number];
 
-/** The ids of the operations that Lockstep uses. After a change, run `npm run parts`. */
+/**
+ * The ids of the operations that Lockstep uses. After a change, run `npm run parts` to download
+ * their descriptions.
+ */
 export const OPERATION_IDS: readonly string[] = [
   "apps/create-installation-access-token",
   "apps/get-repo-installation",
@@ -40,13 +43,13 @@ export const WEBHOOK_IDS: readonly string[] = ["push"];
 
 /** The part of a description with those operations and webhooks, in OpenAPI 3.0. */
 export interface Description {
-  /** Each has its `method` and `path` added. */
+  /** The operation objects, each with added `method` and `path` fields. */
   readonly operations: readonly JsonObject[];
   /** What the operations refer to, by `$ref`. */
   readonly references: Readonly<Record<string, JsonObject>>;
 }
 
-// oxlint-disable-next-line node/no-process-env -- `.ci/run` reaches the workers only through the environment
+// oxlint-disable-next-line node/no-process-env -- `.ci/run` can pass a value to the workers only through the environment
 const IS_REQUIRED = process.env["LOCKSTEP_JUDGE_GITHUB"] === "1";
 
 const SELECTION_DIGEST = createHash("sha256")
@@ -69,7 +72,7 @@ export function isGitHubJudged(): boolean {
   return IS_REQUIRED || isDescriptionInstalled();
 }
 
-/** @throws {Error} if it is missing. */
+/** @throws {Error} if the description is not installed. */
 export function readDescription(product: Product): Description {
   const file = descriptionFile(product);
   if (existsSync(file)) return JSON.parse(readFileSync(file, "utf8"));

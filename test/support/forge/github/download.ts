@@ -55,7 +55,7 @@ function selectNeeded(document: JsonObject): Description {
     ...selectOperations(objectAt(document, "x-webhooks"), WEBHOOK_IDS),
   ];
   const references: Record<string, JsonObject> = {};
-  // The loop also visits what it appends.
+  // A breadth-first search: the loop also visits the `$ref` targets that it appends.
   const reached = [...operations];
   for (const each of reached) {
     for (const [, ref = ""] of JSON.stringify(each).matchAll(/"\$ref":"(#[^"]+)"/g)) {

@@ -20,7 +20,7 @@ import { Schemas } from "./schemas.ts";
 const GENERAL_STATUSES = new Set([401, 403, 404, 429]);
 const GENERAL_ERROR = { $ref: "#/components/schemas/basic-error" };
 
-/** The description states this limit only in its text. */
+/** GitHub's OpenAPI description states this limit only in prose, not in the schema. */
 const PAGE_SIZE_MAX = 100;
 
 interface Api {
@@ -133,7 +133,10 @@ function checkBody({ schemas }: Api, operation: JsonObject, request: MockRequest
   return schemas.findProblems("body", schema, JSON.parse(request.text));
 }
 
-/** A GitHub App has two kinds of token, and each works only for some operations. */
+/**
+ * A GitHub App has two kinds of token, a JWT (`eyJ…`) and an installation token (`ghs_…`). Each
+ * works only for some operations.
+ */
 function checkToken(operation: JsonObject, { headers }: MockRequest): string[] {
   const { authorization = "" } = headers;
   const needsJwt = textAt(operation, "description")?.includes("You must use a [JWT]") === true;

@@ -25,7 +25,9 @@ const PLACEHOLDERS: Readonly<Record<string, Json>> = {
   array: [],
 };
 
-/** Checks and completes values by the schemas of one description. */
+/**
+ * Validates values against the schemas of one OpenAPI description, and fills in required fields.
+ */
 export class Schemas {
   readonly #references: Description["references"];
   readonly #validators = new WeakMap<JsonObject, ValidateFunction>();
