@@ -35,7 +35,10 @@ export async function generateSshKey(path: string, ...options: string[]): Promis
   return await readFile(`${path}.pub`, "utf8");
 }
 
-/** OpenSSH's sshd on a free loopback port. It accepts one key for the current user and runs only git-shell. */
+/**
+ * Starts OpenSSH's sshd on a free loopback port. It accepts one key for the current user and runs
+ * only git-shell.
+ */
 export async function startSshServer(): Promise<SshServer> {
   const folder = await mkdtemp(join(tmpdir(), "ssh-server-"));
   const [port = 0] = await freePorts(1);

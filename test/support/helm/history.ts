@@ -16,7 +16,9 @@ export interface Source {
   readonly values: Values;
 }
 
-/** The objects outside the release that the chart reads with `lookup`: a Secret and some Services. */
+/**
+ * The objects outside the release that the chart reads with `lookup`: a Secret and some Services.
+ */
 export interface LookedUpObjects {
   readonly databasePassword: string;
   readonly peerCount: number;

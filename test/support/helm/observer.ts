@@ -66,8 +66,8 @@ export class Observer {
     this.#namespace = namespace;
   }
 
-  /** Reads the objects, and the writes of Helm or Lockstep since the audit log position `mark`. */
-  async observe(mark: number): Promise<Observation> {
+  /** Reads the objects, and the writes of Helm or Lockstep since a position in the audit log. */
+  async observe(auditPosition: number): Promise<Observation> {
     const namespace = this.#namespace;
     const live = await eventually("the Deployment's controller has caught up", async () => {
       const objects = await listObjects(namespace);
@@ -76,7 +76,7 @@ export class Observer {
       return generation === numberAt(web, "status", "observedGeneration") && objects;
     });
     this.#recordRandomValues(live);
-    const entries = await auditSince(mark, { namespace, isWrite: true });
+    const entries = await auditSince(auditPosition, { namespace, isWrite: true });
     const writes = entries.filter(
       ({ resource, userAgent }) => resource !== "events" && /^(helm|lockstep)\//i.test(userAgent),
     );
@@ -114,7 +114,10 @@ export class Observer {
     return fields;
   }
 
-  /** Replaces each random value by its Secret, key and sequence number, such as `<login password 1>`. */
+  /**
+   * Replaces each random value by its Secret, key and sequence number, such as
+   * `<login password 1>`.
+   */
   #maskRandomValues(text: string): string {
     let maskedText = text;
     for (const [key, values] of this.#randomValues) {
@@ -126,7 +129,9 @@ export class Observer {
   }
 }
 
-/** A Job's name, image and first argument, in which the test chart records the release's state. */
+/**
+ * A Job's name, image and first argument. The test chart puts the release's state in the argument.
+ */
 export function describeJob(job: JsonObject | undefined): string {
   const container = objectAt(job, "spec", "template", "spec", "containers", 0);
   const name = textAt(job, "metadata", "name");

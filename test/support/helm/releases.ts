@@ -25,7 +25,9 @@ const RELEASE_NAME = "shop";
 const VALUES_FILE = "values-live.yaml";
 const TIMEOUT_MS = 60_000;
 
-/** A release of the test chart in its own namespace. Either Helm or Lockstep runs each of its steps. */
+/**
+ * A release of the test chart in its own namespace. Either Helm or Lockstep runs each of its steps.
+ */
 export class Release {
   readonly #namespace: string;
   readonly #folder: string;
@@ -50,7 +52,7 @@ export class Release {
   /** Runs `helm upgrade --install` if the step installs or upgrades, and observes the namespace. */
   async runHelm({ source, lookedUpObjects, createsRevision }: Step): Promise<Observation> {
     await this.#applyLookedUpObjects(lookedUpObjects);
-    const mark = await auditMark();
+    const logOffset = await auditMark();
     if (createsRevision) {
       for (const [name, text] of Object.entries(await filesOf(source))) {
         await mkdir(dirname(join(this.#folder, name)), { recursive: true });
@@ -60,24 +62,24 @@ export class Release {
       const flags = [`--values=shop/${VALUES_FILE}`, "--disable-openapi-validation"];
       await this.#helm("upgrade", "--install", RELEASE_NAME, "shop", ...flags);
     }
-    return this.#observer.observe(mark);
+    return this.#observer.observe(logOffset);
   }
 
   /** Commits what the step changes, and syncs. The stack must end in sync. */
   async runLockstep({ action, source, lookedUpObjects }: Step): Promise<Observation> {
     await this.#applyLookedUpObjects(lookedUpObjects);
-    const mark = await auditMark();
+    const logOffset = await auditMark();
     if (this.#stack === undefined || action === "restart") this.#stack = await this.#openStack();
     if (source !== this.#committedSource) await this.#stack.commit(await filesOf(source));
     this.#committedSource = source;
-    if (action === "unrelated commit") await this.#stack.commit({ "README.md": `${mark}\n` });
+    if (action === "unrelated commit") await this.#stack.commit({ "README.md": `${logOffset}\n` });
     const { inSync, objects, orphans, problems, refusals } = await this.#stack.sync(TIMEOUT_MS);
     const unfinishedObjects = objects.filter(({ phase }) => phase !== "Ready" && phase !== "Done");
     assert.isTrue(
       inSync,
       JSON.stringify({ action, problems, refusals, unfinished: unfinishedObjects, orphans }),
     );
-    return this.#observer.observe(mark);
+    return this.#observer.observe(logOffset);
   }
 
   /** The upgrade hooks in Helm's record of its last revision, by phase, weight and name. */

@@ -8,8 +8,9 @@ async function setMetadata(
   assignments: readonly string[],
 ): Promise<void> {
   const { namespace = "", name, kind, apiVersion } = target;
-  const group = apiVersion.includes("/") ? `.${apiVersion.split("/").toReversed().join(".")}` : "";
-  const resource = `${kind.toLowerCase()}${group}`;
+  // kubectl names a type as `<kind>.<version>.<group>`, such as `deployment.v1.apps`.
+  const suffix = apiVersion.includes("/") ? `.${apiVersion.split("/").toReversed().join(".")}` : "";
+  const resource = `${kind.toLowerCase()}${suffix}`;
   const result = await kubectl([
     "-n",
     namespace,

@@ -29,8 +29,8 @@ export interface SessionContext {
 }
 
 /**
- * The session's folder for temporary files. It is not shared, because some sessions delete
- * kubectl's leftovers.
+ * The session's folder for temporary files. Each session has its own, because some sessions delete
+ * the temporary files that kubectl leaves behind.
  */
 export const TEMPORARY_FOLDER = ".tmp";
 

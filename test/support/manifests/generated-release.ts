@@ -57,14 +57,14 @@ export class GeneratedRelease {
     return Buffer.from(textAt(this.#live.get(name), "data", key) ?? "", "base64").toString();
   }
 
-  /** Changes a field as a user, who then owns it. */
+  /** Changes a Secret's key as `kubectl edit` would, which takes over the field's ownership. */
   edit(name: string, key: string, text: string): void {
     const live = this.#live.get(name) ?? {};
     const entries = listAt(live, "metadata", "managedFields").filter(isJsonObject);
     const owners = [
       ...entries.map((entry) => {
-        const { [`f:${key}`]: _, ...others } = objectAt(entry, "fieldsV1", "f:data") ?? {};
-        return setField(entry, ["fieldsV1", "f:data"], others);
+        const { [`f:${key}`]: _, ...otherKeys } = objectAt(entry, "fieldsV1", "f:data") ?? {};
+        return setField(entry, ["fieldsV1", "f:data"], otherKeys);
       }),
       {
         manager: "kubectl-edit",

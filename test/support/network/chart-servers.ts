@@ -51,8 +51,8 @@ function describeBlob(type: string, bytes: Buffer): object {
 
 /**
  * Puts a registry behind a token service at `/token`. The service requires `BASIC_AUTH`, and its
- * token works only if the client asked for the scope `db:pull`. Like ECR Public, the registry itself
- * rejects a password.
+ * token works only if the client asked for the scope `db:pull`. Like ECR Public, the registry
+ * itself rejects a password.
  */
 export function withTokens(registry: RequestListener, challengeFields = ""): RequestListener {
   return (request, response) => {

@@ -30,6 +30,7 @@ export async function queryServer(
 ): Promise<ExternalResult> {
   const { kind = ELASTICSEARCH, secretValues, host = "127.0.0.1", signal, ...options } = overrides;
   const external = createExternalClient({
+    // The cluster's API server. The address is from a range that is reserved for documentation.
     findServer: async () => "https://192.0.2.80:6443",
     ...options,
   });
@@ -42,9 +43,9 @@ export async function queryServer(
       "ca.crt": server.ca,
       ...secretValues,
     }),
-    allow: (overrides.allow ?? ["127.0.0.1"]).map((each) => {
-      const checked = checkExternalHost(each);
-      if (!checked.ok) throw new Error(each);
+    allow: (overrides.allow ?? ["127.0.0.1"]).map((allowedHost) => {
+      const checked = checkExternalHost(allowedHost);
+      if (!checked.ok) throw new Error(allowedHost);
       return checked.value;
     }),
     signal,

@@ -12,7 +12,8 @@ import { BASIC_AUTH } from "./chart-servers.ts";
 import { makeCertificate } from "./make-certificate.ts";
 
 /**
- * Starts a real OCI registry with TLS and a password, and pushes the chart `team/db` to it with Helm.
+ * Starts a real OCI registry with TLS and a password, and pushes the chart `team/db` to it with
+ * Helm.
  */
 export async function startRegistry(): Promise<{ host: string; caFile: string }> {
   // The chart `hash` exists only so that Helm computes the bcrypt entry of the htpasswd file.

@@ -7,7 +7,7 @@ export const LOGIN = { username: "robot", password: "open-sesame" };
 
 export type Secrets = Record<string, Readonly<Record<string, string>>>;
 
-/** Reads Secrets from a table by name, which a test may change. */
+/** Reads Secrets by name from `secrets`. A test may change that table between reads. */
 export function secretReaderOf(secrets: Secrets): SecretReader {
   return openSecretReader(async () => ({
     async read({ id }) {

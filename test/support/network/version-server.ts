@@ -10,7 +10,7 @@ import { makeCertificate } from "./make-certificate.ts";
 /** Handles one request. If it does nothing, the request hangs. */
 type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** A local HTTPS server that stands in for a dependency outside the cluster and reports its version. */
+/** A local HTTPS server that imitates a dependency outside the cluster and reports its version. */
 export interface VersionServer {
   readonly port: number;
   /** The server's self-signed PEM certificate, for localhost and 127.0.0.1. */

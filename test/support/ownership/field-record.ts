@@ -54,9 +54,9 @@ export function recordWrite(
 }
 
 /**
- * The errors in a drift's attribution. If it is `recorded`, the reported manager must be the last
- * one that changed the value. If it is `shared`, one of the reported managers must be. Writing an
- * unchanged value does not count. An `unknown` attribution is never wrong.
+ * Lists the errors in a drift's attribution. A `recorded` attribution must name the manager that
+ * last changed the value, and a `shared` one must include that manager. Writing an unchanged value
+ * does not count as a change. An `unknown` attribution is never wrong.
  */
 export function checkAttribution(record: FieldRecord, drift: DriftStatus): readonly string[] {
   // These classes describe ownership, not a write. `legacy` is ownership left over from a
@@ -75,8 +75,8 @@ export function checkAttribution(record: FieldRecord, drift: DriftStatus): reado
     if (!acceptedManagers.includes(changer)) {
       return [describeError(drift, `${changer} wrote ${path}`)];
     }
-    // An entry's time is that of the manager's last write to the object, so it cannot precede this
-    // change.
+    // `drift.at` is the time of the manager's last write to the object, so it cannot precede this
+    // change. It comes from `managedFields`, which rounds down to a whole second.
     const isReportedTooEarly =
       namesOneManager && Date.parse(drift.at) + 1_000 < atMs - MAX_TIMESTAMP_LAG_MS;
     return isReportedTooEarly

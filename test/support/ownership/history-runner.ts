@@ -99,6 +99,7 @@ function partBelow(
   const [step, ...remainingSteps] = steps;
   if (step === undefined) return isObjectOrScalar(value) ? value : undefined;
   if (Array.isArray(value)) {
+    // A step into a list selects an item by its keys, such as `[port=81,protocol=TCP]`.
     const keyValuePairs = step
       .slice(1, -1)
       .split(",")

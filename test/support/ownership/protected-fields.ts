@@ -96,6 +96,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     setField: async (target) => {
       const live = await admin().get(target);
       const allocated = numberAt(live, "spec", "ports", 0, "nodePort") ?? 0;
+      // 32767 is the highest node port.
       const nodePort = allocated === 32_767 ? allocated - 1 : allocated + 1;
       const path = "/spec/ports/0/nodePort";
       await admin().patch(

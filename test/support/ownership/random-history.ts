@@ -19,11 +19,13 @@ export interface RandomHistory {
   readonly writes: readonly RandomWrite[];
 }
 
+/** Field managers that write with the operations `Update` and `Apply`, respectively. */
 const UPDATERS = ["kubectl-edit", "kubectl-patch", "kubectl-client-side-apply", "k9s", "lockstep"];
 const APPLIERS = ["kubectl", "helm-controller", "argocd-controller", "k9s"];
 
 /**
- * Generates a seed's history. One in ten has so many managers that the server merges their entries.
+ * Generates a manifest and random writes to it. One history in ten has so many managers that the
+ * server merges their oldest `managedFields` entries.
  */
 export function generateHistory(seed: number): RandomHistory {
   const rng = createRng(seed);

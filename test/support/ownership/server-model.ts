@@ -58,6 +58,7 @@ export function applyAs(manager: string, live: JsonObject, config: JsonObject): 
   return withManagedFields(after, new Map([...reducedEntries, [entryName, newlyApplied]]));
 }
 
+/** Models an update (PUT) that replaces the object with `body`, and updates `managedFields`. */
 export function updateAs(manager: string, live: JsonObject, body: JsonObject): JsonObject {
   const after = withoutEmpty(body);
   const changes = compare(bodyOf(live), after);
@@ -102,10 +103,10 @@ function mergeValue(live: Json | undefined, config: Json): Json {
   if (!isNamedList(live) || !isNamedList(config)) return config;
   // The live items, each merged with the configured item of the same name.
   const mergedItems = live.map((item) => {
-    const configItem = config.find((other) => other["name"] === item["name"]);
+    const configItem = config.find((candidate) => candidate["name"] === item["name"]);
     return configItem === undefined ? item : mergeJson(item, configItem);
   });
-  const newItems = config.filter((item) => !live.some((other) => other["name"] === item["name"]));
+  const newItems = config.filter((item) => !live.some((liveItem) => liveItem["name"] === item["name"]));
   return [...mergedItems, ...newItems];
 }
 
@@ -184,8 +185,8 @@ interface ChangedPaths {
 }
 
 /**
- * Collects the changed paths. Maps and keyed lists are compared by existence, and other values by
- * content.
+ * Collects the changed paths. A map or keyed list can only be added or removed: a change inside it
+ * is recorded at the child's path. Other values can also be modified.
  */
 function collectChanges(
   {
@@ -254,7 +255,7 @@ function removePath(value: Json, path: FieldPath): Json {
   });
 }
 
-/** Removes empty maps and lists. */
+/** Removes empty maps and lists. Returns the same object if it has none. */
 function withoutEmpty(value: JsonObject): JsonObject {
   const before = Object.entries(value);
   const after = before.flatMap(([name, child]): (readonly [string, Json])[] => {

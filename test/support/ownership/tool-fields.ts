@@ -15,8 +15,8 @@ const KEDA_LABEL = "scaledobject.keda.sh/name";
 const REFRESH_ANNOTATION = "argocd.argoproj.io/refresh";
 
 /**
- * Fields that cert-manager's injector, KEDA and Argo CD add to objects in Git. `FOREIGN_MANAGER`
- * writes them, because they are protected by path and not by manager.
+ * Fields that cert-manager's injector, KEDA and Argo CD add to managed objects, and that the agent
+ * must not revert. They are protected by path, so the tests can write them as any field manager.
  * @see https://cert-manager.io/docs/concepts/ca-injector/
  */
 export const TOOL_FIELDS: readonly ProtectedField[] = [

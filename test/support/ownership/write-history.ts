@@ -7,10 +7,10 @@ import { type JsonObject, listAt, objectAt } from "../../../src/core/model/objec
 export interface Write {
   /** Field manager. */
   readonly manager: string;
-  /** The configuration to apply: only `spec`, or a whole object. */
+  /** The object to apply. Its `apiVersion`, `kind` and `metadata` have defaults. */
   readonly apply?: JsonObject;
   readonly force?: boolean;
-  /** Fields of the object that an update replaces; on the first write, a create. */
+  /** The top-level fields that an update replaces. As the first write, it creates the object. */
   readonly update?: JsonObject;
   readonly subresource?: string;
 }

@@ -4,9 +4,10 @@ import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 
 /**
- * An independent implementation of the digest in a restart mark, with the key `k1` of `keySecret`.
- * It is an HMAC-SHA-256 over kind, type, the number of entries, each key and value, and the same
- * for `binaryData`. Each part has a four-byte length prefix.
+ * Computes, without the product's code, the digest of a Secret or ConfigMap that Lockstep puts into
+ * a pod template annotation to restart the workload. It is an HMAC-SHA-256 with the key `k1` of
+ * `keySecret`, over the kind, the type, and the entries of `data` and `binaryData` (their count,
+ * then each key and value). Each part has a four-byte length prefix.
  */
 export async function contentDigest(keySecret: ObjectAddress, source: JsonObject): Promise<string> {
   const key = Buffer.from(textAt(await admin().get(keySecret), "data", "k1") ?? "", "base64");

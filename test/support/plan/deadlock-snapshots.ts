@@ -68,6 +68,10 @@ function secondPair(
   ];
 }
 
+/**
+ * A downgrade in which Kibana depends on `after`, which is an object of the second pair. Versions
+ * are given as `[Elasticsearch, Kibana]` of that pair.
+ */
 function snapshotWithSecondPair(
   after: string,
   {

@@ -17,6 +17,7 @@ export function billingStack(overrides: Partial<OtherStack> = {}): OtherStack {
   };
 }
 
+/** A snapshot's `otherStacks`, in which both lists have all of these stacks. */
 export function listsOf(stacks: readonly OtherStack[]): OtherStackLists {
   return { all: () => stacks, referring: () => stacks };
 }

@@ -131,7 +131,7 @@ export function passResultOf(plan: Plan, overrides: Partial<PassResult> = {}): P
 
 /** Converts a record keyed by object id to a map keyed by object key. */
 export function resultsOf<Result extends StepResult>(
-  overrides: Readonly<Record<string, Result>>,
+  resultsById: Readonly<Record<string, Result>>,
 ): ReadonlyMap<ObjectKey, Result> {
-  return new Map(Object.entries(overrides).map(([id, result]) => [keyFrom(id), result]));
+  return new Map(Object.entries(resultsById).map(([id, result]) => [keyFrom(id), result]));
 }

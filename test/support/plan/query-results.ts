@@ -25,7 +25,7 @@ import { findChangedKeys } from "./snapshot-changes.ts";
 export interface QueryResults {
   /** Objects that a GET finds, in addition to those in the snapshot. */
   readonly live?: readonly JsonObject[];
-  /** Objects as the uncached read before a gated write finds them, where they differ from the cache. */
+  /** Objects that differ from the cache when they are read again just before a gated write. */
   readonly freshReads?: readonly JsonObject[];
   /**
    * The error code of each rejected dry run, keyed by `formatQuery`, such as `query preflight
@@ -169,10 +169,10 @@ function resolveOtherStacks(
   query: Query,
   queryResults: QueryResults,
 ): Snapshot {
-  const stackChecks = { atMs: snapshot.nowMs, isFromThisPass: true };
+  const check = { atMs: snapshot.nowMs, isFromThisPass: true };
   return {
     ...snapshot,
-    stackChecks: new Map([...snapshot.stackChecks, [objectKey(query.ref.id), stackChecks]]),
+    stackChecks: new Map([...snapshot.stackChecks, [objectKey(query.ref.id), check]]),
     otherStacks: listsOf(queryResults.otherStacks ?? snapshot.otherStacks.all()),
   };
 }
@@ -236,6 +236,7 @@ export function checkedPlanner(): (snapshot: Snapshot) => Plan {
       previousSnapshot === undefined ? "all" : findChangedKeys(previousSnapshot, snapshot),
     );
     const fullPlan = previousSnapshot === undefined ? plan : planPass(snapshot);
+    // `dequal` is faster, and `deepStrictEqual` reports the difference.
     if (!dequal(plan, fullPlan)) deepStrictEqual(plan, fullPlan);
     previousSnapshot = snapshot;
     return plan;
@@ -245,6 +246,7 @@ export function checkedPlanner(): (snapshot: Snapshot) => Plan {
 /** The plan context after every object is observed and before any is planned. */
 export function contextOf(snapshot: Snapshot) {
   const state = new PlanState(snapshot);
+  // `observe` is a generator, so it does its work only when it is consumed.
   Array.from(state.observe(snapshot, []));
   return state.context;
 }

@@ -52,8 +52,9 @@ const WRITE_ERROR = { code: "invalid", message: "rejected", retry: "after-change
 type WriteResult = StepResult & { readonly object?: JsonObject };
 
 /**
- * A small stack with the features that the simulation lacks: hooks, waves, restarts, modes, skips,
- * autoscalers and other stacks.
+ * A small in-memory stack that changes randomly, as input for the planner. It has the features that
+ * the simulation in `test/property/simulation` lacks: hooks, sync waves, restarts, modes, skip
+ * labels, autoscalers and other stacks.
  */
 export class RandomStack {
   readonly #random: Random;
@@ -65,7 +66,7 @@ export class RandomStack {
   readonly #desiredStates: DesiredState[] = [];
   readonly #hasWaves: boolean;
   #snapshot: Snapshot;
-  /** The keys for the digests in restart marks. `undefined` models a missing key Secret. */
+  /** The HMAC keys for the digests that trigger restarts. `undefined` without their Secret. */
   #digestKeys = DIGEST_KEY_SETS[0];
 
   constructor(random: Random) {
@@ -152,6 +153,7 @@ export class RandomStack {
   #changeGit(id: string): void {
     const random = this.#random;
     if (random.chance(0.15)) {
+      // Activates an existing commit, as a rollback does.
       this.#updateSnapshot({
         desired:
           this.#desiredStates[random.int(this.#desiredStates.length)] ?? this.#snapshot.desired,
@@ -199,10 +201,12 @@ export class RandomStack {
         this.#updateSnapshot({
           otherStacks: listsOf([billingStack({ keys, rollouts: this.#otherStackRollouts })]),
         }),
+      // Removes the other stack's dependent if it exists, and adds it otherwise.
       () =>
         this.#otherStackRollouts.delete(keyOf(dependent)) ||
         this.#otherStackRollouts.set(keyOf(dependent), rolloutStatusOf(dependent, "cache")),
       () => {
+        // Index 2 is past the end of the list, and so removes the keys.
         this.#digestKeys = DIGEST_KEY_SETS[random.int(3)];
       },
     ])();
@@ -233,6 +237,7 @@ export class RandomStack {
         { kind: "refused", error: WRITE_ERROR },
       ]);
     }
+    // Only a delete step has no `why`.
     if (!("why" in step) || step.why === "recreate") {
       this.#live.delete(key);
       return { kind: "deleted" };

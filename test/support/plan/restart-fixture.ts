@@ -7,7 +7,7 @@ import { eventually } from "../runner/eventually.ts";
 import { passUntil } from "../stack/stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 
-/** The label that makes the test agent watch an object for restarts. */
+/** Makes the agent watch a Secret or ConfigMap, and restart its consumers when it changes. */
 export const WATCH_LABEL = { "lockstep.dev/watched-by": "lockstep" } as const;
 
 /** A short window for batching changes, so that tests need not wait. */
@@ -104,7 +104,7 @@ export async function passUntilRolled(
   });
 }
 
-/** The keys of the restart marks (`lockstep.dev/content-…`) on the pod template. */
+/** The keys of the pod annotations that trigger restarts: `lockstep.dev/content-…`. */
 export async function contentAnnotationKeys(
   stack: TestStack,
   workload: JsonObject,

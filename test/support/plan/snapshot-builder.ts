@@ -75,8 +75,8 @@ export interface SnapshotOptions {
   /** The manifests at `NEW_COMMIT`, the active commit. */
   readonly git: readonly Manifest[];
   /**
-   * The manifests at `OLD_COMMIT`. `lost` means that the commit is not available, and `unreachable` that
-   * the repository cannot be read. If omitted, that commit has not been read yet.
+   * The manifests at `OLD_COMMIT`. `lost` means that the commit is not available, and `unreachable`
+   * that the repository cannot be read. If omitted, that commit has not been read yet.
    */
   readonly before?: readonly Manifest[] | "lost" | "unreachable";
   /** The live objects in the cache. */
@@ -94,6 +94,7 @@ export interface SnapshotOptions {
   readonly nowMs?: number;
   /** The error of each kind that cannot be listed. */
   readonly listFailed?: Readonly<Record<string, string>>;
+  /** The error of each kind that is not in Git and that the agent is forbidden to list. */
   readonly listForbidden?: Readonly<Record<string, string>>;
   /** Files that do not parse, and so may still define objects. */
   readonly unparsed?: readonly string[];
@@ -102,7 +103,9 @@ export interface SnapshotOptions {
   /** The error of each namespace whose autoscalers cannot be listed. */
   readonly unlistedAutoscalers?: Readonly<Record<string, string>>;
   readonly otherStacks?: readonly OtherStack[];
-  /** By object id: when an earlier pass last searched the other stacks' repositories for the object. */
+  /**
+   * By object id: when an earlier pass last searched the other stacks' repositories for the object.
+   */
   readonly stackChecks?: Readonly<Record<string, number>>;
   /** The revision for which a user confirmed the prune. */
   readonly confirmedPrune?: string;
@@ -130,7 +133,7 @@ export function snapshotOf(options: SnapshotOptions): Snapshot {
       ...liveEntries.map(([key, object]) => [key, { kind: "present", object }] as const),
       ...absent.map((key) => [key, { kind: "absent" }] as const),
       ...Object.entries(options.observations ?? {}).map(
-        ([id, each]) => [keyFrom(id), each] as const,
+        ([id, observation]) => [keyFrom(id), observation] as const,
       ),
     ]),
     deletedJobs: new Map(

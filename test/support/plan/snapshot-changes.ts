@@ -12,7 +12,8 @@ export function findChangedKeys(before: Snapshot, after: Snapshot): ReadonlySet<
   const keys = perObjectMaps(after).flatMap((part, index) =>
     findDifferentKeys(mapsBefore[index] ?? new Map<string, unknown>(), part),
   );
-  // Skips the manifests of the newly active commit, because no object has read them yet.
+  // The keys of `earlierManifests` end in a commit id. Those of the newly active commit are
+  // skipped, because no object's plan depends on them yet.
   const relevantKeys = keys.filter((key) => !key.endsWith(`\n${after.desired.revision}`));
   return new Set(relevantKeys.map((key) => keyFrom(subjectOf(key) ?? key)));
 }

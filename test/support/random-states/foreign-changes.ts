@@ -41,7 +41,7 @@ const FOREIGN_CHANGES: Readonly<
   remove: async ({ target, edits }) => patchAs("k9s", target, edits.remove),
   async "change and add"({ target, edits }) {
     await patchAs("k9s", target, edits.change);
-    // A browser-based dashboard gets its field manager from the User-Agent header.
+    // Imitates a browser-based dashboard. The server derives its manager name from the User-Agent.
     await patchAs("Mozilla", target, edits.add);
   },
   async "co-own it"({ body }) {

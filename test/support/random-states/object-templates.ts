@@ -7,9 +7,11 @@ import { elasticObject } from "../rollout/elastic-objects.ts";
 /** An object's first manifest, and merge patches for its possible changes. */
 export interface ObjectTemplate {
   readonly body: JsonObject;
-  /** The change in the second commit. */
+  /** A valid change, for the second of the test's two commits. */
   readonly next: JsonObject;
-  /** A change that the server rejects. Some are rejected only as an update of an existing object. */
+  /**
+   * A change that the server rejects. Some are rejected only as an update of an existing object.
+   */
   readonly refused: JsonObject;
   /** Foreign edits of the live object, which change, add or remove a field. */
   readonly edits: {

@@ -39,7 +39,10 @@ export function customKind(group: string): {
   };
 }
 
-/** An admission policy and binding that reject the second commit's ConfigMaps in one namespace. */
+/**
+ * An admission policy and its binding. In one namespace, they reject ConfigMaps with `mode: "2"`,
+ * which is the value that a state's second commit sets.
+ */
 export function admissionPolicy(namespace: string): readonly ObjectTemplate[] {
   const apiVersion = "admissionregistration.k8s.io/v1";
   const resources = { apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"] };

@@ -110,6 +110,7 @@ function generateScenario(namespace: string, random: Random): Scenario {
   return { random, namespace, hasHistory, hasNamespace, isFaultFree, members: new Map() };
 }
 
+/** Picks a kind. If the object would have nothing to refer to, mostly picks the referenced kind. */
 function pickKind(scenario: Scenario): TemplateKind {
   const kind = pickWeighted(scenario.random, KIND_WEIGHTS);
   const referencedKind = REFERENCED_KINDS[kind];
@@ -182,6 +183,7 @@ function addSecondNamespace(scenario: Scenario): readonly ExpectedEdge[] {
 /** A CRD with an object of its kind. */
 function addCustomKind(scenario: Scenario): readonly ExpectedEdge[] {
   const { crd, object } = customKind(`${scenario.namespace}.example.com`);
+  // `hasNamespace: false` keeps these objects from being created before the stack.
   const scenarioWithoutNamespace = { ...scenario, hasNamespace: false };
   addObject(scenarioWithoutNamespace, crd, "");
   const edges = addObject(scenarioWithoutNamespace, object, scenario.namespace);
@@ -189,8 +191,8 @@ function addCustomKind(scenario: Scenario): readonly ExpectedEdge[] {
 }
 
 /**
- * Adds an admission policy in the second commit. A dry run cannot show its rejections until it
- * exists.
+ * Adds an admission policy in the second commit. The policy does not exist yet when that commit is
+ * planned, so dry runs cannot predict what it rejects.
  */
 function addPolicy(scenario: Scenario): void {
   for (const template of admissionPolicy(scenario.namespace)) {

@@ -32,7 +32,7 @@ const STATES_PER_TEST = 10;
 const SAMPLE_SEEDS = "9-14";
 
 /** `PREVIEW_SEED=17` or `PREVIEW_SEED=200-399` overrides the default seeds. */
-// oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
+// oxlint-disable-next-line node/no-process-env -- the only way to pass an option through `npx vitest`
 export const CHOSEN_SEEDS = process.env["PREVIEW_SEED"];
 
 /** The seeds to run, one range for each test. */

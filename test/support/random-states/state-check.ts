@@ -31,13 +31,14 @@ function idOf(line: string): string {
   return line.slice(0, line.indexOf(" "));
 }
 
-/** The objects that depend on a rejected write. */
+/** The objects that depend, directly or transitively, on an object whose write was rejected. */
 function findBlockedDependents(
   edges: readonly (readonly [string, string])[],
   sent: readonly SentWrite[],
 ): ReadonlySet<string> {
   const blockedIds = new Set(sent.filter(({ entry }) => entry.code >= 400).map(({ id }) => id));
   const rejectedIds = new Set(blockedIds);
+  // Repeats until the set stops growing.
   for (let size = -1; size < blockedIds.size; ) {
     size = blockedIds.size;
     for (const [dependent, target] of edges) if (blockedIds.has(target)) blockedIds.add(dependent);

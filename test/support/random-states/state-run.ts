@@ -85,6 +85,7 @@ export async function runState(seed: number, user: TestUser): Promise<StateResul
 async function createPreexisting({ members, namespace }: RandomState): Promise<void> {
   for (const [index, { isPreexisting, template }] of members.entries()) {
     if (!isPreexisting || !isPreinstalledKind(template.body)) continue;
+    // Alternates between client-side and server-side apply.
     await createUnmanaged(inNamespace(template.body, namespace), index % 2 === 0);
   }
 }
@@ -123,8 +124,8 @@ function definedBodies(bodies: readonly (JsonObject | undefined)[]): readonly Js
 }
 
 /**
- * Whether the server serves the kind from the start. `Gadget` has no CRD, and that of `Parcel` is in
- * Git.
+ * Whether the server serves the kind from the start. `Gadget` has no CRD, and the CRD of `Parcel`
+ * is applied from Git.
  */
 function isPreinstalledKind({ kind }: JsonObject): boolean {
   return kind !== "Gadget" && kind !== "Parcel";
@@ -151,7 +152,10 @@ async function runPasses(stack: Reconciler, state: RandomState): Promise<void> {
   }
 }
 
-/** Marks the first commit's Elastic objects at even indexes as rolled out. Returns whether there were any. */
+/**
+ * Marks about half of the first commit's Elastic objects (those at even indexes) as rolled out, so
+ * that some gates open and others stay closed. Returns whether there were any.
+ */
 async function markElasticRolledOut({ namespace, members }: RandomState): Promise<boolean> {
   const elasticObjects = members.filter(
     ({ template, before }, index) =>
@@ -183,13 +187,13 @@ async function untilNamespaceSettled({ namespace, hasNamespace }: RandomState): 
 }
 
 async function planAndPass(state: RandomState, setup: StackSetup): Promise<StateResult> {
-  const planMark = await auditMark();
+  const auditPositionBeforePlan = await auditMark();
   const plan = await withAgent(setup, async ({ stack }) => previewStack(stack));
-  const passMark = await auditMark();
-  const sentByPlan = await writesSince(planMark, setup);
+  const auditPositionBeforePass = await auditMark();
+  const sentByPlan = await writesSince(auditPositionBeforePlan, setup);
   await withAgent(setup, runOnePass);
-  const sentByPass = await writesSince(passMark, setup);
-  const isDisturbed = await hadConcurrentWrites(planMark, setup, sentByPass);
+  const sentByPass = await writesSince(auditPositionBeforePass, setup);
+  const isDisturbed = await hadConcurrentWrites(auditPositionBeforePlan, setup, sentByPass);
   return { state, plan, sentByPlan, sentByPass, isDisturbed };
 }
 
@@ -206,22 +210,22 @@ async function runOnePass({ stack, lease }: Agent): Promise<void> {
 }
 
 async function writesSince(
-  mark: number,
+  auditPosition: number,
   { user, agentNamespace }: StackSetup,
 ): Promise<readonly SentWrite[]> {
-  return sentWrites(await auditSince(mark, { isWrite: true, user: user.name }), agentNamespace);
+  return sentWrites(await auditSince(auditPosition, { isWrite: true, user: user.name }), agentNamespace);
 }
 
 /**
  * Whether another client wrote before the pass's first write, or conflicted with one of its writes.
  */
 async function hadConcurrentWrites(
-  planMark: number,
+  auditPositionBeforePlan: number,
   { user, namespace }: StackSetup,
   sentByPass: readonly SentWrite[],
 ): Promise<boolean> {
   const firstPassWriteAt = sentByPass[0]?.entry.at;
-  const allWrites = await auditSince(planMark, { isWrite: true });
+  const allWrites = await auditSince(auditPositionBeforePlan, { isWrite: true });
   const otherClientWrites = allWrites.filter(
     (each) => each.user !== user.name && concernsState(each, namespace),
   );

@@ -46,7 +46,7 @@ export class ApiServer {
     return (await this.#get("/readyz")).status === 200;
   }
 
-  /** A server from the PATH may have any version, and the tests would then report on the wrong one. */
+  /** Throws if the server has another minor version, as one that was found on the PATH may. */
   async #requireSelectedVersion(): Promise<void> {
     const version = textAt((await this.#get("/version")).body, "gitVersion") ?? "";
     if (minorOf(version) === minorOf(KUBERNETES_RELEASE)) return;
@@ -70,7 +70,8 @@ export class ApiServer {
       `--etcd-servers=${etcdUrl}`,
       "--bind-address=127.0.0.1",
       `--secure-port=${apiPort}`,
-      // The server would generate a chain of two RSA certificates, which makes each TLS handshake much slower.
+      // Without these files, the server generates a chain of two RSA certificates, which makes each
+      // TLS handshake much slower.
       `--tls-cert-file=${join(folder, "ca.pem")}`,
       `--tls-private-key-file=${join(folder, "key.pem")}`,
       "--service-account-issuer=https://kubernetes.default.svc",

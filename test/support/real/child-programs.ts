@@ -41,7 +41,7 @@ export class ChildPrograms {
   start(name: string, file: string, args: readonly string[]): ChildProgram {
     const log = openSync(join(this.#folder, `${name}.log`), "a");
     // The servers are Go programs: less garbage collection leaves more CPU for the tests.
-    // oxlint-disable-next-line node/no-process-env -- passed on unread
+    // oxlint-disable-next-line node/no-process-env -- the child only inherits the environment
     const env = { GOGC: "300", ...process.env };
     const child = spawn(file, args, { cwd: this.#folder, env, stdio: ["ignore", log, log] });
     closeSync(log);

@@ -32,11 +32,11 @@ const SPARE_USERS = 200;
  */
 export async function planControlPlane(): Promise<ControlPlanePlan> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-real-"));
-  const [etcd = 0, peer = 0, apiPort = 0, schedulerPort = 0] = await freePorts(4);
+  const [etcdPort = 0, etcdPeerPort = 0, apiPort = 0, schedulerPort = 0] = await freePorts(4);
   const plan: ControlPlanePlan = {
     folder,
-    etcdUrl: `http://127.0.0.1:${etcd}`,
-    etcdPeerUrl: `http://127.0.0.1:${peer}`,
+    etcdUrl: `http://127.0.0.1:${etcdPort}`,
+    etcdPeerUrl: `http://127.0.0.1:${etcdPeerPort}`,
     apiPort,
     schedulerPort,
     auditLog: join(folder, "audit.log"),

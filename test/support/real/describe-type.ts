@@ -7,7 +7,7 @@ import {
   textAt,
 } from "../../../src/core/model/object/json.ts";
 
-/** One line of the type table; its keys are those that `kubernetes-types.ts` reads. */
+/** One row of the simulator's table of built-in types, as `kubernetes-types.ts` reads it. */
 export type TypeRow = JsonObject;
 
 const GROUP_VERSION_KIND = "x-kubernetes-group-version-kind";
@@ -93,9 +93,11 @@ function keywordsOf(schema: Json): JsonObject {
 }
 
 /**
- * What happens to a zero value (empty string, 0, false, empty list) when Go serializes the object.
- * It is `dropped`, `kept` as it was sent, `shown` even if it was absent, or `null` if it was
- * absent.
+ * How Go serializes a field that is absent or has its zero value (`""`, 0, false, empty list).
+ * - `dropped`: both are omitted.
+ * - `kept`: a zero value is kept, and an absent field is omitted.
+ * - `shown`: an absent field is written as its zero value.
+ * - `null`: an absent field is written as `null`.
  */
 function zeroValueHandling(goField: JsonObject): "dropped" | "kept" | "shown" | "null" {
   const hasOmitEmpty = goField["omitEmpty"] === true;

@@ -12,7 +12,7 @@ export const ENVIRONMENT = {
 } as const;
 
 function variable(name: string): string | undefined {
-  // oxlint-disable-next-line node/no-process-env -- the only reader of the environment in the tests
+  // oxlint-disable-next-line node/no-process-env -- the test servers are configured by the environment
   const value = process.env[name];
   return value === "" ? undefined : value;
 }

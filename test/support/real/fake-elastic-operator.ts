@@ -31,6 +31,7 @@ export async function runFakeElasticOperator(
   client: KubeClient,
   options: { readonly rolloutMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
+  // When each rollout in progress ends, by the object's uid and generation.
   const readyAt = new Map<string, number>();
   while (!options.signal.aborted) {
     const objects = (await Promise.all(KINDS.map(async (kind) => client.list(kind)))).flat();

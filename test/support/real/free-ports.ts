@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 
 /**
- * The ports to choose from. They are below the ephemeral range, where any connection or `listen(0)`
- * could take a port before its server starts.
+ * The ports to choose from. They are below the ephemeral range, because any connection or
+ * `listen(0)` could take an ephemeral port before its server starts.
  */
 const RANGE = { from: 20_000, to: 32_768 };
 const CANDIDATE_COUNT = 1_000;
@@ -24,8 +24,8 @@ export async function freePorts(
 }
 
 /**
- * Reserves a TCP port by binding the UDP port of the same number, which the system releases on
- * exit.
+ * Reserves a TCP port against other test processes, by binding the UDP port of the same number as a
+ * lock. The system releases the lock when this process exits.
  */
 async function reserve(port: number): Promise<boolean> {
   const lock = createSocket("udp4").bind(port, "127.0.0.1").unref();

@@ -48,7 +48,8 @@ function kubernetesRecipe(name: string): Recipe {
 }
 
 /**
- * The path of a server in the cache folder. It is built on first use, and again when its sources change.
+ * The path of a server in the cache folder. It is built on first use, and again when its sources
+ * change.
  * @throws {Error} if Go is missing or the build fails.
  */
 export function goProgramPath(name: GoProgramName): string {
@@ -68,7 +69,7 @@ export function goProgramPath(name: GoProgramName): string {
   const temporaryPath = `${path}.${process.pid}.unfinished`;
   const { status, error } = spawnSync("go", ["build", ...flags, "-o", temporaryPath, target], {
     cwd,
-    // oxlint-disable-next-line node/no-process-env -- passed on unread
+    // oxlint-disable-next-line node/no-process-env -- the child only inherits the environment
     env: { ...process.env, ...env },
     stdio: ["ignore", "inherit", "inherit"],
     timeout: BUILD_TIMEOUT_MS,

@@ -2,10 +2,15 @@ import { ENVIRONMENT } from "./environment.ts";
 
 const DEFAULT_VERSION = "1.34";
 
-/** The release that `kubernetes/go.mod` pins. It is built with Go, because conda-forge does not have it. */
+/**
+ * The release that `kubernetes/go.mod` pins. It is built with Go, because conda-forge lacks it.
+ */
 export const BUILT_RELEASE = "1.37.3";
 
-/** The others are conda-forge packages. Lockstep refuses the first. */
+/**
+ * The releases that tests can run. All except `BUILT_RELEASE` are conda-forge packages. Lockstep
+ * rejects 1.21 as too old.
+ */
 const RELEASES = [
   "1.21.2",
   "1.22.4",

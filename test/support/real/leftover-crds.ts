@@ -16,8 +16,8 @@ const PREINSTALLED_CRDS = new Set(
 );
 
 /**
- * Deletes the CRDs that tests have created, with their resources. The next test file may define the same kind differently,
- * and every new stack lists every kind that the server has.
+ * Deletes the CRDs that tests have created, with their resources. The next test file may define the
+ * same kind differently. Leftovers also slow down each new stack, which lists every served kind.
  */
 export async function deleteLeftoverCrds(admin: KubeClient): Promise<void> {
   await eventually("the leftover CRDs are deleted", async () => {
@@ -46,7 +46,8 @@ async function deleteCrd(admin: KubeClient, crd: JsonObject): Promise<void> {
   );
   const target = { ...CRD, name: objectAddressOf(crd).name };
   await admin.delete(target);
-  // Without its finalizer, a CRD that still has resources would leave them in etcd.
+  // Removing the CRD's finalizer speeds up its deletion, but would leave any remaining resources in
+  // etcd. So it is removed only if there are none.
   const isEmpty = status === 404 || (status === 200 && resources.length === 0);
   if (isEmpty) await admin.patch(target, NO_FINALIZERS);
 }

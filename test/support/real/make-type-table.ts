@@ -10,8 +10,9 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import { describeType, referencedTypeNames, type TypeRow } from "./describe-type.ts";
 
-// Writes `simulator/src/schema/kubernetes-types.json` from a running API server's OpenAPI documents,
-// plus what Go's reflection adds: pointers, omitted zero values and type names. It copies no descriptions.
+// Writes `simulator/src/schema/kubernetes-types.json` from a running API server's OpenAPI
+// documents, without their descriptions. Go's reflection supplies what OpenAPI lacks: which fields
+// are pointers, which zero values are omitted, and the Go type names.
 
 const OUTPUT_PATH = join(
   import.meta.dirname,

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { loadKubernetesTypes } from "../../../simulator/src/schema/kubernetes-types.ts";
 import { isJsonObject, textAt } from "../../../src/core/model/object/json.ts";
 
-// Writes `simulator/src/api/protobuf/wire-fields.json`: the field numbers that the types of the served kinds have in Protocol Buffers.
+// Writes `simulator/src/api/protobuf/wire-fields.json`, which has the Protocol Buffers field
+// numbers of each type that the simulator serves.
 
 const OUTPUT_PATH = join(
   import.meta.dirname,

@@ -1,7 +1,8 @@
 import { installGitHubDescription } from "../forge/github/download.ts";
 import { installPrograms } from "./programs.ts";
 
-// Fills the cache folder with what `npm run test:real` needs, and lists everything that is still missing.
+// `npm run parts`: fills the cache folder with what `npm run test:real` needs, and lists everything
+// that is still missing.
 const missing = installPrograms();
 try {
   installGitHubDescription();

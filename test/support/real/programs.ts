@@ -63,7 +63,8 @@ const INSTALLED_MARKER = ".installed";
 const INSTALL_TIMEOUT_MS = 600_000;
 
 /**
- * The absolute path of a real program: the pinned copy in the cache folder, or else the one on the PATH.
+ * The absolute path of a real program: the pinned copy in the cache folder, or else the one on the
+ * PATH.
  * @throws {Error} if it is missing. The message says how to install it.
  */
 export function programPath(name: ProgramName): string {

@@ -16,8 +16,9 @@ interface Sample {
 }
 
 /**
- * Starts Prometheus on loopback for one test, and returns a function that queries it. It loads the shipped rules with
- * each `for` cut to a second. The promtool tests cover the real durations.
+ * Starts Prometheus on loopback for one test, and returns a function that queries it. It loads
+ * `monitoring/alerts.yaml` with each alert's `for` duration set to one second. The promtool tests
+ * cover the real durations.
  */
 export async function startPrometheus(
   target: string,

@@ -41,7 +41,10 @@ interface ControlPlaneOptions {
   readonly auditPolicy?: string;
 }
 
-/** Starts etcd, kube-apiserver, the controllers and kwok with one ready Node, on free loopback ports. */
+/**
+ * Starts etcd, kube-apiserver, the controllers and kwok on free loopback ports, with one ready
+ * Node.
+ */
 export async function startControlPlane(
   options: ControlPlaneOptions = { hasControllers: true },
 ): Promise<ControlPlane> {
@@ -123,7 +126,10 @@ async function startControllers(plan: ControlPlanePlan, programs: ChildPrograms)
   await untilPodsCanRun(plan, manager);
 }
 
-/** Old versions listen on a fixed port on every interface, so a second control plane would not start. */
+/**
+ * Turns off the insecure port in Kubernetes versions before `1.<minor>`. That port is fixed, so a
+ * second control plane could not start.
+ */
 function noInsecurePortBefore(minor: number): readonly string[] {
   return minorOf(KUBERNETES_RELEASE) < minor ? ["--port=0"] : [];
 }

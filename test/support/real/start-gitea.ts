@@ -81,8 +81,8 @@ export async function startGitea(
 /**
  * Writes faster replacements for the Git hooks that Gitea puts into each repository. Gitea's hooks
  * start the `gitea` program, which is most of the cost of a push, only to send one request to the
- * server. The replacements send that request with curl, and start `gitea` only if it fails, so that a
- * rejected push still gets Gitea's own message. The `update` hook is left out, because it only
+ * server. The replacements send that request with curl, and start `gitea` only if it fails, so that
+ * a rejected push still gets Gitea's own message. The `update` hook is left out, because it only
  * rejects pushes to `refs/pull`.
  * @see https://github.com/go-gitea/gitea/blob/main/cmd/hook.go
  */

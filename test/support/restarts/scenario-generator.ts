@@ -11,7 +11,9 @@ import {
   type SourceReference,
 } from "./scenario.ts";
 
+/** A burst is a series of events without a pass between them. */
 const BURST_COUNT = 6;
+/** The maximum number of events of one seed in one burst. */
 const EVENTS_MAX = 4;
 
 /**
@@ -51,7 +53,8 @@ function isLoopRunningIn(group: number): boolean {
 }
 
 function generateAgentAction(random: Random): AgentAction {
-  // The last three add a digest key, remove the older keys, and delete all keys.
+  // The agent hashes contents with digest keys. `rotate` adds a key, `forget` removes the older
+  // ones, and `lose-keys` deletes all.
   const agentActions: readonly [AgentAction, ...AgentAction[]] = [
     "restart",
     "rotate",
@@ -128,8 +131,8 @@ function generateReference(random: Random, source: string): SourceReference {
 }
 
 /**
- * Draws the next event of a burst, which is a series of events without a pass between them. Each
- * object gets one event per burst, except that its content may change twice.
+ * Draws the next event of a burst. Each object gets one event per burst, except that its content
+ * may change repeatedly.
  */
 function generateEvent(
   random: Random,

@@ -26,7 +26,7 @@ import { type ExpectedState, expectedStateAfter, initialExpectedState } from "./
 
 const SETTLE_TIMEOUT_MS = 60_000;
 
-/** The content that a manual edit writes, as a `ScenarioSource.content`. No scenario generates it. */
+/** The content number that a manual edit writes. It differs from every generated one. */
 const FOREIGN_CONTENT = 2_000_000;
 
 interface Run {
@@ -35,7 +35,7 @@ interface Run {
   readonly templates: WatchedTemplates;
   stack: TestStack;
   state: ScenarioState;
-  /** The numbers of the digest keys, newest last. */
+  /** The numbers of the keys with which the agent hashes Secrets and ConfigMaps, newest last. */
   digestKeyNumbers: readonly number[];
   readonly trace: string[];
 }
@@ -55,7 +55,7 @@ export async function runScenario(
   registerCleanup: RegisterCleanup,
 ): Promise<ScenarioResult> {
   const config = configOf(scenario);
-  const mark = await auditMark();
+  const auditPosition = await auditMark();
   const stack = await openTestStack({ registerCleanup, config });
   const templates = await watchTemplates(stack.namespace, registerCleanup);
   const { start: state } = scenario;
@@ -87,7 +87,7 @@ export async function runScenario(
     violations.push(...(await compareTemplateCounts(run, expected, stepDescription)));
   }
   return {
-    violations: [...violations, ...(await findUnexpectedWrites(run, mark))],
+    violations: [...violations, ...(await findUnexpectedWrites(run, auditPosition))],
     trace: run.trace,
   };
 }
@@ -95,11 +95,11 @@ export async function runScenario(
 /** Finds writes to Secrets and ConfigMaps that are not in Git. */
 async function findUnexpectedWrites(
   { stack, state }: Run,
-  mark: number,
+  auditPosition: number,
 ): Promise<readonly string[]> {
   const gitSources = [...state.sources.values()].filter(({ isInGit }) => isInGit);
   const names = gitSources.map(({ kind, name }) => `${kind.toLowerCase()}s/${name}`);
-  return strayWrites(stack, mark, names);
+  return strayWrites(stack, auditPosition, names);
 }
 
 function configOf({ isLoopRunning, isWatchingAll, rollAtOnce }: Scenario): readonly string[] {
@@ -145,7 +145,7 @@ async function settle(run: Run): Promise<void> {
       timeoutMs: SETTLE_TIMEOUT_MS,
     });
   } catch (error) {
-    // `refusals` are the writes that were rejected.
+    // `refusals` are the API errors that affect the whole stack.
     const { objects, refusals } = stack.reconciler.status;
     const unreadyObjects = objects.filter(({ phase }) => phase !== "Ready");
     throw new Error(JSON.stringify({ trace: run.trace, open: unreadyObjects, refusals }), {

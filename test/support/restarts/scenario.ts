@@ -29,7 +29,9 @@ export interface ScenarioWorkload {
   readonly annotationCounter: number;
 }
 
-/** The Secrets and ConfigMaps (`sources`) and the workloads, by name, as the test last wrote them. */
+/**
+ * The Secrets and ConfigMaps (`sources`) and the workloads, by name, as the test last wrote them.
+ */
 export interface ScenarioState {
   readonly sources: ReadonlyMap<string, ScenarioSource>;
   readonly workloads: ReadonlyMap<string, ScenarioWorkload>;
@@ -52,7 +54,10 @@ export type ScenarioEvent =
    */
   | { readonly what: "roll" | "lose" | "reset"; readonly name: string };
 
-/** What happens to the agent and its digest keys before the events of a burst. */
+/**
+ * What happens to the agent or its digest keys before the events of a burst. The agent hashes
+ * Secrets and ConfigMaps with these keys to detect changes.
+ */
 export type AgentAction =
   | "nothing"
   /** The agent is down during the events, and a new process starts afterwards. */
@@ -74,9 +79,11 @@ export interface Burst {
 export interface Scenario {
   readonly start: ScenarioState;
   readonly bursts: readonly Burst[];
+  /** Whether the config has `secrets.watch: all`, so that sources need no label. */
   readonly isWatchingAll: boolean;
   /** Whether the agent's loop runs during the events. Otherwise passes run after each burst. */
   readonly isLoopRunning: boolean;
+  /** The config's `secrets.rollAtOnce`: how many workloads may restart at the same time. */
   readonly rollAtOnce: number;
 }
 

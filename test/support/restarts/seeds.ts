@@ -13,7 +13,7 @@ const DEFAULT_RANGE = suiteSize({ sample: "115-124", soak: "30-129" });
  * default.
  */
 export function scenarioSeeds(): readonly (readonly [group: number, seeds: readonly number[]])[] {
-  // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
+  // oxlint-disable-next-line node/no-process-env -- the only way to pass an option through `npx vitest`
   const { RESTART_SEED: singleSeed, RESTART_SEEDS: range } = process.env;
   const [from = "0", to = from] = (singleSeed ?? range ?? DEFAULT_RANGE).split("-");
   const groups = new Map<number, number[]>();

@@ -42,9 +42,9 @@ export function initialExpectedState(scenario: Scenario): ExpectedState {
 
 /**
  * The expected state after a burst, by the documented rules. A workload gets one new pod template
- * if the content of a watched Secret or ConfigMap changes, an optional one is created, or Git changes
- * the template. It gets none for the first observation of a Secret or ConfigMap, a metadata or label
- * change, an identical recreation, a deletion, or a baseline whose digest key was removed.
+ * if the content of a watched Secret or ConfigMap changes, an optional one is created, or Git
+ * changes the template. It gets none for the first observation of a Secret or ConfigMap, a metadata
+ * or label change, an identical recreation, a deletion, or a baseline whose digest key was removed.
  */
 export function expectedStateAfter(
   before: ExpectedState,

@@ -137,7 +137,10 @@ function podOf(
   };
 }
 
-/** An Elastic object at generation 2, observed, ready and green, that declares and reports the given versions. */
+/**
+ * The rollout status of an Elastic object that declares `version` and reports `status.version`. By
+ * default it is green, and its generation (2) is observed.
+ */
 export function elasticRollout(
   id: string,
   version: string,

@@ -15,7 +15,10 @@ const NAMES = { Elasticsearch: "logs", Kibana: "ui", ApmServer: "traces" } as co
 
 type ElasticKind = keyof typeof NAMES;
 
-/** Elasticsearch/logs, Kibana/ui that refers to it, and ApmServer/traces that refers to both: a file each. */
+/**
+ * One file each for Elasticsearch `logs`, Kibana `ui`, which refers to it, and ApmServer `traces`,
+ * which refers to both.
+ */
 export function elasticFiles(
   version: string,
   { kibanaVersion = version, kibanaCount = 1 } = {},
@@ -91,13 +94,13 @@ export function wrapElasticStack(stack: TestStack): ElasticStack {
   };
 }
 
-/** The agent's writes of one resource, or of all, since the mark. */
+/** The agent's writes of one resource, or of all, since a position in the audit log. */
 export async function summarizeWritesSince(
   { stack }: ElasticStack,
-  mark: number,
+  auditPosition: number,
   resource?: string,
 ): Promise<readonly string[]> {
-  const entries = await writesSince(stack, mark);
+  const entries = await writesSince(stack, auditPosition);
   return entries
     .filter((each) => resource === undefined || each.resource === resource)
     .map(summarizeEntry);

@@ -1,7 +1,7 @@
 import { type JsonObject, numberAt, textAt } from "../../../src/core/model/object/json.ts";
 import type { KubeClient, ObjectAddress } from "../cluster/kube-client.ts";
 
-/** The status that ECK reports for one object. */
+/** The status that ECK (Elastic's operator) reports for one object. */
 export interface ElasticStatus {
   readonly version?: string;
   readonly health?: "green" | "yellow" | "red";
@@ -14,8 +14,9 @@ export interface ElasticStatus {
 }
 
 /**
- * What ECK reports of an object during a rollout and after it. A kind that runs a Deployment stays green, because its old pods
- * serve until the new ones are ready: only a surplus pod shows the rollout.
+ * The status that ECK reports for an object during a rollout, or after it if `isDone`. A kind that
+ * runs a Deployment stays green, because its old pods serve until the new ones are ready. The only
+ * sign of its rollout is one extra pod in `count`.
  */
 export function elasticProgress(object: JsonObject, isDone: boolean): ElasticStatus {
   const observedGeneration = numberAt(object, "metadata", "generation") ?? 0;

@@ -92,12 +92,12 @@ export async function openHealthFixture(): Promise<HealthFixture> {
         onTestFinished(async () => admin().delete(objectAddressOf(each)));
       }
     },
-    verdictOf: async (each) => readVerdict(cluster, each),
-    async untilVerdict(each, verdict) {
+    verdictOf: async (manifest) => readVerdict(cluster, manifest),
+    async untilVerdict(manifest, verdict) {
       await eventually(
-        `${textAt(each, "kind")} is judged ${String(verdict)}`,
+        `${textAt(manifest, "kind")} is judged ${String(verdict)}`,
         async () => {
-          const actual = await readVerdict(cluster, each);
+          const actual = await readVerdict(cluster, manifest);
           const matches = typeof verdict === "string" ? actual === verdict : verdict.test(actual);
           if (!matches) throw new Error(actual);
           return true;

@@ -7,6 +7,7 @@ const FIXTURES = new URL("../../fixtures/health/", import.meta.url);
 
 export interface HealthState {
   readonly kind: string;
+  /** `ready`, `waiting` or `failed`. */
   readonly expectedVerdict: string;
   readonly title: string;
   /** The live object, at generation 2. */
@@ -14,8 +15,8 @@ export interface HealthState {
 }
 
 /**
- * Reads a file of `test/fixtures/health`. A line of kinds is followed by their indented states:
- * `ready, waiting or failed | conditions as Type=Status:Reason | other status fields | other fields of the object`.
+ * Reads a file of `test/fixtures/health`. An unindented line lists kinds. Each indented line after
+ * it is one state of those kinds, in the format of `parseState`.
  */
 export function readStates(name: string): readonly HealthState[] {
   const text = readFileSync(new URL(`${name}.txt`, FIXTURES), "utf8");

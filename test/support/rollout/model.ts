@@ -90,7 +90,7 @@ export function isConverged(object: ModelObject): boolean {
   );
 }
 
-/** A write that the rules allowed, with the versions before it. */
+/** A write that the gates and skew checks allowed, with the object's versions before it. */
 export interface ModelWrite {
   readonly object: ModelObject;
   readonly before: { readonly highest: number; readonly lowest: number };
@@ -177,6 +177,7 @@ function dependentsOf(
   );
 }
 
+/** A `lockstep` edge with the state of its far end, as seen from the object that is checked. */
 function resolveEdge(
   dependent: EdgeEndpoint,
   target: EdgeEndpoint | undefined,

@@ -30,7 +30,10 @@ export async function findLive(
   return found.filter((each) => each !== undefined);
 }
 
-/** Writes a status as the operator. `state` is in the format of `parseState`. */
+/**
+ * Writes a status as the operator would. `state` has the form
+ * `verdict | conditions as Type=Status:Reason | status fields`. The verdict is ignored.
+ */
 export async function writeStatus(
   stack: TestStack,
   target: JsonObject,
@@ -74,7 +77,7 @@ export async function installCrd(groupKind: string, status: JsonObject): Promise
   );
 }
 
-/** Applies a workload as the operator of a live resource does. */
+/** Applies a workload as an operator does: in `owner`'s namespace, and controlled by `owner`. */
 export async function applyOwnedWorkload(owner: JsonObject, workload: JsonObject): Promise<void> {
   const { apiVersion = "", kind = "" } = owner;
   const { name = "", namespace = "", uid = "" } = objectAt(owner, "metadata") ?? {};

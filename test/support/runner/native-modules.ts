@@ -24,9 +24,9 @@ const sourceLocations: Plugin = {
 let compiledFiles: Promise<ReadonlySet<string>> | undefined;
 
 /**
- * Lets Node load everything that a test file imports as compiled JavaScript. Vitest's own loader
- * supports mocking, which no test uses, and makes each call across modules slow. Watch mode keeps that
- * loader, because it needs the import graph.
+ * Compiles the modules that test files import, and lets Node load them directly. Vitest's own
+ * loader slows down every call across modules in order to support mocking, which no test uses.
+ * Watch mode keeps Vitest's loader, because it needs the import graph.
  */
 export function nativeModules(): Vite.Plugin {
   let isWatching = false;

@@ -1,7 +1,10 @@
 import { writeFileSync } from "node:fs";
 import type { Reporter, TestModule } from "vitest/node";
 
-/** Writes "passed failed" to the file named by LOCKSTEP_TEST_SUMMARY, for the closing line of `.ci/run`. */
+/**
+ * Writes the numbers of passed and failed tests to the file that `LOCKSTEP_TEST_SUMMARY` names.
+ * `.ci/run` reads them for its last line.
+ */
 export class SummaryReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly unknown[]): void {
     // oxlint-disable-next-line node/no-process-env -- the reporter is configured by .ci/run alone

@@ -20,7 +20,8 @@ interface Rollout {
 
 /**
  * Acts as the operator of the Elastic kinds in one namespace until aborted. It rolls out in timed
- * steps, starts over when the spec changes, and never reports a version above the lowest one running.
+ * steps, starts over when the spec changes, and never reports a version above the lowest running
+ * one.
  */
 export async function runFakeOperator(
   client: KubeClient,

@@ -11,13 +11,14 @@ const GROUPS = {
   ApmServer: "apm.k8s.elastic.co",
 } as const;
 
+/** Scenarios store only a minor version. This is the full version for it. */
 export function versionText(version: number): string {
   return `9.${version}.0`;
 }
 
 /**
- * An object's manifest in one commit. An edge is a reference field if the kinds have one, and
- * otherwise an annotation.
+ * An object's manifest in one commit. A dependency is written as a reference field, such as
+ * `elasticsearchRef`, if the two kinds have one. Otherwise it goes into `lockstep.dev/after`.
  */
 export function buildManifest(
   scenarioObjects: readonly ScenarioObject[],

@@ -157,8 +157,8 @@ function generateTargets(random: Random, index: number): readonly number[] {
 }
 
 /**
- * Caps each version at those of its targets. Some are raised to the cap, so that they must wait for
- * their targets.
+ * Limits each object's version to the lowest version among its targets. If `shouldRaiseToCap`
+ * returns true, the object gets exactly that version, so that it must wait for its targets.
  */
 function capAtTargetVersions(
   desiredStates: readonly DesiredState[],

@@ -26,8 +26,8 @@ import type {
 import { traceHistory } from "./trace.ts";
 
 /**
- * The longest pause in a stack that is still converging. It must cover the expiry of a killed
- * agent's Lease.
+ * How long a stack may go without any change before it counts as stuck. This must be longer than a
+ * killed agent's Lease takes to expire.
  */
 const NO_PROGRESS_TIMEOUT_MS = 45_000;
 
@@ -42,6 +42,7 @@ interface Run {
   readonly scenario: Scenario;
   readonly stack: TestStack;
   readonly watch: WatchedNamespace;
+  /** The resourceVersions that foreign edits produced. */
   readonly foreignRevisions: Set<number>;
   /** For each commit, the names of each object's lockstep targets. */
   readonly commits: Map<string, ReadonlyMap<string, readonly string[]>>;
@@ -61,7 +62,7 @@ export async function runScenario(
   scenario: Scenario,
   registerCleanup: RegisterCleanup,
 ): Promise<ScenarioResult> {
-  const mark = await auditMark();
+  const auditPosition = await auditMark();
   const stack = await openTestStack({ registerCleanup });
   const { namespace, user } = stack;
   const watch = await watchNamespace(realCluster(), namespace);
@@ -95,7 +96,7 @@ export async function runScenario(
   }
   const mismatches = await untilConvergedOrStuck(run);
   const requests = await readRequests(
-    { path: realCluster().auditLog, from: mark },
+    { path: realCluster().auditLog, from: auditPosition },
     { user: user.name, namespace },
   );
   const { history, violations } = watch;

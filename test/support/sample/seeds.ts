@@ -1,8 +1,8 @@
 import { suiteSize } from "../runner/soak.ts";
 
 /**
- * The number of seeds. Those of the soak run cover every kind of commit and edit, and also kill the
- * agent.
+ * The number of seeds. The soak run's scenarios cover every kind of commit and edit, and some of
+ * them kill the agent.
  */
 const SEED_COUNT = suiteSize({ sample: 2, soak: 20 });
 
@@ -17,7 +17,7 @@ export function sampleSeeds(): readonly number[] {
 }
 
 function numberFromEnvironment(name: "SAMPLE_SEED" | "SAMPLE_SEEDS"): number | undefined {
-  // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
+  // oxlint-disable-next-line node/no-process-env -- the only way to pass an option through `npx vitest`
   const text = process.env[name];
   if (text === undefined) return undefined;
   const number = Number(text);

@@ -20,23 +20,30 @@ const RUN: RunEntry = {
 };
 
 interface Request {
-  /** A replica's life, such as `a-1`, or `other` for a controller or user. */
+  /** The sender: `a-1` is the first process of agent replica `a`, `other` a controller or user. */
   readonly by?: string;
   readonly namespace?: string;
   readonly verb?: string;
   readonly code?: number;
   readonly query?: string;
+  /** How long the request took. */
   readonly seconds?: number;
   readonly resourceVersion?: number;
 }
 
-/** Builds a short recording with one child, `shop`. Times are in seconds. The commits are `c0`, `c1` and so on. */
+/**
+ * Builds a short recording of a soak run with one child stack, `shop`. Times are in seconds. The
+ * commits are `c0`, `c1` and so on.
+ */
 export class RecordingBuilder {
   readonly events: AuditEvent[] = [];
   readonly entries: JournalEntry[] = [RUN];
   readonly #commits: Commit[] = [];
 
-  /** `undefined` removes the child. */
+  /**
+   * Commits the child's objects. `undefined` removes the child. `isValid` says whether the parent
+   * stack's own files are valid.
+   */
   commit(at: number, objects: readonly KubeObject[] | "invalid" | undefined, isValid = true): this {
     const [index, atMs] = [this.#commits.length, at * 1000];
     const content =
@@ -116,7 +123,7 @@ function podSpec(app: string, version: string, configMapName?: string) {
   return { containers: [{ image: `${app}:${version}`, envFrom }] };
 }
 
-/** `api` has a `lockstep` gate on `db`. */
+/** A Deployment. The one named `api` gets a `lockstep` gate on `db`. */
 export function deployment(name: string, version: string, configMapName?: string): KubeObject {
   const annotations = name === "api" ? { "lockstep.dev/after": "Deployment.apps/db@lockstep" } : {};
   const template = { spec: podSpec(name, version, configMapName) };

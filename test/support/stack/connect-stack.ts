@@ -143,8 +143,8 @@ export function connectStack(settings: ConnectStackOptions): {
       version: "0.0.0-test",
       memos: new Memos(),
       sha256: (value) => createHash("sha256").update(value).digest("base64url"),
-      openRenderers: (each) =>
-        openRenderers(each, environment, {
+      openRenderers: (renderedStack) =>
+        openRenderers(renderedStack, environment, {
           // A getter, so that only tests that render need the programs.
           get PATH() {
             return pathWith(settings.helm ?? "helm", "kustomize", "sops");

@@ -7,10 +7,12 @@ import { addressIn } from "../manifests/kube-manifests.ts";
 import { writesSince } from "./stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "./test-stack.ts";
 
-/** A stack for tests of hooks, on the real control plane. Its writes are read from the audit log. */
+/**
+ * A stack for tests of hooks, on the real control plane. Its writes are read from the audit log.
+ */
 export class HookStack {
   agent: TestStack;
-  #auditMark: number;
+  #auditPosition: number;
   readonly #options: TestStackOptions;
 
   static async open(context: TestContext, overrides: TestStackOptions = {}): Promise<HookStack> {
@@ -18,9 +20,9 @@ export class HookStack {
     return new HookStack(await openTestStack(options), await auditMark(), options);
   }
 
-  constructor(agent: TestStack, mark: number, options: TestStackOptions) {
+  constructor(agent: TestStack, auditPosition: number, options: TestStackOptions) {
     this.agent = agent;
-    this.#auditMark = mark;
+    this.#auditPosition = auditPosition;
     this.#options = options;
   }
 
@@ -44,8 +46,8 @@ export class HookStack {
 
   /** The writes since the last call: `+jobs/a` is a create, `~` an update, `-` a delete. */
   async writes(): Promise<readonly string[]> {
-    const entries = await writesSince(this.agent, this.#auditMark);
-    this.#auditMark = await auditMark();
+    const entries = await writesSince(this.agent, this.#auditPosition);
+    this.#auditPosition = await auditMark();
     const lines = entries
       .filter(({ code }) => code < 300)
       .map(({ verb, code, resource, name }) => {

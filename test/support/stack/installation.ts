@@ -146,7 +146,7 @@ export class Installation {
     if (newDesired === undefined && this.#installedStacks.has(key)) return;
     const desired = newDesired ?? EMPTY_CONTENT.desired;
     const options = { agent, cluster: inspector.cluster, sha256: sha256Base64Url };
-    // A stack's first commit has no orphans, and the search would list every kind.
+    // A first commit has no orphans, so the search, which lists every kind, is skipped.
     const isFirstCommit = ![stack.name, ...stack.renamedFrom].some((name) =>
       this.#contentsByStack.has(name),
     );
@@ -157,11 +157,11 @@ export class Installation {
     const contents = [content, ...this.#contentsByStack.values()];
     const resources = await findResources(contents, inspector, { log: SILENT_LOG });
     this.#installedStacks.set(key, stack);
-    const permissions = [...this.#installedStacks.values()].flatMap((each) => {
+    const permissions = [...this.#installedStacks.values()].flatMap((installedStack) => {
       const latest = {
-        ...(this.#contentsByStack.get(each.name) ?? EMPTY_CONTENT),
-        ...this.#chartReads.get(each.name),
-        stack: each,
+        ...(this.#contentsByStack.get(installedStack.name) ?? EMPTY_CONTENT),
+        ...this.#chartReads.get(installedStack.name),
+        stack: installedStack,
       };
       return permissionsOf(latest, agent, resources, contents).agent;
     });
@@ -250,7 +250,7 @@ function connectAsAdmin(): ClusterInspector {
     namespace: "default",
     holder: "installer",
     userAgent: "installer/test",
-    // Each concurrent request costs a TLS handshake.
+    // Kept low, because each concurrent request costs a TLS handshake.
     concurrency: 2,
     log: SILENT_LOG,
     clock: SYSTEM_CLOCK,

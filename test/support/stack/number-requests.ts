@@ -1,6 +1,6 @@
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 
-/** Runs around one request. If it neither calls `send` nor throws, the request is sent afterwards. */
+/** Wraps one request. If it neither calls `send` nor throws, the request is sent afterwards. */
 type Interceptor = (send: () => Promise<unknown>) => Promise<unknown>;
 
 /** Counts the requests of a cluster port, and intercepts one of them. */

@@ -61,7 +61,7 @@ function idOf({ group, resource, namespace, name }: AuditEntry): string {
 
 /**
  * Names a request as a plan does. A forced patch is an `apply`, or a `create` if it has no uid. An
- * unforced patch is a `transfer`. Other requests keep the server's verb.
+ * unforced patch is a `transfer` of field ownership. Other requests keep the server's verb.
  */
 function verbOf({ verb, uri, body }: AuditEntry): string {
   if (verb !== "patch") return verb;
@@ -70,14 +70,17 @@ function verbOf({ verb, uri, body }: AuditEntry): string {
   return textAt(body, "metadata", "uid") === undefined ? "create" : "apply";
 }
 
-/** One line for each object that is written, with its requests in order: `ConfigMap/shop/web transfer, apply`. */
+/**
+ * One line for each written object, with its requests in order, such as
+ * `ConfigMap/shop/web transfer, apply`.
+ */
 export function writeLines(writes: readonly Pick<SentWrite, "id" | "verb">[]): readonly string[] {
   const verbs = new Map<string, readonly string[]>();
   for (const { id, verb } of writes) verbs.set(id, [...(verbs.get(id) ?? []), verb]);
-  return [...verbs].map(([id, each]) => `${id} ${each.join(", ")}`).toSorted();
+  return [...verbs].map(([id, objectVerbs]) => `${id} ${objectVerbs.join(", ")}`).toSorted();
 }
 
-/** The same lines from what `plan --output json` prints. */
+/** The planned writes in the format of `writeLines`, from what `plan --output json` prints. */
 export function plannedLines(status: StackStatus): readonly string[] {
   const document: unknown = JSON.parse(renderJson({ stacks: [status] }));
   const [stack] = isJsonObject(document) ? listAt(document, "stacks") : [];

@@ -22,10 +22,16 @@ export async function runPasses(stack: TestStack, count: number): Promise<void> 
   }
 }
 
-/** The agent's writes in the stack's namespace since the mark, excluding dry runs and Events. */
-export async function writesSince(stack: TestStack, mark: number): Promise<readonly AuditEntry[]> {
+/**
+ * The agent's writes in the stack's namespace since a position in the audit log, excluding dry runs
+ * and Events.
+ */
+export async function writesSince(
+  stack: TestStack,
+  auditPosition: number,
+): Promise<readonly AuditEntry[]> {
   const { namespace, user } = stack;
-  const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
+  const entries = await auditSince(auditPosition, { user: user.name, namespace, isWrite: true });
   return entries.filter((each) => each.resource !== "events");
 }
 

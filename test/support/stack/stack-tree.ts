@@ -6,6 +6,7 @@ import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
 export const PARENT_URL = "https://git.example/team/platform.git";
 
+/** The declaration of a child stack, as a file of the parent `prod` would have it. */
 export function declare(name: string, spec: JsonObject = {}): Declaration {
   const file = `prod/${name}.yaml`;
   const fullSpec = { source: { path: "apps/x" }, ...spec };

@@ -6,14 +6,15 @@ const READ_VERBS: ReadonlySet<string> = new Set(["get", "list", "watch"]);
 
 /**
  * Lists the agent's writes and dry runs on Secrets and ConfigMaps that it must not touch.
- * It may write those in Git and its state ConfigMap, and may create the digest keys.
+ * It may write those in Git and its state ConfigMap, and may create the Secret
+ * `lockstep-digest-keys`.
  *
- * @param mark The offset in the audit log to start from.
+ * @param auditPosition The offset in the audit log to start from.
  * @param declaredInGit Such as `secrets/db`.
  */
 export async function strayWrites(
   stack: TestStack,
-  mark: number,
+  auditPosition: number,
   declaredInGit: readonly string[],
 ): Promise<readonly string[]> {
   const { agentNamespace, name, namespace, user } = stack;
@@ -21,7 +22,7 @@ export async function strayWrites(
     ...declaredInGit.map((each) => `${namespace} ${each}`),
     `${agentNamespace} configmaps/lockstep-${name}`,
   ]);
-  const entries = await auditSince(mark, { user: user.name });
+  const entries = await auditSince(auditPosition, { user: user.name });
   return entries
     .filter(({ resource, verb }) => isSecretOrConfigMap(resource) && !READ_VERBS.has(verb))
     .filter((entry) => !allowed.has(`${entry.namespace} ${entry.resource}/${entry.name}`))

@@ -175,7 +175,7 @@ spec:
 `;
 }
 
-/** Every field that can be edited. */
+/** Every field that can be edited, as its object and its path. Some of them do not exist yet. */
 function editableFields(
   namespace: string,
 ): readonly (readonly [ObjectAddress, readonly PathSegment[]])[] {

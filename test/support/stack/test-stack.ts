@@ -37,12 +37,14 @@ export interface TestStackOptions {
   readonly reuseFrom?: TestStack;
   /** A user with roles that the test wrote, in place of the generated ServiceAccount. */
   readonly user?: TestUser;
-  /** Why the stack must run as a cluster administrator, in place of the generated ServiceAccount. */
+  /**
+   * Why the stack must run as a cluster administrator, in place of the generated ServiceAccount.
+   */
   readonly asAdminBecause?: string;
   readonly namespace?: string;
-  /** The folder of the bare repository that `commit` writes to; by default it is the stack's source, too. */
+  /** The folder of the bare repository that `commit` writes to. It is also the default source. */
   readonly repository?: string;
-  /** Keys of the stack's `source` in place of the repository's folder: `{ url, caFile, tokenFile, username }`. */
+  /** The stack's `source` settings, if it does not read directly from the repository's folder. */
   readonly source?: SourceSettings;
   readonly clock?: ClockPort;
   /** Unindented lines of the stack's configuration, such as `mode: observe`. */
@@ -70,8 +72,9 @@ export interface TestStackOptions {
 }
 
 /**
- * One stack of the real agent code on the real server, with its own repository, namespace and ServiceAccount. The account has the
- * roles that `lockstep install` generates for the newest commit that the stack has rendered.
+ * One stack of the real agent code on the real server, with its own repository, namespace and
+ * ServiceAccount. The account has the roles that `lockstep install` generates for the newest commit
+ * that the stack has rendered.
  */
 export interface TestStack {
   readonly name: string;
@@ -147,7 +150,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
   if (installation !== undefined) {
     await installation.install(config.agent, reconciler.setup.config);
     // Silences the warning about cluster-wide lists that generated roles always cause.
-    // test/e2e/cli/install.test.ts asserts it.
+    // test/e2e/cli/install.test.ts checks that warning.
     reconciler.setup.ports.cluster.findWarnings = () => [];
   }
   return {
@@ -196,9 +199,9 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
 }
 
 /**
- * Skips a new stack's search of every kind for its members, which would be most of a test's requests.
- * A stack with a random name has no members yet, unless it was renamed. Restarted stacks and the CLI
- * still search.
+ * A new stack lists every kind to find the objects that it already manages. This skips that search,
+ * which would be most of a test's requests. A stack with a random name has no such objects, unless
+ * it was renamed. Restarted stacks and the CLI still search.
  */
 function skipFirstMemberSearch(cluster: ClusterPort): void {
   const search = cluster.findKindsOf.bind(cluster);

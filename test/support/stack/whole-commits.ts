@@ -25,7 +25,7 @@ export async function commitExactlyAndSync(
   ...objects: readonly JsonObject[]
 ): Promise<void> {
   await commitExactly(stack, ...objects);
-  // `problems` are errors in the commit, and `refusals` are rejected writes.
+  // `problems` are errors in the commit, and `refusals` are errors from the API server or Git.
   const {
     inSync,
     problems,

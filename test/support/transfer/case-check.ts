@@ -22,8 +22,8 @@ export interface CheckedObjects {
 }
 
 /**
- * Returns the failures in an object after the last commit was reconciled, using only the server's
- * data.
+ * Checks an object after the last commit of a fuzz case was reconciled, and returns the failures.
+ * It uses only the server's data, and not the agent's reports.
  */
 export function checkCase(fuzzCase: FuzzCase, objects: CheckedObjects): readonly string[] {
   const { before, after } = objects;
@@ -66,7 +66,7 @@ function describeLeftover(
 ): readonly string[] {
   const liveValue = valueIn(after, path);
   if (liveValue === undefined || !hasRemnantOf(liveValue, value)) return [];
-  // The server itself adds some empty maps to built-in kinds.
+  // A value that a fresh object also has is no leftover. The server adds some empty maps itself.
   if (isJsonEqual(liveValue, valueIn(fresh, path))) return [];
   return [`${part.ownedPath}: ${path.join(" ")} = ${JSON.stringify(liveValue)} remains`];
 }
@@ -94,9 +94,9 @@ function hasRemnantOf(liveValue: Json, value: Json): boolean {
 }
 
 /**
- * Finds foreign additions that remain. An addition starts with `zz` or `many-`. Those that
- * `ancient-changes` owns are excused: the server merges the oldest `managedFields` entries into that
- * one.
+ * Finds foreign additions that remain. Their names or values start with `zz` or `many-`.
+ * Additions that `ancient-changes` owns may remain. That is the `managedFields` entry into which
+ * the server merges the oldest entries, so their writer is unknown.
  */
 function findRemainingAdditions(before: JsonObject, after: JsonObject): readonly string[] {
   const ancientChangesPaths = [before, after].flatMap((object) =>

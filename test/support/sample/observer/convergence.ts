@@ -13,10 +13,11 @@ export function findMismatches(
   history: History,
   desired: readonly DesiredObject[],
 ): readonly string[] {
-  return desired.flatMap((each) => {
-    const object = history.latest(each.name);
-    const mismatch = object === undefined ? "is not there" : explainMismatch(history, object, each);
-    return mismatch === undefined ? [] : [`${each.name} ${mismatch}`];
+  return desired.flatMap((wanted) => {
+    const object = history.latest(wanted.name);
+    const mismatch =
+      object === undefined ? "is not there" : explainMismatch(history, object, wanted);
+    return mismatch === undefined ? [] : [`${wanted.name} ${mismatch}`];
   });
 }
 

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Observation } from "./observation.ts";
 
-/** The lowest and the highest version that an object runs. */
+/** The lowest and the highest minor version that an object runs. */
 export interface VersionRange {
   readonly lowest: number;
   readonly highest: number;
@@ -14,7 +14,7 @@ const ABSENT: VersionRange = {
 
 /**
  * All watch events of one namespace, in etcd's order. It can return the versions that an object ran
- * at any revision.
+ * at any etcd revision (resourceVersion).
  */
 export class History {
   readonly #observationsByName = new Map<string, Observation[]>();

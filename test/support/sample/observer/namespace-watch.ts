@@ -29,8 +29,8 @@ const COLLECTIONS = [
 ] as const;
 
 /**
- * Watches every kind that a scenario changes. A watch delivers every write in order, so any
- * interruption is reported as a failure.
+ * Watches every kind that a scenario changes. The checks need every write, so an interrupted watch
+ * is reported as a violation.
  *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
  */

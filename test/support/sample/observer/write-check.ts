@@ -29,14 +29,15 @@ export interface CheckResult {
  * Checks each write of the agent that raised or lowered a version.
  *
  * **Order.** Events are ordered by resourceVersion, which is total in a single etcd. The audit log
- * identifies the agent's writes: each is guarded by the revision that it replaced. A version change
- * by neither the agent nor a foreign edit is reported as having "no known writer".
+ * identifies the agent's writes, because each request carries the resourceVersion that it replaces.
+ * A version change by neither the agent nor a foreign edit is reported as "no known writer".
  *
  * **Races.** The API cannot read several objects atomically, so a target may change between the
  * agent's last read and its write. A write passes if any state that the agent could have read
- * justifies it. Those states run from the last one observed before that read, or from the agent's
- * own later write, up to the checked write. Old pods never return by themselves, so this tolerance
- * matters only after a foreign edit.
+ * justifies it. The earliest such state is the last one that the test's watch delivered before that
+ * read, or the result of the agent's own write of that object if it is later. The latest is the one
+ * just before the checked write. Without a foreign edit, a target's pods never go back to an old
+ * version, so the tolerance matters only after such an edit.
  */
 export function checkWrites(input: CheckInput): CheckResult {
   const { history } = input;
@@ -56,8 +57,8 @@ export function checkWrites(input: CheckInput): CheckResult {
       }
       const findings = checkWrite({ before, after, request }, input);
       checkedCount += findings.length > 0 ? 1 : 0;
-      const found = findings.filter((violation) => violation !== undefined);
-      violations.push(...found.map((violation) => `${describeWrite(after)}: ${violation}`));
+      const edgeViolations = findings.filter((violation) => violation !== undefined);
+      violations.push(...edgeViolations.map((violation) => `${describeWrite(after)}: ${violation}`));
     }
   }
   return { violations, checkedCount };
@@ -83,9 +84,9 @@ type Finding = string | undefined;
 
 function checkWrite(write: Write, input: CheckInput): readonly Finding[] {
   const { name, version } = write.after;
-  const ownStates = statesAgentMayHaveRead(name, write, input);
-  const highestVersion = Math.max(...ownStates.map(({ highest }) => highest));
-  const lowestVersion = Math.min(...ownStates.map(({ lowest }) => lowest));
+  const previousStates = statesAgentMayHaveRead(name, write, input);
+  const highestVersion = Math.max(...previousStates.map(({ highest }) => highest));
+  const lowestVersion = Math.min(...previousStates.map(({ lowest }) => lowest));
   if (version > highestVersion) return checkUpgrade(write, input);
   return version < lowestVersion ? checkDowngrade(write, input) : [];
 }
@@ -111,9 +112,9 @@ function checkUpgrade(write: Write, input: CheckInput): readonly Finding[] {
 }
 
 /**
- * Whether the write had to wait for the target's rollout: it applies a new commit, which the target
- * already has, and the target had no foreign edit since. False for a Deployment or StatefulSet, which
- * is checked by its pods instead.
+ * Whether the write had to wait for the target's rollout. That is so if the write applies a new
+ * commit, and the target already has that commit and has had no foreign edit since. Always false
+ * for a Deployment or StatefulSet, which is checked by its pods instead.
  */
 function mustTargetFinishRollout(
   target: string,
@@ -142,8 +143,8 @@ function mustTargetFinishRollout(
 function checkDowngrade(write: Write, input: CheckInput): readonly Finding[] {
   const { after } = write;
   const commitsNewestFirst = [...input.commits].toReversed();
-  // Uses the edges of the newer of two commits: the dependent's, and the one in the checked write. A
-  // revert writes an old commit, whose edge a later commit may have removed.
+  // Takes the edges from the dependent's commit or the written commit, whichever is newer. A revert
+  // writes an old commit, and a later commit may have removed one of its edges.
   function targetsInGit(name: string, commit: string | undefined): readonly string[] {
     return (
       commitsNewestFirst.find(([id]) => id === commit || id === after.commit)?.[1].get(name) ?? []
