@@ -57,7 +57,7 @@ test.each(["release", "consumers"])("`%s` without an argument exits with 2", asy
 });
 
 test.each(["validate", "plan"])(
-  "in a pipe, `%s` prints a warning about a manifest as text",
+  "in a pipe, `%s` prints a warning about a manifest as text, not as a JSON log line",
   async (command) => {
     const fake = openFakeStack();
     fake.source.commit({ "sky.yaml": `${FILES["sky.yaml"]}status: { replicas: 1 }\n` });

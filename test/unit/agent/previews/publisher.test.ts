@@ -99,6 +99,7 @@ test("50 unchanged pull requests are not rendered again, even after a restart or
   await shop.publish();
   await shop.sync({ ...FILES, "notes.md": "unrelated" });
   await shop.publish();
+  // Only the 25 pull requests that change a manifest are rendered and get a comment.
   expect([shop.comments.size, shop.countRenders()]).toEqual([25, 25]);
 });
 
@@ -135,7 +136,7 @@ test("a preview renders a chart as its next revision", async () => {
 });
 
 test.each(["new-LOOKUP", "new-LOOKUP-REQUIRED"])(
-  "a preview of %s shows no looked-up value, and says so",
+  "a preview of the template %s shows no looked-up value, and says that lookups find nothing",
   async (value) => {
     const shop = await openPreviewFixture({ renderers: [CHART_RENDERER] });
     const metadata = { name: "foreign", namespace: "shop" };

@@ -20,6 +20,7 @@ function openFixture() {
   };
 }
 
+/** Proposes `text` as the content of `a.yaml`. It is also the proposal's key and title. */
 async function propose(publisher: BranchPullRequest, text: string): Promise<void> {
   const files = new Map([["a.yaml", text]]);
   publisher.propose(text, async () => ({ base: "1", files, message: "m", title: text, body: "b" }));
@@ -51,7 +52,7 @@ test.each(Array.from({ length: 8 }, (_, index) => index + 1))(
       sentRequests += 1;
       if (sentRequests === failingRequest) throw new ForgeError("unreachable", "killed");
     };
-    for (const step of [async (each) => propose(each, "one"), close]) {
+    for (const step of [async (publisher) => propose(publisher, "one"), close]) {
       for (const publisher of [startPublisher(), startPublisher()]) {
         await step(publisher);
         publisher.stop();
@@ -94,6 +95,7 @@ test("backs off while the forge is down, also if the proposal changes", async ()
     await propose(publisher, `${second}`);
     await clock.advance(1_000);
   }
+  // The delay starts at 5 seconds and doubles, so the attempts are at 0, 5, 15 and 35 seconds.
   expect([branch.requestCount, errors.list().length]).toEqual([4, 1]);
   forge.error = undefined;
   await clock.advance(20_000);

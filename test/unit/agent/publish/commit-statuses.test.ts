@@ -19,6 +19,7 @@ function openPublisher() {
   let publisher = new CommitStatusPublisher(context);
   return {
     forge,
+    /** The commit statuses so far, each as `<commit> <state>`. */
     states: () => forge.statuses.map((line) => line.split(" ", 2).join(" ")),
     restart: (recordedRevision: string) => {
       publisher.stop();
@@ -40,7 +41,7 @@ function openPublisher() {
       await clock.advance(61_000);
       await publisher.settle();
     },
-    /** Rejects the statuses of commit `a`. */
+    /** Rejects the commit statuses of `a` with this HTTP status, and counts the attempts. */
     rejectCommitA: (status: number, headers = {}) => {
       const setCommitStatus = forge.setCommitStatus.bind(forge);
       const counter = { attempts: 0 };

@@ -66,6 +66,7 @@ test("an outage of the report branch and a restart lose none of 30 rollouts", as
   await fake.clock.advance(5_000);
   expect(reportedRollouts(fake.reportBranch).map(({ number }) => number)).toEqual(numbersUpTo(30));
   await rollOut(fake, [31]);
+  // Once the rollouts are on the report branch, the state keeps only the newest 20.
   expect(next.reconciler.rollouts.records).toHaveLength(20);
   expect(next.reconciler.status.inSync).toBe(true);
 });
@@ -76,6 +77,7 @@ test.each([
 ])("a version that must stay out of Git is hidden: %s", async (...config) => {
   const fake = openFakeStack({ config });
   runFakeStack(fake);
+  // The first row has the tag in Git, and the second takes it from a variable.
   const tag = config.length === 1 ? "private-7" : `\${TAG}`;
   const spec = { template: { spec: { containers: [{ name: "a", image: `a:${tag}` }] } } };
   const job = { apiVersion: "batch/v1", kind: "Job", metadata: { name: "a" }, spec };
@@ -112,6 +114,7 @@ test("the history on the report branch is append-only and paged, even if records
   }
   branch.files.delete(`${FOLDER}/shop/index.json`);
   expect(await history.append(records.slice(0, 100), LINKS)).toBeUndefined();
+  // `reportedRollouts` reads the first page, which holds 100 rollouts.
   expect(reportedRollouts(branch)).toHaveLength(100);
   expect(await history.read(1_000)).toEqual(records);
   expect(await history.read(51)).toEqual(records.slice(0, 51));

@@ -35,7 +35,7 @@ async function runAgent(settings: JsonObject = {}, files = {}) {
       const live = agent.cluster.objects.get(keyFrom(id)) ?? {};
       agent.cluster.put(editObject(live, "kubectl-edit", fields));
     },
-    /** Removes `notified` from the state ConfigMaps, to simulate state from an earlier release. */
+    /** Removes the record of sent notifications, to simulate state from an earlier release. */
     forgetNotified(): void {
       for (const [key, live] of agent.cluster.objects) {
         const { notified, ...data } = objectAt(live, "data") ?? {};
@@ -67,6 +67,8 @@ function throwUnreachable(): never {
 }
 
 describe("drift that stays is notified once", () => {
+  // Columns: title, the edited ConfigMap, the parent's settings, and an optional step before the
+  // edit.
   test.each([
     ["under the skip label", "shop/sky", {}, async (agent: Agent) => skip(agent, "shop/sky")],
     ["under a child's skip label", "a/a", {}, async (agent: Agent) => skip(agent, "a/a")],
@@ -97,7 +99,7 @@ describe("drift that stays is notified once", () => {
     ]);
   });
 
-  test("and again when it recurs or when another field drifts", async () => {
+  test("but is notified again when it recurs or when another field drifts", async () => {
     const agent = await runAgent();
     agent.edit("shop/sky", "red");
     expect(await agent.sentWithin(5_000)).toMatchObject([{ event: "drift" }]);
@@ -263,7 +265,7 @@ test("an upgrade of Lockstep sends no notification about the drift, errors and s
   expect(await agent.sentWithin(2 * DEADLINE_MS)).toEqual([]);
 });
 
-test("a child's message that waits for its batch is sent once, by the next leader", async () => {
+test("a child's notification that still waits to be batched is sent once, by the next leader", async () => {
   const agent = await runAgent();
   agent.edit("a/a", "edited");
   await agent.clock.advance(1_500);
@@ -274,7 +276,7 @@ test("a child's message that waits for its batch is sent once, by the next leade
   expect(await agent.sentWithin(20_000)).toMatchObject([{ event: "drift" }]);
 });
 
-test("a child's message that waits for its batch is sent once when the agent stops", async () => {
+test("a child's notification that still waits to be batched is sent once when the agent stops", async () => {
   const agent = await runAgent();
   agent.edit("a/a", "edited");
   await agent.clock.advance(1_500);
@@ -282,6 +284,7 @@ test("a child's message that waits for its batch is sent once when the agent sto
   expect(await agent.sentWithin(20_000)).toMatchObject([{ event: "drift" }]);
 });
 
+// The last column is the notification's `unchanged` field.
 test.each([
   ["nothing", { "README.md": "hello" }, true],
   ["only a comment", { [SKY_PATH]: `# Blue.\n${FILES[SKY_PATH]}` }, true],

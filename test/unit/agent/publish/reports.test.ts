@@ -173,6 +173,7 @@ describe("ReportPublisher, Git errors", () => {
     reportBranch.error = REMOTE_DOWN;
     reconciler.reports.publish(revertedDrifts("a"));
     await reconciler.reports.settle();
+    // `wait` resolves once a pass is requested. The error requests one, and the recovery another.
     await reconciler.queue.wait();
     reportBranch.error = undefined;
     await clock.advance(RETRY_MS);

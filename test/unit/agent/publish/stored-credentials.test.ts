@@ -50,7 +50,7 @@ function valuesIn(text: string): readonly string[] {
   return LEGACY_ENTRIES.map(({ live }) => live).filter((value) => text.includes(value));
 }
 
-test("a report that an earlier release queued is pushed, and its status stored, without credentials", async () => {
+test("credentials that an earlier release stored are left out of the pushed report and the state ConfigMap", async () => {
   const fake = await openUpgraded(true);
 
   await runOnce(fake);

@@ -18,6 +18,7 @@ function objectFile(name: string, value: string): Record<string, string> {
   return { [`stacks/${name}/map.yaml`]: JSON.stringify(configMap(name, value)) };
 }
 
+/** The files of a child: its declaration in `folder`, and its only object, with the value 1. */
 function child(name: string, spec: JsonObject, folder = "clusters/prod"): Record<string, string> {
   const document = stackDocument(name, { source: { path: `stacks/${name}` }, ...spec });
   return { [`${folder}/${name}.yaml`]: document, ...objectFile(name, "1") };
@@ -99,7 +100,7 @@ describe("apply.selfHeal: false", () => {
     expect([liveValue(agent, "web"), agent.statusOf("prod")?.inSync]).toEqual(["2", true]);
   });
 
-  test("a declaration may not set it under allowSkip: false", async () => {
+  test("a child may not turn off selfHeal if its parent has allowSkip: false", async () => {
     const agent = await runParent(files, { allowSkip: false });
     expect(agent.statusOf("web")?.problems[0]?.what).toContain("spec.apply.selfHeal may not");
     expect(liveValue(agent, "web")).toBeUndefined();

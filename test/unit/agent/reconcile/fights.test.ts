@@ -13,7 +13,7 @@ const SKIP_LABEL = "lockstep.dev/skip-reconciliation";
 const MINUTE_MS = 60_000;
 const FIGHT_SUMMARY = "rival changed data.x 5 times";
 
-/** Runs passes a second apart, because the state ConfigMap is written at most that often. */
+/** Runs two passes a second apart, because the state ConfigMap is written at most once a second. */
 async function reconcile({ reconciler, clock }: FakeStack): Promise<StackStatus> {
   for (let pass = 0; pass < 2; pass += 1) {
     await clock.advance(1_000);

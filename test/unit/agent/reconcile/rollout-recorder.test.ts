@@ -19,6 +19,7 @@ function storedRollouts(cluster: FakeCluster, stack = "shop") {
   return parseRollouts(textAt(state, "data", "rollouts"));
 }
 
+/** The stored rollouts, newest first, each as `<number> <trigger> <outcome>`. */
 function outcomes(cluster: FakeCluster, stack?: string): readonly string[] {
   return storedRollouts(cluster, stack).map(
     (each) => `${each.number} ${each.trigger} ${each.outcome}`,
@@ -59,6 +60,7 @@ describe("a stack", () => {
     stack.patch(app(1), { data: { version: "edited" } });
     await stack.sync();
     stack.delete(app(1));
+    // This commit only changes the order of the keys.
     stack.commit({ data: {}, ...app(1) });
     await stack.sync();
     stack.restart();
@@ -272,13 +274,13 @@ describe("a parent", () => {
     const hook = JSON.stringify(hookJob("migrate", argoHook("PreSync")));
     await agent.push({ "apps/a/hook.yaml": hook, "apps/b/j.yaml": JSON.stringify(job("j", "3")) });
     await agent.push({ "apps/b/x.yaml": configMapText("x", "2") });
-    const [next, first] = storedRollouts(agent.cluster, "prod");
-    expect(first).toMatchObject({
+    const [later, earlier] = storedRollouts(agent.cluster, "prod");
+    expect(earlier).toMatchObject({
       outcome: "superseded",
       startedHooks: true,
       versions: [{ id: "Job.batch/b/j", before: null, after: "3" }],
     });
-    expect(next).toMatchObject({ outcome: "in-progress", versions: [] });
-    expect(next).not.toHaveProperty("startedHooks");
+    expect(later).toMatchObject({ outcome: "in-progress", versions: [] });
+    expect(later).not.toHaveProperty("startedHooks");
   });
 });

@@ -37,7 +37,7 @@ test("a persistent writer is reverted five times at once, then after 1, 2 and ev
   expect(contestedEvents.at(-1)?.note).toBe(
     "rival changed data.x 8 times: further reverts are rate-limited",
   );
-  // The state ConfigMap is written only for each foreign change and each revert.
+  // The state ConfigMap is written at most three times for each of the eight reverts.
   expect(countWrites("lockstep-shop") - writesBefore.state).toBeLessThanOrEqual(3 * 8);
 
   await fake.clock.advance(4 * 60_000);

@@ -248,6 +248,7 @@ test("while a pass hangs, the stack is not in sync, and after 15 minutes the pas
 test("during a slow render, the stack is not in sync, and drift is still reverted", async () => {
   const fake = await openSynced();
   fake.source.onRequest = async (line) => {
+    // "blob" is the request for the content of a file.
     if (line !== "blob") return;
     fake.source.onRequest = () => undefined;
     await pause(fake.clock, 30_000);
@@ -279,15 +280,16 @@ test("a slow read of an earlier commit holds only the objects that were applied 
   await before.running.stop();
   const fake = openFakeStack({ reuseFrom: before });
   fake.source.onRequest = async (line) => {
+    // `tree` is the request for the file list of a commit.
     if (line === `tree ${firstCommit.slice(0, 7)}`) await pause(fake.clock, 30_000);
   };
   edit(fake, "x");
   edit(fake, "y");
   runFakeStack(fake);
   await fake.clock.advance(11_000);
-  const earlyState = liveValues(fake);
+  const earlyValues = liveValues(fake);
   await fake.clock.advance(120_000);
-  expect([earlyState, liveValues(fake), ...(await readInSyncFlags(fake))]).toEqual([
+  expect([earlyValues, liveValues(fake), ...(await readInSyncFlags(fake))]).toEqual([
     "922",
     "122",
     true,

@@ -22,7 +22,10 @@ const SETTINGS_REF = {
   apiVersion: "v1",
 };
 
-/** A repository whose chart renders its version into a ConfigMap. Versions that end in 9 are broken, and those that end in 8 wait for a gate. */
+/**
+ * A chart repository whose chart renders its version into a ConfigMap. Versions that end in 9 fail
+ * to render, and those that end in 8 wait for a gate that never opens.
+ */
 class FakeRegistry {
   newest: string | Error | Promise<string> = "1.1.0";
   checkCount = 0;
@@ -130,6 +133,7 @@ test("an outage is reported and retried, and drift is still reverted", async () 
   expect(agent.reconciler.status).toMatchObject({ inSync: true, refusals: [] });
 });
 
+// The stored version is 1.1.0. The second column is the rollout's state after the check has failed.
 test.each([
   ["1.x", "complete"],
   ["2.x", "incomplete"],

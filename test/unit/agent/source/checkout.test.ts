@@ -112,7 +112,7 @@ describe("an unparsable file causes no errors about objects that it may define",
       { "a.yaml": configMap("a", "Deployment.apps/db") },
     ],
     [
-      "an object of the core group beside one of another group",
+      "a dependency on a core Service, while the parsed files have only a Knative Service of that name",
       {
         "a.yaml": configMap("a", "Service/web"),
         "web.yaml": objectText("apiVersion: serving.knative.dev/v1, kind: Service", {

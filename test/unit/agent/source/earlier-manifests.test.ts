@@ -23,7 +23,7 @@ test.each([
 );
 
 test.each(["fetch", "render"])(
-  "a commit is not lost if a full disk prevents its %s",
+  "a commit counts as unreachable, not as lost, if a full disk prevents its %s",
   async (step) => {
     const fake = openFakeStack();
     const { setup, source } = fake.reconciler;

@@ -28,6 +28,7 @@ test("after a force-push and a restart, a held object reports that its edits are
   );
   await clock.advance(5_000);
   expect(fake.reconciler.status.inSync).toBe(false);
+  // `Unprotected` means that the last applied state is unknown, so edits are not reverted.
   expect(fake.reconciler.status.objects[0]?.conditions.map(({ type }) => type)).toContain(
     "Unprotected",
   );

@@ -69,16 +69,19 @@ test("applies the rules of source.ignore after those of .sourceignore", async ()
   expect(result.names).toEqual(["app", "demo"]);
 });
 
+/** A rule of 1,027 characters. The limit is 1,024. */
 const LONG_RULE = `/${"[a]".repeat(342)}`;
 
+// Columns: the files, the source settings, and where the error is (`undefined` if there is none).
 test.each([
   [{ "prod/.lockstepignore": `a\n${LONG_RULE}\n` }, {}, "prod/.lockstepignore:2"],
   [{ ".sourceignore": LONG_RULE }, { conventions: "flux" }, ".sourceignore:1"],
   [{}, { conventions: "flux", ignore: LONG_RULE }, "source.ignore:1"],
-  // These would exclude nothing.
+  // No error: the file is not used without Flux's conventions.
   [{ ".sourceignore": LONG_RULE }, {}, undefined],
+  // No error: a long comment, and a rule of exactly the maximum length.
   [{ "prod/.lockstepignore": `#${LONG_RULE}\r\n${"a".repeat(1024)}\r\n` }, {}, undefined],
-])("applies nothing if an ignore rule is too long (%#)", async (files, settings, where) => {
+])("applies nothing if an ignore rule in use is too long (%#)", async (files, settings, where) => {
   const { reconciler, source } = openFakeStack();
   Object.assign(reconciler.setup.config.source, { path: "prod", ...settings });
   source.commit({ "prod/app.yaml": configMapText("app", "1"), ...files });

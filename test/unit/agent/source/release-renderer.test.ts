@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { ReleaseRenderer } from "../../../../src/agent/source/release-renderer.ts";
 
+// A live edit is a user's change of a value that the chart preserves with `lookup`. Columns: the
+// kind of error, when to retry it, and the number of renders.
 test.each([
   ["transient", 5_000, 2],
   ["permanent", undefined, 1],

@@ -5,6 +5,8 @@ import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";
 
+// The recorded commit is the one that the state ConfigMap names as applied.
+
 const DOWN = new SourceError("unreachable", "503");
 // An unquoted `y` is a boolean in YAML 1.1.
 const OLD_FILES = { "x.yaml": configMapText("x", "1"), "y.yaml": configMapText('"y"', "1") };

@@ -25,13 +25,13 @@ async function pass({ reconciler }: FakeStack): Promise<void> {
  * problem, error: unreachable`.
  */
 function describeSource({ reconciler }: FakeStack): string {
-  const source = reconciler.errors.get("source");
+  const sourceError = reconciler.errors.get("source");
   return [
     reconciler.source.desired?.revision.slice(0, 7) ?? "nothing",
     ...(reconciler.source.problems.length === 0
       ? []
       : [`${reconciler.source.problems.length} problem`]),
-    ...(source === undefined ? [] : [`error: ${source.code}`]),
+    ...(sourceError === undefined ? [] : [`error: ${sourceError.code}`]),
   ].join(", ");
 }
 

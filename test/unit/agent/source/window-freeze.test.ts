@@ -7,7 +7,8 @@ import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
-// Berlin repeats an hour that night, so the freeze lasts from 23:00 to 03:00 UTC.
+// The freeze is from 01:00 to 04:00 in Berlin. Daylight saving time ends that night, so it lasts
+// four hours: from 23:00 to 03:00 UTC.
 const FREEZE = {
   kind: "deny",
   schedule: "0 1 25 10 *",

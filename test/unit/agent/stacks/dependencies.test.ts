@@ -85,6 +85,7 @@ describe.each(["this process", "another replica"])(
       expect(apps.reconciler.status).toMatchObject({ inSync: true, revision: apps.source.tip });
     });
 
+    // Columns: what is wrong with the commit of `infra`, and the reason of the blocker in `apps`.
     test.each([
       ["rejected", "Stalled"],
       // The reason `Refused` means that the commit failed validation.
@@ -188,6 +189,7 @@ test.each([
   },
 );
 
+// A one-shot sync waits 15 seconds for a new kind to be served.
 test.each([
   [10_000, true],
   [20_000, false],

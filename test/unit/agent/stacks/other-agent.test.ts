@@ -47,6 +47,9 @@ function configMaps(app: string, count: number): Record<string, string> {
   );
 }
 
+/**
+ * Runs the stack `prod` on a cluster that has the objects `live`, such as those of Flux or Argo CD.
+ */
 async function runBesideTool(
   live: readonly JsonObject[],
   stackSettings: JsonObject = {},
@@ -144,6 +147,7 @@ describe("a stack that reads Flux's objects", () => {
     });
     await push(filesWith(settingsConfigMap("b")));
     expect(textAt(live(), "data", "value")).toBe("a");
+    // The push took about ten of the Lease's 35 seconds.
     await clock.advance(25_000);
     expect(textAt(live(), "data", "value")).toBe("b");
   });
@@ -335,6 +339,7 @@ describe("a Kustomization's child", () => {
     "apps/settings.yaml": JSON.stringify(settingsConfigMap("a")),
   };
 
+  // Columns: title, the live objects, and whether the child is enforced.
   test.each<[string, readonly JsonObject[], boolean]>([
     ["is live", [APPS], false],
     ["is about to be created by its parent", [ROOT_KUSTOMIZATION], false],
@@ -344,7 +349,7 @@ describe("a Kustomization's child", () => {
       true,
     ],
     ["is unknown to Flux", [], true],
-  ])("observes unless Flux leaves it alone: its Kustomization %s", async (_, live, isEnforced) => {
+  ])("is enforced only if Flux does not reconcile it: its Kustomization %s", async (_, live, isEnforced) => {
     const { has, statusOf } = await runBesideTool([...live, RUNNING_CONTROLLER], {}, FILES);
     expect(has("ConfigMap/shop/settings")).toBe(isEnforced);
     expect(statusOf("apps")?.otherAgent?.state).toBe(isEnforced ? undefined : "running");

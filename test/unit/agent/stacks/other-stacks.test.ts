@@ -4,7 +4,7 @@ import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 
-test("another stack's `referring` set has only its objects that may have references", async () => {
+test("another stack's `referring` set has only the objects that may refer to other objects", async () => {
   const registry = new StackRegistry();
   const source = new FakeSource();
   const shop = openFakeStack({ sibling: { name: "billing", source }, registry });

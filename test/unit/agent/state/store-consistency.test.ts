@@ -5,6 +5,8 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
+// The `() => true` arguments say that this process is the leader, and so may write.
+
 const STATE = "ConfigMap/agents/lockstep-shop";
 const OLD_STATE = "ConfigMap/agents/lockstep-store";
 const A_FILES = { "a.yaml": configMapText("a", "1") };
@@ -40,7 +42,7 @@ describe("a prune confirmation", () => {
     expect((await agent.reconciler.state.read()).content.confirmedPrune).toBe(tip);
   });
 
-  test("for an unknown commit makes the agent fetch once", async () => {
+  test("makes the agent fetch once if it does not know the commit", async () => {
     const agent = openFakeStack();
     agent.source.commit(A_FILES);
     await pass(agent);
@@ -105,6 +107,7 @@ describe("a state ConfigMap that has not been read", () => {
 });
 
 describe("watch updates of the state ConfigMap", () => {
+  // The large versions are 2^53 and 2^53 + 1, which would be equal as JavaScript numbers.
   test.each([
     ["9007199254740993", "9007199254740992", "watched"],
     ["9007199254740992", "9007199254740993", "cached"],
@@ -170,7 +173,7 @@ describe("the state ConfigMap of a stack's previous name", () => {
 });
 
 describe("SourceTracker.activate", () => {
-  test("concurrent calls run one at a time, so a commit message stays with its commit", async () => {
+  test("concurrent calls run one at a time, and the newer commit becomes active", async () => {
     const fake = openFakeStack();
     const first = fake.source.commit(A_FILES);
     await fake.reconciler.source.fetch();

@@ -37,6 +37,9 @@ function causeConflicts(cluster: FakeCluster, times: number): void {
   };
 }
 
+/**
+ * Stores the revision and the kinds and namespaces of `ids`, as a leader does before it applies.
+ */
 async function writeAhead(
   { state }: Reconciler,
   { ids, revision }: { ids: ObjectId[]; revision: string },
@@ -95,6 +98,7 @@ describe("StateStore.write", () => {
       await reconciler.state.write(() => ({ revision: "c0ffee" })),
       await reconciler.state.write(() => ({ revision: "c0ffee" })),
     ];
+    // `write` returns whether it sent a request.
     expect([results, cluster.writes()]).toEqual([[true, false], [APPLY]]);
   });
 

@@ -8,8 +8,8 @@ const FILES = { "a.yaml": configMapText("a", "1") };
 test("hotfix starts, extends and ends without reading Git", async () => {
   const fake = await openSyncedStack(FILES);
   fake.source.requests.length = 0;
-  async function run(line: string): Promise<string> {
-    const { code, stdout } = await runFakeCommand(fake, `hotfix cm/a ${line}`);
+  async function run(options: string): Promise<string> {
+    const { code, stdout } = await runFakeCommand(fake, `hotfix cm/a ${options}`);
     expect(code).toBe(0);
     return stdout;
   }

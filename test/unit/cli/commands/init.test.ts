@@ -8,6 +8,9 @@ import { fluxObject, kustomization } from "../../../support/stack/flux-objects.t
 
 const URL = "https://git.example/team/fleet.git";
 
+// A root is the Application or Kustomization that applies the folder `prod`. `init` copies its
+// settings.
+
 function rootApplication(source: JsonObject, name = "root"): JsonObject {
   return {
     // The fake cluster serves every kind as v1.
@@ -30,7 +33,12 @@ function fluxRoot(ref: JsonObject, spec: JsonObject = {}): readonly JsonObject[]
   ];
 }
 
-/** Runs `init` for the folder `prod`. @param live The cluster's objects; `undefined` if it is down. */
+/**
+ * Runs `init` for the folder `prod`.
+ *
+ * @param flags The value of `--from`, and any further options.
+ * @param live The cluster's objects, or `undefined` if the cluster is down.
+ */
 async function init(
   flags: string,
   live: readonly JsonObject[] | undefined,

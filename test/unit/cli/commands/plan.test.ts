@@ -2,6 +2,9 @@ import { expect, test } from "vitest";
 import { rewordAdHocPlan } from "../../../../src/cli/commands/plan.ts";
 import { stackStatus } from "../../../support/documents/status-builder.ts";
 
+// An ad hoc plan is that of a folder or URL, without a configuration file. The last argument of
+// `rewordAdHocPlan` says whether --from was given.
+
 test.each([
   ["working-tree", "working-tree"],
   ["committed", stackStatus().revision],
@@ -9,7 +12,6 @@ test.each([
   expect(rewordAdHocPlan(stackStatus(), { adHoc }, false).revision).toBe(revision);
 });
 
-// The last argument of `rewordAdHocPlan` says whether --from was given.
 test.each([
   ["a.example:5000 in the stack's source.allowHosts", "--allow-host a.example:5000"],
   ["its URL in children.allow.repositories, in the agent's configuration", "--allow-host"],

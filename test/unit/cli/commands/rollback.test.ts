@@ -48,6 +48,7 @@ test("a parent's plan lists the versions of its children, in the published schem
     ...objectAt(childState, "data"),
     rollouts: JSON.stringify({ ...newestRollout, versions }),
   };
+  // Copies the child's state ConfigMap, with its parent renamed from `prod` to `shop`.
   fake.cluster.put(JSON.parse(JSON.stringify({ ...childState, data }).replaceAll("prod", "shop")));
   const children = 'children: { folders: ["/apps/*"] }';
   const { stdout } = await run("rollback shop --dry-run", children);
@@ -71,6 +72,7 @@ test("a parent's plan says that a new child stays if it holds data", async () =>
     ...objectAt(childState, "data"),
     rollouts: JSON.stringify({ ...newestRollout, number: 1 }),
   };
+  // Copies the child's state ConfigMap, with its parent renamed from `prod` to `shop`.
   fake.cluster.put(JSON.parse(JSON.stringify({ ...childState, data }).replaceAll("prod", "shop")));
   const { stdout } = await run("rollback shop --dry-run", 'children: { folders: ["/apps/*"] }');
   expect(stdout).toContain("stack web is new, and is removed unless it holds data");
@@ -109,7 +111,7 @@ test("the first `resume` ends a suspension, and the second ends the rollback", a
   expect((await run("resume shop")).stdout).toBe("shop: resumed\n");
 });
 
-test("for a child that inherits a rollback, both commands name the ancestor to use instead", async () => {
+test("for a child that inherits a rollback, `rollback` and `resume` name the ancestor to use instead", async () => {
   const { fake, firstCommit, run } = await openAfterTwoCommits();
   const rollback = { to: firstCommit, from: "b", since: "", reason: "", inheritedFrom: "prod" };
   await fake.reconciler.state.write(({ status }) => ({
@@ -160,6 +162,7 @@ test("a parent's plan and result warn of a child's active hook", async () => {
   await agent.clock.advance(30_000);
   const childState = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
   const data = { ...objectAt(childState, "data"), rollouts: JSON.stringify(newestRollout) };
+  // Copies the child's state ConfigMap, with its parent renamed from `prod` to `shop`.
   fake.cluster.put(JSON.parse(JSON.stringify({ ...childState, data }).replaceAll("prod", "shop")));
   const { stdout } = await run("rollback shop", 'children: { folders: ["/apps/*"] }');
   expect(stdout.match(/kubectl delete job migrate -n web/g)).toHaveLength(2);

@@ -6,6 +6,7 @@ import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { openSyncedStack, runFakeCommand } from "../../../support/cli/fake-command.ts";
 
+// Only a local repository is read. A remote one is not contacted.
 test.each([
   { url: "https://git.example/team/stack", requests: [], errorCodes: [] },
   { url: "HTTP://localhost:3000/team/stack", requests: [], errorCodes: [] },

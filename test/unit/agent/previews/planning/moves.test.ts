@@ -31,14 +31,14 @@ test.each([
   ],
 ])(
   "moving a child %s up the tree does not hide the removal of another child",
-  async (_, files, file) => {
+  async (_, files, oldDeclarationPath) => {
     const agent = await runPreviewedParent({
       ...files,
       "team/README.md": "",
       "middle/README.md": "",
     });
     const comment = await agent.preview({
-      [file]: null,
+      [oldDeclarationPath]: null,
       "clusters/prod/deep.yaml": stackDocument("deep", DEEP_SPEC),
       "apps/b/b.yaml": null,
     });

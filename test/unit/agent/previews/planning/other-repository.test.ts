@@ -7,6 +7,7 @@ import { runPreviewedParent } from "../../../../support/agent/previewed-parent.t
 const DECLARATION_PATH = "clusters/prod/far.yaml";
 const OTHER_URL = "https://git.example/team/other";
 
+/** The files of the other repository. Each has the word "private", which no preview may show. */
 const OTHER_FILES = {
   "plain/x.yaml": configMapText("far", "private"),
   "next/x.yaml": configMapText("far", "private-next"),
@@ -30,6 +31,7 @@ const DECLARED_IN_OWN_REPOSITORY = {
   "home/x.yaml": configMapText("far", "public"),
 };
 
+// Columns: title, the files of the base commit, the pull request's changes, and the expected text.
 test.each([
   ["is added", {}, declareInOtherRepository("plain"), /far` \| create/],
   [

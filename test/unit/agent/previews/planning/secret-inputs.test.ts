@@ -21,6 +21,10 @@ function valuesFromSpec(kind: string, name: string): JsonObject {
   return { valuesFrom: [{ kind, name, valuesKey: "TOKEN", targetPath: "x" }] };
 }
 
+/**
+ * Previews the changes, and checks that the comment does not leak the secret. Also returns the
+ * children that the preview rendered.
+ */
 async function preview(changes: Record<string, string>, secret = SECRET) {
   const manager = runFakeManager();
   manager.cluster.put(dataObject("Secret", "vars", { TOKEN: secret }));

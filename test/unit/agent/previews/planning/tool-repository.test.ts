@@ -10,6 +10,7 @@ import {
 } from "../../../../support/agent/tool-repository.ts";
 import { fluxObject, kustomization } from "../../../../support/stack/flux-objects.ts";
 
+// The fake chart renders `{{version}}` and `{{repository}}` as its version and repository URL.
 const VERSION_VALUES = { x: "{{version}}" };
 const WEB_HELM = { valuesObject: VERSION_VALUES };
 
@@ -83,6 +84,8 @@ async function preview(changes: Record<string, string | null>, mode = "observe")
 }
 
 describe("in a repository with other, broken children, a preview", () => {
+  // Columns: title, the pull request's changes, the only child rendered, and the new value in the
+  // diff.
   test.each([
     [
       "an OCIRepository's tag",

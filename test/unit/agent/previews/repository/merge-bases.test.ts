@@ -30,6 +30,8 @@ test("a new tip costs one comparison for all pull requests and stacks", async ()
   expect(requests).toEqual(["ab...ax", "ab...abx", "ab...abxy", "ab...abc", "abc...abcd"]);
 });
 
+// The pull request's head is `abxy`, and the branch starts at `ab`. Columns: title, the forge's
+// options, the branch's new tip, and the new merge base.
 test.each([
   ["gains a commit of the pull request", {}, "abxz", "abx"],
   ["gains the whole pull request", {}, "abxy", "abxy"],

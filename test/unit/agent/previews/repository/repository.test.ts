@@ -20,6 +20,8 @@ function openRepository() {
   const pulls = [];
   const comments = [];
   const stacks = new Set<Awaited<ReturnType<typeof addStack>>>();
+  // `mayLoseStatus` makes the forge ask for a commit status to be posted again later, as GitLab
+  // does.
   const state = { mayLoseStatus: false, isDown: false };
   function record<Result>(name: string, result: Result): Result {
     requests.push(name);
@@ -161,6 +163,7 @@ test("a stack with other credentials shares nothing", async () => {
   openPullRequest({ "one.md": "1" });
   send("poll");
   await wait();
+  // A different `key` stands for different credentials.
   await addStack("tenant", { key: "other" });
   expect(await wait()).toEqual(["list", "compare", "comments"]);
 });

@@ -29,7 +29,7 @@ const BROKEN_KUSTOMIZATIONS = {
   ),
 };
 
-/** Runs the repository, and edits the ConfigMap `db`. */
+/** Syncs these files, edits the live ConfigMap `db`, and waits for the drift report. */
 async function editDb(files: Files, mode = "enforce") {
   const settings = { source: SOURCE_WITH_CHARTS, children: { from: ["flux", "argocd"] } };
   const agent = await runReportingParent(files, settings, ({ hooks }) => {
@@ -55,6 +55,7 @@ describe("in observe mode, a drift pull request edits", () => {
   const applicationPath = "clusters/prod/db.yaml";
   const valuesFile = { "values/db.yaml": "x: old\n" };
   const valueFiles = ["$values/values/db.yaml"];
+  // Columns: title, the file that is edited, and the files in Git.
   test.each<[string, string, Files]>([
     [
       "a HelmRelease beside broken applications",
@@ -136,6 +137,7 @@ test("the proposal for a removed application is closed, although other applicati
   await agent.restart({ "apps/db.yaml": null });
   await agent.waitForReport();
   expect(agent.forge.pulls).toMatchObject([{ state: "closed" }]);
+  // The key `offers` of the state ConfigMap holds the proposals.
   expect(agent.stackOf("prod").state.current?.content.offers).not.toContain("shop-db-helm");
 });
 

@@ -141,6 +141,7 @@ describe("a commit", () => {
   });
 });
 
+// Columns: title, additional files, and why the promotion is held (`undefined` if it is not).
 test.each([
   ["rolled out", {}, undefined],
   ["invalid", { "apps/b/x.yaml": INVALID_MANIFEST }, "stack b has not applied its newest commit"],

@@ -44,6 +44,7 @@ test("closing and reopening the pull request affect a child that another replica
   const agent = await runReportingParent(FILES, {}, ({ foreignLeases }) => {
     for (const name of CHILD_LEASES) foreignLeases.add(name);
   });
+  // The first replica leads only the parent, and this one leads only the children.
   const replica = await agent.startReplica(["lockstep-prod"]);
   agent.edit("a/a", "edited");
   await waitForReport(agent);

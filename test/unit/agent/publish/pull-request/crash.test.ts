@@ -45,7 +45,7 @@ test.each(CRASH_POINTS)(
       await publishObserved(fake, ...drifts);
       fake = await restartAgent(fake);
       await publishObserved(fake, ...drifts);
-      // Closing after a restart counts towards the rate limit, so the next pull request is delayed.
+      // Each pull request that the agent closes delays the next one, even across a restart.
       await fake.clock.advance(20 * REPORT_INTERVAL_MS);
       await publishObserved(fake, ...drifts);
       const openPullRequests = fake.forge.pulls.filter(({ state }) => state === "open");

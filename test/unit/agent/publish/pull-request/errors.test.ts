@@ -48,6 +48,7 @@ describe("forge errors", () => {
     }
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
+    // The only writes are the first push and the creation of the pull request.
     expect(fake.forge.writes).toHaveLength(2);
     expect(fake.reconciler.errors.get("forge")?.message).toMatch(
       /^cannot update pull request 1: branch lockstep\/demo\/shop-adopt has commits that Lockstep did not push/,

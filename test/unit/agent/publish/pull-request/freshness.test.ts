@@ -8,7 +8,10 @@ import {
   REPORT_INTERVAL_MS,
 } from "../../../../support/agent/proposal-fixture.ts";
 
-/** Runs a pass, and the one that shows what the forge answered. No time passes. */
+/**
+ * Runs a pass, waits for the forge, and runs a second pass to get its answer into the status. The
+ * clock does not advance.
+ */
 async function readPullRequestNumber(fake: FakeStack): Promise<number | undefined> {
   await pass(fake);
   await fake.reconciler.pullRequests.settle();
@@ -35,7 +38,7 @@ describe("the pull request in the status", () => {
     expect(fake.forge.pulls).toHaveLength(1);
   });
 
-  test("costs one read for another commit, and none for later passes", async () => {
+  test("is read from the forge once after an unrelated commit, and not in later passes", async () => {
     const fake = await openWithPullRequest();
     const requests: string[] = [];
     fake.forge.onRequest = (name) => {

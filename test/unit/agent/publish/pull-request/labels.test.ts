@@ -45,6 +45,7 @@ test("a lasting failure to label does not change the rate of updates", async () 
     await fake.reconciler.pullRequests.settle();
   }
   const pushes = fake.forge.writes.filter((each) => each.startsWith("push"));
+  // The first push, and then one for each report interval that the 17 rounds span.
   expect(pushes).toHaveLength(1 + Math.floor((17 * RETRY_MS) / REPORT_INTERVAL_MS));
 });
 

@@ -52,6 +52,7 @@ describe("the drift pull request", () => {
     for (let live = 2; live < 50; live += 1) {
       await publishObserved(fake, proposedDrift("x", { live: String(live) }));
     }
+    // The first two writes are always the push and the creation of the pull request.
     expect(fake.forge.writes).toHaveLength(2);
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.reconciler.pullRequests.settle();
@@ -153,6 +154,7 @@ describe("the drift pull request", () => {
   test("pushes no edits that were computed from an older commit if the base branch moves during the update", async () => {
     const fake = await openProposalStack();
     fake.forge.onRequest = async (name) => {
+      // "tip" is the request for the newest commit of the pull request's branch.
       if (name !== "tip") return;
       fake.forge.onRequest = () => undefined;
       fake.source.commit({ "a.yaml": configMapText("a", "2") });
@@ -230,7 +232,7 @@ describe("the drift pull request", () => {
   test("the forge is read only once while there is nothing to propose", async () => {
     const fake = await openProposalStack();
     const { requestCount } = fake.forge;
-    for (let time = 0; time < 5; time += 1) {
+    for (let round = 0; round < 5; round += 1) {
       await publishObserved(fake);
       await fake.clock.advance(REPORT_INTERVAL_MS);
     }

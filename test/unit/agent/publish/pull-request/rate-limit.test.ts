@@ -24,6 +24,7 @@ describe("the rate limit of pull requests", () => {
       await fake.clock.advance(10_000);
     }
     await fake.reconciler.pullRequests.settle();
+    // Opening the pull request takes two writes, and so does each rebuild.
     expect(fake.forge.writes).toHaveLength(2);
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.reconciler.pullRequests.settle();
@@ -121,7 +122,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
   });
 });
 
-/** Simulates a day in which every other pass finds the drift `x`. */
+/** Simulates a day of passes five minutes apart. Every other pass finds the drift `x`. */
 async function simulateFlappingDrift(
   fake: FakeStack,
   publish: (drifts: readonly ProposedDrift[]) => Promise<void>,

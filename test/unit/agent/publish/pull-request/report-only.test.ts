@@ -37,12 +37,12 @@ test("drift with a credential is reported and stored without its value", async (
 test.each(["closed", "merged"] as const)(
   "a %s report-only pull request is not opened again after a restart, until there is new drift",
   async (state) => {
-    const first = await openProposalStack();
-    await publishReverted(first, URL_WITH_PASSWORD);
-    first.forge.editPullRequest(1, { state });
-    await waitForNextPoll(first);
-    await pass(first);
-    const fake = await restartAgent(first);
+    const beforeRestart = await openProposalStack();
+    await publishReverted(beforeRestart, URL_WITH_PASSWORD);
+    beforeRestart.forge.editPullRequest(1, { state });
+    await waitForNextPoll(beforeRestart);
+    await pass(beforeRestart);
+    const fake = await restartAgent(beforeRestart);
     await publishReverted(fake, URL_WITH_PASSWORD);
     await waitForNextPoll(fake);
     expect(fake.forge.pulls).toHaveLength(1);

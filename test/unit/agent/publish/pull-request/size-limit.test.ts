@@ -65,6 +65,7 @@ describe("more drift than fits in one pull request", () => {
       offered: PROPOSALS_MAX,
     });
     const text = fake.forge.branchTip?.files.get("a.yaml") ?? "";
+    // `PROPOSALS_MAX` is 100, so the five oldest drifts, `k0` to `k4`, are left out.
     expect(text).toContain('  k4: "1"\n  k5: "2"\n');
     expect(text).toContain('  k104: "2"\n');
     const overflowNote =
@@ -79,8 +80,8 @@ describe("more drift than fits in one pull request", () => {
       live: "x".repeat(1_000),
     }));
     await publishAllReverted(fake, drifts);
-    const { offered: count = 0 } = fake.reconciler.pullRequests.pullRequestState.pullRequest ?? {};
-    expect(count).toBeGreaterThan(40);
+    const { offered: proposedCount = 0 } = fake.reconciler.pullRequests.pullRequestState.pullRequest ?? {};
+    expect(proposedCount).toBeGreaterThan(40);
     fake.forge.editPullRequest(1, { state: "closed" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.reconciler.pullRequests.settle();
@@ -91,7 +92,7 @@ describe("more drift than fits in one pull request", () => {
     const declined = restarted.reconciler.pullRequests.pullRequestState.proposals.filter(
       ({ isDeclined }) => isDeclined,
     );
-    expect(declined).toHaveLength(count);
+    expect(declined).toHaveLength(proposedCount);
     // The declined proposals leave almost no room for others.
     expect(
       restarted.reconciler.pullRequests.pullRequestState.pullRequest?.offered ?? 0,

@@ -33,7 +33,7 @@ describe("polling of external targets", () => {
     expect(running.passCount()).toBeGreaterThan(before);
   });
 
-  test("a target that holds nothing is no longer polled", async () => {
+  test("a target is no longer polled once no write waits for it", async () => {
     const fake = openHeld(["cloud"]);
     runFakeStack(fake);
     fake.external.setVersion("9.1.0");

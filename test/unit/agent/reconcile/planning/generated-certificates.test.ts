@@ -45,7 +45,10 @@ async function generateCertificate(
   return { name, keys, key, cert: `${certificate.toString("pem")}\n` };
 }
 
-/** A chart with a CA in the Secret `ca`, and a Secret for each leaf. `leaves` maps names to hosts. */
+/**
+ * A chart with a CA in the Secret `ca`, and a Secret for each leaf. `leaves` maps names to hosts.
+ * With `storesKey`, the Secret `ca` also holds the CA's private key.
+ */
 function caSignedChart(
   leaves: Readonly<Record<string, string>>,
   options: { readonly storesKey?: boolean; readonly ca?: CertificateAndKey } = {},
@@ -179,10 +182,10 @@ describe("with the CA's key in the chart", () => {
 describe("without the CA's key", () => {
   test.each([0, 1, 2, 3])(
     "the CA and all leaves are replaced, even with a crash after %i writes",
-    async (count) => {
+    async (writesBeforeCrash) => {
       const release = await install(caSignedChart({ api: "a", web: "w" }));
       const chart = caSignedChart({ api: "a", web: "x" });
-      await release.sync(chart, { writesMax: count });
+      await release.sync(chart, { writesMax: writesBeforeCrash });
       expect((await release.sync(chart)).held).toEqual({});
       expect([verifyLeaf(release, "api"), verifyLeaf(release, "web")]).toEqual(["a", "x"]);
       expect(await release.sync(chart)).toEqual(UNCHANGED);
@@ -234,6 +237,7 @@ test("when CAs are added to a bundle or removed, the others keep their certifica
   const release = await install(bundleChart("ca-b"));
   const original = release.read("trust", "bundle");
   await release.sync(bundleChart("ca-a", "ca-b"));
+  // The bundle is a new certificate, followed by the original one.
   expect(release.read("trust", "bundle").split(original)).toEqual([
     expect.stringContaining("BEGIN"),
     "",

@@ -33,6 +33,7 @@ test("hashes are updated when their users or passwords change, even if the passw
   const release = new GeneratedRelease();
   async function sync(users: Readonly<Record<string, string>>) {
     const entries = Object.entries(users);
+    // `hashInputs` are the Helm values that a hash may have been made from, as `[key, value]`.
     const hashInputs = entries.map(([, password]) => ["password", password] as const);
     return release.sync(
       () => ({ login: { auth: entries.map((each) => htpasswd(...each)).join("\n") } }),
@@ -56,6 +57,7 @@ function withRandomPassword() {
 
 test("a hash is made from the live value of a generated password", async () => {
   const release = new GeneratedRelease();
+  // The agent stops after it has written the password, and before it writes the hash.
   await release.sync(withRandomPassword, { writesMax: 1 });
   expect(await release.sync(withRandomPassword)).toEqual(WRITTEN);
   expect(acceptsPassword(release, "robot", release.read("db", "password"))).toBe(true);

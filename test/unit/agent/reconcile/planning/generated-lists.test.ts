@@ -13,8 +13,9 @@ function randomPassword(): string {
 }
 
 /**
- * Installs a chart for some users, one letter each, and changes them. Returns whose earlier
- * password is at each position, with `+` for a new one, or else the held objects.
+ * Installs a chart for the users in `before`, and then changes them to `after`. Each letter is one
+ * user. Returns one character for each live password: the letter of the user who had it before, or
+ * `+` if it is new. If any objects are held, it returns their names instead.
  */
 async function passwordsAfterUserChange(
   chartOf: (users: string[]) => Chart,

@@ -20,6 +20,9 @@ import {
   WITH_SECRET,
 } from "../../../../support/manifests/dropped-kinds.ts";
 
+// The shared fixtures have the ConfigMaps `a` and `c`. `WITH_SECRET` adds a Secret, and `WITH_BOAT`
+// a custom resource of the kind `Boat`. Both depend on `a`.
+
 const STATE = "ConfigMap/agents/lockstep-shop";
 
 /** Restarts the agent without its state ConfigMap, and with Secrets that cannot be listed. */

@@ -140,23 +140,24 @@ describe("with another configured stack that does not run in this process", () =
 
   test("an object that the other stack removed from Git is taken over", async () => {
     const { fake, billing } = await installWithOtherStack({ "readme.md": "nothing" });
+    // The other stack syncs from `source`, while `shop` reads that stack's files from `billing`.
     const source = new FakeSource();
     source.commit(A_ONLY);
-    const other = openFakeStack({
+    const billingStack = openFakeStack({
       reuseFrom: { ...fake, source },
       name: "billing",
       sibling: { name: "shop", source: fake.source },
     });
-    run(other);
+    run(billingStack);
     await fake.clock.advance(10_000);
-    expect(other.reconciler.status.objects).toMatchObject([
+    expect(billingStack.reconciler.status.objects).toMatchObject([
       { blockers: [{ reason: "OwnedByOther", have: "shop" }] },
     ]);
     billing.commit(A_ONLY);
     fake.source.commit(C_ONLY);
     source.commit({ ...A_ONLY, "readme.md": "now" });
     await fake.clock.advance(20_000);
-    expect(other.reconciler.status).toMatchObject({
+    expect(billingStack.reconciler.status).toMatchObject({
       inSync: true,
       objects: [{ id: CONFIG_MAP_A }],
     });

@@ -132,6 +132,7 @@ test("a one-shot sync waits for the retry of a write that was rejected just afte
       throw new ClusterError("invalid", "provided port is already allocated");
     }
   };
+  // The prune of `old` may have freed the port, so the rejected write is retried early.
   await syncTo("new");
   expect([reconciler.status.orphans, reconciler.hasFinished]).toEqual([[], false]);
   await clock.advance(2_000);

@@ -25,6 +25,9 @@ import {
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 
+// The shared fixtures have the ConfigMaps `a` and `c`. `WITH_SECRET` adds a Secret, and `WITH_BOAT`
+// a custom resource of the kind `Boat`. Both depend on `a`.
+
 const BOAT_CRD = yaml(`
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -89,7 +92,7 @@ describe("a kind that was unknown at checkout", () => {
     expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
   });
 
-  test("in another stack makes that stack's objects count as unknown, but only for an orphan of that kind", async () => {
+  test("makes another stack's object keys unknown, but only when pruning an orphan of that kind", async () => {
     const [shop, other] = [await installStack(C_ONLY), openFakeStack()];
     other.cluster.unservedKinds.add("Boat.sea.example");
     await commitAndRunPasses(other, WITH_BOAT);
@@ -118,7 +121,7 @@ function keysOfOther(
 }
 
 describe("a written object that no watch shows yet", () => {
-  test("is pruned before its target, and its kind stays in the inventory until a list confirms that it is gone", async () => {
+  test("is pruned before the object that it depends on, and its kind stays in the inventory until a list confirms that it is gone", async () => {
     const fake = await installStack(A_AND_C);
     fake.cluster.isWatchBehind = true;
     await commitAndRunPasses(fake, WITH_SECRET);

@@ -114,12 +114,12 @@ test("changed ownership rules invalidate the receipts", async () => {
 
 test("without a digest key, nothing derived from a Secret is stored", async () => {
   const fake = await install({ "db.yaml": SECRET });
-  // Ten characters for each of the two ConfigMaps.
+  // A receipt has ten characters, and only the two ConfigMaps have one.
   expect(textAt(fake.cluster.objects.get(STATE), "data", "receipts")).toHaveLength(20);
   expect(await restartAndListDryRuns(fake)).toEqual(["db"]);
 });
 
-test("a hook's Job gets no receipt, which the next process would have to remove", async () => {
+test("a hook's Job gets no receipt, because the agent would have to remove it after a restart", async () => {
   const job = manifest("Job.batch/shop/migrate", {
     annotations: { "helm.sh/hook": "post-install" },
     spec: "template: { spec: { containers: [{ name: job, image: job }] } }",
@@ -139,6 +139,7 @@ test("the receipt of a Secret matches only with the digest key that created it",
   expect(await restartAndListDryRuns(fake)).toEqual(["db"]);
 });
 
+// The state ConfigMap holds at most 1,000,000 bytes. Only whole receipts fill the remaining room.
 test.each([
   [10_000, 400_000],
   [700_005, 299_990],

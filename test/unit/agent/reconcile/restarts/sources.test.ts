@@ -16,6 +16,9 @@ import {
   workload,
 } from "../../../../support/restarts/fake-restart-stack.ts";
 
+// `openRestartStack(config, manifests)` creates the Secret `db` outside Git. By default, Git has
+// the workload `web`, which reads it. `rollouts()` counts the changes of a pod template.
+
 const WEB = consumer("web", "db");
 const NO_LABELS = {};
 
@@ -185,7 +188,7 @@ test("a change while no agent ran restarts the pods once", async () => {
   expect(stack.rollouts()).toBe(1);
 });
 
-test("restart: off keeps the content annotation until Git changes the pod template", async () => {
+test("restart: off keeps the digest annotation on the pod template until Git changes that template", async () => {
   const stack = await openRestartStack();
   function annotations(): readonly string[] {
     const live = stack.live("StatefulSet.apps/shop/web");

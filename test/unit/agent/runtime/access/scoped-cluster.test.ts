@@ -19,10 +19,10 @@ import {
   namesIn,
 } from "../../../../support/cluster/config-maps.ts";
 
-/** Parses a configuration with one stack for each argument, which holds that stack's settings in YAML. */
+/** Parses a configuration of the stacks `s0`, `s1`, …. Each argument has a stack's settings. */
 function configOf(...stacks: string[]) {
   const entries = stacks.map(
-    (keys, index) => `{ name: s${index}, source: { url: s${index}.git }, ${keys} }`,
+    (settings, index) => `{ name: s${index}, source: { url: s${index}.git }, ${settings} }`,
   );
   const parsed = parseConfig(
     `{ cluster: { name: c, connect: kubeconfig }, agent: { namespace: agents }, stacks: [${entries.join()}] }`,
@@ -32,8 +32,9 @@ function configOf(...stacks: string[]) {
   return parsed.value.config;
 }
 
-function policyOf(keys: string, parent?: object): AccessPolicy {
-  const config = configOf(keys, "");
+/** The policy of the stack `s0` with these settings. A second stack, `s1`, has no restrictions. */
+function policyOf(settings: string, parent?: object): AccessPolicy {
+  const config = configOf(settings, "");
   return new AccessPolicy(config, { ...config.stacks[0], parent });
 }
 
@@ -51,9 +52,9 @@ test.each([
   ["", "ConfigMap/agents/lockstep-s1", false],
   ["", "Secret/agents/lockstep-s1-inputs", false],
   ["", "Secret/agents/lockstep-s1", true],
-])("a stack with `%s` may write %s: %s", (keys, id, isAllowed) => {
+])("a stack with `%s` may write %s: %s", (settings, id, isAllowed) => {
   const [kind, namespace, name] = id.split("/");
-  expect(policyOf(keys).denyWrite({ ...parseKind(kind), namespace, name }) === undefined).toBe(
+  expect(policyOf(settings).denyWrite({ ...parseKind(kind), namespace, name }) === undefined).toBe(
     isAllowed,
   );
 });
@@ -66,8 +67,8 @@ test.each([
   ["allow: { namespaces: [shop] }", "allow: { namespaces: [bank] }", false],
 ])(
   "a stack with `%s` may read the state of one with `%s`: %s",
-  (viewerSettings, otherStack, isVisible) => {
-    const { stacks } = configOf(viewerSettings, otherStack);
+  (viewerSettings, otherSettings, isVisible) => {
+    const { stacks } = configOf(viewerSettings, otherSettings);
     expect(mayReadStack(stacks[0], stacks[1])).toBe(isVisible);
   },
 );
@@ -121,6 +122,7 @@ test("a tenant sees the object keys of a stack with other permissions, but not i
     const [{ keys, manifests, rollouts }] = others.describe(new Set()).all();
     return [keys?.size, manifests.length, rollouts?.size];
   });
+  // The first row is for an unrestricted stack, and the second for the tenant.
   expect(visibleCounts).toEqual([
     [1, 1, 1],
     [1, 0, 0],
@@ -131,6 +133,7 @@ test("only stacks with disjoint namespaces are independent", () => {
   const { stacks } = configOf(
     ...["a", "a, b", "", "b"].map((each) => `allow: { namespaces: [${each}] }`),
   );
+  // The empty list allows every namespace.
   expect(stacks.map((otherStack) => mayOverlap(stacks[0], otherStack))).toEqual([
     true,
     true,
@@ -158,8 +161,8 @@ test.each([
   ["child", "serviceAccount: a", ["permissions"]],
 ])(
   "a %s with `%s` that may list only in its namespace warns about %j",
-  (kind, keys, warningSubjects) => {
-    const parent = kind === "child" ? { name: "prod", lineage: ["prod"] } : undefined;
+  (stackType, settings, warningSubjects) => {
+    const parent = stackType === "child" ? { name: "prod", lineage: ["prod"] } : undefined;
     const [fake, allowingCluster, denyingCluster] = [
       new FakeCluster(),
       new FakeCluster(),
@@ -168,7 +171,7 @@ test.each([
     denyingCluster.unlistableKinds.add("ConfigMap");
     fake.watch = (selection, onChange) =>
       (selection.namespace === "" ? denyingCluster : allowingCluster).watch(selection, onChange);
-    const cluster = new ScopedCluster(fake, policyOf(keys, parent), ["shop"]);
+    const cluster = new ScopedCluster(fake, policyOf(settings, parent), ["shop"]);
     expect(cluster.watch(CONFIG_MAPS, () => {}).state().kind).toBe("synced");
     expect(cluster.findWarnings().map(({ where }) => where)).toEqual(warningSubjects);
   },

@@ -22,7 +22,7 @@ function webFilesWith(value: string) {
 }
 
 /** Rolls out a good commit, and then one that changes both children and adds a third. */
-async function runFamily() {
+async function runParentWithBadCommit() {
   const manager = runFakeManager();
   manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
   const agent = await runParent(
@@ -45,10 +45,11 @@ async function runFamily() {
   };
 }
 
+/** The live values of the children `db`, `web` and `new`. The good commit has no `new`. */
 const ROLLED_BACK_VALUES = ["1.0.0", "good", undefined];
 
 test("a parent's rollback also rolls back its children and their declarations, until the parent is resumed", async () => {
-  const agent = await runFamily();
+  const agent = await runParentWithBadCommit();
   await agent.rollBack("prod");
   expect(agent.values()).toEqual(ROLLED_BACK_VALUES);
   await agent.restart({ "apps/web/README.md": "", "apps/web/b.yaml": "# nothing" });
@@ -77,7 +78,7 @@ test.each([
   ["a declaration", dbChartAt("2.0.1")],
   ["a child that the rollback has removed", { "apps/new/a.yaml": configMapText("a", "fixed") }],
 ])("a change of %s ends the parent's rollback", async (_, change) => {
-  const agent = await runFamily();
+  const agent = await runParentWithBadCommit();
   await agent.rollBack("prod");
   await agent.push(change);
   await agent.clock.advance(10_000);
@@ -88,14 +89,14 @@ test.each([
 });
 
 test("a commit that is invalid for a child does not end the parent's rollback", async () => {
-  const agent = await runFamily();
+  const agent = await runParentWithBadCommit();
   await agent.rollBack("prod");
   await agent.push({ "apps/web/a.yaml": "kind: [" });
   expect(agent.values()).toEqual(ROLLED_BACK_VALUES);
 });
 
 test("children follow the rollback while the tip cannot be fetched", async () => {
-  const agent = await runFamily();
+  const agent = await runParentWithBadCommit();
   agent.repository("prod").findTip = async () =>
     Promise.reject(new SourceError("unreachable", "down"));
   await agent.restart();
@@ -104,7 +105,7 @@ test("children follow the rollback while the tip cannot be fetched", async () =>
 });
 
 test("a chart child can be rolled back on its own, until its declaration changes", async () => {
-  const agent = await runFamily();
+  const agent = await runParentWithBadCommit();
   await agent.rollBack("db");
   await agent.restart(webFilesWith("next"));
   expect(agent.values()).toEqual(["1.0.0", "next", "bad"]);

@@ -11,10 +11,11 @@ import { dataObject } from "../../../../support/agent/flux-inputs.ts";
 import { liveValue, stateText } from "../../../../support/agent/pins.ts";
 
 const otherUrl = "https://git.example/team/other";
-/** The fake clock starts at 00:16:40. */
+/** Denies rollouts from 00:20 to 00:25. The fake clock starts at 00:16:40. */
 const FREEZE = { kind: "deny", schedule: "20 0 * * *", duration: "5m" };
-const CLOSES_AT_MS = 20 * 60_000;
+const FREEZE_START_MS = 20 * 60_000;
 
+/** Declares the child `web`, which reads `path` in the other repository, with the variable `X`. */
 function declareWeb(X: string, path = "one") {
   const spec = { source: { url: otherUrl, path }, substitute: { vars: { X } } };
   return { "clusters/prod/web.yaml": stackDocument("web", spec) };
@@ -88,6 +89,7 @@ test("a changed declaration that has a secret is a rollout, and the secret is in
     const { toolObjects } = prod.stackOf("prod")?.source.active?.declarations ?? {};
     expect(toolObjects?.flatMap(({ secrets = [] }) => secrets)).toContain(TOKEN);
     expect(prod.records()[0]).toMatchObject({ commit, outcome: "succeeded" });
+    // `declarations` is the digest of the children's declarations.
     digests.push(prod.records()[0]?.declarations);
   }
   expect(digests).toEqual([expect.any(String), digests[0]]);
@@ -130,7 +132,7 @@ test("a parent's commit fails if its declaration breaks a child in another repos
 test("during a deny window, a child keeps the declaration that it had before the window began", async () => {
   const prod = await runProd({ windows: [FREEZE] });
   await prod.push(declareWeb("a"));
-  await prod.clock.advance(CLOSES_AT_MS - prod.clock.now());
+  await prod.clock.advance(FREEZE_START_MS - prod.clock.now());
   await prod.restart(declareWeb("b"));
   expect([prod.value(), prod.statusOf("prod")?.window]).toEqual(["one a", expect.anything()]);
 });
@@ -185,7 +187,7 @@ const MOVE_DB_TO_NEW_PARENT = { "old/db.yaml": null, ...child("db", {}, "new") }
 
 test("a child that moves to a parent in a deny window is not removed while that parent is held", async () => {
   const prod = await runProd({}, TEAMS);
-  await prod.clock.advance(CLOSES_AT_MS - prod.clock.now());
+  await prod.clock.advance(FREEZE_START_MS - prod.clock.now());
   await prod.push(MOVE_DB_TO_NEW_PARENT);
   expect(prod.deletes()).toEqual([]);
   await prod.restart();
@@ -236,6 +238,7 @@ test("a parent's leader records a rollout for the changed declaration of a child
   const prod = await runProd();
   await prod.push(declareWeb("a"));
   const otherReplica = runFakeManager(prod.world);
+  // The first replica keeps the parent's Lease, and gives up the children's to the other replica.
   for (const name of prod.heldLeases) {
     (name === "lockstep-prod" || name === "prod" ? otherReplica : prod).foreignLeases.add(name);
   }

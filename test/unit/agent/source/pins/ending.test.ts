@@ -14,7 +14,10 @@ import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
 
 const VARS_SECRET = { kind: "Secret", name: "vars" };
 
-/** Runs `prod` with a Secret and a ConfigMap `vars` in the cluster, and a chart that obeys `helm.versionSuffix`. */
+/**
+ * Runs `prod` with a Secret and a ConfigMap, both named `vars`, in the cluster. If
+ * `helm.versionSuffix` is set, the chart renders `<version>+<commit>` as its value.
+ */
 async function runProd(files: Record<string, string>, settings: JsonObject = {}) {
   const manager = runFakeManager();
   const { clock, cluster } = manager;

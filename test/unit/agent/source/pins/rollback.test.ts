@@ -84,6 +84,7 @@ test("the branch tip is applied again when the rollback is removed from the stat
 });
 
 describe("a commit after a rollback", () => {
+  // Columns: title, the committed value, other files of the commit, and the expected live value.
   test.each([
     ["changes another file", "bad", { "README.md": "" }, "good"],
     ["adds a comment", "bad", { "a.yaml": `# why\n${configMapText("a", "bad")}` }, "good"],
@@ -115,7 +116,7 @@ describe("a commit after a rollback", () => {
     expect(shop.value()).toBe("fixed");
   });
 
-  test("that cannot be compared with the lost bad commit keeps the rollback, with a warning", async () => {
+  test("keeps the rollback, with a warning, if the bad commit is lost and cannot be compared with it", async () => {
     const shop = await runShop();
     await shop.rollBack();
     shop.source.removeCommit(shop.bad);

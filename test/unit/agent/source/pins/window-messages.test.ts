@@ -9,7 +9,7 @@ import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback, setStateText } from "../../../../support/agent/pins.ts";
 import { runReportingParent } from "../../../../support/agent/reporting-parent.ts";
 
-/** The fake clock starts at 00:16:40. */
+/** Denies rollouts from 00:20 to 00:25. The fake clock starts at 00:16:40. */
 const FREEZE = { kind: "deny", schedule: "20 0 * * *", duration: "5m", allowOverride: true };
 const WAITING_TEXT = "waits for the deployment window at 1970-01-01 00:25 UTC";
 
@@ -144,6 +144,7 @@ test("a new leader is not in sync in a closed window until it has fetched", asyn
   expect((await prod.stack().pass()).status).toMatchObject({ tip: "", inSync: false });
 });
 
+// Columns: the stack that the trailer names, the window's `allowOverride`, and the reason given.
 test.each([
   ["web", true, "stack prod holds the commit for all its children; name prod instead"],
   ["prod", false, "a window that holds the commit lacks allowOverride"],

@@ -11,18 +11,18 @@ import { liveValue, requestRollback, stateText } from "../../../../support/agent
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { runParentWithStatefulSets, workload } from "../../../../support/agent/workload-parent.ts";
 
-/** The fake clock starts at 00:16:40. */
+/** Denies rollouts from 00:20 to 00:25. The fake clock starts at 00:16:40. */
 const DENY_WINDOW = { kind: "deny", schedule: "20 0 * * *", duration: "5m", allowOverride: true };
-const [CLOSES_AT_MS, OPENS_AT_MS] = [20 * 60_000, 25 * 60_000];
-const WINDOW_STATUS = { opensAt: new Date(OPENS_AT_MS).toISOString(), mayOverride: true };
+const [DENY_START_MS, DENY_END_MS] = [20 * 60_000, 25 * 60_000];
+const WINDOW_STATUS = { opensAt: new Date(DENY_END_MS).toISOString(), mayOverride: true };
 
 async function runShop(settings: JsonObject = {}) {
   const agent = runFakeManager();
   const { clock, cluster } = agent;
   const source = agent.repository("shop");
   const stacks = { shop: { windows: [DENY_WINDOW], ...settings } };
-  async function push(value: string, others = {}, message?: string): Promise<string> {
-    const commit = source.commit({ "a.yaml": configMapText("a", value), ...others }, message);
+  async function push(value: string, otherFiles = {}, message?: string): Promise<string> {
+    const commit = source.commit({ "a.yaml": configMapText("a", value), ...otherFiles }, message);
     await clock.advance(10_000);
     return commit;
   }
@@ -45,13 +45,13 @@ async function runShop(settings: JsonObject = {}) {
 
 test("a deny window holds a change across a restart, still reverts drift, and applies the change when it ends", async () => {
   const shop = await runShop();
-  await shop.until(CLOSES_AT_MS);
+  await shop.until(DENY_START_MS);
   const readmeCommit = await shop.push("1", { "README.md": "" });
   expect(shop.status()).toMatchObject({ inSync: true, revision: readmeCommit });
   const tip = await shop.push("2");
   await shop.restart();
   shop.cluster.remove("ConfigMap/shop/a");
-  await shop.until(OPENS_AT_MS - 1);
+  await shop.until(DENY_END_MS - 1);
   expect(shop.value()).toBe("1");
   expect(shop.status()).toMatchObject({
     inSync: false,
@@ -71,7 +71,7 @@ test("a deny window holds a change across a restart, still reverts drift, and ap
 test("a new stack applies nothing until the deny window ends", async () => {
   const agent = runFakeManager();
   agent.repository("shop").commit({ "a.yaml": configMapText("a", "1") });
-  await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
+  await agent.clock.advance(DENY_START_MS - agent.clock.now());
   await agent.install({ shop: { windows: [DENY_WINDOW] } });
   expect(agent.statusOf("shop")).toMatchObject({ revision: "", window: WINDOW_STATUS });
   expect(agent.stackOf("shop")?.hasFinished).toBe(true);
@@ -85,7 +85,7 @@ test("a stack that is resumed during a deny window begins no rollout", async () 
   if (stack === undefined) throw new Error("not running");
   await suspendStack(stack, { reason: "", until: "" });
   await shop.push("2");
-  await shop.until(CLOSES_AT_MS);
+  await shop.until(DENY_START_MS);
   await suspendStack(stack, undefined);
   await shop.clock.advance(10_000);
   expect([shop.value(), shop.status()?.window]).toEqual(["1", WINDOW_STATUS]);
@@ -93,7 +93,7 @@ test("a stack that is resumed during a deny window begins no rollout", async () 
 
 test("the trailer Lockstep-Override-Window lets one rollout begin, and the history records that", async () => {
   const shop = await runShop();
-  await shop.until(CLOSES_AT_MS);
+  await shop.until(DENY_START_MS);
   await shop.push("2", {}, "Fix\n\nLockstep-Override-Window: shop");
   await shop.push("3");
   expect(shop.value()).toBe("2");
@@ -103,7 +103,7 @@ test("the trailer Lockstep-Override-Window lets one rollout begin, and the histo
 test("a rollback proceeds in a deny window, and the commit that would end the rollback waits", async () => {
   const shop = await runShop();
   await shop.push("bad");
-  await shop.until(CLOSES_AT_MS);
+  await shop.until(DENY_START_MS);
   await shop.push("held");
   requestRollback(shop.cluster, "shop", shop.clock.now());
   await shop.clock.advance(10_000);
@@ -115,13 +115,13 @@ test("a rollback proceeds in a deny window, and the commit that would end the ro
     WINDOW_STATUS,
   ]);
   expect(shop.stackOf("shop")?.source.pins.isRollback).toBe(true);
-  await shop.until(OPENS_AT_MS + 1_000);
+  await shop.until(DENY_END_MS + 1_000);
   expect([shop.value(), shop.stackOf("shop")?.source.pins.isRollback]).toEqual(["fixed", false]);
 });
 
 async function runWithHeldCommit() {
   const shop = await runShop();
-  await shop.until(CLOSES_AT_MS);
+  await shop.until(DENY_START_MS);
   const commit = await shop.push("2");
   const stack = shop.stackOf("shop");
   if (stack === undefined) throw new Error("not running");
@@ -141,7 +141,7 @@ describe("during a deny window", () => {
       signal,
       onProgress: (each) => progressUpdates.push(each),
     });
-    await until(OPENS_AT_MS + 10_000);
+    await until(DENY_END_MS + 10_000);
     await wait;
     expect(progressUpdates.at(-1)).toMatchObject(expected);
   });
@@ -186,7 +186,7 @@ describe("during a deny window", () => {
   );
 });
 
-async function runWithOtherStack(other: JsonObject) {
+async function runWithOtherStack(otherSettings: JsonObject) {
   const shop = await runShop();
   const files = {
     "b.yaml": configMapText("b", "1"),
@@ -194,8 +194,8 @@ async function runWithOtherStack(other: JsonObject) {
     "d.yaml": configMapText("d", "1"),
   };
   shop.repository("other").commit(files);
-  await shop.install({ shop: { windows: [DENY_WINDOW] }, other });
-  await shop.until(CLOSES_AT_MS);
+  await shop.install({ shop: { windows: [DENY_WINDOW] }, other: otherSettings });
+  await shop.until(DENY_START_MS);
   return { ...shop, files };
 }
 
@@ -236,7 +236,7 @@ describe("the children of a parent in a deny window", () => {
   };
   test("stay at their parent's pinned commit, and only the changed child reports the window", async () => {
     const agent = await runParent(FILES, { windows: [DENY_WINDOW] });
-    await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
+    await agent.clock.advance(DENY_START_MS - agent.clock.now());
     await agent.push({ "apps/db/README.md": "" });
     expect(agent.statusOf("prod")?.inSync).toBe(true);
     await agent.push({
@@ -273,7 +273,7 @@ describe("the children of a parent in a deny window", () => {
         ...bothChildrenWith("2"),
         "apps/db/b.yaml": configMapText("b", "2", JSON.stringify(gate)),
       });
-      await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
+      await agent.clock.advance(DENY_START_MS - agent.clock.now());
       if (when === "after") await suspendWeb(true);
       await suspendWeb(false);
       await agent.restart();
@@ -294,7 +294,7 @@ describe("the children of a parent in a deny window", () => {
     const agent = await runParentWithStatefulSets(files, { windows: [DENY_WINDOW], onFailure: {} });
     // The pod of a workload whose tag ends in 9 does not become ready.
     await agent.deploy({ ...bothChildrenWith("2"), "apps/db/db.yaml": workload("db", "9") });
-    await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
+    await agent.clock.advance(DENY_START_MS - agent.clock.now());
     expect(parseRollouts(stateText(agent.cluster, "prod", "rollouts"))[0]).toMatchObject({
       outcome: "failed",
       held: expect.arrayContaining(["Stack/web"]),
@@ -317,7 +317,7 @@ describe("the children of a parent in a deny window", () => {
       "2",
       "1",
     ]);
-    await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
+    await agent.clock.advance(DENY_START_MS - agent.clock.now());
     await agent.restart(bothChildrenWith("3"));
     const metadata = { name: "gate", namespace: "db", uid: "gate", resourceVersion: "1" };
     agent.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });

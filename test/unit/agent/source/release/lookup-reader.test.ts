@@ -24,7 +24,10 @@ function findSecrets({ namespace, name }) {
   );
 }
 
-/** Looks up `Kind/namespace/name`, and returns the names found or the denial. */
+/**
+ * Looks up `Kind/namespace/name`, where an empty part matches all. Returns the names found, or the
+ * denial. Unless `mayListAll` is true, the cluster forbids lists across all namespaces.
+ */
 async function lookUp(target: string, settings = {}, mayListAll = true) {
   const stacks = [{ name: "shop", namespace: "shop", source: { url: "git" }, ...settings }];
   const configDocument = {

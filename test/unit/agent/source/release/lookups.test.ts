@@ -35,7 +35,8 @@ test("the list lookup of an applied revision is refreshed when other objects cha
   const { cluster, lookups } = openLookups([object("a"), object("own-old")]);
   await lookups.read(LIST_REQUEST);
   cluster.objects = [object("a"), object("own-new"), object("own-old", "2")];
-  // `true`: the revision is applied. `refresh` returns the same object if no response has changed.
+  // The argument of `refresh` is whether the revision has been applied. `refresh` returns the same
+  // object if no response has changed.
   expect(await lookups.refresh(true)).toBe(lookups);
   cluster.objects.push(object("b"));
   const refreshed = await lookups.refresh(true);
@@ -46,6 +47,7 @@ test("the list lookup of an applied revision is refreshed when other objects cha
 test("an object that the revision has created is not polled again", async () => {
   const { cluster, lookups } = openLookups([]);
   await lookups.read({ ...LIST_REQUEST, name: "own" });
+  // Lookups are polled while they may return an object that the release does not own.
   expect(lookups.readsForeignObjects).toBe(true);
   cluster.objects = [object("own")];
   expect(await lookups.refresh(true)).toBe(lookups);

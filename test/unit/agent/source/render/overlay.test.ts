@@ -4,6 +4,10 @@ import { openSourceCache } from "../../../../../src/agent/source/render/source-c
 import { type FakeEntry, FakeSource } from "../../../../support/agent/fake-source.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 
+/**
+ * Sorts the files of `app` into `plain` manifests, `builds` (charts and kustomizations), and
+ * `unread` files. An unread file with a `fault` may define objects, so it holds pruning.
+ */
 async function select(files: Readonly<Record<string, FakeEntry>>, options: object = {}) {
   const source = new FakeSource();
   return selectSource(source.commit(files), {
