@@ -13,8 +13,9 @@ import type { FuzzKind } from "./kinds.ts";
 import { mergeParts } from "./merge-parts.ts";
 import type { Creation, ForeignWrite, FuzzCase } from "./random-case.ts";
 
-/** The manager that the stacks' configuration allows. */
+/** The field manager that the test stacks list in `ownership.allow`, so its fields are kept. */
 export const ALLOWED_MANAGER = "tuner";
+/** The name that the test stacks list in `renamedFrom`, used here as a field manager. */
 export const EARLIER_MANAGER_NAME = "oldstep";
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
@@ -54,7 +55,7 @@ const CREATORS: Readonly<
     ),
 };
 
-/** Performs a foreign write on a live object. A rejected write is skipped. */
+/** Writes to a live object as a client other than Lockstep. A rejected write is skipped. */
 export async function tryForeignWrite(
   write: ForeignWrite,
   fuzzCase: FuzzCase,
@@ -161,7 +162,7 @@ async function updateAs(
   await admin().update(mergeParts(live, fields), { fieldManager });
 }
 
-/** Changes the values, but keeps the shape and the merge keys. */
+/** Changes some values, but keeps the shape and the merge keys. */
 function withChangedValues(fields: JsonObject): JsonObject {
   return Object.fromEntries(
     Object.entries(fields).map(([name, value]): [string, Json] => [
@@ -181,14 +182,14 @@ function changedValue(name: string, value: Json): Json {
   return name === "value" || name === "a" ? "changed" : value;
 }
 
-/** Adds a copy of Lockstep's entry, as an Update by another manager. */
+/** Adds a copy of Lockstep's `managedFields` entry, as an Update by another manager. */
 async function copyLockstepEntry(
   target: ObjectAddress,
   { manager }: { readonly manager: string },
 ): Promise<void> {
   const live = await admin().get(target);
   const lockstepEntry = entryOf(live, "lockstep Apply");
-  // Replacing an existing entry would leave its fields without an owner.
+  // If the manager already has an entry, the copy would replace it and leave its fields unowned.
   if (lockstepEntry === undefined || entryOf(live, `${manager} Update`) !== undefined) return;
   const copy = { ...lockstepEntry, manager, operation: "Update" };
   await replaceManagedFields(target, live, [...listAt(live, "metadata", "managedFields"), copy]);

@@ -4,7 +4,7 @@ import { AUTOSCALING } from "../cluster/server-features.ts";
 /** Fields that Git may set and later drop. Their values differ from the server's defaults. */
 export interface DroppableFields {
   readonly fields: JsonObject;
-  /** A path, as `ownedPaths` formats it, whose owner counts as the owner of these fields. */
+  /** One path among `fields`. Its manager in `managedFields` counts as the owner of all of them. */
   readonly ownedPath: string;
 }
 
@@ -17,9 +17,9 @@ export interface FuzzKind {
   /** The fields that every object of the kind keeps. */
   readonly base: JsonObject;
   readonly droppable: readonly DroppableFields[];
-  /** Foreign additions. Each has `zz` in a name or value. */
+  /** Fields that other clients add. Each has `zz` in a name or value, so checks can find it. */
   readonly additions: readonly JsonObject[];
-  /** An allowed manager's addition, which contains `tuned`. */
+  /** Fields that the manager listed in `ownership.allow` adds. They contain the word `tuned`. */
   readonly allowedAddition: JsonObject;
   /** The value written to the status subresource. */
   readonly status?: JsonObject;

@@ -29,8 +29,8 @@ function mergeValues(first: Json | undefined, second: Json): Json {
   if (isJsonObject(first) && isJsonObject(second)) return mergeParts(first, second);
   if (!isJsonList(first) || !isJsonList(second)) return second;
   const mergedItems = first.map((item) => {
-    const other = second.find((each) => itemKey(each) === itemKey(item));
-    return other === undefined ? item : mergeValues(item, other);
+    const match = second.find((each) => itemKey(each) === itemKey(item));
+    return match === undefined ? item : mergeValues(item, match);
   });
   const newItems = second.filter((item) => !first.some((each) => itemKey(each) === itemKey(item)));
   return [...mergedItems, ...newItems];
@@ -58,14 +58,14 @@ export function findMissingFields(
   if (isJsonList(expected) && isJsonList(actual)) {
     return expected.flatMap((item) => {
       const name = itemKey(item);
-      const other = actual.find((each) => itemKey(each) === name);
-      return findMissingFields(item, other, [...path, name]);
+      const actualItem = actual.find((each) => itemKey(each) === name);
+      return findMissingFields(item, actualItem, [...path, name]);
     });
   }
   return isJsonEqual(expected, actual) ? [] : [{ path, value: expected }];
 }
 
-/** The value at a path. */
+/** The value at a path in the format of `MissingField.path`. */
 export function valueIn(body: Json, path: readonly string[]): Json | undefined {
   let current: Json | undefined = body;
   for (const name of path) {

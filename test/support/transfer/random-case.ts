@@ -56,7 +56,7 @@ type WriteKind = (typeof WRITE_KINDS)[number];
 /** Field manager names of interactive clients. */
 const CLIENT_MANAGERS = ["kubectl-edit", "k9s", "Mozilla", "aaa", "zzz", "kubectl-patch"] as const;
 
-/** A foreign write with its random parameters. */
+/** A write by a client other than Lockstep, with its random parameters. */
 export interface ForeignWrite {
   readonly writeKind: WriteKind;
   readonly manager: string;
@@ -70,8 +70,9 @@ export interface FuzzCase {
   readonly kind: FuzzKind;
   readonly name: string;
   readonly creation: Creation;
-  /** The object as it was created by hand, in the first commit, and in the last commit. */
+  /** The object as it is created before the first sync. */
   readonly preexisting: JsonObject;
+  /** The object's manifests in the first and in the last commit. */
   readonly firstManifest: JsonObject;
   readonly lastManifest: JsonObject;
   readonly writes: readonly ForeignWrite[];

@@ -15,8 +15,8 @@ const COMPONENTS = ["api", "web", "worker"];
 export function clusterPage(stackCount: number): PageDocument {
   const stacks = Array.from({ length: stackCount }, (_, index) => {
     // There are 30 distinct names. Later stacks repeat them with a numeric suffix.
-    const round = Math.floor(index / 30);
-    const name = `${TEAMS[index % 10]}-${COMPONENTS[Math.floor(index / 10) % 3]}${round === 0 ? "" : `-${round}`}`;
+    const repetition = Math.floor(index / 30);
+    const name = `${TEAMS[index % 10]}-${COMPONENTS[Math.floor(index / 10) % 3]}${repetition === 0 ? "" : `-${repetition}`}`;
     const source = {
       url: "https://github.com/team/platform.git",
       branch: "main",

@@ -23,6 +23,7 @@ const TIERS: readonly (readonly [tier: number, ids: readonly string[]])[] = [
   [4, [BEATS, WEB]],
 ];
 
+/** The dependencies. The arguments of `pageEdge` are dependent, target, gate and origin. */
 export const EDGES: PageStack["edges"] = [
   ...[SETTINGS, USERS_SECRET, ELASTICSEARCH, KIBANA, FLEET, BEATS, WEB].map((from) => ({
     from,
@@ -64,7 +65,7 @@ export function elasticStatus(
 
 export const OUTDATED_VERSION = { declared: "9.1.0", running: ["8.19.2"] };
 
-/** The latest passes. `quietPasses` counts the later ones that changed nothing. */
+/** The latest passes, newest first. `quietPasses` counts the following passes that did nothing. */
 export const HISTORY = [
   passRecord({ at: ago(31), quietPasses: 3 }),
   passRecord({

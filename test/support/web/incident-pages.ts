@@ -13,7 +13,7 @@ function versionChanges(before: string, after: string, ids = IDS): RolloutRecord
   return ids.map((id) => ({ id, before, after }));
 }
 
-/** A rollout that succeeded in 42 seconds. A higher number is an hour later. */
+/** A rollout that succeeded in 42 seconds. Consecutive numbers start an hour apart. */
 function rollout(number: number, overrides: Partial<RolloutRecord> = {}): RolloutRecord {
   const ageSeconds = (20 - number) * 3600 + 600;
   return {
@@ -30,7 +30,7 @@ function rollout(number: number, overrides: Partial<RolloutRecord> = {}): Rollou
   };
 }
 
-/** Twenty rollouts of every kind, which end with a failure and its rollback. */
+/** Twenty varied rollouts, newest first. The newest two are a failure and its rollback. */
 export const ROLLOUTS: readonly RolloutRecord[] = [
   rollout(20, {
     trigger: "rollback",

@@ -26,7 +26,10 @@ export interface OpenPage {
 export const DESKTOP = { width: 1440, height: 900 } as const;
 export const PHONE = { width: 360, height: 780 } as const;
 
-/** Starts Chromium without its sandbox, which needs rights that a container lacks, and without the costly emulated GPU. */
+/**
+ * Starts Chromium. Its sandbox is off because it needs rights that a container lacks, and GPU
+ * emulation is off because it is costly.
+ */
 export async function launchChromium(): Promise<Browser> {
   return chromium.launch({
     executablePath: programPath("chromium"),

@@ -49,7 +49,7 @@ test("keeps running when the clock is set back", () => {
   expect(minutes).toHaveLength(2);
 });
 
-test("runs once, not for every missed time, when the clock jumps two years ahead", () => {
+test("does not make up for every missed run when the clock jumps two years ahead", () => {
   const { minutes, stop } = startSchedule("* * * * *");
   vi.setSystemTime(START + 730 * DAY_MS);
   vi.advanceTimersByTime(3 * MINUTE_MS);

@@ -71,7 +71,7 @@ test("logged text cannot start a new line or move the cursor", () => {
 });
 
 describe("masking", () => {
-  test("masks text that looks like credentials without registration", () => {
+  test("masks text that looks like credentials, even if no secret was registered", () => {
     const { log, lines } = openLog();
     log.error("Cannot fetch https://bot:hunter2@host/a", {
       header: "Bearer hunter2",

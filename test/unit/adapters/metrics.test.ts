@@ -16,6 +16,7 @@ test("the event loop's lag is reported as if it were sampled every 10 ms", async
   const monitor = vi
     .spyOn(perfHooks, "monitorEventLoopDelay")
     .mockImplementation(({ resolution }) => {
+      // Each sample is the sampling interval plus a lag of 5 ms, so 15 ms should be reported.
       const sampleNs = (resolution + 5) * 1e6;
       const statistics = { min: sampleNs, max: sampleNs, mean: sampleNs, stddev: 0 };
       return {

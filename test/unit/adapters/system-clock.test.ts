@@ -43,7 +43,7 @@ describe("the system clock", () => {
   });
 });
 
-test("other work runs between the callers that take turns", async () => {
+test("`takeTurn` resumes its callers in order, and lets other work run between them", async () => {
   vi.useRealTimers();
   const clock = createSystemClock();
   const order: string[] = [];

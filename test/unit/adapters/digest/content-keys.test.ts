@@ -5,6 +5,7 @@ import { contentKeys } from "../../../../src/adapters/digest/digests.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { ContentKeys } from "../../../../src/core/rollout/restart/source-view.ts";
 
+/** Opens the keys of content digests from a Secret's `data`, where they are named `k1`, `k2`, … */
 function openKeyRing(data: JsonObject): ContentKeys {
   const keys = contentKeys.open({ kind: "Secret", data });
   if (keys === undefined) throw new Error("no keys");
@@ -106,7 +107,7 @@ describe("the key ring", () => {
     expect(bothKeys.digest(BASE_SECRET)).toMatch(/^k2-[0-9a-f]{8}\.[0-9a-f]{32}$/);
   });
 
-  test("does not recognize a digest of a different key with the same name", () => {
+  test("cannot verify a digest that a different key of the same name created", () => {
     const regeneratedKeys = openKeyRing({ k1: randomBytes(32).toString("base64") });
     expect(regeneratedKeys.isSame(BASE_SECRET, KEY_RING.digest(BASE_SECRET))).toBeUndefined();
   });

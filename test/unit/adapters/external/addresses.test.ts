@@ -67,9 +67,9 @@ describe("addresses that a host name must not resolve to", () => {
   });
 
   test("the API server's address is recognized in every notation", () => {
-    const server = ["10.96.0.1", "fd00::1"];
+    const serverAddresses = ["10.96.0.1", "fd00::1"];
     const addresses = ["10.96.0.1", "::ffff:10.96.0.1", "::ffff:a60:1", "fd00:0:0::1", "10.96.0.2"];
-    expect(addresses.map((address) => includesAddress(address, server))).toEqual([
+    expect(addresses.map((address) => includesAddress(address, serverAddresses))).toEqual([
       true,
       true,
       true,

@@ -56,8 +56,8 @@ test("the client closes despite an unread body, and then rejects requests", asyn
 });
 
 function openClient(caFile?: string): HttpClient {
-  const noProxy = { httpsProxy: undefined, noProxy: undefined };
-  const client = new HttpClient({ ...noProxy, caFile, connectTimeoutMs: 10_000 });
+  const withoutProxy = { httpsProxy: undefined, noProxy: undefined };
+  const client = new HttpClient({ ...withoutProxy, caFile, connectTimeoutMs: 10_000 });
   onTestFinished(async () => await client.close());
   return client;
 }

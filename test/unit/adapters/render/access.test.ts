@@ -6,7 +6,10 @@ import { checkHostPattern } from "../../../../src/core/config/values/network.ts"
 const PUBLIC_ADDRESS = "203.0.113.7";
 const CHARTS_URL = new URL("https://charts.example.org");
 
-/** Access to these hosts, where every name resolves to `addresses`. It opens no connection. */
+/**
+ * Allows the space-separated `hosts`. Every name resolves to `addresses`, and no connection is
+ * opened.
+ */
 function accessTo(hosts: string, ...addresses: readonly string[]): RemoteAccess {
   const allowHosts = hosts.split(" ").map((each) => {
     const checked = checkHostPattern(each);

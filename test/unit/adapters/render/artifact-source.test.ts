@@ -58,6 +58,7 @@ test("follows a moving tag, and reads earlier revisions after a restart during a
     expect(await readFileAt(source, tip, "app/a")).toBe(String(index));
     expect(await readFileAt(restarted, tip, "app/a")).toBe(String(index));
   }
+  // A source with other credentials cannot read the revisions that are stored locally.
   const secretRef = { name: "other", namespace: "store" };
   const sourceWithOtherSecret = await openArtifactSource(host, { secretRef }, options);
   expect(await errorOf(sourceWithOtherSecret.readTree(tips[0] ?? ""))).toMatch(/^unreachable: /);
@@ -103,7 +104,7 @@ test.each([
   ["a path leaves the artifact", archiveWithPath("app/../../a"), {}],
   ["invalid artifact archive", Buffer.from("plain text"), {}],
   ["has no layer of the type text/plain", archiveWithPath("app/a"), { mediaType: "text/plain" }],
-])("reports that %s", async (message, archive, artifactFields) => {
+])("reports the error: %s", async (message, archive, artifactFields) => {
   const source = await openArtifactSource((await serve(registryOf(archive))).host, artifactFields);
   expect(await errorOf(source.findTip())).toContain(message);
 });

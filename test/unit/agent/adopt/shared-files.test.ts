@@ -28,7 +28,7 @@ test.each([
   [".", false],
   ["apps/web", true],
 ])(
-  "a parent skips its child's folder apps/web unless its own path is in it (parent at %s, shared: %s)",
+  "a child's folder apps/web counts as shared with its parent only if the parent's path is within it (parent at %s, shared: %s)",
   async (path, isShared) => {
     const { config } = openFakeStack().reconciler.setup;
     const parent = { ...config, source: { ...config.source, path } };

@@ -16,6 +16,7 @@ import {
 
 const PRE_INSTALL_AND_UPGRADE = helmHook("pre-install,pre-upgrade");
 const EXPECT_OUT_OF_SYNC = { inSync: false };
+/** The default of `gates.progressDeadline`. */
 const DEADLINE_MS = 600_000;
 const COMPLETE_STATUS = { conditions: [{ type: "Complete", status: "True" }] };
 
@@ -35,7 +36,8 @@ function podUsing(configMapName: string): JsonObject {
   };
 }
 
-// Writes are listed as `+` for a create, `~` for an update and `-` for a delete.
+// Writes are listed as `+` for a create, `~` for an update and `-` for a delete. A hook whose name
+// is taken gets its phase as a suffix, as in `migrate-pre`. `passes(n)` runs one pass a second.
 describe("hooks that share a name with another object", () => {
   const temporaryInstallHook = helmHook("pre-install", "hook-succeeded");
 
@@ -179,6 +181,7 @@ async function openWithHangingHook(
 }
 
 describe("a hook that hangs", () => {
+  // Columns: title, the hanging hook's annotations, the hook in the new commit, that hook's name.
   test.each([
     [
       "changes the hook",
@@ -261,6 +264,7 @@ describe("a chart whose output differs between Helm revisions", () => {
     );
     await stack.sync();
     stack.commit(app(1));
+    // The Job, the ServiceAccount, the Role and the RoleBinding are deleted.
     expect(await stack.sync()).toHaveLength(4);
   });
 

@@ -55,6 +55,7 @@ async function runScenario(killAt: number): Promise<{ events: string[]; writes: 
     if (!/^(?:apply|delete) /.test(line)) return;
     log.writes += 1;
     if (log.writes === killAt) throw KILL_ERROR;
+    // Writes of the state ConfigMap (`lockstep-<stack>`) are not events.
     if (line.startsWith("apply") && !line.includes("lockstep-")) {
       log.events.push(line.replace(/.*\//, ""));
     }
@@ -75,7 +76,7 @@ async function runScenario(killAt: number): Promise<{ events: string[]; writes: 
   return log;
 }
 
-it("runs each hook once and in order, at whichever write the agent is killed", async () => {
+it("runs each hook once and in order, no matter at which write the agent is killed", async () => {
   const { events, writes } = await runScenario(0);
   expect(events).toEqual(EXPECTED_EVENTS);
   for (let killAt = 1; killAt <= writes; killAt += 1) {

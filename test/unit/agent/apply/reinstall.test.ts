@@ -43,6 +43,7 @@ async function isDetectedAsRemoved(stack: FakeHookStack): Promise<boolean | unde
   return planned && wasRemoved(planned.snapshot);
 }
 
+// Columns: title, whether the agent restarts, whether there is a new commit.
 test.each([
   ["a running agent", false, false],
   ["a running agent and a new commit", false, true],
@@ -141,6 +142,8 @@ test("after five reinstalls in a row, deleted objects are restored as drift, wit
   expect(await stack.sync()).toEqual(["+configmaps/app"]);
 });
 
+// Columns: title, the installed objects, an object that is created again after the namespace is
+// emptied, whether the stack counts as uninstalled.
 test.each([
   ["two objects", [app(1), OTHER_CONFIG_MAP], undefined, true],
   ["a single object", [app(1)], undefined, false],

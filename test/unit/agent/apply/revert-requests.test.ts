@@ -26,7 +26,10 @@ interface Options {
   readonly error?: ClusterError["code"];
 }
 
-/** Removes the revert annotation, and returns the outcome followed by the API requests sent. */
+/**
+ * Acknowledges a revert request by removing its annotation. Returns the outcome, followed by the
+ * API requests that were sent.
+ */
 async function acknowledge({
   outcome,
   mayWrite = true,
@@ -74,7 +77,7 @@ test.each<[string, Options, string]>([
     { outcome: () => ({ kind: "conflict", isOwnershipTransferred: false }) },
     "",
   ],
-  ["the annotation stays once writes are no longer allowed", { mayWrite: false }, "skipped"],
+  ["the annotation stays if writes are not allowed", { mayWrite: false }, "skipped"],
   ["a concurrent write is a conflict", { error: "conflict" }, "conflict, patch ConfigMap/shop/a"],
   [
     "an admission denial is an error, not a conflict",

@@ -41,8 +41,9 @@ async function execute(
 }
 
 /**
- * Formats a step's outcome, such as `a written`, `b refused forbidden` (an API error) or `c
- * written in 2 requests`. "after the transfer" means that field ownership was transferred, but the apply failed.
+ * Formats a step's outcome, such as `a written`, `b refused forbidden` (an API error) or
+ * `c written in 2 requests`. "after the transfer" means that field ownership was transferred, but
+ * the apply failed.
  */
 function formatOutcome(step: WriteStep, outcome: Outcome | undefined): string {
   if (outcome === undefined) return "no outcome";
@@ -237,7 +238,7 @@ describe("executeSteps, existing objects", () => {
     expect(cluster.objects.size).toBe(0);
   });
 
-  test("the applied body is the desired object, never the live one", async () => {
+  test("a revert step's desired object does not get the live object's managedFields or resourceVersion", async () => {
     const cluster = new FakeCluster();
     const edited = editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
     cluster.put(edited);

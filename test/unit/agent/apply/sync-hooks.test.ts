@@ -79,6 +79,7 @@ test("the dependencies of a PreSync hook are applied before it, whatever their w
     secret("a", syncWave(3)),
     app(1),
   );
+  // The first four writes are the ServiceAccount, the Role, the RoleBinding and the Secret.
   expect((await stack.sync()).slice(4)).toEqual(["+jobs/migrate", "+configmaps/app"]);
 });
 
@@ -102,7 +103,7 @@ test("a hook with generateName leaves one Job, however often it runs", async () 
 });
 
 test.each(["migrate", "renamed"])(
-  "a newer commit with the hook %s waits for the running one",
+  "a newer commit whose hook is named `%s` waits for the running hook",
   async (name) => {
     const stack = new FakeHookStack();
     stack.commit(hookJob("migrate", PRE_SYNC, PAUSED), app(1));
@@ -217,6 +218,7 @@ test.each(["2.0.0", "1.0.0"])(
     const stack = new FakeHookStack();
     stack.commit(hookJob("migrate", PRE_SYNC, { tag: "2.0.0" }), app(1));
     await stack.sync();
+    // The search for dependents lists the state ConfigMaps of all stacks. Make that list fail.
     const list = stack.cluster.list.bind(stack.cluster);
     stack.cluster.list = async (selection) => {
       if (selection.labelSelector !== "applyset.kubernetes.io/id") return list(selection);

@@ -97,5 +97,6 @@ test("an incrementally updated cache equals a new one, and reports each changed 
     }),
     { numRuns: 30 },
   );
+  // Check that the random changes produced enough pods, members and references to be a real test.
   expect(Math.min(...Object.values(totals))).toBeGreaterThan(30);
 });

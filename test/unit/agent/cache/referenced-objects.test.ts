@@ -8,7 +8,7 @@ import { desiredOf } from "../../../support/plan/snapshot-builder.ts";
 
 const NO_DIGEST_KEYS = { keys: undefined, reason: "" };
 
-/** Workloads that opt in to restarts, each with 100 Secrets of its own. */
+/** Workloads that opt in to a restart when a Secret changes. Each uses 100 Secrets of its own. */
 function optedInWorkloads(count: number): ReturnType<typeof desiredOf> {
   return desiredOf(
     Array.from({ length: count }, (_, workloadIndex) => {

@@ -99,7 +99,7 @@ describe("an observed object that we have not written", () => {
       expected: "u@7",
     },
     {
-      title: "an empty watch does not rule out an object without our label",
+      title: "an empty watch does not prove absence, because the object may lack the stack's label",
       watch: { kind: "synced", watchVersion: "9" },
       expected: "nothing known",
     },

@@ -52,6 +52,7 @@ async function runReadyStack(otherFiles: Record<string, string> = {}) {
   };
 }
 
+// `collisionCount` serves as a status field that does not affect health.
 test("status updates that leave an object healthy share one later pass", async () => {
   const { clock, live, newPassCount, reconciler, writeStatus } = await runReadyStack();
   for (let count = 1; count <= 10; count += 1) await writeStatus({ collisionCount: count });
@@ -75,6 +76,7 @@ test("a scheduled pass handles the delayed status updates, and no further pass f
 test("a status update that makes an object unhealthy, or healthy again, is reported at once", async () => {
   const { reconciler, writeStatus } = await runReadyStack();
   await writeStatus({ collisionCount: 1 });
+  // The spec asks for 0 replicas, so a remaining pod makes the Deployment unhealthy.
   await writeStatus({ replicas: 1 });
   expect(reconciler.status.inSync).toBe(false);
   await writeStatus({});

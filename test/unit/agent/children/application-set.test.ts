@@ -152,6 +152,7 @@ describe("an ApplicationSet", () => {
     ]);
   });
 
+  // Columns: title, the ApplicationSet's spec, the stack that reports the error, the message.
   test.each<[string, JsonObject, string, string]>([
     [
       "a duplicate name",

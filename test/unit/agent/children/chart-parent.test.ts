@@ -19,6 +19,7 @@ const RENDERER: Renderer = {
       key: names,
       chartKey: names,
       async run() {
+        // `[` stands for invalid YAML.
         if (names === "[") {
           throw new RenderError({ where: VALUES_FILE, what: "bad", expected: "YAML" });
         }

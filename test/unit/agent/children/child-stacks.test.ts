@@ -6,6 +6,10 @@ import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+// The state ConfigMap of a stack is `agents/lockstep-<name>`.
+
 type Agent = Awaited<ReturnType<typeof runParent>>;
 
 function liveValue({ cluster }: Agent, id: string): string | undefined {
@@ -23,7 +27,7 @@ const DB_CHILD_FILES = {
 };
 
 describe("a parent stack", () => {
-  test("runs a child for each folder and each Stack document, and applies neither to the cluster itself", async () => {
+  test("runs a child for each folder and each Stack document, and manages none of those files itself", async () => {
     const agent = await runParent({
       ...FOLDER_CHILD_FILES,
       ...DB_CHILD_FILES,
@@ -72,6 +76,7 @@ describe("a parent stack", () => {
   test("is the only stack whose fetch fails if it starts during an outage", async () => {
     const agent = await runParent(FOLDER_CHILD_FILES);
     agent.repository("prod").onRequest = (line) => {
+      // "tip" is the request for the newest commit of the branch.
       if (line === "tip") throw new SourceError("unreachable", "down");
     };
     await agent.restart();
@@ -155,6 +160,8 @@ describe("a parent stack", () => {
     expect(agent.statusOf("prod")?.children).toMatchObject({ total: 3, inSync: 0 });
   });
 
+  // Columns: the parent's mode, the object's mode annotation, its live value after each of two
+  // commits. Under a parent in enforce mode, the child is in observe mode.
   test.each([
     ["observe", "enforce", [undefined, undefined]],
     ["observe", "create-only", [undefined, undefined]],
@@ -212,6 +219,7 @@ describe("a parent stack", () => {
     expect(children?.notInSync).toEqual([{ name: "db", isProgressing: false }]);
   });
 
+  // Columns: title, the document's spec, the `namespace/name` at which the ConfigMap ends up.
   test.each([
     ["keeps the folder's namespace", { dependsOn: ["b"] }, "a/a"],
     ["may set another namespace", { namespace: "x", createNamespace: true }, "x/a"],
@@ -314,6 +322,7 @@ describe("dependsOn of a child", () => {
     ]);
   });
 
+  // Columns: title, `dependsOn` of `db`, `dependsOn` of `web`, the reason why `db` is held.
   test.each([
     ["an unknown stack", ["cache"], [], "TargetNotFound"],
     ["a stack that depends on the child", ["web"], ["db"], "Cycle"],

@@ -3,6 +3,10 @@ import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+// The state ConfigMap of a stack is `agents/lockstep-<name>`.
+
 const NAMES = Array.from({ length: 30 }, (_, index) => `app${index}`);
 
 function appFilesWithValue(value: string, names = NAMES): Record<string, string> {
@@ -56,7 +60,7 @@ test("a new child writes its state ConfigMap twice, and records no Event", async
   expect(agent.cluster.events).toEqual([]);
 });
 
-test("eight children at a time start on a new commit, and slow ones do not hold the others", async () => {
+test("eight children at a time begin to apply a new commit, and slow ones do not hold the others", async () => {
   const names = NAMES.slice(0, 10);
   const agent = await runParent(appFilesWithValue("1", names));
   const dryRunsStarted = new Set<string>();

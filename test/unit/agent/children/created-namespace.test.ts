@@ -5,6 +5,9 @@ import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+
 const NAMESPACE_MANIFEST = "{apiVersion: v1, kind: Namespace, metadata: {name: a}}";
 
 const FILES = {

@@ -2,6 +2,9 @@ import { expect, test } from "vitest";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+
 const OWN_MANIFEST_PATH = "clusters/prod/own.yaml";
 const DOCUMENT_PATH = "clusters/prod/db.yaml";
 const DB_CHILD_FILES = {

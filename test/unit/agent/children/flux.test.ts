@@ -183,6 +183,7 @@ describe("an unknown field in the output of a build", () => {
   const builtObject = kustomization("shop/a-web", { colour: "red" });
   const patch = fluxObject("Kustomization", "a-web", { colour: "red" });
 
+  // Columns: title, the objects in the build's source files, the start of the error's location.
   test.each<[string, readonly JsonObject[], string]>([
     ["the object's own file", [kustomization("a-web", { colour: "red" })], "base/0.yaml:14:3"],
     [

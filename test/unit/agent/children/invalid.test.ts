@@ -7,6 +7,11 @@ import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+// The state ConfigMap of a stack is `agents/lockstep-<name>`.
+// `child(name, spec, folder)` gives a child's Stack document and a ConfigMap named after the child.
+
 type Agent = Awaited<ReturnType<typeof runParent>>;
 
 const MISSPELLED_DECLARATION = child("db", { sorce: {} });
@@ -23,7 +28,7 @@ async function deleteAndReadRestoredValue(agent: Agent, id = "ConfigMap/shop/db"
   return textAt(live(agent, id), "data", "x");
 }
 
-/** Renders each file as a chart's template, with the value `x` in place of `VALUE`. */
+/** Renders each file as a chart's template, and replaces `VALUE` with the Helm value `x`. */
 const CHART_RENDERER: Renderer = {
   markers: [],
   prepare: async ({ path, entry }, { helm, source }) => ({
@@ -43,6 +48,7 @@ async function runWithInputs(spec: JsonObject, placeholder: string): Promise<Age
   return runParent(files, {}, manager);
 }
 
+/** Columns: the kind of input, the child's spec, the manifest text that the input replaces. */
 const INPUT_CASES: readonly [string, JsonObject, string][] = [
   ["Helm values", { helm: { values: { x: "mine" } } }, "VALUE"],
   // biome-ignore lint/suspicious/noTemplateCurlyInString: a variable of the manifest
@@ -110,6 +116,7 @@ test.each(["push", "restart"] as const)(
 );
 
 describe("an invalid commit that changes a child's settings applies nothing", () => {
+  // Columns: title, the child's spec before the commit, its spec in the commit.
   test.each<[string, JsonObject, JsonObject]>([
     ["a new namespace", {}, { namespace: "x", createNamespace: true }],
     ["a new path", {}, { source: { path: "next" } }],

@@ -33,6 +33,8 @@ function applicationWithSources(paths: readonly string[], syncPolicy: JsonObject
 describe.each(["push", "restart"] as const)("after a %s", (step) => {
   const inner = application("inner", {}, FINALIZER);
 
+  // Columns: title, the tool, the declaration of `web` before and after the move, the declaration
+  // of its child `inner`.
   test.each([
     [
       "an Application",
@@ -56,7 +58,7 @@ describe.each(["push", "restart"] as const)("after a %s", (step) => {
       JSON.stringify(kustomization("inner")),
     ],
   ])(
-    "%s that moves to another cluster is released with its children",
+    "%s that moves to another cluster stops running here, as do its children, and their objects stay",
     async (...[, tool, before, after, childDeclaration]) => {
       const files = { ...FILES, [APPLICATION_PATH]: before, "web/inner.yaml": childDeclaration };
       const agent = await runArgoParent(files, { children: { from: [tool] } });

@@ -3,6 +3,10 @@ import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { child, live } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+// `child(name, spec, folder)` gives a child's Stack document and a ConfigMap named after the child.
+
 const JOB_ID = "Job.batch/shop/migrate";
 
 function job(ttlSecondsAfterFinished = 60): string {
@@ -15,7 +19,7 @@ function job(ttlSecondsAfterFinished = 60): string {
   });
 }
 
-/** Runs the child `db`, whose Job has completed and is deleted. */
+/** Runs the children `db` and `web`. The Job of `db` has completed and been deleted. */
 async function runWithDeletedJob() {
   const agent = await runParent({ ...child("db"), ...child("web"), "db/job.yaml": job() });
   const created = live(agent, JOB_ID);

@@ -52,6 +52,7 @@ function deletesOf({ cluster }: Agent): readonly string[] {
   return cluster.writes().filter((line) => line.startsWith("delete"));
 }
 
+/** Columns: title, the name of the destination stack, the files that add the object to it. */
 const DESTINATIONS: readonly (readonly [string, string, Files])[] = [
   ["the parent", "prod", { "clusters/prod/moved.yaml": MOVED_CONFIG_MAP }],
   ["a configured stack", "infra", { "infra/moved.yaml": MOVED_CONFIG_MAP }],
@@ -73,7 +74,10 @@ const DB_CHILD_FILES = {
   "db/moved.yaml": MOVED_CONFIG_MAP,
 };
 
-/** Broken versions of the child `db`. Deleting `db/x.yaml` and committing `DB_CHILD_FILES` repairs each. */
+/**
+ * Broken versions of the child `db`. Deleting `db/x.yaml` and committing `DB_CHILD_FILES` repairs
+ * each. Columns: title, files, the end of the reason why another stack's prune is held.
+ */
 const BROKEN_CHILDREN: readonly (readonly [string, Files, string])[] = [
   [
     "an invalid file",
@@ -139,7 +143,7 @@ describe.each(["prod", "infra", "a"])("an object that leaves stack %s", (from) =
     async (_, files, reason) => {
       const agent = await runProdAndInfra({ [path]: MOVED_CONFIG_MAP });
       await agent.push({ [path]: null, ...files });
-      // A stack's own unparsed file holds its prunes before any other stack is checked.
+      // If the file that does not parse is the stack's own, the reason names that file instead.
       const expected = reason.startsWith(`${from}, which has a file`)
         ? "db.yaml was not read"
         : `it may be moving to stack ${reason}`;

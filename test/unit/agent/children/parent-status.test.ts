@@ -6,6 +6,9 @@ import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+
 type Agent = Awaited<ReturnType<typeof runParent>>;
 
 const FILES = {
@@ -17,7 +20,10 @@ const FILES = {
   "db/db.yaml": configMapText("db", "1"),
 };
 
-/** Starts a pass of the stack that hangs after it has summarized its children. Returns a function that ends it. */
+/**
+ * Starts a pass of the stack, and makes it hang after it has summarized the stack's children.
+ * Returns a function that lets the pass finish.
+ */
 async function hangPass(agent: Agent, name: string): Promise<() => void> {
   const stack = agent.stackOf(name);
   if (stack === undefined) throw new Error(`stack ${name} does not run`);
@@ -55,7 +61,7 @@ function shownInSync({ manager }: Agent): readonly string[] {
   return manager.view.read().stacks.flatMap(({ status }) => (status.inSync ? status.name : []));
 }
 
-test("the ancestors of a stack stop being in sync with it, even while their passes hang", async () => {
+test("when a stack goes out of sync, so do its ancestors, even while their passes hang", async () => {
   const agent = await runParent(FILES);
   await hangPass(agent, "prod");
   await hangPass(agent, "team");
@@ -92,6 +98,7 @@ test("a parent is never shown in sync beside a child that is starting", async ()
 
 const WITH_APP = { ...FILES, "apps/a/a.yaml": configMapText("a", "1") };
 
+// Columns: title, the parent whose pass hangs, the commit's changes, the stacks that stay in sync.
 test.each([
   ["a child's files", "prod", { "apps/a/a.yaml": configMapText("a", "2") }, ["team", "db"]],
   ["a grandchild's files", "prod", { "db/db.yaml": configMapText("db", "2") }, ["a"]],
@@ -116,18 +123,19 @@ test.each([
   },
 );
 
-test("a child is not in sync if its parent takes over before it has passed on a commit", async () => {
+test("a child is not in sync if its parent changes leader before it has forwarded a commit", async () => {
   const agent = await runParent(WITH_APP);
   await hangPass(agent, "prod");
   agent.commit({ "apps/a/a.yaml": configMapText("a", "2") });
   await agent.stackOf("prod")?.source.fetch();
   agent.repository("prod").findTip = async () => new Promise(() => undefined);
+  // A replica that becomes the leader resets its source in this way.
   agent.stackOf("prod")?.source.reset();
   await agent.clock.advance(10_000);
   expect(shownInSync(agent)).not.toContain("a");
 });
 
-test("a child that is in sync at a later commit than it has stored stays in sync on takeover", async () => {
+test("a child that is in sync at a later commit than its stored one stays in sync after a change of leader", async () => {
   const agent = await runParent(WITH_APP);
   await agent.restart({ "README.md": "text" });
   const child = agent.stackOf("a");
@@ -145,11 +153,12 @@ test("a child whose pass hangs too is not in sync while its parent delays a comm
   expect(shownInSync(agent)).toEqual(["team", "db"]);
 });
 
-test("a child is not in sync if Git fails before its parent has passed on a commit", async () => {
+test("a child is not in sync if Git fails before its parent has forwarded a commit", async () => {
   const agent = await runParent(WITH_APP);
   const endPass = await hangPass(agent, "prod");
   await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
   agent.repository("prod").onRequest = (line) => {
+    // "tip" is the request for the newest commit of the branch.
     if (line === "tip") throw new SourceError("unreachable", "down");
   };
   await agent.stackOf("prod")?.source.fetch();
@@ -164,7 +173,7 @@ test("a child is not in sync if Git fails before its parent has passed on a comm
   expect(shownInSync(agent)).toHaveLength(4);
 });
 
-test("a stack whose pass hangs is not in sync once a watch of its objects lists again", async () => {
+test("a stack whose pass hangs is not in sync once a watch of its objects has to relist", async () => {
   const agent = await runParent(WITH_APP);
   await hangPass(agent, "a");
   const watches = agent.stackOf("a")?.cache.watches.all;

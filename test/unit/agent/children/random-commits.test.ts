@@ -63,6 +63,8 @@ function randomChange(git: CommitModel, random: Random, step: number): CommitMod
   if (![...objects.values()].some((each) => each.stack === stack)) {
     objects.set(`${stack}-first`, { stack, value });
   }
+  // In order: add an object, move and change one, move one, change one, delete one, remove a child,
+  // rename folders, break a stack, repair it.
   return random.pick<() => CommitModel>([
     () => ({ ...git, objects: objects.set(`new-${step}`, { stack, value }) }),
     () => ({ ...git, objects: objects.set(name, { stack, value }) }),
@@ -140,10 +142,10 @@ test.each(SEEDS)("random commits, restarts and failovers lose no object: seed %i
     if (random.chance(0.1)) await pause(clock, random.int(200));
   }
   function commit(next: CommitModel): void {
-    const removed = Object.keys(filesOf(git)).map((path) => [path, null] as const);
+    const deletions = Object.keys(filesOf(git)).map((path) => [path, null] as const);
     git = next;
     history.push(git);
-    agent.commit({ ...Object.fromEntries(removed), ...filesOf(git) });
+    agent.commit({ ...Object.fromEntries(deletions), ...filesOf(git) });
   }
   cluster.onRequest = checkAndMaybeDelay;
   source.onRequest = checkAndMaybeDelay;
@@ -151,8 +153,9 @@ test.each(SEEDS)("random commits, restarts and failovers lose no object: seed %i
   for (let step = 1; step <= STEP_COUNT; step += 1) {
     // Committing an earlier tree gives its earlier commit id, which simulates a force-push.
     const earlier = random.chance(0.1) ? history.at(-2) : undefined;
-    const isReset = earlier !== undefined && earlier.objects.size === git.objects.size;
-    commit(isReset ? earlier : randomChange(randomChange(git, random, step), random, step));
+    const isForcePush = earlier !== undefined && earlier.objects.size === git.objects.size;
+    commit(isForcePush ? earlier : randomChange(randomChange(git, random, step), random, step));
+    // Clearing the Leases simulates a failover, and changing a setting restarts the stacks.
     if (random.chance(0.15)) agent.heldLeases.clear();
     if (random.chance(0.15)) {
       agent.declare({ prod: { ...agent.prod, gates: { progressDeadline: `${step + 10}m` } } });

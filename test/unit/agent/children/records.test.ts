@@ -6,6 +6,10 @@ import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+// The state ConfigMap of a stack is `agents/lockstep-<name>`.
+
 type Agent = Awaited<ReturnType<typeof runParent>>;
 
 function stateOf({ cluster }: Agent, name: string) {

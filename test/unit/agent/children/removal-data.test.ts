@@ -16,6 +16,11 @@ import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts
 import { type FakeManager, runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+// The state ConfigMap of a stack is `agents/lockstep-<name>`.
+// `child(name, spec, folder)` gives a child's Stack document and a ConfigMap named after the child.
+
 /** Renders each file as a chart's template, with a new password in place of `RANDOM`. */
 const CHART_RENDERER: Renderer = {
   markers: [],
@@ -23,6 +28,7 @@ const CHART_RENDERER: Renderer = {
     key: randomUUID(),
     async run() {
       const template = Buffer.from(await source.readBytes(entry.oid)).toString();
+      // Lockstep detects generated values by comparing two renders.
       const [text = "", secondText = ""] = [1, 2].map(() =>
         template.replace("RANDOM", btoa(randomUUID())),
       );

@@ -14,6 +14,11 @@ import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+// The state ConfigMap of a stack is `agents/lockstep-<name>`.
+// `child(name, spec, folder)` gives a child's Stack document and a ConfigMap named after the child.
+
 const DB_OBJECT_IDS = ["ConfigMap/shop/db", "ConfigMap/agents/lockstep-db"];
 const CLAIM_ID = "PersistentVolumeClaim/shop/data";
 const SERVICE_MONITOR_TEXT =
@@ -66,7 +71,8 @@ describe("after a failover", () => {
     await leader.editState("db", { confirmedPrune: leader.firstCommit });
     await leader.stop();
     await leader.push(WITHOUT_DB);
-    // The new leader falls back to the recorded revision, and gets the tip later than its parent.
+    // Git is down during the failover, so `db` falls back to its recorded revision. Slow requests
+    // for the tip then let `db` see the new commit later than its parent does.
     const source = leader.repository("prod");
     source.error = new SourceError("unreachable", "down");
     await failOver();
@@ -120,6 +126,7 @@ describe("the removal of a child", () => {
     ],
     ["has an object of an unknown kind", { ...child("db"), "db/x.yaml": SERVICE_MONITOR_TEXT }],
   ])("completes if the child %s", async (_, files) => {
+    // The child starts out either valid or not yet declared.
     for (const initialFiles of [child("db"), {}]) {
       const manager = runFakeManager();
       manager.cluster.unservedKinds.add("ServiceMonitor.monitoring.coreos.com");

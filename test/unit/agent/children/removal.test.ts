@@ -28,7 +28,7 @@ describe("a child that is no longer declared", () => {
   });
 
   test.each(["slow", "refused"])(
-    "is removed although a list after its prunes is %s",
+    "is removed although the list request that follows its prunes is %s",
     async (fault) => {
       const agent = await runParent({ ...FOLDER_CHILD_FILES, ...child("db") });
       let isFaulty = true;

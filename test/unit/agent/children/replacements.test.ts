@@ -3,6 +3,10 @@ import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+
+/** A child's folder with ConfigMaps of these names. `null` deletes the folder. */
 function folderFiles(name: string, objects: readonly string[] | null) {
   const text = objects?.map((each) => configMapText(each, "1")).join("---\n") ?? null;
   return { [`apps/${name}/a.yaml`]: text };

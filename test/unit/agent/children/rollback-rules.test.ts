@@ -13,6 +13,11 @@ import {
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+// The state ConfigMap of a stack is `agents/lockstep-<name>`.
+// `child(name, spec, folder)` gives a child's Stack document and a ConfigMap named after the child.
+
 type Agent = Awaited<ReturnType<typeof runParent>>;
 
 function stateOf(agent: Agent, stack: string) {
@@ -53,6 +58,7 @@ test("a rollback removes a new child, unless it has data or a child with data de
 test("a trailer in the commit that a rollback returns to confirms no prune", async () => {
   const agent = await runParent(child("web"));
   await agent.push({ "web/a.yaml": configMapText("web", "2") }, CONFIRM_PRUNE_COMMIT_MESSAGE);
+  // The rollback has to prune 11 objects, one more than the default prune limit.
   const names = Array.from({ length: 11 }, (_, index) => "abcdefghijk"[index] ?? "");
   await agent.push(
     Object.fromEntries(names.map((each) => [`web/x${each}.yaml`, configMapText(each, "1")])),

@@ -7,6 +7,9 @@ import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.
 import { argoHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
+// `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
+// Stack document there and for each folder in `apps`.
+
 const FILES = {
   "apps/a/a.yaml": configMapText("a", "1"),
   "clusters/prod/team.yaml": stackDocument("team", {

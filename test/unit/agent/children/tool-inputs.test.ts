@@ -17,10 +17,15 @@ import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { findLeaks, needlesOf } from "../../../support/cli/leaks.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
+// A HelmRelease `<name>` runs as the stack `shop-<name>-helm`, and its chart renders the ConfigMap
+// `<name>`. A Kustomization runs as `shop-<name>`. A digest that starts with `secret-` marks an
+// object that holds secret values.
+
 const [SECRET, ROTATED_SECRET] = ["k7Qw2mZx9pLr4vTn", "Hs8dYc3uJe6bNa1f"];
 /** The forms of both secrets that must not appear in any output. */
 const SECRET_FORMS = [...needlesOf("secret", SECRET), ...needlesOf("rotated", ROTATED_SECRET)];
 
+/** Runs a Flux parent on a cluster that has the `live` objects. `${TOKEN}` comes from a Secret. */
 async function runWithInputs(
   files: Record<string, string>,
   live: readonly JsonObject[] = [],

@@ -97,9 +97,9 @@ test("a child whose declaration moves into a sibling with a broken file is not d
 
 test("a parent that does not prune leaves its child's own pruning on, and never deletes the child's objects", async () => {
   const { "clusters/prod/web.yaml": web, ...files } = FILES;
-  const parent = yaml(kustomization("db", { prune: false }));
+  const parentDeclaration = yaml(kustomization("db", { prune: false }));
   const agent = await runParent(
-    { ...files, "clusters/prod/db.yaml": parent, "db/web.yaml": web },
+    { ...files, "clusters/prod/db.yaml": parentDeclaration, "db/web.yaml": web },
     SETTINGS,
   );
   await agent.push({ "web/b.yaml": null });
@@ -128,6 +128,7 @@ test("a suspended Kustomization applies no commit until it is resumed", async ()
   expect(agent.statusOf("web").suspendedInGit).toBeUndefined();
 });
 
+// Columns: the Kustomization's name, its path, the stacks that are shown as suspended.
 test.each([
   ["web", "./web", ["web", "deep"]],
   ["flux-system", "./clusters/prod", ["prod", "web", "deep"]],
@@ -180,7 +181,7 @@ test.each([
   [{}, false],
   [{ substitute: { vars: { TIER: "gold" } } }, true],
 ])(
-  "a stack whose own Kustomization sets variables runs its children only if its settings have them too (%j: %s)",
+  "a stack whose own Kustomization sets variables runs its children only if its settings define the same variables (settings %j, runs: %s)",
   async (settings, isRunning) => {
     const selfKustomization = kustomization("flux-system", {
       path: "./clusters/prod",

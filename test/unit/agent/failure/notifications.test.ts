@@ -11,13 +11,14 @@ const FAILING_CHANGE = { "apps/web/a.yaml": configMapText("a", "bad") };
 
 type Agent = Awaited<ReturnType<typeof runFailingParent>>;
 
+/** The notifications with a link. `repeats` lists earlier events that reported the same thing. */
 function notificationsWithUrl({ notifications }: Agent) {
   return notifications
     .filter(({ url }) => url !== undefined)
     .map(({ event, repeats }) => ({ event, repeats }));
 }
 
-test("without a rollback, one message links to the revert pull request", async () => {
+test("without a rollback, one notification links to the revert pull request", async () => {
   const agent = await runFailingParent(FILES, { onFailure: { pullRequest: true, after: "30s" } });
   await agent.pushAndWait(FAILING_CHANGE);
   await agent.restart();
@@ -36,6 +37,7 @@ test("the rollback notification waits for the pull request's link, even if the e
   ]);
 });
 
+// Clearing `rollback` in the state ConfigMap ends a rollback, as `lockstep resume` does.
 test("`resumed` is sent if a rollback is ended by hand after an unrelated commit, but not if a fix ends it", async () => {
   const agent = await runFailingParent(FILES);
   await agent.pushAndWait(FAILING_CHANGE);
@@ -51,6 +53,7 @@ test("`resumed` is sent if a rollback is ended by hand after an unrelated commit
   ]);
 });
 
+// Columns: the expected advice, the files of the first commit, the `onFailure` settings.
 test.each([
   ["push a fix, or run lockstep rollback web", FILES, {}],
   ["push a fix; onFailure may roll it back first", FILES, { rollback: true }],
@@ -166,6 +169,7 @@ test("a parent's rollback is not notified as recovered until its children have r
     [ownManifestPath]: configMapText("own", "bad"),
     "apps/web/a.yaml": configMapText("a", "2"),
   });
+  // Reject the child's earlier value, so that its rollback cannot finish.
   agent.rejected.add("1");
   function listRecovered() {
     return agent.notifications.filter(

@@ -76,6 +76,7 @@ test("after `lockstep resume`, the same content is not rolled back again, but th
   const agent = await runFailingParent(FILES);
   await agent.pushAndWait(FAILING_CHANGE);
   await agent.pushAndWait({ "apps/web/README.md": "unrelated" });
+  // End the rollback, as `lockstep resume` does.
   await agent.editState("web", { rollback: "" });
   await agent.clock.advance(120_000);
   expect(agent.statusOf("web")?.rollback).toBeUndefined();
@@ -101,6 +102,7 @@ test("a rollback that stalls does not start another rollback", async () => {
     "apps/web/a.yaml": configMapText("a", "3"),
     "apps/web/b.yaml": configMapText("b", "bad"),
   });
+  // Reject the earlier value too, so that the rollback stalls.
   agent.rejected.add("2");
   await agent.clock.advance(300_000);
   expect(agent.statusOf("web")?.rollback?.to).toBe(goodCommit);

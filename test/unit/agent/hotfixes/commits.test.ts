@@ -56,5 +56,6 @@ test("waiting for a dependency that is rolling out is not reported as blocked", 
     "later/b.yaml": configMapText("b", "2"),
   });
   expect(agent.valueOf("shop/b")).toBe("1");
+  // The only notification is that of the first commit.
   expect(agent.notifications.map(({ event }) => event)).toEqual(["rolled-out"]);
 });

@@ -12,7 +12,7 @@ const WEB_FILE = "apps/web/web.yaml";
 const SKIP_LABEL = "lockstep.dev/skip-reconciliation";
 const PULL_REQUEST_ONLY = { onFailure: { pullRequest: true } };
 
-/** The stack `later` depends on `web`. */
+/** Runs the parent `prod` with the children `web` and `later`, which depends on `web`. */
 async function runShop(settings = {}) {
   const dependentDocument = stackDocument("later", {
     source: { path: "later" },
@@ -55,10 +55,11 @@ async function runShop(settings = {}) {
 type Shop = Awaited<ReturnType<typeof runShop>>;
 
 describe("a failed rollout that is repaired by hand stays failed until Git has the repair", () => {
+  // Columns: title, the stack's settings, the action that keeps the repair from being reverted.
   test.each([
-    ["under a hot-fix", {}, async (shop: Shop) => shop.hotfix("web/web")],
+    ["during a hot-fix", {}, async (shop: Shop) => shop.hotfix("web/web")],
     [
-      "under the skip label",
+      "with the skip label",
       {},
       async (shop: Shop) =>
         shop.edit("web/web", { metadata: { labels: { [SKIP_LABEL]: "true" } } }),
@@ -127,12 +128,12 @@ test("a hot-fix edit from before a rollout does not keep that rollout from succe
 test.each([
   ["a rollback", (shop: Shop) => requestRollback(shop.cluster, "web", shop.clock.now())],
   ["a revert", (shop: Shop) => shop.commit({ [WEB_FILE]: workload("web", "1.0.0") })],
-])("%s succeeds although a hot-fix edit from the incident is still live", async (_, goBack) => {
+])("%s succeeds although a hot-fix edit from the incident is still live", async (_, undoCommit) => {
   const shop = await runShop();
   await shop.breakWeb();
   await shop.hotfix("web/a");
   await shop.edit("web/a", { data: { x: "fix" } });
-  goBack(shop);
+  undoCommit(shop);
   await shop.wait();
   expect(shop.recordsOf("web").map(({ outcome }) => outcome)).toEqual([
     "succeeded",

@@ -32,7 +32,7 @@ function gatedFiles(tag: string, gate: string): Record<string, string> {
 
 describe("with version gates", () => {
   test.each(["", "@lockstep"])(
-    "a target that a hot-fix returned to its old version holds its dependent (gate '%s')",
+    "a dependency that a hot-fix returned to its old version holds its dependent (gate '%s')",
     async (gate) => {
       const agent = await runParentWithStatefulSets(gatedFiles("1.0.0", gate), { onFailure: {} });
       await agent.deploy(gatedFiles("1.0.9", gate));
@@ -44,7 +44,7 @@ describe("with version gates", () => {
     },
   );
 
-  test("the end of a target's hot-fix does not downgrade it below a hot-fixed dependent", async () => {
+  test("the end of a dependency's hot-fix does not downgrade it below a hot-fixed dependent", async () => {
     const agent = await runParentWithStatefulSets(gatedFiles("1.0.0", "@lockstep"), {
       onFailure: {},
     });
@@ -80,6 +80,7 @@ describe("while the stack is rolled back", () => {
     expect(newestProposal(agent).body).not.toContain("conflict");
   });
 
+  // Columns: title, the stack that is rolled back, the hot-fix edit, the proposed manifest.
   test.each([
     ["the tip changes the same field", "web", { x: "fix" }, manifest("fix")],
     ["its parent is rolled back", "prod", { w: "fix" }, manifest("old", "fix")],

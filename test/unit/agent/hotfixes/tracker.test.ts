@@ -74,6 +74,7 @@ async function openShop(config: readonly string[] = []) {
   };
 }
 
+/** Like `openShop`, with a one-hour hot-fix that has set `x` of the ConfigMap `a` to `fix`. */
 async function openHotfixed(config: readonly string[] = []) {
   const shop = await openShop(config);
   shop.edit("kubectl-edit", withHotfixAnnotation("1h INC-43", { x: "fix" }));
@@ -217,6 +218,7 @@ describe("the hot-fix annotation", () => {
     expect(shop.fake().warnings).toContainEqual(expect.stringContaining("starts no hot-fix"));
   });
 
+  // Without a condition `type`, the hot-fix starts. The fake clock starts early on 1970-01-01.
   test.each([
     { text: "7d", config: [], type: undefined },
     { text: "1970-01-02T00:00:00Z INC-43", config: [], type: undefined },
@@ -224,7 +226,7 @@ describe("the hot-fix annotation", () => {
     { text: "1970-01-01T00:00:01Z", config: [], type: "NotUnderstood" },
     { text: "true", config: [], type: "NotUnderstood" },
     { text: "1h", config: ["allowSkip: false"], type: "SkipIgnored" },
-  ])("$text with $config gives the condition $type", async ({ text, config, type }) => {
+  ])("with the value $text and the config $config gives the condition $type", async ({ text, config, type }) => {
     const shop = await openShop(config);
     shop.edit("kubectl-edit", withHotfixAnnotation(text, { x: "fix" }));
     await shop.wait();

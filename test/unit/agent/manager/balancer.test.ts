@@ -62,7 +62,7 @@ function openGroup(stackCount: number) {
     return replica;
   }
 
-  /** Runs the replicas for that long, and returns the number of Leases that each holds. */
+  /** Runs the replicas for `seconds`, and returns the number of Leases that each holds. */
   async function run(seconds: number): Promise<number[]> {
     for (let elapsedSeconds = 0; elapsedSeconds < seconds; elapsedSeconds += 2) {
       for (const replica of replicas) await replica.tick();
@@ -85,6 +85,7 @@ test.each([
     expect(await run(2)).toEqual([stackCount]);
     const replicas = [first, addReplica("b"), addReplica("c")];
     expect(await run(60)).toEqual(shares);
+    // The only events are hand-overs, one for each stack that the first replica gives up.
     expect(replicas.flatMap(({ events }) => events)).toHaveLength(stackCount - shares[0]);
   },
 );

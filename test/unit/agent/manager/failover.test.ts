@@ -62,6 +62,8 @@ test.each([100, 1_500, 2_900, 3_900])(
 test("a Lease of an older Lockstep version is taken over only after its full duration", async () => {
   const { server, start, timeUntil } = openElection();
   (await start("leader")).kill();
+  // An older version takes the Lease without updating its `renew-deadline` annotation, which would
+  // otherwise let a standby take over early.
   server.lease.spec.holderIdentity = "older";
   const { elector } = await start("standby");
   expect(await timeUntil(() => elector.isLeader)).toBe(15_000);

@@ -17,7 +17,7 @@ function appFiles(count: number): Record<string, string> {
   );
 }
 
-/** The timers that an idle agent with this many children sets in two minutes. */
+/** The number of timers that an idle agent with this many children sets in two minutes. */
 async function countTimers(count: number): Promise<number> {
   const external = { allow: ["status.example"] };
   const { clock, heldLeases, schedules } = await runParent(appFiles(count), { external });
@@ -111,8 +111,8 @@ test("a configured stack that becomes a child waits while another replica holds 
 
 test("the children of a one-off command release their shared Lease when the last of them has finished", async () => {
   const { clock, heldLeases, lease } = runFakeManager();
-  const open = shareLeases(lease, clock);
-  const [first, second] = [open(), open()];
+  const openLease = shareLeases(lease, clock);
+  const [first, second] = [openLease(), openLease()];
   const [name] = CHILD_LEASE_NAMES;
   expect(await Promise.all([first.hold(name), second.hold(name)])).toMatchObject([
     { kind: "held", isAcquired: true },

@@ -18,8 +18,8 @@ function valueOf({ cluster }: FakeStack, id = CONFIG_MAP_A): unknown {
 
 /** The manifests of two ConfigMaps with this value. `b` depends on `a`. */
 function twoConfigMaps(value: string): Record<string, string> {
-  const after = "{ lockstep.dev/after: ConfigMap/shop/a@exists }";
-  return { "a.yaml": configMapText("a", value), "b.yaml": configMapText("b", value, after) };
+  const annotations = "{ lockstep.dev/after: ConfigMap/shop/a@exists }";
+  return { "a.yaml": configMapText("a", value), "b.yaml": configMapText("b", value, annotations) };
 }
 
 describe("runStack", () => {
@@ -166,10 +166,10 @@ describe("runStack", () => {
     await fake.clock.advance(1_000);
     const passesInFirstSecond = running.passCount();
     await fake.clock.advance(600_000);
-    const perMinute = (running.passCount() - passesInFirstSecond) / 10;
+    const passesPerMinute = (running.passCount() - passesInFirstSecond) / 10;
     expect(passesInFirstSecond).toBeGreaterThan(5);
-    expect(perMinute).toBeGreaterThan(5);
-    expect(perMinute).toBeLessThan(8);
+    expect(passesPerMinute).toBeGreaterThan(5);
+    expect(passesPerMinute).toBeLessThan(8);
   });
 
   test("a rejected write is retried after its backoff, without waiting for the schedule", async () => {

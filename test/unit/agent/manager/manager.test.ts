@@ -6,6 +6,7 @@ import { type FakeManager, runFakeManager } from "../../../support/agent/fake-ma
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
+/** The manifests of ConfigMaps whose names are separated by spaces. */
 function files(names: string, value = "1"): Record<string, string> {
   return Object.fromEntries(
     names.split(" ").map((name) => [`${name}.yaml`, configMapText(name, value)]),
@@ -100,6 +101,7 @@ describe("a change of the configured stacks", () => {
     expect(fake.manager.webhooks.trigger(["https://git.example/team/b"])).toBe(1);
   });
 
+  // Columns: title, the successive configurations, the expected events.
   test.each([
     ["changed", [{ a: CHANGED_SETTINGS }], ["stopped a", "start a"]],
     [
@@ -316,6 +318,7 @@ describe("a stack that keeps running", () => {
     expect(problems).toEqual([[], [expect.stringContaining("the name is reserved")], []]);
   });
 
+  // Columns: title, the new configuration of the other stacks, the stack that is slow to start.
   test.each([
     ["restarts", { b: CHANGED_SETTINGS }, "b"],
     ["gains a dependency", { b: { dependsOn: ["c"] }, c: {} }, "c"],
@@ -333,7 +336,7 @@ describe("a stack that keeps running", () => {
     expect(ownerOf(fake, "a2")).toBe("a");
   });
 
-  test("promotes only while the stacks that now share its branch are healthy", async () => {
+  test("promotes only while all stacks that share its branch are healthy, including a newly added one", async () => {
     const fake = runWithRepositories({ a: "a" });
     const pushed: string[] = [];
     fake.hooks.promotion = {

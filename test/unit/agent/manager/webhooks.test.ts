@@ -77,7 +77,7 @@ describe("a webhook", () => {
     resolvers[1]?.();
   });
 
-  test("reads the forge at once, and then at most every ten seconds", async () => {
+  test("causes a read of the forge at once, and then at most every ten seconds", async () => {
     const { router, clock, forge } = await openRouted(PULL_REQUEST_CONFIG);
     const readTimesMs: number[] = [];
     const startMs = clock.now();

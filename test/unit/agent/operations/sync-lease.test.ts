@@ -4,7 +4,11 @@ import type { LeaseState } from "../../../../src/ports/lease-port.ts";
 import { fakeLease } from "../../../support/agent/fake-lease.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 
-/** Syncs a commit that takes 30 s to read. Another agent holds the Lease during the renewal at `takenAtMs`. */
+/**
+ * Syncs a commit that takes 30 s to read. Another agent holds the Lease during the renewal at
+ * `takenAtMs`.
+ * @returns the error message, whether the ConfigMap exists, and whether the Lease was released.
+ */
 async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unknown> {
   const { reconciler, source, cluster, clock } = openFakeStack();
   cluster.namespaces.add("shop");
@@ -37,7 +41,6 @@ async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unkno
   return [await errorMessagePromise, kind, lease.released ? "released" : "not released"];
 }
 
-// The result is the error, whether the ConfigMap exists, and whether the Lease was released.
 test.each([true, false])(
   "a slow one-shot sync renews its Lease and writes (one pass: %s)",
   async (isOnePass) => {

@@ -29,6 +29,7 @@ async function mergeVersions(mergeBase: string, tip: string, head: string): Prom
       );
 }
 
+// `tip` is the base branch and `head` the pull request. "unsupported" is the code of a conflict.
 test.each([
   ["a", "b", "a", "b"],
   ["a", "a", "b", "b"],

@@ -219,6 +219,7 @@ test("an OIDC auth provider supplies its unexpired token", async () => {
   });
 }, 30_000);
 
+/** Writes a kubeconfig whose exec plugin runs this shell script, and opens a cache for it. */
 async function setUpExecPlugin(script: string, timeoutMs = 10_000) {
   const folder = await temporaryFolder();
   await writeFile(join(folder, "plugin"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });

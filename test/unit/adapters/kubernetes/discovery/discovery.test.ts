@@ -51,7 +51,7 @@ test.each([403, 429, 500, 503])(
   },
 );
 
-test("a group that is removed between two requests has no kinds", async () => {
+test("a group that is listed but then returns 404 has no kinds", async () => {
   const api = await startScriptedApi((request, response) => {
     const body = SERVER_WITHOUT_AGGREGATION[request.url ?? ""];
     sendJson(response, body === undefined ? { status: 404, body: {} } : { body });
@@ -89,10 +89,10 @@ test("a stale group without resources is reported as unavailable", async () => {
 
 test("a kind that does not support list and patch cannot be managed", async () => {
   const verbs = { tokens: ["create"], metrics: ["get", "list"], maps: ["list", "patch"] };
-  const resources = Object.entries(verbs).map(([name, each]) => ({
+  const resources = Object.entries(verbs).map(([name, supportedVerbs]) => ({
     resource: name,
     responseKind: { kind: name },
-    verbs: each,
+    verbs: supportedVerbs,
   }));
   const items = [{ versions: [{ version: "v1", resources }] }];
   const api = await startScriptedApi((request, response) => {
@@ -135,7 +135,7 @@ test("fifty missing kinds cause one reload, and repeating the lookups within a s
   expect(api.requests.length).toBeGreaterThan(4);
 });
 
-test("without aggregated discovery, a kind is not served only if its APIService is unavailable", async () => {
+test("without aggregated discovery, a lookup in a failing group throws, unless its APIService is marked unavailable", async () => {
   let status = "True";
   const api = await startScriptedApi(({ url = "" }, response) => {
     const conditions = [{ type: "Available", status }];

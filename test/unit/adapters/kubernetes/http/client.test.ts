@@ -53,6 +53,8 @@ describe("ApiClient", () => {
           statusOf(api.client).catch((error) => error.message.includes("ECONNREFUSED")),
         ),
       );
+      // A restarted server may deny requests until it has loaded its RBAC roles, so a 403 counts
+      // as an outage for 5 seconds from its first response.
       for (const nowMs of [60_000, 64_999]) {
         now.mockReturnValue(nowMs);
         await expect(statusOf(tenantClient)).rejects.toMatchObject({ code: "unreachable" });
@@ -147,11 +149,12 @@ describe("ApiClient", () => {
     const api = await startScriptedApi((request, response) => {
       if (request.method === "GET") sendJson(response, { body: {} });
     });
+    // The test client's concurrency limit is 4, and this server never answers a write.
     for (let slot = 0; slot < 4; slot += 1) api.client.send(WRITE).catch(() => undefined);
     expect((await api.client.send(GET)).status).toBe(200);
   });
 
-  test("connects eight watches at a time, and an open watch takes no slot", async () => {
+  test("connects eight watches at a time, and an open watch does not count towards that limit", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout"] });
     onTestFinished(() => void vi.useRealTimers());
     const pendingResponses: ServerResponse[] = [];

@@ -6,6 +6,7 @@ function refOf(kind: string, namespace: string, name: string) {
 }
 
 test("a namespace that does not exist is listed once, and only the listed objects are read", async () => {
+  // The namespace `old` exists and `new` does not, although `left-over` survives in it.
   const existingNames = new Set(["old", "a", "left-over"]);
   const requests: string[] = [];
   const refs = [

@@ -22,7 +22,10 @@ function makeKinds(length: number) {
   }));
 }
 
-/** Searches a server on which listing the kinds `K0`, `K1`, … returns these responses. */
+/**
+ * Searches a server on which listing the kinds `K0`, `K1`, … returns these responses. Its API group
+ * `sea.example` is down.
+ */
 async function searchKinds(responses: readonly JsonResponse[]): Promise<KindSearchResult> {
   const api = await startScriptedApi((request, response) => {
     const index = Number(/k(\d+)\?/.exec(request.url ?? "")?.[1]);
@@ -75,6 +78,7 @@ test("ten concurrent searches list an empty kind only twice in total, and each g
   const api = await startScriptedApi((request, response) => {
     const url = decodeURIComponent(request.url ?? "");
     paths.push(url);
+    // `K0` is empty, `K1` has an object with the label `a=7`, and `K2` is forbidden.
     if (url.includes("k2?")) sendJson(response, { status: 403, body: {} });
     else sendJson(response, /k1\?labelSelector=a(=7)?&/.test(url) ? NON_EMPTY_LIST : EMPTY_LIST);
   });
@@ -85,14 +89,15 @@ test("ten concurrent searches list an empty kind only twice in total, and each g
   };
   const search = new KindSearch();
   const results = await Promise.all(
-    Array.from({ length: 10 }, async (_, stack) => search.find(`a=${stack}`, options)),
+    Array.from({ length: 10 }, async (_, labelValue) => search.find(`a=${labelValue}`, options)),
   );
   expect(results).toEqual(
-    Array.from({ length: 10 }, (_, stack) => ({
-      kinds: stack === 7 ? ["K1"] : [],
+    Array.from({ length: 10 }, (_, labelValue) => ({
+      kinds: labelValue === 7 ? ["K1"] : [],
       forbiddenKinds: ["K2"],
       unavailableKinds: [],
     })),
   );
+  // One list is for the first search. The other nine share a search for `a` with any value.
   expect(paths.filter((path) => path.includes("k0?"))).toHaveLength(2);
 });

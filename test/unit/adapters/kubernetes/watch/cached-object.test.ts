@@ -5,7 +5,7 @@ import {
   trimPod,
 } from "../../../../../src/adapters/kubernetes/watch/cached-object.ts";
 
-test("a pod keeps what the rollout rules read, and nothing else", () => {
+test("a cached pod keeps only the fields that are needed to assess a rollout", () => {
   const metadata = {
     name: "web-1",
     namespace: "shop",

@@ -22,7 +22,8 @@ const RESOURCES = new Map(
 
 /**
  * The agent's permissions, each as `verb namespace/resource/name`. An empty part means all, and a
- * trailing `?` marks an optional permission.
+ * trailing `?` marks an optional permission. `targets` are objects that the stack depends on, and
+ * `tenantEdges` are the `[dependent, target]` pairs of another stack, `bank`.
  */
 function grantedPermissions({ settings = {}, inGit = [], targets = [], orphans = [], ...extra }) {
   const stacks = [{ name: "shop", namespace: "shop", source: { url: "." }, ...settings }];

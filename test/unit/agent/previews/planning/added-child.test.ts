@@ -3,6 +3,9 @@ import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { FILES, runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
 
+// In `FILES`, `prod` has the children `a`, `b` and `team`, and `team` has the child `deep`.
+// `reconfigure` restarts the preview publisher, and `rendered` lists the stacks that it rendered.
+
 const NEW_PATH_SPEC = { source: { path: "spare" } };
 const ADDED_CHILD = { "team/new.yaml": stackDocument("new", NEW_PATH_SPEC) };
 const FILES_WITH_NEW_PATH = { ...FILES, "spare/a.yaml": configMapText("spare", "first") };
@@ -29,6 +32,7 @@ test.each([
   },
 );
 
+// Columns: title, the initial files, the changes on the base branch, the resulting commit status.
 test.each([
   ["adds the missing folder", FILES, { "spare/a.yaml": configMapText("spare", "1") }, "success"],
   [

@@ -100,7 +100,7 @@ test("a parent whose file cannot be read removes no child", async () => {
   expect(await agent.preview({ "team/deep.yaml": "apiVersion: [" })).not.toContain("removed");
 });
 
-test("the values of a ConfigMap of variables that only the pull request names are not shown", async () => {
+test("variables from a ConfigMap are not shown if only the pull request refers to that ConfigMap", async () => {
   const agent = await runPreviewedParent();
   const metadata = { name: "foreign", namespace: "shop" };
   agent.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { A: "private" } });
