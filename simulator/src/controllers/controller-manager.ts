@@ -45,7 +45,7 @@ export interface ControllerOptions {
 
 /**
  * Starts the simulated controller manager, scheduler, kubelet and Elastic operator. They first reconcile
- * every stored object, so work that a restart interrupted continues.
+ * every stored object, which resumes any work interrupted by a restart.
  */
 export function startControllers(options: ControllerOptions): { stop(): void } {
   const { context, timers, onInternalError } = options;

@@ -7,7 +7,7 @@ import type { StackStatus } from "../../../src/core/report/documents/status-docu
 import type { GraphDocument } from "../../../src/core/rollout/graph/document.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 
-/** The real Lockstep agent, as the demo runs it. The first act (numbered part) of the demo starts it. */
+/** The real Lockstep agent, as the demo runs it. It syncs nothing until `start` is called. */
 export interface DemoAgent {
   readonly clock: ClockPort;
   start(): void;
@@ -45,8 +45,8 @@ export async function openDemoAgent(
     onStopped: () => undefined,
   });
   const managerRun = manager.run();
-  // Handle the promise now. If the agent failed between two acts, while nothing waits for it, the
-  // rejection would otherwise be unhandled.
+  // Attach a handler at once. Otherwise a failure before the first `waitForFailure` call would be
+  // an unhandled rejection.
   const managerSettled = Promise.allSettled([managerRun]);
   return {
     clock: ports.clock,

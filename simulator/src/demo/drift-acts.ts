@@ -31,7 +31,7 @@ const EDIT_PATCH: JsonObject = {
   },
 };
 
-/** Act 4: a manual edit of a live object is reverted. */
+/** Act 4 of the demo: a manual edit of a live object is reverted. */
 export async function runManualEdit(demo: DemoContext): Promise<undefined> {
   const { narrator, feed } = demo;
   await narrator.printParagraphs(EDIT_INTRO);
@@ -71,8 +71,8 @@ const FIGHT_SUMMARY = [
 ];
 
 /**
- * Act 5: another controller keeps writing the same field, until Lockstep detects a fight and backs
- * off.
+ * Act 5 of the demo: another controller keeps writing the same field, until Lockstep detects a
+ * fight and backs off.
  */
 export async function runFight(demo: DemoContext): Promise<undefined> {
   const { narrator, feed, pause } = demo;
@@ -110,7 +110,7 @@ const POLL_MS = 5;
 /**
  * Patches the Deployment `web` as another field manager, and waits until its spec is reverted.
  *
- * @returns the milliseconds from the response to the revert.
+ * @returns the milliseconds from the patch's response to the revert.
  */
 async function patchAndWaitForRevert(
   demo: DemoContext,
@@ -170,7 +170,7 @@ async function waitForReport(demo: DemoContext, manager: string): Promise<DriftR
   }
 }
 
-/** The report up to its Mermaid diagram, which a terminal cannot draw. */
+/** The report up to its "Order" section, whose Mermaid diagram a terminal cannot draw. */
 export function excerptReport(markdown: string): string {
   const [text = ""] = markdown.split("\n## Order\n");
   return text.trimEnd();

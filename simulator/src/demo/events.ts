@@ -31,9 +31,9 @@ interface StatusChange {
 }
 
 /**
- * Describes the changes between two stack statuses as lines of the demo's log. Finished rollouts come
- * before the applies that they allow. Objects of one tier that changed together share a line, and a held
- * object is reported only when it starts to wait.
+ * Describes the changes between two stack statuses as lines of the demo's log. A finished rollout
+ * is listed before the applies that it unblocks. Objects of one tier that changed together share a
+ * line, and a held object is reported only when it starts to wait.
  */
 export function findEvents(
   previous: StackStatus | undefined,

@@ -47,6 +47,7 @@ export function openNarrator({ print, palette, columns, now, pause }: NarratorOp
 
   function quotedLines(text: string): readonly Line[] {
     const quotePrefix = "    │ ";
+    // Leave room for the two spaces that indent continuation lines.
     const [first = "", ...otherLines] = wrapText(text, columns - quotePrefix.length - 2);
     return [[quotePrefix, first], ...otherLines.map((line): Line => [quotePrefix, "  ", line])];
   }

@@ -13,7 +13,7 @@ import { changedLines, raiseVersions } from "./rollout-acts.ts";
 const COMMIT_MESSAGE = "Upgrade the shop again";
 
 /**
- * Act 3: an upgrade stalls, is rolled back, and is then reverted in Git.
+ * Act 3 of the demo: an upgrade stalls, is rolled back, and is then reverted in Git.
  * @returns Why the act could not finish, or `undefined` if it did.
  */
 export async function runFailedRollout(demo: DemoContext): Promise<string | undefined> {

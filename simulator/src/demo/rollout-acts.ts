@@ -31,7 +31,7 @@ const INSTALL_SUMMARY = [
   "The two applications rolled out independently, each in the order of its own dependencies.",
 ];
 
-/** Act 1: the agent installs the example on an empty cluster. */
+/** Act 1 of the demo: the agent installs the example on an empty cluster. */
 export async function runInstall(demo: DemoContext): Promise<undefined> {
   const { agent, narrator } = demo;
   await narrator.printParagraphs(INSTALL_INTRO);
@@ -51,7 +51,10 @@ const UPGRADE_INTRO = [
   "Watch the order. Each object waits for the version that the pods of its dependency actually run, not just the version in its spec.",
 ];
 
-/** Act 2: everything gets a new version in one commit. */
+/**
+ * Act 2 of the demo: everything gets a new version in one commit.
+ * @returns Why the act failed, or `undefined` if it succeeded.
+ */
 export async function runUpgrade(demo: DemoContext): Promise<string | undefined> {
   const { environment, narrator, repository, feed } = demo;
   await narrator.printParagraphs(UPGRADE_INTRO);
@@ -87,8 +90,8 @@ export async function runUpgrade(demo: DemoContext): Promise<string | undefined>
 }
 
 /**
- * One line for each line that a commit changed, such as `shop/db.yaml  image:
- * registry.example/shop-db:1.4.0 → 1.5.0`.
+ * Formats each line that a commit changed, for example:
+ * `shop/db.yaml  image: registry.example/shop-db:1.4.0 → 1.5.0`
  */
 export function changedLines(files: readonly CommittedFileEdit[]): readonly Line[] {
   const width = Math.max(0, ...files.map(({ path }) => path.length));
@@ -108,7 +111,7 @@ export function changedLines(files: readonly CommittedFileEdit[]): readonly Line
   });
 }
 
-/** The changed end of a line, from the last separator before the first difference. */
+/** The end of `newLine`, starting after the last colon or space before the first difference. */
 function changedSuffix(oldLine: string, newLine: string): string {
   let commonLength = 0;
   while (commonLength < newLine.length && newLine[commonLength] === oldLine[commonLength]) {
@@ -120,8 +123,9 @@ function changedSuffix(oldLine: string, newLine: string): string {
 }
 
 /**
- * The ids of the objects that have a `lockstep` gate and run a higher version than the lowest that the
- * gate's target runs. The gate exists to prevent this, so the demo fails if there are any.
+ * The ids of the objects that run a higher version than some pod of a dependency, despite a
+ * `lockstep` gate on that dependency. The gate exists to prevent this, so any result fails the
+ * demo.
  */
 export function findVersionSkew(
   { objects }: StackStatus,

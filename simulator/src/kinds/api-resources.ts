@@ -42,10 +42,10 @@ const SUBRESOURCES: readonly Subresource["name"][] = [
 export function readApiResources(): readonly ApiResource[] {
   const table: unknown = JSON.parse(readFileSync(RESOURCES_URL, "utf8"));
   const groupVersionEntries = Array.isArray(table) ? table.filter(isJsonObject) : [];
-  return groupVersionEntries.flatMap((each) =>
-    listAt(each, "resources")
+  return groupVersionEntries.flatMap((entry) =>
+    listAt(entry, "resources")
       .filter(isJsonObject)
-      .map((row) => parseResource(row, each)),
+      .map((row) => parseResource(row, entry)),
   );
 }
 

@@ -185,8 +185,8 @@ function prepareNamespace(object: JsonObject): JsonObject {
 }
 
 /**
- * Restores a namespace's spec, because `spec.finalizers` can be changed only through the `finalize`
- * subresource.
+ * Keeps a namespace's live spec in an update, because `spec.finalizers` can be changed only through
+ * the `finalize` subresource.
  */
 function keepSpec(next: JsonObject, live: JsonObject): JsonObject {
   return { ...next, spec: live["spec"] ?? {} };

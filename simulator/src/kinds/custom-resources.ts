@@ -91,6 +91,7 @@ function deprecationOf(crd: JsonObject, version: JsonObject): { readonly depreca
     .filter(isJsonObject)
     .filter((each) => each["served"] === true && each["deprecated"] !== true)
     .map((each) => textAt(each, "name") ?? "")
+    // `compareVersions` sorts newer versions first.
     .filter((each) => compareVersions(each, name) < 0)
     .toSorted(compareVersions);
   const advice = newest === undefined ? "" : `; use ${group}/${newest} ${kind}`;
@@ -142,8 +143,8 @@ interface CustomKind {
 
 /**
  * How custom resources are defaulted, prepared and validated, according to their CRD's schema.
- * @param timeMsMax The time limit for defaulting, and separately for validation. The limit that all
- * steps of a request share also applies.
+ * @param timeMsMax The time limit for defaulting, and separately for validation. The time limit of
+ * the whole request also applies.
  */
 export function customStrategy(kind: CustomKind, timeMsMax?: number): Strategy {
   return createStrategy({

@@ -20,7 +20,7 @@ export function watchServedResources(store: ObjectStore): ServedResources {
   const builtIn = builtInResources();
   const resourcesByCrd = new Map<string, readonly Resource[]>();
   let servedResources = builtIn;
-  let index = indexOf(servedResources);
+  let index = buildIndex(servedResources);
 
   function addCrd(crd: JsonObject): void {
     resourcesByCrd.set(textAt(crd, "metadata", "name") ?? "", customResources(crd));
@@ -28,7 +28,7 @@ export function watchServedResources(store: ObjectStore): ServedResources {
 
   function refresh(): void {
     servedResources = [...builtIn, ...sortForDiscovery([...resourcesByCrd.values()].flat())];
-    index = indexOf(servedResources);
+    index = buildIndex(servedResources);
   }
 
   store.list(CRDS).items.forEach(addCrd);
@@ -46,7 +46,7 @@ export function watchServedResources(store: ObjectStore): ServedResources {
   };
 }
 
-function indexOf(resources: readonly Resource[]): ReadonlyMap<string, Resource> {
+function buildIndex(resources: readonly Resource[]): ReadonlyMap<string, Resource> {
   return new Map(
     resources.flatMap((each) => [
       [`plural ${each.group}/${each.version}/${each.plural}`, each],

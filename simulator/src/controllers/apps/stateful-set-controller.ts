@@ -121,6 +121,7 @@ function reportError(
   const statefulSet = view.get(location);
   if (statefulSet === undefined) return [];
   const history = syncRevisionHistory(statefulSet, view, REVISION_METADATA);
+  // The new ControllerRevision's name is taken. A higher collision count gives it another name.
   if (error.reason === "AlreadyExists" && history.updateRevision === undefined) {
     const collisionCount = (numberAt(statefulSet, "status", "collisionCount") ?? 0) + 1;
     return writeStatus(statefulSet, {
@@ -268,6 +269,7 @@ function scaleDown(state: StatefulSetState): PhaseResult {
     .filter(([ordinal]) => ordinal < startOrdinal || ordinal >= startOrdinal + replicas)
     .toSorted(([a], [b]) => b - a)
     .map(([, pod]) => pod);
+  // With `OrderedReady`, an unhealthy pod is deleted only if no lower excess pod is unhealthy too.
   const lowestUnhealthyPod = excessPods.findLast((pod) => !isRunningAndAvailable(state, pod));
   const writes: Write[] = [];
   for (const pod of excessPods) {
@@ -373,7 +375,10 @@ function newStatefulPod(state: StatefulSetState, ordinal: number): JsonObject {
   return { ...pod, spec: statefulPodSpec(statefulSet, objectAt(pod, "spec") ?? {}, ordinal) };
 }
 
-/** Sets the pod's hostname, and mounts its claims in place of volumes with the same name. */
+/**
+ * Sets the pod's hostname and subdomain, and adds a volume for each claim template. Such a volume
+ * replaces one of the same name in the pod template.
+ */
 function statefulPodSpec(statefulSet: JsonObject, spec: JsonObject, ordinal: number): JsonObject {
   const { name } = idOf(statefulSet);
   const claimVolumes = listAt(statefulSet, "spec", "volumeClaimTemplates").map((each) => {

@@ -145,6 +145,7 @@ function newJob(cronJob: JsonObject, scheduledMs: number): JsonObject {
   };
 }
 
+/** `scheduledMs` is the scheduled time of the Job that this reconcile creates, if any. */
 function statusOf(
   cronJob: JsonObject,
   jobs: readonly JsonObject[],

@@ -214,7 +214,7 @@ function desiredActivePods(state: JobState): number {
   return Math.max(0, Math.min(parallelism, completions - successes));
 }
 
-/** Returns a test for a succeeded pod that the Job's status neither counts nor lists as uncounted yet. */
+/** Returns a predicate that matches succeeded pods not yet recorded in the Job's status. */
 function isUnrecordedSuccess({ uncounted }: JobState): (pod: JsonObject) => boolean {
   return (pod) =>
     hasTrackingFinalizer(pod) &&

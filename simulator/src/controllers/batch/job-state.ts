@@ -104,6 +104,7 @@ export interface JobCounts {
    * removed once that status is written.
    */
   readonly recordedPods: readonly JsonObject[];
+  /** The number of uids in `status.uncountedTerminatedPods`. */
   readonly uncountedCount: number;
 }
 

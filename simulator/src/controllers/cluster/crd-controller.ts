@@ -24,8 +24,8 @@ import { remove, type Write, writeStatus } from "../runtime/writes.ts";
 const BURST_MAX = 200;
 
 /**
- * Accepts the names of CRDs and establishes them. Before a CRD is removed, it deletes its custom
- * resources.
+ * Accepts the names of CRDs and establishes them. Deletes the custom resources of a terminating
+ * CRD before the CRD is removed.
  * @see
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/
  */

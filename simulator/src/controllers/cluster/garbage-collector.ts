@@ -132,7 +132,7 @@ function collectDependent(object: JsonObject, view: ClusterView): readonly Write
  * `blockOwnerDeletion` in the object's owner references. Like the real collector, it does not detect an
  * object that owns itself.
  * @see
-https://github.com/kubernetes/kubernetes/blob/v1.34.0/pkg/controller/garbagecollector/garbagecollector.go
+ * https://github.com/kubernetes/kubernetes/blob/v1.34.0/pkg/controller/garbagecollector/garbagecollector.go
  */
 function unblockOwners(object: JsonObject, view: ClusterView): readonly Write[] {
   if (!view.ownedBy(uidOf(object)).some(waitsForDependents)) return [];
@@ -228,8 +228,8 @@ function removeFinalizer(object: JsonObject, finalizer: string): Write {
 }
 
 /**
- * Patches metadata, with the uid and resourceVersion as preconditions, because a merge patch
- * replaces whole lists.
+ * Patches metadata, with the uid and resourceVersion as preconditions. A merge patch replaces whole
+ * lists, so without them it could overwrite a concurrent change.
  */
 function patchMetadata(object: JsonObject, metadata: JsonObject): Write {
   const preconditions = { uid: uidOf(object), resourceVersion: resourceVersionOf(object) };

@@ -19,7 +19,8 @@ import { create, remove, type Write, writeStatus } from "../runtime/writes.ts";
 
 const ROOT_CA_CONFIG_MAP = "kube-root-ca.crt";
 /**
- * The most objects deleted in one reconcile. Their deletion triggers another reconcile, which continues.
+ * The most objects deleted in one reconcile. Those deletions trigger another reconcile for the
+ * rest.
  */
 const BURST_MAX = 200;
 

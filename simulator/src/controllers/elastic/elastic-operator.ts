@@ -63,8 +63,9 @@ export function elasticOperator(): readonly Controller[] {
 }
 
 /**
- * An Elastic resource is reconciled when it, an object that it owns, one of its pods, or an
- * Elasticsearch in its namespace changes.
+ * Requeues an Elastic resource after a change to itself, to an object that it owns or to one of its
+ * pods. A changed Elasticsearch also requeues the other products in its namespace, which may be
+ * waiting for it.
  */
 function affectedObjects(
   change: Change,
@@ -146,12 +147,12 @@ function createMissingServices(
 /** Deletes the StatefulSets of removed node sets. */
 function deleteRemovedNodeSets(
   object: JsonObject,
-  names: ReadonlySet<string>,
+  desiredNames: ReadonlySet<string>,
   view: ClusterView,
 ): readonly Write[] {
   return view
     .ownedBy(uidOf(object))
-    .filter((each) => idOf(each).kind === "StatefulSet" && !names.has(idOf(each).name))
+    .filter((each) => idOf(each).kind === "StatefulSet" && !desiredNames.has(idOf(each).name))
     .filter((each) => !isTerminating(each))
     .map((each) => remove(each));
 }

@@ -221,6 +221,7 @@ function environmentSources(container: Json): readonly ConfigSource[] {
   ];
 }
 
+/** The source that a reference requires. Empty if the reference is absent or optional. */
 function sourceOf(
   kind: ConfigSource["kind"],
   reference: Json | undefined,

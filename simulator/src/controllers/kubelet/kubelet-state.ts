@@ -18,7 +18,7 @@ export interface PodSync {
 /** The kubelet's in-memory state for one pod. It is rebuilt after a restart. */
 interface PodSyncState {
   readonly uid: string;
-  /** The time of the next attempt to start its containers. */
+  /** When to next try to start the pod's containers, in epoch milliseconds. */
   nextAttemptMs: number;
   /** The number of consecutive failed attempts. */
   failures: number;

@@ -99,6 +99,7 @@ function startInitContainers(sync: PodSync, initSpecs: readonly Container[]): Re
   return { ...reconcileResult, requeueAfterMs: timings.podStartMs / 2 };
 }
 
+/** An init container that starts completes at once, unless it is a sidecar. */
 function startInitContainer(container: Container, sync: PodSync): StartResult {
   if (container.lastStatus !== undefined && isInitialized(container.lastStatus)) {
     return unchangedResult(container);
@@ -121,9 +122,9 @@ function recordAttempt(
   const { pod, view, syncState, timings, pulledImages, hostIp } = sync;
   const podIp = textAt(pod, "status", "podIP") ?? choosePodIp(pod, view, hostIp);
   const status = podStatus(pod, { ...statuses, podIp }, { now: view.now, hostIp });
-  for (const { status: each } of startResults) {
-    if (valueAt(each, "state", "running") !== undefined) {
-      pulledImages.add(textAt(each, "image") ?? "");
+  for (const { status: containerStatus } of startResults) {
+    if (valueAt(containerStatus, "state", "running") !== undefined) {
+      pulledImages.add(textAt(containerStatus, "image") ?? "");
     }
   }
   const writes = [...writeStatus(pod, status), ...startResults.flatMap((each) => each.events)];

@@ -258,7 +258,7 @@ function baseStatus(container: Container): JsonObject {
   };
 }
 
-/** Fake ids in containerd's format, derived from the names. */
+/** Fake ids in containerd's format, derived from the container's name and image. */
 function containerIds(container: Container): JsonObject {
   const { name, image } = container;
   return {

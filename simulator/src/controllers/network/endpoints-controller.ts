@@ -148,6 +148,7 @@ function createOrUpdate(
 /** A pod behind a Service. */
 interface ServicePod {
   readonly ip: string;
+  /** Also true for an unready pod if the Service sets `publishNotReadyAddresses`. */
   readonly isReady: boolean;
   readonly isTerminating: boolean;
   readonly nodeName: string;

@@ -98,7 +98,7 @@ export function claimObjects(
       }
       if (!matchesSelector && isControlledBy(each, owner)) {
         const remainingOwners = ownersOf(each).filter(
-          (other) => textAt(other, "uid") !== uidOf(owner),
+          (reference) => textAt(reference, "uid") !== uidOf(owner),
         );
         return [patchOwnerReferences(each, remainingOwners)];
       }
@@ -107,8 +107,8 @@ export function claimObjects(
 }
 
 /**
- * Patches the owner references, with the resourceVersion as a precondition, because a merge patch
- * replaces the whole list.
+ * Patches the owner references, with the resourceVersion as a precondition. A merge patch replaces
+ * the whole list, so without the precondition it could overwrite a concurrent change.
  */
 function patchOwnerReferences(object: JsonObject, owners: ReturnType<typeof ownersOf>): Write {
   const resourceVersion = textAt(object, "metadata", "resourceVersion") ?? "";

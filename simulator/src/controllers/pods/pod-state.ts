@@ -24,7 +24,8 @@ export function isReady(pod: JsonObject): boolean {
 }
 
 /**
- * The time at which a pod has been ready for `minReadySeconds`, or `undefined` if it is not ready.
+ * When a pod will have been ready for `minReadySeconds`, in epoch milliseconds, or `undefined` if
+ * it is not ready.
  */
 function availableAt(pod: JsonObject, minReadySeconds: number): number | undefined {
   if (!isReady(pod)) return undefined;

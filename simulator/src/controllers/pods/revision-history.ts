@@ -18,7 +18,7 @@ export interface RevisionHistory {
   readonly revisions: readonly JsonObject[];
   /** The revision of the current template. `undefined` until it has been created or renumbered. */
   readonly updateRevision: JsonObject | undefined;
-  /** The writes that create or renumber the current revision. */
+  /** The writes that create or renumber `updateRevision`. */
   readonly writes: readonly Write[];
 }
 

@@ -197,8 +197,8 @@ function formatTaint(taint: Json): string {
   return `${textAt(taint, "key") ?? ""}: ${taintValueOf(taint)}`;
 }
 
-function taintValueOf(value: Json): string {
-  return textAt(value, "value") ?? "";
+function taintValueOf(taintOrToleration: Json): string {
+  return textAt(taintOrToleration, "value") ?? "";
 }
 
 /** The path of a pod's required node affinity terms. */

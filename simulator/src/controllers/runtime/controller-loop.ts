@@ -164,7 +164,7 @@ interface Task {
   readonly location: ObjectLocation;
 }
 
-/** A FIFO queue of tasks without duplicates, so it holds at most one task per object and controller. */
+/** A FIFO queue that holds at most one task per object and controller. */
 interface WorkQueue {
   readonly size: number;
   add(task: Task): void;

@@ -47,7 +47,7 @@ export const NO_WRITES: ReconcileResult = { writes: [] };
 export interface Controller {
   /** The name that its Events show as their source, such as `deployment-controller`. */
   readonly name: string;
-  /** The user agent, and therefore the field manager, of its writes. It matches the real controller's. */
+  /** The real controller's user agent, which becomes the field manager of the writes. */
   readonly userAgent: string;
   /** The objects to reconcile after a change to any object. */
   readonly affectedObjects: (change: Change, view: ClusterView) => readonly ObjectLocation[];

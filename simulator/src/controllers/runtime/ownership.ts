@@ -88,6 +88,7 @@ export interface OwnerIndex {
   stop(): void;
 }
 
+/** Maps a key from `indexKeys` to its objects, by their uid. */
 type ObjectsByKey = Map<string, Map<string, JsonObject>>;
 
 /** Indexes all later changes. The caller must `add` the existing objects. */

@@ -1,6 +1,6 @@
 /** How long the simulated operations take, in milliseconds. */
 export interface Timings {
-  /** The time from scheduled to ready. The pods of one owner start one after another. */
+  /** How long a scheduled pod takes to become ready. The pods of one owner start in turn. */
   readonly podStartMs: number;
   /** The time from a pod's deletion request to its removal, capped by its grace period. */
   readonly podStopMs: number;

@@ -84,6 +84,7 @@ function deploymentWarnings(next: JsonObject, live: JsonObject | undefined): rea
     ? nameAndTemplateWarnings(next, live)
     : [
         ...(live === undefined ? nameWarnings(next) : []),
+        // Without `live`, `templateWarnings` warns even if the spec is unchanged.
         ...templateWarnings(next, undefined, TEMPLATE_PATH),
       ];
 }

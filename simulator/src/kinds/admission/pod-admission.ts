@@ -117,7 +117,7 @@ function toleratesNoExecute(toleration: JsonObject, key: string): boolean {
 
 const PRIORITY_CLASSES = { group: "scheduling.k8s.io", plural: "priorityclasses" };
 
-/** Built-in priority classes. */
+/** The values of the built-in priority classes. */
 const SYSTEM_CLASSES: ReadonlyMap<string, number> = new Map([
   ["system-cluster-critical", 2_000_000_000],
   ["system-node-critical", 2_000_001_000],
@@ -233,7 +233,8 @@ function amountOf(resources: JsonObject, listName: string, name: string): bigint
 const TOKEN_MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /**
- * The lifetime of an injected token. The real server recognizes its own tokens by this exact value.
+ * The lifetime of an injected token. The real server recognizes injected tokens by this exact
+ * value.
  */
 const TOKEN_SECONDS = 3607;
 

@@ -198,7 +198,7 @@ function environmentWarnings(container: JsonObject, fieldPath: string): readonly
   });
 }
 
-/** @param fieldPathsByPort The field paths at which each port has been seen so far. Updated in place. */
+/** @param fieldPathsByPort Where the pod has defined each port so far. Updated in place. */
 function portWarnings(
   container: JsonObject,
   fieldPath: string,
@@ -210,6 +210,6 @@ function portWarnings(
     const path = `${fieldPath}.ports[${index}]`;
     const earlierPaths = fieldPathsByPort.get(key) ?? [];
     fieldPathsByPort.set(key, [...earlierPaths, path]);
-    return earlierPaths.map((other) => `${path}: duplicate port definition with ${other}`);
+    return earlierPaths.map((earlier) => `${path}: duplicate port definition with ${earlier}`);
   });
 }

@@ -21,7 +21,7 @@ import {
 } from "../syntax/field-checks.ts";
 import { selectorErrors } from "../syntax/selector.ts";
 
-/** Each metric type, with the field that it requires. */
+/** Pairs of a metric's `type` and the source field that this type requires. */
 const METRIC_SOURCES: readonly (readonly [string, string])[] = [
   ["ContainerResource", "containerResource"],
   ["External", "external"],

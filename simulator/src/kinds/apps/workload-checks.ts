@@ -121,7 +121,10 @@ export function replicationControllerErrors(object: JsonObject): readonly FieldE
   ];
 }
 
-/** Validates the selector and the template, and that they match. */
+/**
+ * Validates the selector and the template of a Deployment or ReplicaSet, and that they match. The
+ * messages are the same for both kinds, as on the real server.
+ */
 function selectorAndTemplateErrors(spec: JsonObject): readonly FieldError[] {
   const selector = objectAt(spec, "selector");
   const template = objectAt(spec, "template") ?? {};

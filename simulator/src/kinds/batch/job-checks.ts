@@ -313,6 +313,7 @@ function templateUpdateErrors(next: JsonObject, live: JsonObject): readonly Fiel
   return isUnchanged ? [] : [invalid("spec.template", template, "field is immutable")];
 }
 
+/** Drops what a Job may change before it starts: the scheduling fields and the metadata. */
 function withoutSchedulingFields(template: JsonObject): JsonObject {
   const spec = Object.entries(objectAt(template, "spec") ?? {});
   const { metadata: _, ...otherFields } = template;

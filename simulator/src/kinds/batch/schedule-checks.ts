@@ -31,7 +31,7 @@ const DESCRIPTORS = new Set([
 
 const EVERY_PREFIX = "@every ";
 
-/** A Go duration. The pattern is unambiguous, so that a long input cannot cause backtracking. */
+/** A Go duration, such as `1h30m`. */
 const DURATION = /^[+-]?(?:0|(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/;
 
 /**
@@ -134,6 +134,7 @@ function parseIntOrName(expression: string, field: CronField): number | string {
   return index === -1 ? parseNonNegativeInt(expression) : index + field.min;
 }
 
+/** Returns the number, or an error message. */
 function parseNonNegativeInt(expression: string): number | string {
   if (!/^[+-]?\d+$/.test(expression)) {
     return `failed to parse int from ${expression}: strconv.Atoi: parsing ${JSON.stringify(expression)}: invalid syntax`;

@@ -143,15 +143,15 @@ export function eventErrors(object: JsonObject): readonly FieldError[] {
 export function apiServiceErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const name = textAt(object, "metadata", "name") ?? "";
-  const expected = `${textAt(spec, "version") ?? ""}.${textAt(spec, "group") ?? ""}`;
+  const expectedName = `${textAt(spec, "version") ?? ""}.${textAt(spec, "group") ?? ""}`;
   return [
-    ...(name === expected
+    ...(name === expectedName
       ? []
       : [
           invalid(
             "metadata.name",
             name,
-            `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(expected)}`,
+            `must be \`spec.version+"."+spec.group\`: ${JSON.stringify(expectedName)}`,
           ),
         ]),
     ...priorityErrors(spec, "groupPriorityMinimum", GROUP_PRIORITY_MAX),
@@ -160,6 +160,7 @@ export function apiServiceErrors(object: JsonObject): readonly FieldError[] {
 }
 
 function duplicateTaint(taint: JsonObject, fieldPath: string): FieldError {
+  // The Go struct that the real server prints in its error.
   const goTaint = {
     Key: taint["key"] ?? "",
     Value: taint["value"] ?? "",

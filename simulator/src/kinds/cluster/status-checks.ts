@@ -10,6 +10,7 @@ import { negativeErrors } from "../syntax/field-checks.ts";
 
 /** The counters in a workload's status. */
 interface CounterRules {
+  /** The counters that cannot be negative. */
   readonly fields: readonly string[];
   /** The counters that cannot exceed `replicas`. */
   readonly boundedByReplicas: readonly string[];
@@ -76,6 +77,7 @@ function podIpErrors(status: JsonObject): readonly FieldError[] {
   const addresses = listAt(status, "podIPs").map((each) => textAt(each, "ip") ?? "");
   const isIpv6ByAddress = addresses.map((each) => each.includes(":"));
   if (new Set(isIpv6ByAddress).size === addresses.length) return [];
+  // The Go structs that the real server prints in its error.
   const goAddresses = addresses.map((each) => ({ IP: each }));
   return [
     invalid("status.podIPs", goAddresses, "may specify no more than one IP for each IP family"),

@@ -54,8 +54,8 @@ function applyStructDefaults(object: JsonObject, schema: Schema): JsonObject {
   const shortTypeName = schema.typeName.split(".").slice(-3).join(".");
   const fixedDefaults = fixedDefaultsOf(shortTypeName);
   const explicitFields = Object.entries(object).filter(([field, value]) => {
-    // In a field without `omitempty` (`zero: "shown"`), Go cannot tell "" from unset. An empty string
-    // there gets the default.
+    // `go.zero` is "shown" for a field without `omitempty`. In such a field Go cannot tell an empty
+    // string from an unset value, so an empty string gets the default too.
     const isEmpty = value === "" && schema.properties.get(field)?.go?.zero === "shown";
     return value !== null && !(isEmpty && Object.hasOwn(fixedDefaults, field));
   });

@@ -79,7 +79,7 @@ export function networkPolicySpecDefaults(spec: JsonObject): JsonObject {
   return { ...spec, policyTypes: ["Ingress", ...(hasEgress ? ["Egress"] : [])] };
 }
 
-/** A StatefulSet's claim template always gets this apiVersion and kind. */
+/** Sets a claim's apiVersion and kind, which a StatefulSet's claim templates may omit. */
 export function claimDefaults(claim: JsonObject): JsonObject {
   return { ...claim, apiVersion: "v1", kind: "PersistentVolumeClaim" };
 }

@@ -135,8 +135,9 @@ function requestOfContainers(spec: JsonObject, name: string): string | undefined
   if (mainRequests.length + initRequests.length === 0) return undefined;
   const sum = mainRequests.map(quantityNanos).reduce((a, b) => a + b, 0n);
   const effectiveRequest = initRequests.map(quantityNanos).reduce((a, b) => (a > b ? a : b), sum);
-  const [firstRequest = "", ...others] = [...mainRequests, ...initRequests];
-  return others.length === 0 ? firstRequest : formatNanos(effectiveRequest, 1n);
+  const [firstRequest = "", ...otherRequests] = [...mainRequests, ...initRequests];
+  // A single request is returned as written, which keeps its unit.
+  return otherRequests.length === 0 ? firstRequest : formatNanos(effectiveRequest, 1n);
 }
 
 function containerRequests(

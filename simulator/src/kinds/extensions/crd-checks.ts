@@ -221,7 +221,8 @@ function storedVersionsErrors(
 
 /**
  * A CRD version as the Go struct that the real server prints in errors. The schema, subresources,
- * columns and selectable fields are null, as they are there when all versions share them.
+ * columns and selectable fields are always null here. The real server prints them as null when all
+ * versions share them.
  */
 function goVersion(version: JsonObject): JsonObject {
   return {

@@ -52,7 +52,7 @@ const NON_STRUCTURAL_KEYWORDS: readonly (readonly [string, string])[] = [
   ["x-kubernetes-map-type", "must be undefined to be structural"],
 ];
 
-/** A schema's position, as the error for a missing type describes it. */
+/** Where a schema is nested, in the words of the error message for a missing `type`. */
 type SchemaLevel = "at the root" | "for specified object fields" | "for specified array items";
 
 /**
@@ -272,6 +272,7 @@ function childSchemaErrors(schema: JsonObject, fieldPath: string): readonly Fiel
 
 /** `allOf`, `anyOf`, `oneOf` and `not` may constrain values, but not define their structure. */
 function combinatorErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
+  // An int-or-string schema may list its two types in `anyOf` or `allOf`, so those are not checked.
   const isIntOrString = schema["x-kubernetes-int-or-string"] === true;
   return [
     ...["allOf", "anyOf", "oneOf"].flatMap((combinator) =>

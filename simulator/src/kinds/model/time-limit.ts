@@ -37,6 +37,7 @@ export function withSharedTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX
  * `compute` pass through.
  */
 export function withTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
+  // A nested call is already covered by the outer call's limit.
   if (isInsideTimeLimit) return compute();
   const budget = sharedBudget;
   if (budget === undefined) return runWithin(compute, timeMsMax);

@@ -200,8 +200,8 @@ function dropUnusedFields(next: JsonObject, live: JsonObject): JsonObject {
 }
 
 /**
- * The spec fields that only some Services have, each with the predicate that says whether a Service has
- * them.
+ * The spec fields that only some Services use. Each row is a predicate on the Service, and the
+ * fields that a matching Service uses.
  */
 const TYPE_SPECIFIC_FIELDS: readonly (readonly [
   (service: JsonObject) => boolean,
@@ -220,6 +220,7 @@ function isLoadBalancer(service: JsonObject): boolean {
   return serviceType(service) === "LoadBalancer";
 }
 
+/** If the new type allows no node ports, removes those that the live Service had. */
 function portsWithoutOldNodePorts(next: JsonObject, live: JsonObject): JsonObject {
   if (!mayHaveNodePorts(live) || mayHaveNodePorts(next)) return {};
   const liveNodePorts = new Set(servicePorts(live).map((each) => each["nodePort"]));
@@ -348,9 +349,9 @@ function usedAddresses(services: readonly JsonObject[]): ReadonlySet<string> {
   );
 }
 
-const FIRST_PORT = 30_000;
+const FIRST_NODE_PORT = 30_000;
 
-const LAST_PORT = 32_767;
+const LAST_NODE_PORT = 32_767;
 
 /**
  * How many of the lowest ports are reserved for explicit requests. The real server allocates them
@@ -366,10 +367,10 @@ const RESERVED_PORT_COUNT = 86;
  */
 function freeNodePort(context: ClusterContext, allocatedPorts: readonly number[]): number {
   const used = new Set([...usedNodePorts(context.store.list(SERVICES).items), ...allocatedPorts]);
-  const size = LAST_PORT - FIRST_PORT - RESERVED_PORT_COUNT + 1;
+  const size = LAST_NODE_PORT - FIRST_NODE_PORT - RESERVED_PORT_COUNT + 1;
   const start = randomNumber(context, size);
   for (let attempt = 0; attempt < size; attempt += 1) {
-    const port = FIRST_PORT + RESERVED_PORT_COUNT + ((start + attempt) % size);
+    const port = FIRST_NODE_PORT + RESERVED_PORT_COUNT + ((start + attempt) % size);
     if (!used.has(port)) return port;
   }
   throw new StatusError(500, {
@@ -384,8 +385,8 @@ function freeNodePort(context: ClusterContext, allocatedPorts: readonly number[]
  * @param services All other Services.
  */
 function nodePortError(port: number, services: readonly JsonObject[]): string | undefined {
-  if (port < FIRST_PORT || port > LAST_PORT) {
-    return `provided port is not in the valid range. The range of valid ports is ${FIRST_PORT}-${LAST_PORT}`;
+  if (port < FIRST_NODE_PORT || port > LAST_NODE_PORT) {
+    return `provided port is not in the valid range. The range of valid ports is ${FIRST_NODE_PORT}-${LAST_NODE_PORT}`;
   }
   return usedNodePorts(services).has(port) ? "provided port is already allocated" : undefined;
 }
@@ -402,8 +403,8 @@ function usedNodePorts(services: readonly JsonObject[]): ReadonlySet<number> {
 }
 
 /**
- * A random string of this length, read as a base-36 number, is larger than the number of cluster IPs or
- * node ports.
+ * The length of the random string that `randomNumber` reads as a base-36 number. It allows far more
+ * values than there are cluster IPs or node ports.
  */
 const RANDOM_DIGITS = 6;
 

@@ -93,9 +93,9 @@ function hostNameErrors(host: string, fieldPath: string): readonly FieldError[] 
 
 function pathsErrors(http: JsonObject, fieldPath: string): readonly FieldError[] {
   if (listAt(http, "paths").length === 0) return [required(fieldPath)];
-  return itemErrors(http, fieldPath, (path, itemPath) => [
-    ...pathErrors(path, itemPath),
-    ...backendErrors(objectAt(path, "backend") ?? {}, `${itemPath}.backend`),
+  return itemErrors(http, fieldPath, (httpPath, itemPath) => [
+    ...pathErrors(httpPath, itemPath),
+    ...backendErrors(objectAt(httpPath, "backend") ?? {}, `${itemPath}.backend`),
   ]);
 }
 

@@ -202,13 +202,13 @@ function externalAddressErrors(spec: JsonObject): readonly FieldError[] {
 
 /** Rejects unspecified, loopback and link-local addresses. */
 export function specialAddressErrors(ip: string, fieldPath: string): readonly FieldError[] {
-  const ranges: readonly (readonly [RegExp, string])[] = [
+  const forbiddenRanges: readonly (readonly [pattern: RegExp, detail: string])[] = [
     [/^(?:0\.0\.0\.0|::)$/, `may not be unspecified (${ip})`],
     [/^(?:127\.|::1$)/, "may not be in the loopback range (127.0.0.0/8, ::1/128)"],
     [/^(?:169\.254\.|fe[89ab])/i, "may not be in the link-local range (169.254.0.0/16, fe80::/10)"],
     [/^224\.0\.0\./, "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)"],
   ];
-  return ranges
+  return forbiddenRanges
     .filter(([range]) => range.test(ip))
     .map(([, detail]) => invalid(fieldPath, ip, detail));
 }

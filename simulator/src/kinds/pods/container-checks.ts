@@ -186,6 +186,7 @@ function mountErrors(
     ...itemErrors(container, `${fieldPath}.volumeMounts`, (mount, path) => [
       ...volumeNameErrors(mount, path, volumeNames),
       ...mountPathErrors(mount, path, usedPaths),
+      // As on the real server, most errors below have a field path without the mount's index.
       ...subPathErrors(mount, path, `${fieldPath}.volumeMounts`),
       ...enumErrors(mount, `${fieldPath}.volumeMounts.mountPropagation`, MOUNT_PROPAGATIONS),
     ]),

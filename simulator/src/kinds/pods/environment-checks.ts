@@ -13,7 +13,7 @@ import {
   requiredStringErrors,
 } from "../syntax/field-checks.ts";
 
-/** Fields that an environment variable may take its value from. */
+/** The pod fields that an environment variable may take its value from. */
 const ENV_VAR_SOURCE_FIELDS = [
   "metadata.name",
   "metadata.namespace",

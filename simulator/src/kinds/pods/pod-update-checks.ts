@@ -113,7 +113,7 @@ function tolerationErrors(spec: JsonObject, liveSpec: JsonObject): readonly Fiel
   const newTolerations = listAt(spec, "tolerations").map(withoutTolerationSeconds);
   const keepsAllTolerations = listAt(liveSpec, "tolerations")
     .map(withoutTolerationSeconds)
-    .every((each) => newTolerations.some((other) => isJsonEqual(each, other)));
+    .every((liveToleration) => newTolerations.some((each) => isJsonEqual(liveToleration, each)));
   const detail = "existing toleration can not be modified except its tolerationSeconds";
   return keepsAllTolerations ? [] : [forbidden("spec.tolerations", detail)];
 }

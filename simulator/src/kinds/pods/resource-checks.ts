@@ -10,6 +10,7 @@ import { labelKeyErrors } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import { itemErrors } from "../syntax/field-checks.ts";
 
+/** `quantityNanos` returns billionths, so this many make one whole unit. */
 const NANOS_PER_UNIT = 1_000_000_000n;
 
 const CONTAINER_RESOURCES = new Set(["cpu", "memory", "ephemeral-storage"]);

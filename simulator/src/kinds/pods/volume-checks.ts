@@ -255,10 +255,13 @@ function tokenErrors(
     ...(seconds < TOKEN_SECONDS_MIN
       ? [invalid(`${fieldPath}.serviceAccountToken.expirationSeconds`, seconds, detail)]
       : []),
+    // The real server reports a missing token path under the projected volume, not under the
+    // source.
     ...requiredStringErrors(token, `${projectedPath}.path`),
   ];
 }
 
+/** Validates the field of `parent` that the last segment of `fieldPath` names. */
 function fileModeErrors(parent: JsonObject, fieldPath: string): readonly FieldError[] {
   const mode = parent[lastFieldName(fieldPath)];
   if (typeof mode !== "number" || (mode >= 0 && mode <= FILE_MODE_MAX)) return [];
