@@ -34,8 +34,7 @@ describe("a source over HTTPS", () => {
 
   test("a new commit fetches only the new objects", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const noise = Buffer.from(Array.from({ length: 200_000 }, (_, index) => (index * 7919) % 251));
-    await commitFiles(folder, { files: { "big.bin": noise, "a.yaml": "1" } });
+    await commitFiles(folder, { files: { big: randomText(200_000, 0), "a.yaml": "1" } });
     const source = fixture.openSource(url, { limits: { fetchBytesMax: 2_000 } });
     await source.findTip();
     const secondCommit = await commitFiles(folder, { files: { "a.yaml": "2" } });

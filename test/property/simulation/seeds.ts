@@ -45,29 +45,21 @@ export async function runSeeds({ from, to }: SeedRange): Promise<readonly string
     const result = await new Scenario(seed, { isTraced: false }).run().catch((cause: unknown) => {
       throw new Error(`seed ${seed} threw`, { cause });
     });
+    const isFirstFailure = violations.length === 0 && result.violations.length > 0;
     for (const violation of result.violations) violations.push(`seed ${seed}: ${violation}`);
-    if (result.violations.length > 0) {
-      violations.push(...(await traceIfFirstFailure(seed, violations.length)));
-    }
+    if (isFirstFailure) violations.push(...(await traceOf(seed)).slice(0, TRACE_LINES_MAX));
   }
-  if (numberFromEnvironment("SIM_SEED") !== undefined && from < to) await printTrace(from);
+  if (numberFromEnvironment("SIM_SEED") !== undefined && from < to) {
+    process.stdout.write(`${(await traceOf(from)).join("\n")}\n`);
+  }
   return violations;
-}
-
-async function traceIfFirstFailure(
-  seed: number,
-  violationCount: number,
-): Promise<readonly string[]> {
-  if (violationCount > 1) return [];
-  const { trace } = await new Scenario(seed, { isTraced: true }).run();
-  return trace.slice(0, TRACE_LINES_MAX);
 }
 
 const TRACE_LINES_MAX = 400;
 
-async function printTrace(seed: number): Promise<void> {
+async function traceOf(seed: number): Promise<readonly string[]> {
   const { trace } = await new Scenario(seed, { isTraced: true }).run();
-  process.stdout.write(`${trace.join("\n")}\n`);
+  return trace;
 }
 
 function numberFromEnvironment(name: "SIM_SEED" | "SIM_SEEDS"): number | undefined {

@@ -152,7 +152,7 @@ export class FakeCluster implements ClusterPort {
       mayWrite,
     );
     const live = this.objects.get(key);
-    if (isOutdated(live, body)) throw new ClusterError("conflict", `${key}: is another by now`);
+    if (isOutdated(live, body)) throw new ClusterError("conflict", `${key}: has changed`);
     if (ref.id.namespace !== "" && !this.namespaces.has(ref.id.namespace)) {
       throw new ClusterError("missing-namespace", `${key}: its namespace is missing`);
     }
@@ -197,20 +197,20 @@ export class FakeCluster implements ClusterPort {
     const live = this.objects.get(key);
     const version = request.patch.find(({ path }) => path === "/metadata/resourceVersion")?.value;
     if (live === undefined || version !== resourceVersionOf(live)) {
-      throw new ClusterError("conflict", `${key}: is another by now`);
+      throw new ClusterError("conflict", `${key}: has changed`);
     }
     const object = applyJsonPatch(live, request.patch);
     this.put(object);
     return object;
   }
 
-  async delete({ ref, uid, resourceVersion }: DeleteRequest): Promise<void> {
+  async delete({ ref, uid, resourceVersion, mayWrite }: DeleteRequest): Promise<void> {
     const key = objectKey(ref.id);
-    await this.#recordRequest(`delete ${withoutElasticGroups(key)}`);
+    await this.#recordRequest(`delete ${withoutElasticGroups(key)}`, mayWrite);
     const live = this.objects.get(key);
     if (live === undefined) throw new ClusterError("conflict", `${key}: is gone`);
     if (uidOf(live) !== uid || resourceVersionOf(live) !== resourceVersion) {
-      throw new ClusterError("conflict", `${key}: is another by now`);
+      throw new ClusterError("conflict", `${key}: has changed`);
     }
     this.remove(key);
   }

@@ -156,7 +156,6 @@ const OBJECT_GENERATORS: readonly ((name: string) => {
     }),
     fields: [
       ...METADATA_FIELDS,
-      mapField(["spec"], "paused", []),
       {
         set: podSpecPatch((value) => ({ containers: [container({ image: `web:${value}` })] })),
         pointer: `${POD_SPEC_POINTER}/containers/[name=web]/image`,
@@ -182,7 +181,7 @@ const OBJECT_GENERATORS: readonly ((name: string) => {
         values: ["a", "b"],
         removal: podSpecPatch(() => ({ nodeSelector: null }))(""),
       },
-    ].filter(({ values }) => values.length > 0),
+    ],
   }),
   (name) => ({
     manifest: service(name, { ports: [{ name: "http", port: 80 }] }, { labels: { team: "1" } }),

@@ -51,7 +51,9 @@ describeReal("A webhook that removes Lockstep's labels", () => {
         restartedStack.object(idIn(stack.namespace, SKY))?.conditions.map(({ type }) => type),
       ).toEqual(["Unmarked"]);
       expect(await writesSince(stack, mark)).toEqual([]);
-      await stack.commit({ "configmap-sky.yaml": null });
+      // A revision without any objects would prune nothing, whatever the labels.
+      const replacement = manifestFiles(configMapManifest("sea", {}));
+      await stack.commit({ "configmap-sky.yaml": null, ...replacement });
       await runPasses(restartedStack, 3);
       expect(await admin().find(addressIn(stack.namespace, SKY))).toBeDefined();
     },

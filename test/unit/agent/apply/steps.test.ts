@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { countWrites, executeSteps, type Outcome } from "../../../../src/agent/apply/steps.ts";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
@@ -238,13 +238,14 @@ describe("executeSteps, existing objects", () => {
     expect(cluster.objects.size).toBe(0);
   });
 
-  test("a revert step's desired object does not get the live object's managedFields or resourceVersion", async () => {
+  test("a revert applies the desired object, without the live object's values or managedFields", async () => {
     const cluster = new FakeCluster();
     const edited = editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
     cluster.put(edited);
-    const step = revertStep(edited);
-    await execute([step], { cluster });
-    expect(step.desired["metadata"]).not.toHaveProperty("managedFields");
-    expect(step.desired["metadata"]).not.toHaveProperty("resourceVersion");
+    const apply = vi.spyOn(cluster, "apply");
+    expect(await execute([revertStep(edited)], { cluster })).toEqual(["a written"]);
+    const body = apply.mock.lastCall?.[0].body;
+    expect(body).toHaveProperty("data", { x: "1" });
+    expect(body).not.toHaveProperty("metadata.managedFields");
   });
 });

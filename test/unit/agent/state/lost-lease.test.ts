@@ -29,6 +29,22 @@ test.each([
   expect(cluster.requests).not.toContain(request);
 });
 
+test("a delete is not sent if the Lease expires while it is queued", async () => {
+  const fake = openFakeStack();
+  const { cluster, reconciler } = fake;
+  cluster.onQueued = (line) => {
+    if (line === "delete ConfigMap/shop/b") expireLease(reconciler);
+  };
+  fake.source.commit({ "a.yaml": configMapText("a", "1"), "b.yaml": configMapText("b", "1") });
+  await pass(fake);
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  await pass(fake);
+  await pass(fake);
+
+  expect(reconciler.elector.isLeader).toBe(false);
+  expect(cluster.objects.has(keyFrom("ConfigMap/shop/b"))).toBe(true);
+});
+
 test("a status that is replaced while its write is queued is not stored", async () => {
   const { cluster, reconciler } = openFakeStack();
   let status = "outdated";
