@@ -115,6 +115,7 @@ test.each([
   const progress = openDisplay(isTerminal, () => nowMs);
   const path = "/spec/paused";
   const driftSeenOnStandby = driftStatus(WEB, { path: "/spec/replicas", seenAt: ago(300) });
+  // The second argument of `show` names the leader while this agent is on standby.
   progress.show(inSyncStack);
   progress.show({ ...inSyncStack, drift: [driftStatus(WEB, { action: "open" })] }, "host_1");
   nowMs = NOW_MS - 60_000;
@@ -122,6 +123,7 @@ test.each([
   progress.takeOutput();
   nowMs = NOW_MS;
   const previousLeaderDrift = driftStatus(WEB, { path: "/spec/template", seenAt: ago(200) });
+  // This agent has taken over. Only the revert from a second ago is its own.
   progress.show({
     ...inSyncStack,
     drift: [driftStatus(WEB, { path, seenAt: ago(1) }), previousLeaderDrift, driftSeenOnStandby],

@@ -9,6 +9,7 @@ import {
 
 const view = { name: (id: string) => id, nowMs: NOW_MS };
 
+// Columns: the fields that differ from the default drift (first row), and the description.
 const rows: readonly (readonly [DriftOverrides, string])[] = [
   [{}, "kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted"],
   [

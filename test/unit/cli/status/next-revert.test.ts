@@ -29,8 +29,8 @@ test.each([
   [90_000, `${FIGHT_TEXT}, next revert in 1m`],
   [20_000, `${FIGHT_TEXT}, next revert in 20s`],
   [-1_000, `${FIGHT_TEXT}, next revert now`],
-])("a contested field whose next revert is due in %d ms is shown as: %s", (inMs, text) => {
-  const nextRevertAt = new Date(NOW_MS + inMs).toISOString();
+])("a contested field whose next revert is due in %d ms is shown as: %s", (dueInMs, text) => {
+  const nextRevertAt = new Date(NOW_MS + dueInMs).toISOString();
   expect(fightLine({ ...FIGHT, nextRevertAt })).toContain(text);
 });
 
@@ -38,7 +38,7 @@ test("a fight without a pending revert shows no time for it", () => {
   expect(fightLine(FIGHT).endsWith(FIGHT_TEXT)).toBe(true);
 });
 
-test("edits that never used up the budget are not called a fight", () => {
+test("edits that never used up the revert budget are not called a fight", () => {
   expect(fightLine({ ...FIGHT, contested: false, state: "in-budget" })).toMatch(/^ {2}drift: /);
   expect(fightLine(FIGHT)).toMatch(/^ {2}fight: /);
 });

@@ -8,6 +8,7 @@ import { clusterPage } from "../../../support/web/cluster-page.ts";
 
 const VIEW = { nowMs: NOW_MS, palette: PLAIN };
 
+/** Sample stacks of 20 objects each. Most are in sync; of the first nine, payments-api fails. */
 function statuses(count: number): readonly StackStatus[] {
   return clusterPage(count).stacks.map(({ status }) => status);
 }
@@ -66,7 +67,7 @@ test("a stack that is named is shown in full, above the overview of the others",
   expect(text).toContain(`${renderStatus({ stacks: stacks.slice(0, 1) }, VIEW)}\n8 stacks, `);
 });
 
-test("the overview says that stacks are only observed, although they are in sync", () => {
+test("the overview mentions stacks that are only observed, even if they are in sync", () => {
   const otherAgent = { state: "running", message: "Flux still reconciles it" } as const;
   const stacks = statuses(9).map((each) => ({ ...each, ...(each.inSync && { otherAgent }) }));
   expect(lines(stacks)[1]).toBe("  only observed: 8 stacks; for example, Flux still reconciles it");

@@ -307,6 +307,7 @@ test.each<{ title: string; stack: Partial<StackStatus>; counts: string }>([
   expect(render(stackStatus(stack)).split("\n").at(-2)).toBe(`  ${counts}; nothing was written`);
 });
 
+// Above 20 objects, a held object and its blocker share one line instead of taking two.
 test.each([
   [20, 43],
   [21, 23],

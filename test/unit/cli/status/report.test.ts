@@ -223,6 +223,7 @@ test("with more than 20 ready objects, each tier counts those without a conditio
   const withCondition = objectStatus("Widget.example.org/shop/w", {
     conditions: [{ type: "HealthUnknown", since: "", message: "" }],
   });
+  // Exactly 20 are still listed. The other three lines are the headline, the tier and an empty one.
   expect(render(stackStatus({ objects: configMaps })).split("\n").length).toBe(23);
   expect(render(stackStatus({ objects: [...configMaps, withCondition, web, db] }))).toBe(
     `shop: 1a2b3c4 is rolling out, 22 of 23 objects ready

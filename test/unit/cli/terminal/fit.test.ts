@@ -16,6 +16,7 @@ const rows: readonly (readonly [Line, number, string])[] = [
   [["a🚀b"], 4, "a🚀b"],
   [["a🚀b"], 3, "a…"],
   [["→ … █░"], 6, "→ … █░"],
+  // An invisible character is printed as an escape sequence, which counts towards the width.
   [["\u202Eab"], 6, "\\u202…"],
   [["abc"], 0, ""],
 ];

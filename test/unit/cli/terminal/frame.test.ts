@@ -40,8 +40,8 @@ class Screen {
 
   #handleToken(token: string): void {
     // oxlint-disable-next-line no-control-regex -- matches the ANSI cursor-up sequence
-    const up = /^\u001B\[(\d+)A$/.exec(token);
-    if (up !== null) this.#row = Math.max(0, this.#row - Number(up[1]));
+    const cursorUp = /^\u001B\[(\d+)A$/.exec(token);
+    if (cursorUp !== null) this.#row = Math.max(0, this.#row - Number(cursorUp[1]));
     else if (token === "\r") this.#column = 0;
     else if (token === "\n") this.#lineFeed();
     else if (token === "\u001B[K") this.#updateRow((row) => row.slice(0, this.#column));

@@ -59,15 +59,16 @@ test("every result that a rule can give has a fixture", () => {
       ({ kind, expectedVerdict }) => `${index.get(kind)?.kind} ${expectedVerdict}`,
     ),
   );
-  const results = HEALTH_ENTRIES.flatMap(({ kind, ready, failed }) => [
+  const possibleResults = HEALTH_ENTRIES.flatMap(({ kind, ready, failed }) => [
     ...(ready === undefined ? [] : [`${kind} ready`]),
     ...(ready === undefined || ready === "true" ? [] : [`${kind} waiting`]),
     ...(failed === undefined ? [] : [`${kind} failed`]),
   ]);
-  expect(results.filter((each) => !testedResults.has(each))).toEqual([]);
+  expect(possibleResults.filter((each) => !testedResults.has(each))).toEqual([]);
 });
 
-// A state is written as `| <Type>=<Status>:<Reason> … | <other status fields>`.
+// Columns: the kind, the object's status, and the message. A status is written as
+// `| <conditions, each as Type=Status:Reason> | <other status fields>`.
 test.each([
   [
     "Rollout.argoproj.io",
@@ -124,9 +125,9 @@ test.each([
   });
 });
 
-// Columns: title, the stack's `health` entries, the object's status, and the verdict.
 describe("a stack's health rule for a catalogue kind", () => {
   const kind = "Rollout.argoproj.io";
+  // Columns: title, the stack's `health` entries, the object's status, and the verdict.
   test.each([
     [
       "ready replaces the catalogue entry",
@@ -171,7 +172,7 @@ describe("a stack's health rule for a catalogue kind", () => {
       "ok",
     ],
     [
-      "contains finds only whole items",
+      "contains finds only whole items of a list",
       [{ kind, ready: `status.a contains "up"` }],
       "a: [setup]",
       "waiting",

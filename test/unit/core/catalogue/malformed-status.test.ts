@@ -65,12 +65,12 @@ test.each([
   },
 );
 
-// Operators put a message on healthy conditions too, and the fixtures leave it out.
+// Real operators put a message on healthy conditions too. The fixtures omit it, so we add one.
 test.each(["catalogue", "conventions"])(
-  "no ready fixture in %s changes when its conditions have a message",
+  "every ready fixture in %s stays ready when its conditions have a message",
   (name) => {
     const states = readStates(name).filter(({ expectedVerdict }) => expectedVerdict === "ready");
-    const changed = states.filter((state) => {
+    const wronglyNotReady = states.filter((state) => {
       const status = objectAt(state.object, "status");
       const conditions = listAt(status, "conditions")
         .filter(isJsonObject)
@@ -79,6 +79,6 @@ test.each(["catalogue", "conventions"])(
       return conditions.length > 0 && assessState({ ...state, object }) !== "ready";
     });
     expect(states.length).toBeGreaterThan(20);
-    expect(changed.map(({ title }) => title)).toEqual([]);
+    expect(wronglyNotReady.map(({ title }) => title)).toEqual([]);
   },
 );

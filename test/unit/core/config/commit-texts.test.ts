@@ -37,7 +37,7 @@ test("the author, trailers and signing key can be configured", () => {
   });
 });
 
-// Errors are written as `problem -> what is expected`.
+// Errors are written as `problem -> what is expected`. The tables strip their `line:column` prefix.
 const NAME_ERROR =
   "is not a valid committer name -> 1 to 256 characters without < and >, and no leading or trailing space or punctuation";
 const EMAIL_ERROR = "is not a valid email address -> an address such as lockstep@example.org";

@@ -63,7 +63,7 @@ stacks:
       ["2:9 stacks is empty -> at least one stack"],
     ],
     [
-      "a kubeconfig that connect ignores",
+      "a kubeconfig with connect: in-cluster",
       MINIMAL_CONFIG.replace("connect: kubeconfig", "connect: in-cluster, kubeconfig: x"),
       [
         "1:57 cluster.kubeconfig has no effect with connect: in-cluster -> the key to be removed, or connect: kubeconfig",
@@ -78,7 +78,7 @@ stacks:
       ],
     ],
     [
-      "keys of the embedded cluster",
+      "invalid keys of the embedded cluster",
       MINIMAL_CONFIG.replace(
         "connect: kubeconfig",
         'connect: embedded, embedded: { listen: "6443", podStart: 2h, podstart: 1s }',
@@ -113,6 +113,7 @@ stacks:
     expect(summarizeConfig(text)).toEqual(problems);
   });
 
+  // Columns: a line in the stack, and its errors joined by `|`.
   test.each([
     ["shedule: x", '5:5 unknown key "shedule" in stacks[0] -> did you mean "schedule"?'],
     [
@@ -238,6 +239,7 @@ stacks:
 `;
   const problems = summarizeConfig(text);
   expect(problems).toHaveLength(38);
+  // A bare "text" or "string", or zod's own "Invalid …" message, does not describe a format.
   const withoutFormat = problems.filter(
     (each) => !/ has the wrong type -> (?!text$|string$|Invalid)/.test(each),
   );

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { describeIssue } from "../../../../src/core/config/parsing/issues.ts";
 import { locateYaml } from "../../../../src/core/config/parsing/locations.ts";
 
-/** These schemas stand in for a future configuration key without a custom error message. */
+// These schemas stand in for a future configuration key without a custom error message.
 test.each([
   {
     schema: z.object({ a: z.string() }),

@@ -32,7 +32,7 @@ test.each([
   ["https://forgejo.example/x/a/b", {}, "gitea https://forgejo.example/x/api/v1 a/b"],
   ["http://127.0.0.1:3000/a/b", { forge: "gitea" }, "gitea http://127.0.0.1:3000/api/v1 a/b"],
   ["https://github.com/a/b", { repository: "c/d" }, "github https://api.github.com c/d"],
-])("the source %s with the settings %j resolves to %s", (url, settings, expected) => {
+])("the source %s with the pullRequest settings %j resolves to %s", (url, settings, expected) => {
   const [forge, api, repository] = expected.split(" ");
   expect(pullRequestSettingsOf({ url }, { ...settings, tokenFile: "t" })).toMatchObject({
     forge,

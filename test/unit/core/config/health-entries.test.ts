@@ -41,7 +41,7 @@ describe("health", () => {
       ],
     ],
     [
-      "two invalid expressions, without quoting them",
+      "two invalid expressions, without repeating their text",
       `health:\n  - kind: A.b.c\n    ready: hunter2 hunter2\n    failed: "status.a ; hunter2"`,
       [
         `7:16 stacks[0].health[0].ready has an unexpected token at character 9 -> ${EXPECTED_CONDITION}`,

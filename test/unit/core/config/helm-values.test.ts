@@ -12,6 +12,7 @@ function parse(...lines: readonly string[]) {
   return parseConfig(text.join("\n"), "config");
 }
 
+// In YAML 1.1, 0440 is octal for 288, and the key `y` becomes `true`.
 test("only helm.values follows Helm's YAML 1.1 rules, in which `no` and `y` are booleans", () => {
   const { value } = parse(
     "mode: off",

@@ -19,7 +19,7 @@ test.each([
   [{ reports: { pullRequest: { tokenEnv: "API" } } }, { tokenEnv: "API" }],
   [{ source: selfHosted, previews: { enabled: true, forge: "gitea" } }, { forge: "gitea" }],
   [{ source: selfHosted, onFailure: { rollback: true } }, undefined],
-])("with %j, the forge is %j", (stack, forge) => {
+])("with %j, the forge for onFailure pull requests is %j", (stack, forge) => {
   expect(forgesOrErrors(stack)).toMatchObject([forge]);
 });
 
@@ -28,7 +28,7 @@ test.each([
   [{ url: source.url }, "needs a forge and a token"],
   [selfHosted, "needs a forge and a token"],
   [{ ...source, tag: "v1" }, "needs a source that follows a branch"],
-])("the source %j gives one error", (invalidSource, what) => {
+])("onFailure.pullRequest with the source %j gives exactly one error", (invalidSource, what) => {
   expect(forgesOrErrors({ source: invalidSource })).toEqual([
     expect.stringContaining(`onFailure.pullRequest ${what}`),
   ]);

@@ -62,11 +62,11 @@ test.each([
     false,
   ],
 ])(
-  "a stack with %j shares its forge reads with a stack that has the default settings: %s",
+  "a stack with %j shares the data that previews read with a stack that has the default settings: %s",
   (stack, isShared) => {
-    const [a, b] = [stackOrErrors({}), stackOrErrors(stack)].map((each) =>
+    const [defaultKey, stackKey] = [stackOrErrors({}), stackOrErrors(stack)].map((each) =>
       previewSharingKey(each.source, each.previews),
     );
-    expect(a === b).toBe(isShared);
+    expect(defaultKey === stackKey).toBe(isShared);
   },
 );

@@ -28,7 +28,7 @@ test.each([
   [{ version: " " }, "not a valid version or range"],
   [{ version: 1.1 }, 'a range such as "1.x"'],
   [{ version: undefined }, "version"],
-])("helm.chart rejects %j, without quoting it", (change, message) => {
+])("helm.chart rejects %j, without repeating its credentials", (change, message) => {
   expect(summarize(change)).toContain(message);
   expect(summarize(change)).not.toContain("hunter2");
 });

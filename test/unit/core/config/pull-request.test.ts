@@ -45,6 +45,7 @@ test("reports.offer is converted to milliseconds, and reports.people accepts man
   });
 });
 
+// Columns: title, a part of `FULL_SECTION`, and its replacement.
 test.each([
   ["github.com", "gitea, api: https://git.example/api/v1", "github, api: https://api.github.com"],
   [
@@ -53,7 +54,7 @@ test.each([
     "github, api: https://git.example/api/v3",
   ],
   [
-    "GitLab below a path",
+    "an API URL below a path",
     "api: https://git.example/api/v1",
     "api: https://git.example/gitlab/api/v4",
   ],
@@ -65,7 +66,7 @@ test.each([
   ["a loopback port", "https://git.example/api/v1", "http://127.0.0.1:3000/api/v1"],
   ["IPv6 loopback", "https://git.example/api/v1", "'http://[::1]:3000/api/v1'"],
   ["another host than the source's", "https://git.example/api/v1", "https://api.other.example"],
-  ["dots and hyphens", "team/stack", "team-1/stack.config_2"],
+  ["a repository name with dots and hyphens", "team/stack", "team-1/stack.config_2"],
   ["a token from a variable", "tokenFile: token", "tokenEnv: FORGE_TOKEN"],
   ["labels", "tokenFile: token", "tokenFile: token, labels: [drift, 'kind: report', 🚦]"],
 ])("accepts %s", (_title, from, to) => {
@@ -186,6 +187,7 @@ test.each([
   expect(summarizeConfig(configWithStackLines(`reports: { ${setting} }`))).toEqual([problem]);
 });
 
+// Columns: a second stack's `reports` and name, and the key that conflicts, or `ok`.
 test.each([
   ["reports: {}", "shop-adopt", "stacks[1].reports.branch"],
   ["reports: { branch: lockstep/demo/shop-adopt/x }", "other", "stacks[1].reports.branch"],

@@ -11,7 +11,7 @@ const reports = {
   },
 };
 
-function check(...stacks: readonly { source: object; reports?: object }[]): readonly string[] {
+function summarizeStacks(...stacks: readonly { source: object; reports?: object }[]): readonly string[] {
   const completeStacks = stacks.map((stack, index) => ({
     ...stack,
     name: `s${index}`,
@@ -28,7 +28,7 @@ test.each([
   { source: { semver: ">=1.2.0 <2" } },
   { source: { commit: SHA, branch: "release" } },
 ])("accepts $source", (stack) => {
-  expect(check(stack)).toEqual(["ok"]);
+  expect(summarizeStacks(stack)).toEqual(["ok"]);
 });
 
 test.each([
@@ -43,18 +43,18 @@ test.each([
   [{ verify: {} }, "verify.keysFile"],
   [{ verify: null }, "source.verify"],
 ])("rejects %j", (source, message) => {
-  expect(check({ source })).toEqual([expect.stringContaining(message)]);
+  expect(summarizeStacks({ source })).toEqual([expect.stringContaining(message)]);
 });
 
 test("pull requests need a branch", () => {
-  expect(check({ source: { tag: "v1" }, reports })).toEqual([
+  expect(summarizeStacks({ source: { tag: "v1" }, reports })).toEqual([
     expect.stringContaining("cannot be combined with reports.pullRequest"),
   ]);
 });
 
 test("a report branch cannot be another stack's source branch, even if one uses SSH and the other HTTPS", () => {
   const httpsStack = { source: { url: "https://git.example/a/b.git", branch: "lockstep/demo/s0" } };
-  expect(check({ source: {} }, httpsStack)).toEqual([
+  expect(summarizeStacks({ source: {} }, httpsStack)).toEqual([
     expect.stringContaining("stacks[0].reports.branch"),
   ]);
 });

@@ -37,15 +37,15 @@ test("indirect dependencies are included, and stacks with the same target branch
     configOf([{ dependsOn: ["b"], promote }, { dependsOn: ["c"] }, { promote }]),
   );
   const allStacks = parsed.ok ? parsed.value.config.stacks : [];
-  const stacks = new StackSet(allStacks);
-  expect(stacks.withDependencies(allStacks.slice(0, 1)).map(({ name }) => name)).toEqual([
+  const stackSet = new StackSet(allStacks);
+  expect(stackSet.withDependencies(allStacks.slice(0, 1)).map(({ name }) => name)).toEqual([
     "a",
     "b",
     "c",
   ]);
   expect(
     allStacks.map((each) =>
-      stacks
+      stackSet
         .findPromotedTogether(each)
         .map(({ name }) => name)
         .join(),

@@ -50,7 +50,7 @@ test.each([
     "2:45 agent.hooks sets both secretFile and secretEnv -> only one of them",
   ],
   [
-    "an inline secret, without quoting it",
+    "an inline secret, without repeating it in the error",
     "{ secretFile: a, secret: hunter2 }",
     '2:34 unknown key "secret" in agent.hooks -> secretFile or secretEnv instead: secrets do not belong in the configuration file',
   ],

@@ -19,7 +19,7 @@ const OTHER_FIELDS = {
 const BUCKET = { apiVersion: "example.org/v1", kind: "Bucket" };
 const SERVICE = { apiVersion: "v1", kind: "Service" };
 const CONFIG_MAP = { apiVersion: "v1", kind: "ConfigMap" };
-const ROUTES = { apiVersion: "networking.istio.io/v1", kind: "VirtualService" };
+const VIRTUAL_SERVICE = { apiVersion: "networking.istio.io/v1", kind: "VirtualService" };
 const RULES = {
   ...ownershipRules(),
   // Field managers that count as users' tools.
@@ -41,6 +41,8 @@ function fieldPath(path: string) {
 
 describe("an addition that no rule covers", () => {
   const spec = { region: "north", auth: { users: [] }, podSelector: {}, peers: [{}] };
+  // Columns: the path, its manager, a key of `OTHER_FIELDS`, whether the addition is allowed, and
+  // the object in Git. Strict rules allow none of them.
   test.each([
     ["spec.region", "operator", "status", true, BUCKET],
     ["spec.region", "operator", "finalizer", true, BUCKET],
@@ -117,7 +119,7 @@ describe("catalogue rules", () => {
     ["[{name: header}, {name: a, route: [{host: x, weight: 100}]}]", "integration"],
     ["[{name: a, route: [{host: z, weight: 80}]}]", undefined],
   ])("the routes %s written by Argo Rollouts have the allowance %s", (live, allowedBy) => {
-    const { entry, ...context } = writtenBy(ROUTES, "rollouts-controller", "none");
+    const { entry, ...context } = writtenBy(VIRTUAL_SERVICE, "rollouts-controller", "none");
     const desired = parse("[{name: a, route: [{host: x, weight: 100}]}]");
     expect(
       findChangeAllowance(
@@ -129,6 +131,7 @@ describe("catalogue rules", () => {
   });
 
   const uidRangePath = "/metadata/annotations/openshift.io~1sa.scc.uid-range";
+  // Columns: kind, path, manager, whether the addition is allowed, and the annotations in Git.
   test.each([
     ["Namespace", uidRangePath, "cluster-policy-controller", true, {}],
     ["Namespace", uidRangePath, "kubectl-annotate", false, {}],

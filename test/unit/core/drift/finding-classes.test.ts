@@ -11,6 +11,7 @@ import { rawEntry, withManagedFields } from "../../../support/ownership/managed-
 
 // `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
 // `!` marks an ownership transfer, and the attribution `recorded` means that the writer is certain.
+// `rawEntry` builds a managedFields entry from `manager[/operation]`; the default is Update.
 describe("findDrift for each drift class", () => {
   const ownedFields = { "f:data": { "f:a": {} } };
   const desired = body({ a: "1" });
@@ -163,7 +164,7 @@ describe("findDrift for each drift class", () => {
       expected: [],
     },
     {
-      what: "if the last applied object is unknown, the pending one identifies additions to transfer",
+      what: "if the last applied object is unknown, the object of the active revision identifies additions to transfer",
       input: {
         live: live(
           { a: "9", b: "2" },

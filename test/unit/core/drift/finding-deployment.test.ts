@@ -22,7 +22,7 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
   };
   const container = "/spec/template/spec/containers/[name=web]";
   const probe = `{"httpGet":{"path":"/","port":80,"scheme":"HTTP"},"timeoutSeconds":1,"periodSeconds":10,"successThreshold":1,"failureThreshold":3}`;
-  const init = `{"name":"init","image":"i:1","resources":{},"terminationMessagePath":"/dev/termination-log","terminationMessagePolicy":"File","imagePullPolicy":"IfNotPresent"}`;
+  const initContainer = `{"name":"init","image":"i:1","resources":{},"terminationMessagePath":"/dev/termination-log","terminationMessagePolicy":"File","imagePullPolicy":"IfNotPresent"}`;
   const allDrifts = [
     `added /metadata/annotations/note - → "x" by kubectl-edit/Update (recorded) !`,
     `added /metadata/labels/x - → "y" by team-x/Apply (unknown) !`,
@@ -37,7 +37,7 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
     `added ${container}/readinessProbe/httpGet/port - → 81 by team-x/Apply (unknown) !`,
     `added ${container}/securityContext - → {"runAsUser":1} by kubectl-edit/Update (recorded) !`,
     `added ${container}/volumeMounts/[mountPath=~1c] - → {"name":"cfg","mountPath":"/c"} by kubectl-edit/Update (recorded) !`,
-    `added /spec/template/spec/initContainers/[name=init] - → ${init} by team-x/Apply (unknown) !`,
+    `added /spec/template/spec/initContainers/[name=init] - → ${initContainer} by team-x/Apply (unknown) !`,
     `added /spec/template/spec/tolerations - → [{"key":"k","operator":"Exists"}] by team-x/Apply (unknown) !`,
     `added /spec/template/spec/volumes/[name=cfg] - → {"name":"cfg","configMap":{"name":"c","defaultMode":420}} by kubectl-edit/Update (recorded) !`,
   ];

@@ -12,6 +12,7 @@ import { rawEntry, withManagedFields } from "../../../support/ownership/managed-
 
 // `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
 // `!` marks an ownership transfer, and the attribution `recorded` means that the writer is certain.
+// `rawEntry` builds a managedFields entry from `manager[/operation]`; the default is Update.
 describe("findDrift in keyed lists", () => {
   const allPortFields = {
     ".": {},
@@ -173,7 +174,8 @@ describe("findDrift in keyed lists", () => {
       `added /spec/probe/port - → 1 by x/Update (recorded) !`,
       `added /spec/security/user - → 1 by x/Update (recorded) !`,
     ]);
-    // Without a schema, removing the map would also remove the allowed manager's field.
+    // Only the leaves are transferred. Without a schema, removing `probe` as a whole would also
+    // remove the allowed manager's field.
     expect(transferredPaths(found)).toEqual(["/spec/probe/port", "/spec/security/user"]);
   });
 
@@ -196,11 +198,11 @@ function portKey(port: number): string {
   return `k:{"port":${port},"protocol":"TCP"}`;
 }
 
-function withContainers(list: readonly string[]): JsonObject {
-  return { spec: { containers: list.map((name) => ({ name })) } };
+function withContainers(names: readonly string[]): JsonObject {
+  return { spec: { containers: names.map((name) => ({ name })) } };
 }
 
-function containerFields(...list: readonly string[]): JsonObject {
-  const nodes = list.map((name) => [`k:{"name":"${name}"}`, { ".": {}, "f:name": {} }] as const);
+function containerFields(...names: readonly string[]): JsonObject {
+  const nodes = names.map((name) => [`k:{"name":"${name}"}`, { ".": {}, "f:name": {} }] as const);
   return { "f:spec": { "f:containers": Object.fromEntries(nodes) } };
 }

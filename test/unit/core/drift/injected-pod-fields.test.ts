@@ -27,7 +27,7 @@ const DESIRED = pod({ containers: [{ name: "web", image: "web:1" }] });
 const LIVE = withToken("abcde", { nodeName: "n1", ephemeralContainers: [{ name: "debugger" }] });
 const DRY_RUN_CREATED = withToken("fghij");
 
-test("server-injected fields of a Pod are not claimed after its ownership was lost", () => {
+test("server-injected fields of a Pod are not additions after Lockstep's managedFields entry was lost", () => {
   const kubelet = rawEntry("kubelet", { "f:status": { "f:phase": {} } }, { subresource: "status" });
   const live = withManagedFields(LIVE, [kubelet]);
   expect(driftLines({ id: ID, live, desired: DESIRED, dryRunCreated: DRY_RUN_CREATED })).toEqual([

@@ -61,7 +61,7 @@ describe("serializeOwnedValues", () => {
     expect(serializeOwned(body) === serializeOwned(base)).toBe(isSame);
   });
 
-  test("the serialized format is stable, because stored receipts are digests of it", () => {
+  test("the serialized format is stable, because Lockstep stores digests of it across restarts", () => {
     const body = { ...base, spec: { args: [{ b: 1, a: 2 }], items: [{ name: "y" }] } };
     expect(serializeOwned(body)).toBe(
       JSON.stringify([

@@ -9,6 +9,7 @@ import { rawEntry, withManagedFields } from "../../../support/ownership/managed-
 
 // `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
 // `!` marks an ownership transfer, and the attribution `recorded` means that the writer is certain.
+// `rawEntry` builds a managedFields entry from `manager[/operation]`; the default is Update.
 describe("findDrift for ownership drift", () => {
   const ownedFields = { "f:data": { "f:a": {} } };
   const desired = body({ a: "1" });
@@ -135,6 +136,7 @@ describe("findDrift for ownership drift", () => {
     expect(
       driftLines({ ...input, dryRunCreated: withStackLabel({ a: "1", d: "default" }) }),
     ).toEqual([
+      // The lost entry itself is reported with the class `legacy`, and no path, values or writer.
       "legacy  - → - by nobody (unknown)",
       // `claim` means that the revert takes ownership of an unowned field.
       `added /data/b - → "2" by nobody (unknown) claim`,

@@ -32,8 +32,8 @@ const before = live({ a: "1", b: "1", c: "1" }, lockstepEntry, rawEntry("k9s", f
  */
 function formatEdits(edits: readonly WatchedEdit[]): readonly string[] {
   return edits.map(
-    ({ path, before: value, after, writer }) =>
-      `${path} = ${JSON.stringify(value)}${after === undefined ? "" : ` → ${JSON.stringify(after)}`} by ${writer === undefined ? "?" : `${writer.manager}/${writer.operation}`}`,
+    ({ path, before: valueBefore, after, writer }) =>
+      `${path} = ${JSON.stringify(valueBefore)}${after === undefined ? "" : ` → ${JSON.stringify(after)}`} by ${writer === undefined ? "?" : `${writer.manager}/${writer.operation}`}`,
   );
 }
 
@@ -138,12 +138,12 @@ describe("recording which write removed or set a field", () => {
   });
 
   test("keeps at most 16 edits, and none with a large value", () => {
-    const many = Object.fromEntries(Array.from({ length: 40 }, (_, index) => [`k${index}`, "1"]));
+    const manyFields = Object.fromEntries(Array.from({ length: 40 }, (_, index) => [`k${index}`, "1"]));
     expect(
-      recordEdits([], live({ ...many, a: "1" }, lockstepEntry), live({ a: "1" }, lockstepEntry)),
+      recordEdits([], live({ ...manyFields, a: "1" }, lockstepEntry), live({ a: "1" }, lockstepEntry)),
     ).toHaveLength(16);
-    const large = live({ a: "1", b: "x".repeat(5000) }, lockstepEntry);
-    expect(recordEdits([], large, live({ a: "1" }, lockstepEntry))).toEqual([]);
+    const withLargeValue = live({ a: "1", b: "x".repeat(5000) }, lockstepEntry);
+    expect(recordEdits([], withLargeValue, live({ a: "1" }, lockstepEntry))).toEqual([]);
   });
 });
 

@@ -159,7 +159,7 @@ describe("assembleManifests, errors", () => {
       "{imagePullSecrets: [{name: v}, {name: v}]}",
       'spec.template.spec.imagePullSecrets: two items named "v"',
     ],
-  ])("%s → %s", (podSpec, expected) => {
+  ])("the pod spec %s gives the error %s", (podSpec, expected) => {
     expect(assembleAndFormat(deployment(podSpec))).toEqual([
       `f0.yaml:1:1 Deployment.apps/shop/d: ${expected}`,
     ]);
@@ -194,7 +194,7 @@ describe("assembleManifests, errors", () => {
       "{volumes: [{name: v}, {name: v}]}",
       'Pod/shop/x: spec.volumes: two items named "v"',
     ],
-  ])("%s", (type, spec, expected) => {
+  ])("duplicate list items are an error for %s", (type, spec, expected) => {
     expect(assembleAndFormat(`{${type}, metadata: {name: x}, spec: ${spec}}`)).toEqual([
       `f0.yaml:1:1 ${expected}`,
     ]);
@@ -202,8 +202,8 @@ describe("assembleManifests, errors", () => {
 
   test("more than 100,000 objects are rejected", () => {
     const result = assemble(object("A", "name: a"));
-    const [one] = result.ok ? result.value.manifests : [];
-    const many = Array.from({ length: 100_001 }, () => one).filter((each) => each !== undefined);
+    const [manifest] = result.ok ? result.value.manifests : [];
+    const many = Array.from({ length: 100_001 }, () => manifest).filter((each) => each !== undefined);
     const largeResult = assembleManifests(many, {
       defaultNamespace: "x",
       scopeOf: scopeFromDiscovery,

@@ -52,7 +52,7 @@ describe("parseYaml, values", () => {
     ["a harmless directive", "%YAML 1.1\n---\na: y", '{"a":true}'],
     ["the key __proto__", "__proto__: {a: 1}", '{"__proto__":{"a":1}}'],
     ["an alias", "a: &x {b: 1}\nc: *x", '{"a":{"b":1},"c":{"b":1}}'],
-    ["an anchor that is used again", "a: &x 1\nb: &x 2\nc: *x", '{"a":1,"b":2,"c":2}'],
+    ["an anchor that is redefined", "a: &x 1\nb: &x 2\nc: *x", '{"a":1,"b":2,"c":2}'],
     ["an anchor on an empty value", "a: &x\nb: *x", '{"a":null,"b":null}'],
     ["an alias as a key", "a: &x q\nb: {*x : 1}", '{"a":"q","b":{"q":1}}'],
     ["an anchor on a key", "&x a: 1\nb: *x", '{"a":1,"b":"a"}'],

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 
+/** The tests search messages for the prefix `MARKER`. */
 const SECRET_TEXT = "MARKERpw";
 const SECRET_HEADER = "apiVersion: v1\nkind: Secret\nmetadata:\n  name: a\n";
 

@@ -120,9 +120,9 @@ describe("selectFiles, .lockstepignore", () => {
       [".lockstepignore: /charts/\n# c\n", "charts/a/x.yaml", "b/charts/x.yaml"],
       "b/charts/x.yaml",
     ],
-    ["an exception", [".lockstepignore: *.yaml\n!keep.yaml", "a.yaml", "keep.yaml"], "keep.yaml"],
+    ["a `!` pattern includes a file again", [".lockstepignore: *.yaml\n!keep.yaml", "a.yaml", "keep.yaml"], "keep.yaml"],
     [
-      "no exception below an ignored folder",
+      "a `!` pattern cannot include a file below an ignored folder",
       [".lockstepignore: a/\n!a/keep.yaml", "a/keep.yaml", "b.yaml"],
       "b.yaml",
     ],
@@ -132,7 +132,7 @@ describe("selectFiles, .lockstepignore", () => {
       "a/x.json",
     ],
     [
-      "no exception from inside an ignored folder",
+      "an ignore file inside an ignored folder has no effect",
       [".lockstepignore: a/", "a/.lockstepignore: !x.yaml", "a/x.yaml", "b.yaml"],
       "b.yaml",
     ],
@@ -141,7 +141,7 @@ describe("selectFiles, .lockstepignore", () => {
       ["a/.lockstepignore: /x.yaml", "a/x.yaml", "a/b/x.yaml", "x.yaml"],
       "a/b/x.yaml | x.yaml",
     ],
-    ["upper and lower case differ", [".lockstepignore: A.yaml", "a.yaml"], "a.yaml"],
+    ["patterns are case-sensitive", [".lockstepignore: A.yaml", "a.yaml"], "a.yaml"],
     ["a submodule", [".lockstepignore: sub", "sub @", "x.yaml"], "x.yaml"],
     [
       "an ignored kustomization",

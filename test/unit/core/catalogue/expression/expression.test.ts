@@ -156,7 +156,7 @@ describe("describeFields", () => {
       "exists(status.hosts) || exists(spec)",
       "status.hosts is a list of length 2, spec is an object",
     ],
-    // Strings outside the status are not quoted, because they may be passwords.
+    // The value of a string outside the status is not shown, because it may be a password.
     [`spec.user == "hunter2"`, "spec.user is a string"],
     ["!(status.a || status.a)", "status.a is missing"],
     ["true", ""],

@@ -9,6 +9,8 @@ const ALLOWS_APP_REPOSITORIES = {
   children: { allow: { repositories: ["https://git.example/apps/*"] } },
 };
 
+// A declaration is the document in a parent stack's repository that defines a child stack.
+// `childOf` takes the parent's settings and the declaration's `spec`.
 describe("a declaration cannot set", () => {
   test.each([
     "name",
@@ -69,6 +71,7 @@ describe("a declaration cannot set", () => {
   });
 });
 
+// Columns: title, the parent's settings, the child's declared spec, and part of the error.
 test.each<[string, JsonObject, JsonObject, string]>([
   ["another repository", {}, { source: { url: "https://git.example/x/y" } }, "another repository"],
   [
@@ -129,7 +132,7 @@ test.each<[string, JsonObject, JsonObject, string]>([
     "may not read",
   ],
   [
-    "to ignore drift against allowSkip: false",
+    "an ignore rule although its parent sets allowSkip: false",
     { allowSkip: false },
     { ignore: [{ path: "/spec/replicas" }] },
     "allowSkip",
@@ -138,6 +141,7 @@ test.each<[string, JsonObject, JsonObject, string]>([
   expect(childOf(parent, spec).errors).toEqual([expect.stringContaining(error)]);
 });
 
+// Columns: title, the parent's settings, and the child's declared spec.
 test.each<[string, JsonObject, JsonObject]>([
   [
     "a listed repository",
@@ -192,6 +196,7 @@ test("a child in the agent's namespace cannot look up the agent's Secrets", () =
   const { child } = childOf({}, { namespace: "lockstep-system" });
   const agent = configFileSchema.shape.agent.parse({});
   const id = { group: "", kind: "Secret", namespace: "lockstep-system", name: "git-token" };
+  // `true` says that the kind is namespaced.
   expect(new AccessPolicy({ agent, stacks: [child] }, child).denyLookup(id, true)).toBe(
     "the Secret belongs to the agent",
   );

@@ -5,6 +5,7 @@ const ID = { group: "source.example", kind: "Repository", namespace: "sources", 
 const TENANT = { serviceAccount: { namespace: "shop", name: "deployer" } };
 const SHOP_NAMESPACE_ONLY = { allow: { namespaces: ["shop"], kinds: [] } };
 
+/** `lineage` lists the stack's ancestors, from the top-level stack down. */
 function childStack(name, rights = {}, lineage = ["prod"]) {
   return { name, parent: { lineage }, ...rights };
 }
@@ -20,6 +21,8 @@ function findDeclarers(stacks, referrer) {
   return objects.find(ID, referrer).map(({ where }) => where);
 }
 
+// Columns: title, the stack that declares the object, the stack that refers to it, and whether the
+// reference resolves.
 test.each([
   ["the same permissions", childStack("sources"), childStack("web"), true],
   ["more permissions", childStack("sources"), childStack("web", TENANT), true],

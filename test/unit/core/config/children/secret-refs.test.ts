@@ -21,6 +21,8 @@ function specsWith(secretRef: JsonObject): readonly JsonObject[] {
   ];
 }
 
+// Columns: title, the parent's settings, and the Secret's namespace. `childOf` takes the parent's
+// settings and the child's spec.
 test.each<[string, JsonObject, string]>([
   ["in the agent's namespace", {}, "lockstep-system"],
   ["outside the parent's namespaces", { allow: { namespaces: ["default"] } }, "shop"],
@@ -61,6 +63,7 @@ test("a child gets the agent's own keys only if the top-level stack sets decrypt
   const source = { path: "shop" };
   const spec = { source, decryption: { secretRef: SECRET_REF } };
   expect(childOf({}, { source, decryption: {} }).child.decryption).toBeUndefined();
+  // `hasOnlySecret` limits the child to the keys in its own Secret.
   expect(childOf({}, spec).child.decryption?.hasOnlySecret).toBe(true);
   expect(childOf({ decryption: { ageKeyFile: "key" } }, spec).child.decryption).toEqual({
     ageKeyFile: "key",
@@ -68,11 +71,11 @@ test("a child gets the agent's own keys only if the top-level stack sets decrypt
   });
 });
 
-test("a preview reads a Secret only for a URL that a running stack sends it to", async () => {
-  const running = childOf({}, { helm: { chart: { ...CHART, secretRef: SECRET_REF } } }).child;
+test("a preview reads a Secret only if a running stack already sends it to the same URL", async () => {
+  const runningStack = childOf({}, { helm: { chart: { ...CHART, secretRef: SECRET_REF } } }).child;
   const read = limitToMergedUses(
     async () => new Map([["password", "secret"]]),
-    () => [running],
+    () => [runningStack],
   );
   const use = { key: "helm.chart.secretRef", ref: SECRET_REF, url: CHART.repository };
   expect((await read(use)).size).toBe(1);

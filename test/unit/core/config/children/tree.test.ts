@@ -6,6 +6,10 @@ import { matchFolders } from "../../../../../src/core/config/children/folders.ts
 import type { StackTree } from "../../../../../src/core/config/children/tree.ts";
 import { childOf, declare, treeOf } from "../../../../support/stack/stack-tree.ts";
 
+// `treeOf(settings, declarationsByParent, previousTree)` builds a tree with two configured stacks:
+// `prod`, which has the settings, and `infra`, which was renamed from `base`.
+// `childOf(settings, spec)` returns `db`, a child of `prod`.
+
 const DECLARES_CHILDREN = { children: { from: ["lockstep"] } };
 
 function rejections(tree: StackTree, parent = "prod"): readonly string[] {
@@ -149,6 +153,7 @@ test.each([
     { path: "apps/link", kind: "symlink" as const, oid: "" },
     { path: "apps/module", kind: "submodule" as const, oid: "" },
   ];
+  // A pattern without a leading slash is relative to the folder "eu (1)".
   expect(matchFolders(patterns, "eu (1)", entries)).toEqual(folders);
 });
 

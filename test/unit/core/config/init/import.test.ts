@@ -122,7 +122,7 @@ describe("from Flux", () => {
   test("duplicate and truncated names get distinct stack names", () => {
     const long = "a".repeat(45);
     const objects = [{}, { namespace: "other" }, { name: `${long}1` }, { name: `${long}2` }].map(
-      (each) => kustomization({}, each),
+      (metadata) => kustomization({}, metadata),
     );
     const names = importAndRender(TOOLS.flux, repository(), ...objects).stacks.map(
       ({ name }) => name,
@@ -138,7 +138,7 @@ describe("from Flux", () => {
       "Kustomization team/apps refers to GitRepository team/fleet, which no stack declares",
     ],
     [{}, { url: "https://me:hunter2@git.example/a" }, "source.url contains credentials"],
-  ])("%j with the source %j is skipped", (spec, source, reason) => {
+  ])("a Kustomization with %j, whose GitRepository has %j, is skipped", (spec, source, reason) => {
     expect(importAndRender(TOOLS.flux, kustomization(spec), repository(source))).toEqual({
       stacks: [],
       notes: [reason],
@@ -160,7 +160,7 @@ describe("from Argo CD", () => {
       TOOLS.argocd,
       application({ helm }, { ignoreDifferences }),
     );
-    const a = { tls: true, day: "2024-01-02", at: "12:30" };
+    const anchoredValues = { tls: true, day: "2024-01-02", at: "12:30" };
     expect(stacks).toMatchObject([
       {
         name: "shop",
@@ -170,7 +170,7 @@ describe("from Argo CD", () => {
         helm: {
           releaseName: "shop",
           valuesFiles: ["prod.yaml"],
-          values: { a, b: a },
+          values: { a: anchoredValues, b: anchoredValues },
           parameters: helm.parameters,
         },
         ignore: [{ pointer: "/spec/replicas" }, { pointer: "/spec/x/0" }],
@@ -201,7 +201,7 @@ describe("from Argo CD", () => {
     [{ helm: { values: "a: *b" } }, {}, "helm.values"],
     [{}, { sources: [{}, {}] }, "several sources"],
     [{}, { destination: { name: "edge" } }, "the cluster edge"],
-  ])("the source %j with %j is skipped", (source, spec, reason) => {
+  ])("an Application with the source %j and the spec %j is skipped", (source, spec, reason) => {
     expect(importAndRender(TOOLS.argocd, application(source, spec))).toEqual({
       stacks: [],
       notes: [expect.stringContaining(reason)],

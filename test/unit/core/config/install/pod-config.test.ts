@@ -54,10 +54,10 @@ function freeFormSamples(schema) {
 test("no user-defined key that ends in File or Env is taken for a credential", () => {
   const schema = JSON.parse(readFileSync("docs/reference/configuration.schema.json", "utf8"));
   const samples = freeFormSamples(schema);
-  const [, valid] = textAndConfigOf([{ name: "a", source: { url } }]);
+  const [, validConfig] = textAndConfigOf([{ name: "a", source: { url } }]);
   expect(samples.length).toBeGreaterThan(10);
   expect(
-    samples.filter((each) => podConfigOf(JSON.stringify(each), valid).credentials.length > 0),
+    samples.filter((each) => podConfigOf(JSON.stringify(each), validConfig).credentials.length > 0),
   ).toEqual([]);
 });
 

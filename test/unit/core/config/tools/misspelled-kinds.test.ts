@@ -18,8 +18,8 @@ test.each([
   ["Aplication.argoproj.io", "Application"],
   ["Application.argoproj", "Application"],
   ["ApplicationSet.argoproject.io", "ApplicationSet"],
-])("%s is a misspelled %s, in a stack that reads its tool", (kind, meant) => {
-  expect(suggestionsFor(kind)).toEqual([expect.stringContaining(`kind: ${meant} in`)]);
+])("%s is reported as a misspelled %s only if the stack reads that tool's objects", (kind, intendedKind) => {
+  expect(suggestionsFor(kind)).toEqual([expect.stringContaining(`kind: ${intendedKind} in`)]);
   expect(suggestionsFor(kind, ["lockstep"])).toEqual([]);
 });
 

@@ -8,6 +8,7 @@ const TABLES = Object.values(TOOLS)
   // A kind that is refused as a whole has no fields to compare.
   .filter(([, table]) => table["spec"]?.status !== "unsupported");
 
+/** The `spec` fields of the kind's upstream CRD, as recorded in a fixture. */
 function readPublishedFields(kind: string): readonly string[] {
   const file = new URL(`../../../../fixtures/tool-fields/${kind}.txt`, import.meta.url);
   return readFileSync(file, "utf8")
@@ -15,8 +16,8 @@ function readPublishedFields(kind: string): readonly string[] {
     .filter((line) => line.startsWith("spec"));
 }
 
-function isAtOrBelow(path: string, other: string): boolean {
-  return `${path}.`.startsWith(`${other}.`);
+function isAtOrBelow(path: string, ancestor: string): boolean {
+  return `${path}.`.startsWith(`${ancestor}.`);
 }
 
 describe.each(TABLES)("the table of %s", (kind, table) => {

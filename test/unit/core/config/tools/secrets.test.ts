@@ -7,6 +7,10 @@ import type { Variables } from "../../../../../src/core/manifests/inputs/variabl
 import type { RenderedFile } from "../../../../../src/core/manifests/render/rendered-file.ts";
 import { helmRelease, kustomization } from "../../../../support/agent/flux-inputs.ts";
 
+/**
+ * Reads a Flux object. Returns the secret values in its Helm values, variables and patches, and the
+ * fields that are rejected because a secret is not allowed in them.
+ */
 async function secretsAndRejectedFields(file: Omit<RenderedFile, "path">, variables?: Variables) {
   const parsed = await parseRendered({ ...file, path: "a.yaml" }, openSourceCache(), variables);
   const [manifest] = parsed.ok ? parsed.value.manifests : [];
@@ -44,7 +48,7 @@ test.each([
 test.each([
   [{ values: { a: "${UNKNOWN}" }, releaseName: "${UNKNOWN:=db}" }, []],
   [{ releaseName: "${UNKNOWN}" }, ["spec.releaseName"]],
-])("without a cluster, %j has the rejected fields %j", async (spec, fields) => {
+])("if variables cannot be read from a cluster, %j has the rejected fields %j", async (spec, fields) => {
   const variables = { ...VARIABLES, isIncomplete: true };
   expect(await secretsAndRejectedFields({ text: helmRelease("db", spec) }, variables)).toEqual({
     secrets: [],

@@ -15,9 +15,9 @@ function window(
 }
 
 /** The verdict, or for a closed one the time at which it opens. Times are in UTC. */
-function verdictAt(windows: readonly DeploymentWindow[], time: string, message = "Fix"): string {
+function verdictAt(windows: readonly DeploymentWindow[], time: string, commitMessage = "Fix"): string {
   const stack = { name: "shop", windows, parent: { lineage: ["prod"] } };
-  const verdict = calendar.assess(stack, Date.parse(`${time}Z`), message);
+  const verdict = calendar.assess(stack, Date.parse(`${time}Z`), commitMessage);
   if (verdict.kind !== "closed") return verdict.kind;
   const { opensAtMs, mayOverride } = verdict;
   const opening =
@@ -28,6 +28,7 @@ function verdictAt(windows: readonly DeploymentWindow[], time: string, message =
 const OFFICE_HOURS = window("allow", "0 9 * * mon-fri", 8);
 const DECEMBER_FREEZE = window("deny", "0 0 1 12 *", 31 * 24);
 
+// Columns: title, the windows, the current time, and `open` or the time of the next opening.
 // 2026-06-05 is a Friday.
 test.each([
   ["no windows", [], "2026-06-05T03:00", "open"],
@@ -93,6 +94,7 @@ test.each([
   expect(verdictAt(windows, time)).toBe(expected);
 });
 
+// Columns: title, the window's kind, schedule and hours, the current time, and the next opening.
 // Berlin skips 02:00 to 03:00 on 2026-03-29, and repeats it on 2026-10-25, both at 01:00 UTC.
 test.each([
   [
@@ -109,12 +111,13 @@ test.each([
   ["ends at its local time in spring", "deny", "0 17 * * fri", 64, "03-28T00:00", "03-30T07:00"],
   ["ends at its local time in autumn", "deny", "0 17 * * fri", 64, "10-24T00:00", "10-26T08:00"],
   ["leaves no gap on a day of 25 hours", "deny", "0 0 * 10 *", 24, "10-25T22:30", "10-31T23:00"],
-] as const)("across daylight saving, a window %s", (...[, kind, schedule, hours, time, opens]) => {
+] as const)("across daylight saving, a window %s", (...[, kind, schedule, hours, time, opensAt]) => {
   const windows = [window(kind, schedule, hours, { timeZone: "Europe/Berlin" })];
-  expect(verdictAt(windows, `2026-${time}`)).toBe(`2026-${opens}`);
+  expect(verdictAt(windows, `2026-${time}`)).toBe(`2026-${opensAt}`);
 });
 
 describe("the Lockstep-Override-Window trailer", () => {
+  // The stack is `shop` and its parent is `prod`. The commit is checked on Saturday, 2026-12-05.
   const overridableDecember = { ...DECEMBER_FREEZE, allowOverride: true };
   test.each([
     [[overridableDecember], "shop", "overridden"],
@@ -137,7 +140,7 @@ test.each([
   ["schedule", "0 0 9 * * *", "is not a valid cron expression"],
   ["schedule", "0 0 30 2 *", "never runs"],
   ["duration", "367d", "is out of range"],
-])("the %s %s is one error with its line", (key, value, what) => {
+])("the %s %s gives exactly one error, with its line", (key, value, what) => {
   const valid = { kind: "deny", schedule: "0 0 30 2 mon", duration: "31d", timeZone: "Etc/GMT+1" };
   const text = configWithStackLines(`windows: [${JSON.stringify({ ...valid, [key]: value })}]`);
   expect(summarizeConfig(text)).toEqual([

@@ -3,12 +3,12 @@ import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
 import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
 
 const FILE = "shop/all.yaml";
-const HEAD = "apiVersion: example.dev/v1\nkind: Gadget\n";
+const MANIFEST_HEADER = "apiVersion: example.dev/v1\nkind: Gadget\n";
 
 test("adopts a hundred values in one large file as a single batch", () => {
   const text = Array.from({ length: 430 }, (_, document) => {
     const lines = Array.from({ length: 20 }, (__, index) => `  k${index}: "value ${index}"\n`);
-    return `---\n${HEAD}metadata: {name: a${document}}\nm:\n${lines.join("")}`;
+    return `---\n${MANIFEST_HEADER}metadata: {name: a${document}}\nm:\n${lines.join("")}`;
   }).join("");
   const parsed = parseFile({ path: FILE, text });
   const manifests = parsed.ok ? parsed.value.manifests : [];

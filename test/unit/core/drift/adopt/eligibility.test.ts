@@ -85,16 +85,16 @@ test.each<Row>([
     reason: "control-key",
   },
   { what: "an object that is not in Git", file: null, reason: "no-manifest" },
-  { what: "kustomization.yaml", file: "shop/kustomization.yaml", reason: undefined },
-  { what: "kustomization.yml", file: "kustomization.yml", reason: undefined },
-  { what: "Kustomization", file: "shop/Kustomization", reason: undefined },
+  { what: "a value in kustomization.yaml", file: "shop/kustomization.yaml", reason: undefined },
+  { what: "a value in kustomization.yml", file: "kustomization.yml", reason: undefined },
+  { what: "a value in a file named Kustomization", file: "shop/Kustomization", reason: undefined },
   {
     what: "a file whose name only resembles a kustomization",
     file: "shop/my-kustomization.yaml",
     reason: undefined,
   },
 ])(
-  "$what: the reason for refusing is $reason",
+  "$what: the reason for not adopting it is $reason",
   ({ drift, file = "shop/a.yaml", includesRights, reason }) => {
     const manifest = file === null ? undefined : manifestIn(file);
     const input = { manifest, includesRights: includesRights === true };

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { adopt, type Change } from "../../../../support/adopt/adopt-text.ts";
 
-// A change is `[path, live value]`, where undefined removes the field.
+// `adopt` writes a live change into the YAML from Git. A change is `[path, live value]`, where
+// undefined removes the field.
 describe("which comments are kept when a map key or list item is removed or replaced", () => {
   test.each<readonly [string, Change, string]>([
     ["m:\n  # why\n  a: 1\nz: 1\n", ["/m/a", undefined], "m: {}\n  # why\nz: 1\n"],

@@ -77,7 +77,7 @@ describe("the parsing cost of editing a large file", () => {
       maxParses: 3,
     },
     {
-      name: "editing one value in many places parses the file three times",
+      name: "replacing a map in which many values change parses the file three times",
       text: COMMENTED_MAPS,
       requests: [[0, undefined, Object.fromEntries(times(50, (index) => [`k${index}`, { v: 2 }]))]],
       maxParses: 3,
@@ -95,7 +95,7 @@ describe("the parsing cost of editing a large file", () => {
     expect(Math.round(parsedChars / text.length)).toBeLessThanOrEqual(maxParses);
   });
 
-  test("tries a value with a shared anchor only once", () => {
+  test("does not retry an edit that is refused because its anchor is shared", () => {
     const { parsedChars, outcomes } = editFile(FILE_WITH_ANCHORS, [[0, "a7", "y"]]);
     expect(outcomes.map(({ outcome }) => outcome)).toEqual(["shared-anchor"]);
     expect(Math.round(parsedChars / FILE_WITH_ANCHORS.length)).toBe(2);

@@ -10,8 +10,9 @@ import {
   manifestsOf,
 } from "../../../../support/adopt/adopt-text.ts";
 
-// A row is the YAML, the change, and the edited YAML or the reason for refusing. A change is
-// `[path, live value]`, where undefined removes the field.
+// `adopt` writes a live change into the YAML from Git. A row is the YAML, the change, and the
+// edited YAML or the reason for refusing. A change is `[path, live value]`, where undefined removes
+// the field.
 describe("a scalar", () => {
   test.each<readonly [string, Json, string]>([
     ["a: old # c\n", "new", "a: new # c\n"],

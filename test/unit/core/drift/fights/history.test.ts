@@ -120,6 +120,7 @@ describe("with the default budget, five reverts are immediate and later ones wai
         changesEvery(stepMs, 6 * HOUR_MS),
         6 * HOUR_MS,
       );
+      // After the first seven reverts, up to 72 intervals of 5 minutes fit into six hours.
       expect(revertTimesMs.length).toBeGreaterThanOrEqual(7 + 70);
       expect(revertTimesMs.length).toBeLessThanOrEqual(7 + 72);
       const gaps = revertTimesMs.slice(1).map((atMs, index) => atMs - (revertTimesMs[index] ?? 0));
@@ -148,6 +149,7 @@ describe("with the default budget, five reverts are immediate and later ones wai
     );
     const [objectFight, ...others] = listFights(fights, { rules: FIGHT_RULES, nowMs: HOUR_MS });
     expect(others).toEqual([]);
+    // An empty path stands for the object as a whole.
     expect(objectFight).toMatchObject({
       path: "",
       count: 32,
@@ -162,8 +164,9 @@ describe("with the default budget, five reverts are immediate and later ones wai
       managers: [`m${index}`],
     }));
     const { revertTimesMs, fights } = simulateFight(changes, HOUR_MS);
+    // The object's budget, two slower reverts, and then one every 5 minutes for an hour.
     expect(revertTimesMs.length).toBeLessThanOrEqual(20 + 2 + 12);
-    // `whole` is the fight over the object as a whole.
+    // `whole` is the fight over the object as a whole. It records at most ten managers.
     expect(fights.whole?.managers).toHaveLength(10);
     expect(simulateFight(changes, HOUR_MS, STOP_RULES).revertTimesMs).toEqual(revertTimesMs);
   });

@@ -79,9 +79,9 @@ test.each<{
 test("a path that changes again after a quiet window gets a new budget and keeps its history", () => {
   const { fights } = simulateFight(changesEvery(15_000, 75_000), 2 * MINUTE_MS);
   const context = { rules: FIGHT_RULES, nowMs: 20 * MINUTE_MS };
-  const after = recordReverts(recordForeignChanges(fights, [change], context), [change], context);
+  const updatedFights = recordReverts(recordForeignChanges(fights, [change], context), [change], context);
   // The state `again` means that the path was contested earlier, and is now within a new budget.
-  expect(listFights(after, context).map(formatFight)).toEqual(["6 again"]);
+  expect(listFights(updatedFights, context).map(formatFight)).toEqual(["6 again"]);
 });
 
 /** Formats a fight as `<reverts> <state>[: why it is not enforced][, contested now]`. */

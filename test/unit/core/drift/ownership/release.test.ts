@@ -60,6 +60,8 @@ function summarizePatch(live: JsonObject): string {
 const REMOVED_KEYS =
   "-lockstep.dev~1stack | -applyset.kubernetes.io~1part-of | -lockstep.dev~1revision";
 
+// Releasing an object ends Lockstep's management of it without deleting it. A `lockstep-released`
+// entry in managedFields marks it as released. `withManagedFields` sets resourceVersion 7.
 describe("planObjectRelease", () => {
   test.each([
     {
@@ -105,9 +107,9 @@ describe("planObjectRelease", () => {
   test("keeps other entries unchanged, and adds a marker that owns no existing field", () => {
     const live = withManagedFields(WITH_STACK_LABELS, [LOCKSTEP_ENTRY, USER_ENTRY]);
     const patch = planObjectRelease({ live, managers: ["lockstep"], time: TIME });
-    const list = patch.find(({ path }) => path === "/metadata/managedFields")?.value ?? null;
-    expect(list).toEqual([USER_ENTRY, RELEASE_MARKER]);
-    const entries = listAt({ list }, "list").filter(isJsonObject);
+    const managedFields = patch.find(({ path }) => path === "/metadata/managedFields")?.value ?? null;
+    expect(managedFields).toEqual([USER_ENTRY, RELEASE_MARKER]);
+    const entries = listAt({ list: managedFields }, "list").filter(isJsonObject);
     expect(wasReleased(withManagedFields(WITHOUT_LABELS, entries))).toBe(true);
     expect(wasReleased(withManagedFields(WITHOUT_LABELS, [USER_ENTRY]))).toBe(false);
   });

@@ -115,7 +115,7 @@ describe("planTransfer", () => {
       expected: [],
     },
     {
-      what: "returns no patch without moves",
+      what: "returns no patch without transfers",
       entries: [lockstepEntry, editEntry],
       transfers: [],
       expected: [],
@@ -197,7 +197,7 @@ describe("planTransfer", () => {
   });
 
   test("skips an entry that no longer exists", () => {
-    const move = {
+    const staleTransfer = {
       entry: entryOf(withManagedFields(body, [editEntry]), "kubectl-edit/Update"),
       paths: fieldSet({ "f:data": {} }),
     };
@@ -205,7 +205,7 @@ describe("planTransfer", () => {
       live: withManagedFields(body, [lockstepEntry]),
       manager: "lockstep",
       apiVersion: "v1",
-      transfers: [move],
+      transfers: [staleTransfer],
     });
     expect([plan.patch.length, plan.skipped.length]).toEqual([0, 1]);
   });

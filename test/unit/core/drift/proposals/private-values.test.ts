@@ -20,6 +20,7 @@ const MANIFEST: Manifest = {
     generated: [{ path: ["data", "key"] }],
   },
 };
+// The last argument lists the values of substituted variables.
 const PRIVATE_VALUES = new PrivateValues([MANIFEST], new SecretValues(["hunter2"]), [
   "eu",
   "prod",
@@ -41,6 +42,7 @@ test.each([
 });
 
 test("a blocker does not quote a version that comes from a variable", () => {
+  // By default, `blockerStatus` wants 9.1.0, which is one of the variables' values.
   const held = objectStatus("ConfigMap/shop/a", {
     blockers: [blockerStatus("Deployment.apps/shop/db")],
   });

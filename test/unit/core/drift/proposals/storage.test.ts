@@ -19,6 +19,8 @@ import {
   proposedDrift,
 } from "../../../../support/documents/proposal-builder.ts";
 
+// A proposal is a drifted value that Lockstep offers to commit to Git in a pull request.
+// `proposalsAfterPass` takes the earlier proposals, the day of the pass, and the drift it found.
 describe("proposals in the state ConfigMap", () => {
   test("survive a round trip", () => {
     const values = [null, true, 7, "é\n", { a: [1, { b: null }] }, undefined];
@@ -44,7 +46,7 @@ describe("proposals in the state ConfigMap", () => {
   });
 
   test.each(['"', "\n", "\u0001"])(
-    "a value of many %j is stored along with the other entries",
+    "a long value of %j, which JSON must escape, is stored along with the other entries",
     (character) => {
       const drift = proposedDrift("k", { live: character.repeat(1_024) });
       expect(isProposable(drift)).toBe(true);
@@ -118,6 +120,7 @@ describe("proposals in the state ConfigMap", () => {
   });
 });
 
+// Columns: title, the fields that differ from an ordinary drift, and whether it may be proposed.
 test.each<[string, Partial<ProposedDrift>, boolean]>([
   ["a value", {}, true],
   ["a value that is gone", { live: undefined, class: "removed" }, true],

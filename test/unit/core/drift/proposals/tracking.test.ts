@@ -19,8 +19,10 @@ import {
   RULES,
 } from "../../../../support/documents/proposal-builder.ts";
 
-// Each expected proposal is `state path=live [in <pull request>] [declined]`. The second argument
-// of `proposalsAfterPass` is the day of the pass.
+// A proposal is a drifted value that Lockstep offers to commit to Git in a pull request. Each
+// expected one is `state path=live [in <pull request>] [declined]`. `proposalsAfterPass` takes the
+// earlier proposals, the day of the pass, and the drift it found in the ConfigMap `a`, the only
+// object that it checks. By default, drift is by kubectl-edit, and expires 7 days after its revert.
 describe("which drift is proposed", () => {
   test.each<[string, ProposalCandidate, readonly string[]]>([
     [
@@ -81,11 +83,11 @@ describe("which drift is proposed", () => {
   ])("%s counts as a user's tool, and reports.people adds others", (manager) => {
     const drift = proposalCandidate(proposedDrift("x", { manager }), "reverted");
     expect(proposalsAfterPass([], 0, [drift])).toHaveLength(1);
-    const other = proposalCandidate(proposedDrift("x", { manager: `not-${manager}` }), "reverted");
-    expect(proposalsAfterPass([], 0, [other])).toHaveLength(0);
+    const otherManagerDrift = proposalCandidate(proposedDrift("x", { manager: `not-${manager}` }), "reverted");
+    expect(proposalsAfterPass([], 0, [otherManagerDrift])).toHaveLength(0);
     const people = [compilePattern(`not-${manager.slice(0, 3)}*`)];
     expect(
-      proposalsAfterPassWithRules({ ...RULES, people }, { proposals: [], day: 0, drifts: [other] }),
+      proposalsAfterPassWithRules({ ...RULES, people }, { proposals: [], day: 0, drifts: [otherManagerDrift] }),
     ).toHaveLength(1);
   });
 
@@ -100,10 +102,10 @@ describe("which drift is proposed", () => {
   });
 
   test("an object that was not checked keeps its proposals", () => {
-    const other = proposedDrift("x", {
+    const uncheckedDrift = proposedDrift("x", {
       id: { group: "", kind: "ConfigMap", namespace: "shop", name: "b" },
     });
-    const proposals = proposalsAfterPass([], 0, [proposalCandidate(other, "observed")]);
+    const proposals = proposalsAfterPass([], 0, [proposalCandidate(uncheckedDrift, "observed")]);
     expect(formatProposals(proposalsAfterPass(proposals, 30, []))).toEqual(["open /data/x=2"]);
   });
 
@@ -161,6 +163,7 @@ test("a proposal with a time in the future expires", () => {
   expect(proposalsAfterPass(futureProposals, 1, [])).toEqual([]);
 });
 
+// The last argument of `applyPullRequestState` is the stack's source branch.
 describe("the state of the pull request", () => {
   const proposals = proposalsAfterPass([], 0, [
     proposalCandidate(proposedDrift("x"), "observed"),
@@ -217,9 +220,9 @@ describe("the state of the pull request", () => {
 function declineAll(
   proposals: ReturnType<typeof proposalsAfterPass>,
 ): ReturnType<typeof proposalsAfterPass> {
-  const all = new Set(proposals.map(({ drift }) => driftIdentity(drift)));
+  const allIdentities = new Set(proposals.map(({ drift }) => driftIdentity(drift)));
   return applyPullRequestState(
-    assignPullRequest(proposals, 3, all),
+    assignPullRequest(proposals, 3, allIdentities),
     { number: 3, state: "closed", base: "main" },
     "main",
   );

@@ -37,6 +37,7 @@ test.each([
     lines: [],
   },
 ])("$what", ({ text, lines }) => {
+  // The autoscaler is passed twice, and must be listed only once.
   const index = indexAutoscalers([yaml(text), yaml(text)]);
   expect(
     [...index].map(([target, autoscalers]) => `${target} by ${autoscalers.map(String).join(", ")}`),

@@ -23,7 +23,11 @@ function rule(overrides: Partial<IgnoreRule>): IgnoreRule {
   };
 }
 
-/** Formats each unmanaged path as `kind path by cause`, then the rules inside atomic values. */
+/**
+ * Formats each unmanaged path as `kind path by cause`, then the rules inside atomic values. The
+ * kind `pattern` may have wildcards, `path` is exact and includes its children, and `node-only`
+ * excludes them. The current time is 100 ms.
+ */
 function unmanagedPathLines(
   inputs: Partial<UnmanagedPathInputs>,
   entries: readonly ReturnType<typeof rawEntry>[] = [],
@@ -61,15 +65,15 @@ describe("findUnmanagedPaths", () => {
   });
 
   test("an ignore rule with a manager covers that manager's leaf fields fully, and its list items without their children", () => {
-    const tool = rawEntry("tool", {
+    const toolEntry = rawEntry("tool", {
       "f:spec": { "f:items": { 'k:{"name":"a"}': { ".": {}, "f:name": {}, "f:value": {} } } },
     });
-    const other = rawEntry("other", { "f:spec": { "f:items": { 'k:{"name":"b"}': { ".": {} } } } });
-    const status = rawEntry("tool", { "f:spec": { "f:items": {} } }, { subresource: "status" });
+    const otherEntry = rawEntry("other", { "f:spec": { "f:items": { 'k:{"name":"b"}': { ".": {} } } } });
+    const statusEntry = rawEntry("tool", { "f:spec": { "f:items": {} } }, { subresource: "status" });
     const manager = { kind: "exact", text: "tool" } as const;
     const itemKind = "node-only";
     const ignore = [rule({ path: "/spec/items/*", manager })];
-    expect(unmanagedPathLines({ ignore }, [tool, other, status])).toEqual([
+    expect(unmanagedPathLines({ ignore }, [toolEntry, otherEntry, statusEntry])).toEqual([
       `${itemKind} /spec/items/[name=a] by ignore`,
       "path /spec/items/[name=a]/name by ignore",
       "path /spec/items/[name=a]/value by ignore",
@@ -115,7 +119,7 @@ describe("findUnmanagedPaths", () => {
     },
     { annotation: "cert-manager.io/other", expected: [] },
   ])(
-    "whether the CA bundle is unmanaged on a webhook with the annotation $annotation",
+    "a webhook with the annotation $annotation has the unmanaged paths $expected",
     ({ annotation, expected }) => {
       const id = idFrom("MutatingWebhookConfiguration.admissionregistration.k8s.io/web");
       const body = yaml(`metadata: {annotations: {${annotation}: a/b}}`);

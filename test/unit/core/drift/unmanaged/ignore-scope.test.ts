@@ -23,7 +23,7 @@ test.each([
   [{ target: { labelSelector: "!app" } }, false],
   [{ target: { annotationSelector: "example.com/scaled==true" } }, true],
   [{ target: { annotationSelector: "app" } }, false],
-])("%j selects the Deployment: %s", (rule, expected) => {
+])("the ignore rule %j selects the Deployment: %s", (rule, expected) => {
   const id = idFrom("Deployment.apps/shop/web");
   expect(selectsObject({ kinds: [], names: [], ...rule }, { id, body })).toBe(expected);
 });
@@ -36,7 +36,8 @@ test.each([
   ["/metadata", ["/metadata/labels", "/metadata/annotations"]],
   ["/metadata/name", []],
   ["/status/phase", []],
-])("the pointer %s stands for %j", (pointer, expected) => {
+])("the JSON pointer %s resolves to the paths %j", (pointer, expected) => {
+  // A list index is looked up in Git first, and then in the live object.
   const live = yaml("spec: {containers: [{name: first}, {name: injected}]}");
   expect(resolvePointer(pointer, [body, live], undefined)).toEqual(expected);
 });

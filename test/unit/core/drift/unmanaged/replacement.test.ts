@@ -6,6 +6,10 @@ import { replaceUnmanaged } from "../../../../../src/core/drift/unmanaged/replac
 import type { UnmanagedPath } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
+/**
+ * The kind `pattern` may have wildcards, and `path` is exact. A `node-only` path is never drift,
+ * but is still applied.
+ */
 function unmanagedPath(path: string, kind: UnmanagedPath["kind"] = "pattern"): UnmanagedPath {
   return { kind, path, by: "ignore", controllerOrRule: "" };
 }
@@ -99,6 +103,7 @@ test("replaces an unmanaged value, but never Lockstep's own labels", () => {
   const { body } = replaceUnmanaged(labelledObject, {
     unmanaged: [unmanagedPath("/metadata/labels/*")],
     shape: undefined,
+    // `choose` returns the replacement for an unmanaged value, or undefined to omit it.
     choose: () => "live",
   });
   expect(body).toEqual(yaml("metadata: {labels: {lockstep.dev/stack: shop, a: live}}"));

@@ -38,6 +38,7 @@ function graphOf(items: readonly JsonObject[]): Graph {
 }
 
 it("generated names are unique and fit in a label value", () => {
+  // `hookJob` turns a name that ends with a dash into `generateName`.
   const names = ["a-", "a-", "a-pre", `${"x".repeat(70)}-`];
   const { tiers } = graphOf(names.map((name) => hookJob(name, PRE_SYNC_HOOK)));
   expect([...tiers.keys()].map((key) => key.replace("Job.batch/shop/", "")).toSorted()).toEqual([
@@ -59,11 +60,13 @@ it("accepts 500 hooks with a linear number of edges, and rejects 501", () => {
     hookJob(`h${index}`, argoHook(index % 2 === 0 ? "PreSync" : "PostSync")),
   );
   const configMaps = hooks.map((_, index) => configMapManifest(`c${index}`, {}));
+  // The hooks form a chain, and each ConfigMap follows the last pre hook and precedes the first
+  // post hook.
   expect(graphOf([...hooks, ...configMaps]).edges).toHaveLength(499 + 2 * 500);
   expect(assemble([...hooks, hookJob("more", PRE_SYNC_HOOK)]).ok).toBe(false);
 });
 
-it("adds no cycle, and keeps unreferenced objects between pre and post hooks", () => {
+it("hooks add no cycle, and an object that no hook refers to stays between the pre and post hooks", () => {
   const wave = fc.integer({ min: -2, max: 2 });
   const hook = fc.record({
     event: fc.constantFrom("PreSync", "Sync", "PostSync"),

@@ -33,7 +33,7 @@ it.each([
     [NON_HOOK_CONFIG_MAP, NON_HOOK_CONFIG_MAP, sameNameHook({})],
   ],
   ["two PreSync hooks", [hookJob("a", argoHook("PreSync")), hookJob("a", argoHook("PreSync"))]],
-])("rejects %s with one name", (_, items) => {
+])("rejects %s with the same name", (_, items) => {
   expect(JSON.stringify(assembleManifests(parse("all.json", ...items), OPTIONS))).toContain(
     "is already defined",
   );

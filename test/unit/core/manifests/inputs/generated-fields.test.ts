@@ -9,6 +9,10 @@ import { withRenderingInfo } from "../../../../../src/core/manifests/inputs/rend
 import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 
+/**
+ * A chart is rendered twice. Whatever differs between the renders counts as generated, and keeps
+ * its live value.
+ */
 function valueToApply(firstRender: Json, secondRender: Json, live: Json) {
   const fields = findGeneratedFields({ x: firstRender }, { x: secondRender });
   const { body, conflicts } = keepLiveValues({
@@ -87,7 +91,7 @@ test.each<[string, Json, Json, Json, Json]>([
 });
 
 test.each(["hex", "base64", "latin1"] as const)(
-  "chance similarities of random %s values change neither the digest nor the live value",
+  "random %s values count as wholly generated, even if two renders share characters by chance",
   (encoding) => {
     function secret(seed: string) {
       return {

@@ -12,6 +12,8 @@ knownSecrets.addSecret("billing", {
 knownSecrets.addValues("billing", new Set(["from/a/sops/file"]));
 const secrets = new SecretValues([], { known: knownSecrets, stack: "shop" });
 
+// `isPasted(live, desired)` says whether a live value contains a secret that Git does not show.
+// Such a value is withheld from all output.
 test.each([
   ["a short secret of this stack", "pin 4711", true],
   ["a seven-character secret of another stack", "1234567", false],
@@ -30,7 +32,7 @@ test("a value that Git shows in the same field is not withheld", () => {
   expect(secrets.isPasted("postgres:17", "mysql:8")).toBe(true);
 });
 
-test("quoted secrets in a message are masked, but object names are not", () => {
+test("a message has its quoted secrets masked, but not object names or secrets under eight characters", () => {
   expect(secrets.maskMessages({ message: 'pod postgres-0: bad "pässw0rd", port 4711' })).toEqual({
     message: 'pod postgres-0: bad "(secret)", port 4711',
   });

@@ -13,6 +13,8 @@ function merge(values: JsonObject, ...texts: readonly Omit<ReferencedText, "wher
   );
 }
 
+// Columns: title, the inline Helm values, the texts that `valuesFrom` refers to, and the merged
+// values. A text with a `targetPath` is parsed as by `helm --set`.
 test.each<[string, JsonObject, Omit<ReferencedText, "where">[], JsonObject]>([
   [
     "later texts override earlier ones, and inline values override both",
@@ -88,8 +90,8 @@ test.each([
   { text: "{hunter2", targetPath: "a" },
   { text: "hunter2", targetPath: "scalar.b" },
   { text: "hunter2", targetPath: "a[99999]" },
-])("%j is an error that does not quote the text", (text) => {
-  const result = merge({ scalar: 1 }, text);
+])("%j is an error that does not quote the text", (referencedText) => {
+  const result = merge({ scalar: 1 }, referencedText);
   expect(result.ok).toBe(false);
   expect(JSON.stringify(result)).not.toContain("hunter2");
 });

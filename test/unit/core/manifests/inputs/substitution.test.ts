@@ -79,6 +79,7 @@ function objectWith(type: string, path: string, value: Json): JsonObject {
   return { apiVersion, kind, [first]: nestedValue };
 }
 
+// The result stays a string in fields that are known to hold only strings.
 test.each([
   ["v1 ConfigMap", "data.port", "3"],
   ["v1 Secret", "stringData.port", "3"],
@@ -100,7 +101,7 @@ test.each([
   ["example.org/v1 Release", "spec.values.labels.max", 3],
   ["example.org/v1 Release", "spec.values.nodeSelector.max", 3],
   ["argoproj.io/v1alpha1 Application", "spec.source.helm.valuesObject.annotations.max", 3],
-])("in %s, %s becomes %j", (type, path, expected) => {
+])("in %s, a variable with the value 3 at %s becomes %j", (type, path, expected) => {
   expect(substitute(objectWith(type, path, "${N}"), VARIABLES).value).toEqual(
     objectWith(type, path, expected),
   );
@@ -181,7 +182,7 @@ test("names and stringData are filled in before they are checked and encoded", (
   expect(parseFile(SECRET_FILE, VARIABLES)).toMatchObject({ value: { manifests: [manifest] } });
 });
 
-test("an unset variable is reported with its line, unless the cluster may have it", () => {
+test("an unset variable is reported with its line, unless variables from the cluster were not read", () => {
   const variables = { values: { N: "1" }, secretNames: [] };
   expect(JSON.stringify(parseFile(SECRET_FILE, variables))).toMatch(
     /a\.yaml:7:\d+","what":"variable TOKEN is not set/,

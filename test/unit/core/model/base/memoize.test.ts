@@ -54,12 +54,12 @@ test("Memos keeps results apart by function, arguments and Memos instance", () =
 });
 
 test("memoizeLast keeps the result for the latest argument only", () => {
-  const copy = memoizeLast((subject: object) => ({ ...subject }));
-  const [one, other] = [{ value: 1 }, { value: 2 }];
-  const first = copy(one);
-  expect(copy(one)).toBe(first);
-  expect(copy(other)).toEqual(other);
-  expect(copy(one)).not.toBe(first);
+  const copy = memoizeLast((input: object) => ({ ...input }));
+  const [subject, otherSubject] = [{ value: 1 }, { value: 2 }];
+  const first = copy(subject);
+  expect(copy(subject)).toBe(first);
+  expect(copy(otherSubject)).toEqual(otherSubject);
+  expect(copy(subject)).not.toBe(first);
 });
 
 test("memoizeByString keeps neither long strings nor more results than its limit", () => {

@@ -29,7 +29,7 @@ test("work starts in order of arrival when a slot is free, even after a failure"
   expect([await results[1], started.map(({ index }) => index)]).toEqual(["failed", [0, 1, 2]]);
 });
 
-test("slow work frees its slot for the next task, up to a limit on the total", async () => {
+test("a slow task frees its slot for the next one, but at most slowMax tasks run without a slot", async () => {
   const { clock, started } = submitTasks(5);
   await clock.advance(999);
   expect(started).toHaveLength(2);

@@ -5,7 +5,7 @@ test.each([
   [3, "a…"],
   [4, "a😀…"],
   [5, "a😀😀"],
-])("truncating to %i units splits no surrogate pair", (lengthMax, text) => {
+])("truncating to %i UTF-16 code units splits no surrogate pair", (lengthMax, text) => {
   expect(truncate("a😀😀", lengthMax)).toBe(text);
 });
 

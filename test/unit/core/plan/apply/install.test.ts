@@ -14,9 +14,10 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `query <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. In plan
-// lines, a blocker is `<target> <reason> actual<required`. `refused <code>` is a rejected write or
-// dry run.
+// `query <type> <id>` is a query that the planner sends. The type `object` is a GET, `rollout`
+// reads an object and its pods, `dry-run` is a drift check, and `preflight` is the dry run before a
+// change. In plan lines, a blocker is `<target> <reason> actual<required`, `refused <code>` is a
+// rejected write or dry run, and the object's phase is in brackets.
 
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });
@@ -270,8 +271,8 @@ describe("backoff after a rejected write", () => {
   });
 });
 
-function wave(number: number) {
-  return { annotations: { "argocd.argoproj.io/sync-wave": String(number) } };
+function wave(waveNumber: number) {
+  return { annotations: { "argocd.argoproj.io/sync-wave": String(waveNumber) } };
 }
 
 test("an object is not dry-run before its Namespace or CRD exists, even if a sync wave also orders them", () => {

@@ -53,6 +53,7 @@ function rangeGenerator(key: string, length: number): JsonObject {
 const LIST_OF_A_AND_B = list({ x: "a" }, { x: "b" });
 
 describe("ApplicationSet generators", () => {
+  // Columns: title, the generator, a template, and the text that it renders for each parameter set.
   test.each<[string, JsonObject, string, string[]]>([
     [
       "folders, without hidden ones",
@@ -199,7 +200,7 @@ describe("ApplicationSet generators", () => {
     ],
     [merge([], LIST_OF_A_AND_B, LIST_OF_A_AND_B), "merge.mergeKeys is invalid"],
     [merge(["y"], LIST_OF_A_AND_B, LIST_OF_A_AND_B), "yields the same y twice"],
-  ])("reject %j", async (generator, message) => {
+  ])("reject the generator %j", async (generator, message) => {
     await expect(renderForEachSet(generator, "")).rejects.toThrow(message);
   });
 
@@ -230,7 +231,7 @@ describe("ApplicationSet generators", () => {
     });
   });
 
-  test("report the folders above their wildcards as the paths that they read", async () => {
+  test("report the paths that they read, each up to its first wildcard", async () => {
     const generators = [folders("apps/w*/eu"), filesGenerator("new/a.yaml"), LIST_OF_A_AND_B];
     expect((await generate({ generators })).footprint).toEqual(["apps", "new/a.yaml"]);
   });

@@ -40,6 +40,10 @@ function argoInstallationObject(kind: string, name: string, labels = {}): string
   return JSON.stringify({ apiVersion: "v1", kind, metadata });
 }
 
+// `runArgoParent` runs the top-level stack `prod`, which reads Argo CD objects from
+// `clusters/prod`. `runApplication` does so with one Application, `web`, of the given spec.
+// `values()` maps the name of each ConfigMap in the namespace `shop` to its value.
+
 test("an app of apps runs to any depth, and no Application is applied", async () => {
   const agent = await runArgoParent({
     "clusters/prod/team.yaml": application("team"),
@@ -51,7 +55,7 @@ test("an app of apps runs to any depth, and no Application is applied", async ()
   expect(agent.has("Application.argoproj.io/argocd/web")).toBe(false);
 });
 
-test("a destination named like cluster.name means this cluster", async () => {
+test("a destination whose name equals cluster.name means this cluster", async () => {
   const agent = await runArgoParent({
     "clusters/prod/team.yaml": application("team"),
     "team/web.yaml": application("web", { destination: { name: "demo", namespace: "shop" } }),
@@ -224,14 +228,14 @@ describe("ignoreDifferences", () => {
     [["RespectIgnoreDifferences=true"], "1"],
   ])(
     "with the options %j, a commit to an ignored field leaves the value %s",
-    async (options, a) => {
+    async (options, expectedValue) => {
       const ignoreDifferences = [{ kind: "ConfigMap", jsonPointers: ["/data/x"] }];
       const agent = await runApplication(
         { ...withOptions(...options), ignoreDifferences },
         WEB_FILES,
       );
       await agent.push({ "web/a.yaml": configMapText("a", "2") });
-      expect(agent.values()).toEqual({ a });
+      expect(agent.values()).toEqual({ a: expectedValue });
     },
   );
 
@@ -256,7 +260,7 @@ describe("ignoreDifferences", () => {
   });
 });
 
-test("an Application depends on the previous sync wave, ignoring Applications that are not synced automatically here", async () => {
+test("an Application depends on those in the previous sync wave, except manual, remote and root Applications", async () => {
   const { configOf } = await runArgoParent({
     ...inWave("first", "-1"),
     "clusters/prod/second.yaml": application("second"),

@@ -19,11 +19,14 @@ const SHOP_ONLY = { destinations: [{ server: "*", namespace: "sh*" }] };
 
 const WINDOW = { kind: "deny", schedule: "0 0 1 7 *", duration: "1h" };
 
-function object(kind: string, name: string, namespace?: string): string {
+function manifestText(kind: string, name: string, namespace?: string): string {
   return JSON.stringify({ apiVersion: "v1", kind, metadata: { name, namespace } });
 }
 
-/** Runs `web` in the project `team`, with a ConfigMap and one more document. */
+/**
+ * Runs the Application `web` in the project `team`, which `spec` restricts. `web` has the ConfigMap
+ * `a` and `document`. The result's `values()` maps each applied ConfigMap's name to its value.
+ */
 async function runInProject(spec: object, document = "", { settings = {}, files = {} } = {}) {
   return runArgoParent(
     {
@@ -47,7 +50,7 @@ test("an unrestricted project gives its Application no allow limits", async () =
   expect(agent.values()).toEqual({ a: "1" });
 });
 
-test("a missing project is one error, until a stack declares it", async () => {
+test("a missing project gives exactly one error, until a stack declares it", async () => {
   const agent = await runInProject({}, "", { files: { "clusters/prod/team.yaml": "" } });
   expect(agent.problemsOf("web")).toEqual([
     "Application argocd/web is in project team, which no stack declares",
@@ -59,6 +62,8 @@ test("a missing project is one error, until a stack declares it", async () => {
   expect(agent.values()).toEqual({ a: "1" });
 });
 
+// Columns: title, the project's spec, whether the stack that declares the project finishes
+// starting, and whether the Application's ConfigMap is applied in the end.
 test.each([
   [
     "denies its ConfigMap",
@@ -131,6 +136,7 @@ test.each([
 });
 
 test("a sync window applies to the Applications that it selects", async () => {
+  // Columns: a window's selector, and whether it selects the Application `web`.
   const selectors = [
     [{}, false],
     [{ andOperator: true }, false],
@@ -187,26 +193,26 @@ const TEAM_NAMESPACES_ONLY = {
 test.each([
   [
     { ...SHOP_ONLY, sourceRepos: ["https://git.example/**"] },
-    object("Secret", "s", "shop-2"),
-    object("Secret", "s", "other"),
+    manifestText("Secret", "s", "shop-2"),
+    manifestText("Secret", "s", "other"),
   ],
   [
     { destinations: [{ name: "in-cluster", namespace: "!kube-*" }] },
-    object("Secret", "s", "other"),
-    object("Secret", "s", "kube-system"),
+    manifestText("Secret", "s", "other"),
+    manifestText("Secret", "s", "kube-system"),
   ],
   [
     { namespaceResourceBlacklist: [{ group: "", kind: "Secret" }] },
-    object("Service", "s"),
-    object("Secret", "s"),
+    manifestText("Service", "s"),
+    manifestText("Secret", "s"),
   ],
-  [{ namespaceResourceWhitelist: [{ group: "*", kind: "Config*" }] }, "", object("Secret", "s")],
-  [{ clusterResourceWhitelist: [] }, "", object("Namespace", "shop")],
-  [TEAM_NAMESPACES_ONLY, object("Namespace", "team-a"), object("Namespace", "other")],
+  [{ namespaceResourceWhitelist: [{ group: "*", kind: "Config*" }] }, "", manifestText("Secret", "s")],
+  [{ clusterResourceWhitelist: [] }, "", manifestText("Namespace", "shop")],
+  [TEAM_NAMESPACES_ONLY, manifestText("Namespace", "team-a"), manifestText("Namespace", "other")],
   [
     { clusterResourceBlacklist: TEAM_NAMESPACES_ONLY.clusterResourceWhitelist },
-    object("Namespace", "other"),
-    object("Namespace", "team-a"),
+    manifestText("Namespace", "other"),
+    manifestText("Namespace", "team-a"),
   ],
 ])("the project %j permits %s, but not %s", async (spec, permitted, denied) => {
   expect((await runInProject(spec, permitted)).values()).toEqual({ a: "1" });
@@ -217,7 +223,7 @@ test.each([
 
 test("a project does not widen the top-level stack's allow limits", async () => {
   const settings = { allow: { namespaces: ["shop"] } };
-  const agent = await runInProject(SHOP_ONLY, object("Secret", "s", "shop-2"), { settings });
+  const agent = await runInProject(SHOP_ONLY, manifestText("Secret", "s", "shop-2"), { settings });
   expect(agent.statusText("web")).toContain("is not in the stack's allow.namespaces");
   await agent.push({ "web/more.yaml": "" });
   expect(agent.configOf("web")?.allow).toMatchObject({
@@ -235,6 +241,7 @@ test("if the project permits no Namespace, CreateNamespace creates none and the 
 
 test("a chart's lookup has the project's limits", async () => {
   const { policy } = (await runInProject(SHOP_ONLY)).stackOf("web").setup;
+  // An empty namespace means all namespaces. `true` says that the kind is namespaced.
   const denied = ["shop", "other", ""].filter(
     (namespace) =>
       policy.denyLookup({ group: "", kind: "Secret", namespace, name: "" }, true) !== undefined,

@@ -27,6 +27,7 @@ const FILES = {
 };
 
 // The root Application is the one whose source is the top-level stack's own folder.
+// `values()` maps the name of each ConfigMap in the namespace `shop` to its value.
 test("a top-level stack runs no child until it selects the same files as its root Application", async () => {
   const agent = await runArgoParent(FILES);
   expect(agent.values()).toEqual({});
@@ -86,13 +87,13 @@ test.each([
   async (revision, isParentSource) => {
     const stack = (await runArgoParent({})).configOf("prod");
     invariant(stack !== undefined, "the stack is configured");
-    const local = { ...stack, source: { ...stack.source, url: "/checkout" } };
+    const localStack = { ...stack, source: { ...stack.source, url: "/checkout" } };
     const childSource = { url: "/checkout", revision };
-    expect(sourceKeysOf(childSource, local)).toEqual(isParentSource ? {} : childSource);
+    expect(sourceKeysOf(childSource, localStack)).toEqual(isParentSource ? {} : childSource);
   },
 );
 
-test("a name clash names the root Application's other revision as its cause", async () => {
+test("the error for a name clash explains that the root Application follows another revision", async () => {
   const source = { ...REPOSITORY, path: "clusters/prod", targetRevision: "stable" };
   const files = {
     "clusters/prod/root.yaml": application("root", { source }),

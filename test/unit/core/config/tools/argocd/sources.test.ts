@@ -2,6 +2,10 @@ import { describe, expect, test } from "vitest";
 import { REPOSITORY, runApplication } from "../../../../../support/agent/argocd-parent.ts";
 import { configMapText } from "../../../../../support/agent/fake-stack.ts";
 
+// `runApplication(spec, files)` runs one Application, `web`. Its `values()` maps the name of each
+// applied ConfigMap to its value. The fake Helm and kustomize render one ConfigMap, `built`, whose
+// value lists their inputs.
+
 const CHART = { repoURL: "https://registry.example/stable/", chart: "db", targetRevision: "1.2.3" };
 const VALUES_SOURCE = { ...REPOSITORY, ref: "values" };
 const CHART_WITH_VALUES = { ...CHART, helm: { valueFiles: ["$values/web/values.yaml"] } };
@@ -121,7 +125,7 @@ describe("a folder", () => {
   test.each([
     [{}, "web/kustomization.yaml"],
     [{ helm: { releaseName: "x" } }, "web/Chart.yaml"],
-  ])("with a chart and a kustomization, and %j, builds %s", async (keys, built) => {
+  ])("with both a chart and a kustomization, and the source settings %j, builds %s", async (keys, built) => {
     const files = { ...FILES, "web/Chart.yaml": "", "web/kustomization.yaml": "" };
     const { values } = await runApplication(specWithGitSource(keys), files);
     expect(values()).toEqual({ built });
@@ -131,7 +135,7 @@ describe("a folder", () => {
     [{}, "web/x.jsonnet", "Jsonnet is not supported"],
     [{ directory: { recurse: true } }, "web/sub/kustomization.yaml", "is not built"],
     [{ helm: { releaseName: "x" } }, "web/values.yaml", "cannot be built with helm"],
-  ])("with %j and %s holds the child", async (keys, path, error) => {
+  ])("with the source settings %j and the file %s holds the child", async (keys, path, error) => {
     const { values, statusText } = await runApplication(specWithGitSource(keys), {
       ...FILES,
       [path]: "{}",
@@ -153,13 +157,13 @@ describe("several sources", () => {
   });
 
   test("additional sources become stacks that are named after the Application and the source", async () => {
-    const others = [
+    const additionalSources = [
       { ...CHART, chart: "cache" },
       { ...CHART, chart: "cache" },
       { ...REPOSITORY, path: "x/extra", kustomize: { namePrefix: "a" } },
     ];
     const { registry } = await runApplication({
-      sources: [VALUES_SOURCE, CHART_WITH_VALUES, ...others],
+      sources: [VALUES_SOURCE, CHART_WITH_VALUES, ...additionalSources],
     });
     expect([...registry.children.tree.byName.keys()].toSorted()).toEqual([
       "prod",
@@ -213,7 +217,7 @@ test.each([
 describe("Argo CD's .argocd-source override files", () => {
   const WEB_OVERRIDE_FILE = "web/.argocd-source-web.yaml";
 
-  test("replace lists, with the Application's own file last, and a commit of only that file reaches the child", async () => {
+  test("replace lists, with the Application's own file winning, and take effect when a commit changes nothing else", async () => {
     const agent = await runApplication(
       specWithGitSource({ kustomize: { images: ["a:1", "b:1"] } }),
       {

@@ -12,13 +12,13 @@ import { idOf } from "../../../../../../src/core/model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../../../../../src/core/model/object/object-id.ts";
 import { fluxObject, kustomization } from "../../../../../support/stack/flux-objects.ts";
 
-const OWN_URL = "https://git.example/team/prod";
+const PROD_URL = "https://git.example/team/prod";
 const OTHER_URL = "https://git.example/team/other";
 const DIGEST = `sha256:${"a".repeat(64)}`;
 const COMMIT = "b".repeat(40);
 
 function parse(name: string, spec: JsonObject) {
-  const parsed = parseSpec({ name, spec, file: "a.yaml", where: "a.yaml", problems: [] }, OWN_URL);
+  const parsed = parseSpec({ name, spec, file: "a.yaml", where: "a.yaml", problems: [] }, PROD_URL);
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
   return parsed.value;
 }
@@ -30,7 +30,10 @@ function manifestOf(body: JsonObject) {
   return { id: idOf(body), apiVersion: textAt(body, "apiVersion") ?? "", body, location };
 }
 
-/** Converts the first object to a stack's spec, and checks that the spec is valid. */
+/**
+ * Converts the first object to a stack's spec, and checks that the spec is valid. It may refer to
+ * the other objects. `findings` lists the fields that are unknown, unsupported or give a warning.
+ */
 function mapToStack(...bodies: readonly JsonObject[]) {
   const siblings = bodies.flatMap((each) => readToolObject(manifestOf(each), [FLUX], "x") ?? []);
   function find(id: ObjectId): ToolObject | undefined {
@@ -145,7 +148,7 @@ describe("a Kustomization", () => {
     [{ suspend: true, deletionPolicy: "Delete" }, {}, false],
     [{}, { labels: { "kustomize.toolkit.fluxcd.io/prune": "Disabled" } }, false],
     [{}, { annotations: { "kustomize.toolkit.fluxcd.io/reconcile": "disabled" } }, false],
-  ])("with %j and %j prunes on removal: %s", (spec, metadata, prunesOnRemoval) => {
+  ])("with spec %j and metadata %j prunes on removal: %s", (spec, metadata, prunesOnRemoval) => {
     expect(mapToStack(kustomization("web", spec, metadata))).toMatchObject({ prunesOnRemoval });
   });
 
@@ -158,6 +161,7 @@ describe("a Kustomization", () => {
 
   test.each<[JsonObject, JsonObject | undefined]>([
     [{ timeout: "1m" }, undefined],
+    // Flux's default timeout is the interval, here 10m, minus 30s. `wait` overrides `healthChecks`.
     [{ wait: true, healthChecks }, { progressDeadline: "570s" }],
     [{ wait: true, timeout: "1s" }, { progressDeadline: "30s" }],
     [
@@ -213,7 +217,7 @@ describe("a source of manifests", () => {
 
   test.each<[JsonObject, JsonObject]>([
     [{ branch: "main" }, {}],
-    [{ tag: "v1" }, { url: OWN_URL, tag: "v1" }],
+    [{ tag: "v1" }, { url: PROD_URL, tag: "v1" }],
   ])("that is the configured repository at %j uses its credentials", (ref, expected) => {
     const spec = { url: "ssh://git@git.example/team/prod.git", ref, secretRef, ignore: "/docs" };
     expect(
@@ -252,7 +256,7 @@ describe("a source of manifests", () => {
     ["ExternalArtifact", {}, "refers to ExternalArtifact flux-system/origin, which no stack"],
     ["GitRepository", { ref: { name: "refs/pull/1/head" } }, "unsupported spec.ref.name"],
     ["GitRepository", { sparseCheckout: ["web/a"] }, "does not check out all of web"],
-  ])("of the kind %s with %j is one error", (kind, spec, error) => {
+  ])("of the kind %s with %j gives exactly one error", (kind, spec, error) => {
     const repository = fluxObject("GitRepository", "origin", { url: OTHER_URL, ...spec });
     expect(mapToStack(kustomizationFrom(kind), repository).errors).toEqual([
       expect.stringContaining(error),
@@ -260,6 +264,7 @@ describe("a source of manifests", () => {
   });
 });
 
+// Columns: the cause, the Kustomization's spec and metadata, and its GitRepository's spec.
 test.each<[string, JsonObject, JsonObject, JsonObject]>([
   ["spec.suspend", { suspend: true }, {}, {}],
   ["spec.suspend of its source", {}, {}, { suspend: true }],
@@ -452,7 +457,7 @@ describe("a HelmRelease", () => {
       "warns HelmRelease.spec.upgrade.remediation.strategy",
     ],
     [{ install: { crd: "Skip" } }, {}, "unknown HelmRelease.spec.install.crd"],
-  ])("with %j and %j has the finding %s", (spec, chart, finding) => {
+  ])("with the spec %j and the chart settings %j has the finding %s", (spec, chart, finding) => {
     expect(mapToStack(release(spec, chart), repository).findings).toEqual([finding]);
   });
 
@@ -473,7 +478,7 @@ describe("a HelmRelease", () => {
     expect(spec["onFailure"]).toEqual(after && { rollback: true, after });
   });
 
-  test("shortens a name of more than 53 characters with its SHA-256", () => {
+  test("shortens a release name of more than 53 characters, and appends the start of its SHA-256", () => {
     expect(shortenReleaseName("a".repeat(53))).toBe("a".repeat(53));
     for (let length = 54; length <= 320; length += 1) {
       const name = "shop-web-".repeat(40).slice(0, length);

@@ -80,7 +80,7 @@ describe("parseFieldSet, then formatFieldSet", () => {
       expected: `{"v:2.5":{},"v:10":{},"v:\\"a\\"":{},"v:false":{},"v:[1]":{},"v:{}":{},"v:null":{}}`,
     },
     {
-      what: "fields around U+FFFD sort by their bytes",
+      what: "field names sort by their UTF-8 bytes, not by UTF-16 code units",
       json: { "f:\u{1F600}": {}, "f:\uFFFD": {} },
       expected: `{"f:\uFFFD":{},"f:\u{1F600}":{}}`,
     },

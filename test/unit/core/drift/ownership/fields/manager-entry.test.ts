@@ -3,19 +3,19 @@ import { readManagerEntries } from "../../../../../../src/core/drift/ownership/f
 import type { Json, JsonObject } from "../../../../../../src/core/model/object/json.ts";
 import { rawEntry } from "../../../../../support/ownership/managed-object.ts";
 
-const edit = rawEntry("kubectl-edit", { "f:data": { "f:b": {} } });
+const editEntry = rawEntry("kubectl-edit", { "f:data": { "f:b": {} } });
 
 describe("readManagerEntries", () => {
   test("counts malformed entries and parses the rest", () => {
     const list: readonly Json[] = [
-      edit,
+      editEntry,
       null,
       3,
       "x",
       {},
-      { ...edit, operation: "Delete" },
-      { ...edit, fieldsV1: [] },
-      { ...edit, fieldsV1: { f: {} } },
+      { ...editEntry, operation: "Delete" },
+      { ...editEntry, fieldsV1: [] },
+      { ...editEntry, fieldsV1: { f: {} } },
     ];
     const read = readManagerEntries({ metadata: { managedFields: list } });
     expect([read.entries.length, read.unparsableCount, read.isStripped]).toEqual([1, 7, false]);

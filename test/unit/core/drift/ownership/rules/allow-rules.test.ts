@@ -83,6 +83,7 @@ describe("isAllowed", () => {
     { what: "exact", rule: exact, writer: "vpa2/Update", path: "/spec", expected: false },
     { what: "prefix", rule: prefix, writer: "vpa2/Update", path: "/spec", expected: true },
     { what: "regex", rule: regex, writer: "vpa/Update", path: "/spec", expected: true },
+    // The same manager again: the `g` flag must not make a second match fail.
     { what: "regex", rule: regex, writer: "vpa/Update", path: "/spec/again", expected: true },
     { what: "regex", rule: regex, writer: "vpax/Update", path: "/spec", expected: false },
     { what: "a narrow rule", rule: narrow, writer: "vpa/Apply", path: resources, expected: true },
@@ -133,6 +134,7 @@ describe("isAllowed", () => {
   });
 });
 
+// A preserved path is one that Lockstep does not remove when another manager adds it.
 describe("isPreservedPath", () => {
   test.each([
     { kind: "Deployment.apps", path: '/metadata/finalizers/[="x"]', expected: true },
@@ -214,6 +216,7 @@ describe("isPreservedPath", () => {
     },
     { kind: "APIService.apiregistration.k8s.io", path: "/spec/caBundle", expected: true },
   ])("$path of a $kind is preserved: $expected", ({ kind, path, expected }) => {
+    // `labels` are the stack's `skipLabels`.
     const options = { revert: [], labels: ["team-skip"] };
     expect(isPreservedPath(id(`${kind}/x`), path, options)).toBe(expected);
   });
