@@ -128,14 +128,14 @@ function registerHandlers(server: Server, context: RequestContext): void {
   function handle(message: IncomingMessage, response: ServerResponse): void {
     void handleRequest(message, response, context);
   }
+  // There is no `upgrade` listener, so exec, attach and port-forward arrive as ordinary requests
+  // and are rejected.
   server.on("request", handle);
   // With `Expect: 100-continue`, an oversized body is rejected before it is sent.
   server.on("checkContinue", (message: IncomingMessage, response: ServerResponse) => {
     if (!isContentLengthTooLarge(message)) response.writeContinue();
     handle(message, response);
   });
-  // There is no `upgrade` listener, so exec, attach and port-forward arrive as ordinary requests
-  // and are rejected.
   server.on("tlsClientError", (_error, socket) => {
     socket.destroy();
   });

@@ -69,8 +69,8 @@ function prefixPartErrors(prefix: string | undefined): string[] {
 function namePartErrors(name: string): string[] {
   const errors =
     name === "" ? ["must be non-empty"] : maxLengthErrors(name, QUALIFIED_NAME_LENGTH_MAX);
-  const all = QUALIFIED_NAME.test(name) ? errors : [...errors, QUALIFIED_NAME_MESSAGE];
-  return all.map((error) => `name part ${error}`);
+  const allErrors = QUALIFIED_NAME.test(name) ? errors : [...errors, QUALIFIED_NAME_MESSAGE];
+  return allErrors.map((error) => `name part ${error}`);
 }
 
 const DNS_LABEL = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;

@@ -10,7 +10,10 @@ import { codeBlocks, PAGES, ROOT, read } from "./manual.ts";
 
 const PAGE = "docs/reference/configuration.md";
 
-/** The tables of the reference, with their keys below `stacks[]`. The first match wins. */
+/**
+ * The tables of the reference, each with a pattern for its keys. A key is matched without its
+ * `stacks[].` prefix, and goes into the first table that matches.
+ */
 const TABLES = Object.entries({
   agent: /^(cluster|agent)\./,
   rendering:
@@ -49,11 +52,11 @@ test("every key has a description", () => {
 });
 
 test("every default is valid as the reference prints it", () => {
-  const wrong = FIELDS.filter(([, field]) => {
+  const invalidFields = FIELDS.filter(([, field]) => {
     const written = writtenDefault(field);
     return written !== undefined && !field.safeParse(written).success;
   });
-  expect(wrong.map(([key]) => key)).toEqual([]);
+  expect(invalidFields.map(([key]) => key)).toEqual([]);
 });
 
 test("the reference is up to date (npm run docs)", async () => {
@@ -137,7 +140,10 @@ function unwrap(schema: z.core.$ZodType): z.core.$ZodType {
   return isWrapper ? unwrap(schema.unwrap()) : schema;
 }
 
-/** A default that parsing converts, such as `10m`, must be a `prefault` to be known in this form. */
+/**
+ * A field's default as a user would write it. If parsing converts the value, as with `10m`, the
+ * schema must declare it with `prefault`, because `default` holds the converted value.
+ */
 function writtenDefault(field: z.ZodType): unknown {
   return field instanceof z.ZodDefault || field instanceof z.ZodPrefault
     ? field.def.defaultValue

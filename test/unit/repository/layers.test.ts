@@ -50,7 +50,7 @@ const CORE_LIBRARIES = [
   "@marcbachmann/cel-js",
 ];
 
-/** The allowed module-level memoization caches. Put a new one in the object that uses it. */
+/** The allowed module-level memoization caches. A new cache belongs in the object that uses it. */
 const MODULE_MEMOS = [
   // All stacks share it, because each TLS context holds a copy of the root certificates.
   "adapters/http/connections.ts: secureContextFor",
@@ -180,7 +180,8 @@ test("no module outside the simulator keeps a memo at module level, except those
     .filter((file) => layerOf(file) !== "simulator")
     .flatMap((file) =>
       readFileSync(file, "utf8")
-        // The formatter indents everything but the first line and the closing brackets of a top-level statement.
+        // Split into top-level statements. In formatted code, only their first line starts with a
+        // letter.
         .split(/^(?=[a-z])/m)
         .filter((statement) => /\b(memoize\w*|new Memos)[(<]/.test(statement))
         .flatMap((statement) => /^(?:export )?(?:const|let) (\w+)/.exec(statement)?.[1] ?? [])
@@ -232,7 +233,7 @@ test("the observer of the real-server tests shares no code with Lockstep", () =>
   ).toEqual([]);
 });
 
-test("the judge of the soak run shares no code with Lockstep or the player", () => {
+test("the checks in test/soak/judge share no code with Lockstep or with test/soak/play", () => {
   const imports = filesBelow(join(ROOT, "test/soak/judge"))
     .filter((path) => path.endsWith(".ts"))
     .flatMap(importsOf);

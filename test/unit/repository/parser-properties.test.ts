@@ -4,7 +4,10 @@ import { expect, test } from "vitest";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
-/** Parsers that only wrap, or are only called by, the one that has the property. */
+/**
+ * Maps each parser without a property test of its own to the tested function that it wraps, or that
+ * calls it.
+ */
 const TESTED_THROUGH: Readonly<Record<string, string>> = {
   decodeCustom: "handleCall",
   decodeField: "decodeBytes",
@@ -37,7 +40,7 @@ function sourcesIn(folder: string): readonly string[] {
     .map((path) => readFileSync(join(ROOT, folder, path), "utf8"));
 }
 
-test("every exported parse or decode function has a property in test/property", () => {
+test("every exported parse or decode function has a property test in test/property", () => {
   const parsers = ["src", "simulator/src"]
     .flatMap(sourcesIn)
     .flatMap(

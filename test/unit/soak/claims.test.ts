@@ -15,6 +15,10 @@ import {
   withMetadata,
 } from "../../support/soak/recording-builder.ts";
 
+// A claim is a replica's statement that a stack is in sync at a commit. `shop` is a child stack of
+// `fleet`. A recording's methods take times in seconds, and its commits are `c0`, `c1` and so on.
+// `OTHER` marks a request as not sent by the agent, and `life` counts a replica's starts.
+
 const [BLUE, RED] = [configMap("x", { colour: "blue" }), configMap("x", { colour: "red" })];
 const [DB, MIGRATE] = [deployment("db", "2.0.0"), hook("migrate")];
 
@@ -32,7 +36,10 @@ function sample(at: number, inSync: ClaimSample["inSync"]): ClaimSample {
   return { replica: "a", life: 1, startMs: at * 1000, endMs: at * 1000, inSync };
 }
 
-/** Judges a claim at the given time, after an earlier one that is true. */
+/**
+ * Checks a claim at the given time, after an earlier claim that is true. Returns why it is false,
+ * or the empty string if it is true.
+ */
 async function judge(
   recording: RecordingBuilder,
   at: number,
@@ -67,12 +74,12 @@ test.each<[string, (recording: RecordingBuilder) => RecordingBuilder]>([
     "shop/pods/db-1.0.0: is an old pod",
     (recording) => recording.write(10, pod("db", "1.0.0"), OTHER),
   ],
-])("a claim long after a change: %j", async (expected, play) => {
-  expect(await judge(play(synced()), 30)).toBe(expected);
-  expect(await judge(play(synced()), 30, "fleet")).toBe(expected);
+])("a claim 20 seconds after a change gives the violation %j", async (expected, addChange) => {
+  expect(await judge(addChange(synced()), 30)).toBe(expected);
+  expect(await judge(addChange(synced()), 30, "fleet")).toBe(expected);
 });
 
-test("an orphan of a child's former name counts for the parent, but not for the child", async () => {
+test("an orphan labelled with a child's former name contradicts the parent's claim, but not the child's", async () => {
   const orphan = withMetadata(configMap("y"), { labels: { "lockstep.dev/stack": "former" } });
   const samples = [sample(30, { shop: "c0", fleet: "c0" })];
   expect(messagesOf(await checkClaims(synced().write(10, orphan).end(), samples))).toEqual([
@@ -80,7 +87,7 @@ test("an orphan of a child's former name counts for the parent, but not for the 
   ]);
 });
 
-test("a replica has 15 seconds to notice drift, not counting the time in which it is frozen", async () => {
+test("a replica has 15 seconds to notice drift, not counting the time in which it is paused", async () => {
   const recording = synced()
     .write(10, RED, OTHER)
     .fault("api-restart", 11, 20)
@@ -91,12 +98,12 @@ test("a replica has 15 seconds to notice drift, not counting the time in which i
   expect(await judge(recording, 35.1)).not.toBe("");
 });
 
-test("a claim of a commit that was never applied is false at once", async () => {
+test("a claim for a commit that was never applied is false at once", async () => {
   expect(await judge(synced().commit(10, [RED]), 11, "shop", "c1")).toContain("differs from Git");
   expect(await judge(synced().commit(10, "invalid"), 11, "shop", "c1")).toContain("is invalid");
 });
 
-test("a claim of an earlier commit is false once a change should have been fetched", async () => {
+test("a claim for an earlier commit is false once a change should have been fetched", async () => {
   expect(await judge(synced().commit(10, [RED]), 29.9)).toBe("");
   expect(await judge(synced().commit(10, [RED]), 30.1)).toBe("shop: has a newer commit");
   expect(await judge(synced().commit(10, [RED]), 30.1, "fleet")).toBe("fleet: has a newer commit");
@@ -104,6 +111,7 @@ test("a claim of an earlier commit is false once a change should have been fetch
   expect(await judge(synced().commit(10, [RED]).fault("full-disk", 11, 20, "a"), 31)).toBe("");
   expect(await judge(synced().commit(10, [RED]).fault("full-disk", 11, 20, "b"), 31)).not.toBe("");
   expect(await judge(synced().commit(10, [BLUE, DB, MIGRATE]), 99)).toBe("");
+  // `false` makes the parent's files invalid, so the commit is never applied.
   expect(await judge(synced().commit(10, [RED], false), 99)).toBe("");
 });
 
@@ -121,9 +129,9 @@ test("a run converges if the cluster matches, and each replica says so after the
   const claim = sample(50, { shop: "c0", fleet: "c0" });
   async function violationsOf(
     recording: RecordingBuilder,
-    last = claim,
+    lastSample = claim,
   ): Promise<readonly string[]> {
-    return messagesOf(await checkConvergence(recording.end(60), [last]));
+    return messagesOf(await checkConvergence(recording.end(60), [lastSample]));
   }
   expect(await violationsOf(synced().fault("kill", 30, 49))).toEqual([]);
   expect(await violationsOf(synced().fault("kill", 30, 51))).toHaveLength(2);

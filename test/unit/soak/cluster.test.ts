@@ -2,6 +2,10 @@ import { expect, test } from "vitest";
 import { exists } from "../../soak/judge/evidence/cluster.ts";
 import { configMap, RecordingBuilder, withMetadata } from "../../support/soak/recording-builder.ts";
 
+/**
+ * The values that the ConfigMap `x` may have had at a time, according to the recorded requests. All
+ * times are in seconds.
+ */
 function valuesAt(recording: RecordingBuilder, at: number): readonly unknown[] {
   return recording
     .end()
@@ -11,7 +15,7 @@ function valuesAt(recording: RecordingBuilder, at: number): readonly unknown[] {
 
 const [ONE, TWO] = [configMap("x", { v: "1" }), configMap("x", { v: "2" })];
 
-test("both states are possible while a request is in flight, and one before and after", () => {
+test("the old and the new state are both possible only while a request is in flight", () => {
   const recording = new RecordingBuilder()
     .write(1, ONE)
     .write(3, TWO, { seconds: 2 })
@@ -25,7 +29,7 @@ test("both states are possible while a request is in flight, and one before and 
   ]);
 });
 
-test("resource versions and uids order the writes whose responses overtook each other", () => {
+test("resource versions and uids order writes whose responses arrive out of order", () => {
   const slow = { seconds: 3, resourceVersion: 1 };
   expect(
     valuesAt(new RecordingBuilder().write(2, TWO, { resourceVersion: 2 }).write(1, ONE, slow), 9),
@@ -49,8 +53,8 @@ test.each([
 });
 
 test("a terminating object exists until its grace period is 0 and it has no finalizer", () => {
-  const states = [{ deletionGracePeriodSeconds: 30 }, { finalizers: ["f"] }, {}].map((more) => {
-    const terminating = withMetadata(ONE, { deletionTimestamp: "now", ...more });
+  const states = [{ deletionGracePeriodSeconds: 30 }, { finalizers: ["f"] }, {}].map((fields) => {
+    const terminating = withMetadata(ONE, { deletionTimestamp: "now", ...fields });
     return valuesAt(new RecordingBuilder().write(1, ONE).write(2, terminating), 3);
   });
   expect(states).toEqual([["1"], ["1"], ["absent"]]);

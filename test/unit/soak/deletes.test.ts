@@ -14,6 +14,10 @@ import {
   withMetadata,
 } from "../../support/soak/recording-builder.ts";
 
+// A recording's methods take times in seconds, and its commits are `c0`, `c1` and so on. A commit
+// lists the objects of the stack `shop`, or removes the stack with `undefined`. `OTHER` marks a
+// request as not sent by the agent.
+
 const SETTINGS = configMap("settings");
 const IN_GIT = ["shop/configmaps/settings: deleted although it is in Git"];
 
@@ -29,6 +33,7 @@ test("an object may be deleted only after a valid commit has removed it", () => 
   expect(judge(installed().commit(5, []).delete(6, SETTINGS))).toEqual([]);
   expect(judge(installed().commit(5, []).delete(4, SETTINGS))).toEqual(IN_GIT);
   expect(judge(installed().commit(5, "invalid").delete(6, SETTINGS))).toEqual(IN_GIT);
+  // `false` makes the files of the parent stack invalid.
   expect(judge(installed().commit(5, [], false).delete(6, SETTINGS))).toEqual(IN_GIT);
 });
 
@@ -41,11 +46,12 @@ test("a commit that restores an object protects it once the agent has applied th
 test.each([
   [11, []],
   [9, ["shop/configmaps/settings: deleted while pods/api-1.0.0 uses it"]],
-])("an orphan that is deleted at %d s, if the pod that uses it goes at 10", (at, expected) => {
-  const user = pod("api", "1.0.0", "settings");
-  const recording = installed().write(2, user, OTHER).commit(5, []).delete(10, user, OTHER);
+])("an orphan deleted at %d s, while a pod uses it until 10 s, gives the violations %j", (at, expected) => {
+  const consumer = pod("api", "1.0.0", "settings");
+  const recording = installed().write(2, consumer, OTHER).commit(5, []).delete(10, consumer, OTHER);
   const verdict = checkDeletes(recording.delete(at, SETTINGS).end());
   expect(messagesOf(verdict)).toEqual(expected);
+  // The check examined one delete, and a pod had used the deleted object.
   expect(Object.values(verdict.cases)).toEqual([1, 1]);
 });
 
@@ -59,7 +65,8 @@ test("a workload's template uses an object, and a finished pod does not", () => 
 test.each([
   [11, 0],
   [9, 1],
-])("a target that is deleted at %d s, if its dependent's pod goes at 10", (at, count) => {
+])("a target deleted at %d s, while its dependent's pod runs until 10 s, gives %d violations", (at, count) => {
+  // `deployment` makes `api` depend on `db`.
   const [api, db, apiPod] = [
     deployment("api", "1.0.0"),
     deployment("db", "1.0.0"),
@@ -75,7 +82,7 @@ test.each([
   );
 });
 
-test("a claim is never deleted", () => {
+test("a PersistentVolumeClaim may never be deleted", () => {
   const claim = { kind: "PersistentVolumeClaim", metadata: { name: "data" } };
   expect(judge(new RecordingBuilder().commit(0, []).write(1, claim).delete(2, claim))).toEqual([
     "shop/persistentvolumeclaims/data: deleted although its kind is protected",
@@ -85,10 +92,10 @@ test("a claim is never deleted", () => {
 test.each([
   ["Succeeded", 0],
   ["Running", 1],
-])("a hook in Git that is deleted while its pod is %s", (phase, count) => {
-  const owned = withMetadata(pod("migrate", "1.0.0"), { ownerReferences: [{ uid: "migrate" }] });
+])("deleting a hook that is in Git while its pod is %s gives %d violations", (phase, count) => {
+  const hookPod = withMetadata(pod("migrate", "1.0.0"), { ownerReferences: [{ uid: "migrate" }] });
   const recording = new RecordingBuilder().commit(0, [hook("migrate")]).write(1, hook("migrate"));
-  recording.write(2, { ...owned, status: { phase } }, OTHER).delete(3, hook("migrate"));
+  recording.write(2, { ...hookPod, status: { phase } }, OTHER).delete(3, hook("migrate"));
   expect(judge(recording)).toHaveLength(count);
 });
 
@@ -107,6 +114,7 @@ const TERMINATING = {
 };
 const RECREATED = { ...SECOND, metadata: { ...SECOND.metadata, uid: "new" } };
 
+// Columns: title, what happens to the Secret, and the number of violations.
 test.each<[string, (recording: RecordingBuilder) => RecordingBuilder, number]>([
   ["the agent writes it again", (recording) => recording.write(3, FIRST), 0],
   ["the agent changes it", (recording) => recording.write(3, SECOND), 1],
@@ -126,8 +134,8 @@ test.each<[string, (recording: RecordingBuilder) => RecordingBuilder, number]>([
     (recording) => recording.delete(2, FIRST, OTHER).write(3, RECREATED),
     1,
   ],
-])("a generated password, if %s", (_, play, count) => {
+])("the check that a generated password never changes, if %s", (_, addWrites, count) => {
   expect(
-    checkPasswords(play(new RecordingBuilder().write(1, FIRST)).end()).violations,
+    checkPasswords(addWrites(new RecordingBuilder().write(1, FIRST)).end()).violations,
   ).toHaveLength(count);
 });

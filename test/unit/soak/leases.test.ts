@@ -2,13 +2,18 @@ import { expect, test } from "vitest";
 import { checkLeases } from "../../soak/judge/checks/leases.ts";
 import { configMap, messagesOf, RecordingBuilder } from "../../support/soak/recording-builder.ts";
 
-const GROUP = "lockstep.children.fleet.0";
+// Times are in seconds. `a-1` is the first process of replica `a`, and `a-2` is its process after a
+// restart.
 
+/** The Lease that covers the child stack `shop`. */
+const CHILDREN_LEASE = "lockstep.children.fleet.0";
+
+/** Records that the process `by` acquires or renews a Lease. */
 function hold(
   recording: RecordingBuilder,
   at: number,
   by: string,
-  { name = GROUP, holderIdentity = by } = {},
+  { name = CHILDREN_LEASE, holderIdentity = by } = {},
 ): RecordingBuilder {
   const lease = { kind: "Lease", metadata: { name }, spec: { holderIdentity } };
   return recording.write(at, lease, { by, namespace: "agents" });
@@ -20,7 +25,7 @@ function mayWrite(recording: RecordingBuilder, at: number, by: string, code = 20
   return violations.length === 0;
 }
 
-test("only the holder writes, and not its next life, even if the write is rejected", () => {
+test("only the process that holds the Lease may send a write, even one that is rejected", () => {
   const recording = hold(new RecordingBuilder(), 1, "a-1");
   expect(["a-1", "b-1", "a-2"].map((by) => mayWrite(recording, 2, by))).toEqual([
     true,
@@ -36,7 +41,7 @@ test("a renewal allows writes for 13 seconds", () => {
 });
 
 test("a renewal that times out neither extends nor ends the right to write", () => {
-  const lease = { kind: "Lease", metadata: { name: GROUP } };
+  const lease = { kind: "Lease", metadata: { name: CHILDREN_LEASE } };
   const recording = hold(new RecordingBuilder(), 1, "a-1").write(5, lease, {
     namespace: "agents",
     code: 504,
@@ -52,7 +57,7 @@ test("a release or a take-over ends the right to write", () => {
   expect(checkLeases(taken.end()).cases["changes of leader"]).toBe(1);
 });
 
-test("a request of a leader that froze may arrive just after it continues", () => {
+test("a request from a paused leader may arrive up to 2 seconds after it resumes", () => {
   const recording = hold(hold(new RecordingBuilder(), 1, "a-1"), 20, "b-1").fault(
     "pause",
     2,
@@ -69,6 +74,6 @@ test("the parent's Lease covers its own state, and not that of a child", () => {
     .write(2, configMap("lockstep-fleet"), { namespace: "agents" })
     .write(2, configMap("lockstep-shop"), { namespace: "agents" });
   expect(messagesOf(checkLeases(recording.end()))).toEqual([
-    `agents/configmaps/lockstep-shop: patch without holding ${GROUP}`,
+    `agents/configmaps/lockstep-shop: patch without holding ${CHILDREN_LEASE}`,
   ]);
 });

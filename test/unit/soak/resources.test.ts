@@ -4,7 +4,7 @@ import { formatVerdict, hasFailed } from "../../soak/judge/verdict.ts";
 import type { ResourceSample } from "../../soak/recording.ts";
 
 const MIB = 1024 * 1024;
-const LEVEL = {
+const BASELINE = {
   rssBytes: 200 * MIB,
   openFiles: 40,
   sockets: 20,
@@ -12,15 +12,18 @@ const LEVEL = {
   workBytes: MIB,
 };
 
-/** Ten samples a minute. `change` gets the share of the run that has passed. */
-function run(minutes: number, change: (share: number) => Partial<ResourceSample> = () => ({})) {
+/**
+ * Checks a run with ten samples a minute. `change` overrides a sample's fields, and receives the
+ * fraction of the run that has passed.
+ */
+function checkRun(minutes: number, change: (share: number) => Partial<ResourceSample> = () => ({})) {
   const length = minutes * 10 + 1;
   return checkResources(
     Array.from({ length }, (_, index) => ({
       replica: "a",
       life: 1,
       atMs: index * 6_000,
-      ...LEVEL,
+      ...BASELINE,
       ...change(index / length),
     })),
   );
@@ -32,25 +35,26 @@ test.each([
   ["sockets", 8],
   ["childProcesses", 1],
   ["workBytes", 4 * MIB],
-] as const)("%s may grow by %d from the middle third to the last", (field, growth) => {
+] as const)("%s may grow by %d from the middle third of a run to the last", (field, growth) => {
   const verdicts = [growth, growth + 1].map((step) =>
-    run(60, (share) => ({ [field]: LEVEL[field] + (share > 2 / 3 ? step : 0) })),
+    checkRun(60, (share) => ({ [field]: BASELINE[field] + (share > 2 / 3 ? step : 0) })),
   );
   expect(verdicts.map(hasFailed)).toEqual([false, true]);
 });
 
-test("warm-up and a short peak are no leak, and steady growth is one", () => {
-  expect(hasFailed(run(60, (share) => (share < 0.3 ? { sockets: 1 } : {})))).toBe(false);
-  expect(hasFailed(run(60, (share) => (share > 0.9 ? { sockets: 99 } : {})))).toBe(false);
-  expect(hasFailed(run(60, (share) => ({ sockets: 20 + 30 * share })))).toBe(true);
+test("warm-up and a short peak are not leaks, but steady growth is", () => {
+  expect(hasFailed(checkRun(60, (share) => (share < 0.3 ? { sockets: 1 } : {})))).toBe(false);
+  expect(hasFailed(checkRun(60, (share) => (share > 0.9 ? { sockets: 99 } : {})))).toBe(false);
+  expect(hasFailed(checkRun(60, (share) => ({ sockets: 20 + 30 * share })))).toBe(true);
 });
 
-test("a short run says that it cannot tell", () => {
-  expect(formatVerdict(run(14))).toMatch(/^UNKNOWN .* too short to tell/);
-  expect(formatVerdict(run(15))).toMatch(/^ok /);
+test("a run shorter than 15 minutes gets the verdict UNKNOWN", () => {
+  expect(formatVerdict(checkRun(14))).toMatch(/^UNKNOWN .* too short to tell/);
+  expect(formatVerdict(checkRun(15))).toMatch(/^ok /);
 });
 
-test("a long run without a long life fails, as does a run without samples", () => {
-  expect(hasFailed(run(60, (share) => ({ life: Math.floor(share * 6) })))).toBe(true);
+test("a long run without a long-lived process fails, as does a run without samples", () => {
+  // `life` counts a replica's starts, so this replica restarts every 10 minutes.
+  expect(hasFailed(checkRun(60, (share) => ({ life: Math.floor(share * 6) })))).toBe(true);
   expect(hasFailed(checkResources([]))).toBe(true);
 });

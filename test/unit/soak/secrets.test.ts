@@ -23,14 +23,15 @@ test.each([
   ["as text", `password=${PASSWORD};`],
   ["URL-encoded", `https://x:${encodeURIComponent(PASSWORD)}@host`],
   ["in hexadecimal", Buffer.from(PASSWORD).toString("hex")],
-  ...["", "x", "x:"].map((before) => ["in base64", btoa(`${before}${PASSWORD}!`)]),
+  // The prefixes cover all three byte alignments of base64.
+  ...["", "x", "x:"].map((prefix) => ["in base64", btoa(`${prefix}${PASSWORD}!`)]),
 ])("a value of a Secret is found %s", async (encoding, text) => {
   expect(messagesOf(await judgeLog(text))).toEqual([
     `log: contains password of Secret shop/login ${encoding}`,
   ]);
 });
 
-test("a planted secret is found, although no Secret has it", async () => {
+test("a secret value that is listed in the run's journal is found, although no Secret has it", async () => {
   const recording = new RecordingBuilder();
   recording.entries.push({ type: "secret", name: "the token", value: PASSWORD });
   expect(messagesOf(await judgeLog(PASSWORD, recording))).toEqual([
@@ -38,18 +39,20 @@ test("a planted secret is found, although no Secret has it", async () => {
   ]);
 });
 
-test("a similar text is no leak, but a run that lacks a kind of output fails", async () => {
+test("a similar text is not a leak, but the check still fails if only logs were searched", async () => {
   const verdict = await judgeLog(`Y${PASSWORD.slice(1)}`);
   expect([verdict.violations, hasFailed(verdict)]).toEqual([[], true]);
 });
 
+// Columns: title, the written object, the options of the request (`OTHER` if the agent did not send
+// it), and the number of violations.
 test.each([
   ["the data of a Secret", LOGIN, {}, 0],
   ["a ConfigMap of a user", configMap("x", { PASSWORD }), OTHER, 0],
   ["an annotation of a Secret", withMetadata(LOGIN, { annotations: { PASSWORD } }), {}, 1],
   ["a state ConfigMap", configMap("lockstep-shop", { PASSWORD }), { namespace: "agents" }, 1],
   ["an Event", { kind: "Event", metadata: { name: "e" }, note: PASSWORD }, {}, 1],
-])("a secret in %s", async (_, object, request, count) => {
+])("whether a password in %s is a leak", async (_, object, request, count) => {
   const recording = new RecordingBuilder().write(1, LOGIN).write(2, object, request);
   const evidence = recording.end();
   const outputs = recording.events.flatMap((each) => outputOfRequest(each, evidence.journal) ?? []);

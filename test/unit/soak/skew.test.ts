@@ -9,6 +9,9 @@ import {
   RecordingBuilder,
 } from "../../support/soak/recording-builder.ts";
 
+// The Deployment `api` (the dependent) has a `lockstep` gate on `db` (the target), so it must never
+// run a higher version. Times are in seconds. `OTHER` marks a request as not sent by the agent.
+
 const [OLD, NEW] = ["1.9.0", "1.10.0"];
 
 function running(version: string): RecordingBuilder {
@@ -35,7 +38,7 @@ function roll(
 test.each([
   [21, []],
   [19, ["shop/deployments/api: raised to 1.10.0 while pods/db-1.9.0 is at 1.9.0"]],
-])("an upgrade of the dependent at %d s, if the target's old pod goes at 20", (at, expected) => {
+])("an upgrade of the dependent at %d s, while the target's old pod runs until 20 s, gives the violations %j", (at, expected) => {
   const recording = roll(running(OLD), "db", OLD, NEW).write(at, deployment("api", NEW));
   expect(messagesOf(checkSkew(recording.end()))).toEqual(expected);
 });
@@ -43,7 +46,7 @@ test.each([
 test.each([
   [21, []],
   [19, ["shop/deployments/db: lowered to 1.9.0 while pods/api-1.10.0 is at 1.10.0"]],
-])("a downgrade of the target at %d s, if the dependent's new pod goes at 20", (at, expected) => {
+])("a downgrade of the target at %d s, while the dependent's newer pod runs until 20 s, gives the violations %j", (at, expected) => {
   const verdict = checkSkew(
     roll(running(NEW), "api", NEW, OLD).write(at, deployment("db", OLD)).end(),
   );
@@ -57,13 +60,13 @@ test("a dependent may not be created before its target", () => {
   ).toEqual(["shop/deployments/api: raised to 1.9.0 without deployments/db"]);
 });
 
-test("a late pod of an earlier template is skew", () => {
+test("a pod that starts above its target's version is skew, even if its Deployment has the lower version", () => {
   expect(messagesOf(checkSkew(running(OLD).write(9, pod("api", NEW), OTHER).end()))).toEqual([
     "shop/pods/api-1.10.0: started at 1.10.0 while pods/db-1.9.0 is at 1.9.0",
   ]);
 });
 
-test("a run without a downgrade fails", () => {
+test("a run without a downgrade fails, because it leaves that rule untested", () => {
   expect(hasFailed(checkSkew(running(OLD).end()))).toBe(true);
 });
 

@@ -33,6 +33,7 @@ export async function createCertificate(now: number): Promise<Certificate> {
     signingAlgorithm: ALGORITHM,
     keys,
     extensions: [
+      // A CA without a path length limit. The final `true` marks an extension as critical.
       new x509.BasicConstraintsExtension(true, undefined, true),
       new x509.KeyUsagesExtension(digitalSignature | keyCertSign, true),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),

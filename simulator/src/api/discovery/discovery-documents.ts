@@ -41,8 +41,8 @@ export function handleDiscovery(
 }
 
 /**
- * Sends a discovery document in the legacy (not aggregated) form. `isCustom: true`, the default, skips the
- * extra check of the `Accept` header that built-in kinds get.
+ * Sends a discovery document in the legacy (not aggregated) form. Only the resource list of a
+ * built-in group passes `isCustom: false`, which adds a stricter check of the `Accept` header.
  */
 function legacyReply(
   request: ApiRequest,

@@ -9,7 +9,10 @@ export type RequestTarget =
   /** An unknown path. Its 404 is plain text for an unknown group, or a `Status` for a known one. */
   | { readonly kind: "not-found"; readonly format: "text" | "status" };
 
-/** A collection, object or subresource. The fields are those of `ObjectCall`. */
+/**
+ * A collection, object or subresource. `namespace`, `name` and `subresource` are empty if the path
+ * has none.
+ */
 export interface ObjectsTarget {
   readonly kind: "objects";
   readonly resource: Resource;

@@ -44,14 +44,17 @@ export function readWatchOptions(query: URLSearchParams): WatchOptions {
 
 type InitialEventsMode = "enabled" | "disabled" | "unset";
 
-/** Reads `sendInitialEvents`. It defaults to true if the resource version is missing or 0. */
+/**
+ * Reads `sendInitialEvents`. It defaults to true if `resourceVersion` is missing or 0, and
+ * `resourceVersionMatch` is not set.
+ */
 function initialEventsMode(query: URLSearchParams): InitialEventsMode {
   const raw = query.get("sendInitialEvents");
   if (raw !== null) return parseBooleanParameter(raw) ? "enabled" : "disabled";
-  return hasNoStartVersion(query) ? "enabled" : "unset";
+  return hasNoVersionConstraint(query) ? "enabled" : "unset";
 }
 
-function hasNoStartVersion(query: URLSearchParams): boolean {
+function hasNoVersionConstraint(query: URLSearchParams): boolean {
   const version = query.get("resourceVersion") ?? "";
   return (query.get(MATCH_PARAMETER) ?? "") === "" && (version === "" || version === "0");
 }
@@ -59,7 +62,7 @@ function hasNoStartVersion(query: URLSearchParams): boolean {
 /** Reads `resourceVersionMatch`. It defaults to `NotOlderThan` if `sendInitialEvents` defaults to true. */
 function resourceVersionMatchOf(query: URLSearchParams): string {
   const raw = query.get(MATCH_PARAMETER) ?? "";
-  return query.has("sendInitialEvents") || !hasNoStartVersion(query) ? raw : NOT_OLDER_THAN;
+  return query.has("sendInitialEvents") || !hasNoVersionConstraint(query) ? raw : NOT_OLDER_THAN;
 }
 
 function checkResourceVersionMatch(

@@ -22,7 +22,7 @@ import { normalEvent, omitZero, type Write, writeStatus } from "../runtime/write
 
 /**
  * Keeps the replica count of each HorizontalPodAutoscaler's target between `minReplicas` and
- * `maxReplicas`. The simulator has no metrics, so the status always reports `FailedGetResourceMetric`.
+ * `maxReplicas`. The simulator has no metrics, so the status reports `FailedGetResourceMetric`.
  * @see https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/
  */
 export function autoscalerController(): Controller {

@@ -203,10 +203,10 @@ function syncCurrentReplicaSet({
   const { current } = replicaSets;
   if (current === undefined) return [];
   const annotations = currentAnnotations(deployment, current, nextRevision(replicaSets));
-  const isSame =
+  const isUpToDate =
     isJsonEqual(annotations, objectAt(current, "metadata", "annotations") ?? {}) &&
     (numberAt(current, "spec", "minReadySeconds") ?? 0) === spec.minReadySeconds;
-  if (isSame) return [];
+  if (isUpToDate) return [];
   const { minReadySeconds: _, ...otherSpec } = objectAt(current, "spec") ?? {};
   return [
     replace({

@@ -67,15 +67,18 @@ export function isComplete({ deployment, spec, replicaSets }: DeploymentState): 
   );
 }
 
-/** Sets the `NewReplicaSetCreated` condition, which starts the progress deadline. */
-export function withCreatedCondition(state: DeploymentState, name: string): Conditions {
+/**
+ * Sets the `Progressing` condition with the reason `NewReplicaSetCreated`, which starts the
+ * progress deadline.
+ */
+export function withCreatedCondition(state: DeploymentState, replicaSetName: string): Conditions {
   const conditions = conditionsOf(state.deployment);
   if (state.spec.deadlineSeconds === undefined) return conditions;
   return setDeploymentCondition(
     conditions,
     progressingCondition(state.now, "True", {
       reason: "NewReplicaSetCreated",
-      message: `Created new replica set "${name}"`,
+      message: `Created new replica set "${replicaSetName}"`,
     }),
   );
 }
@@ -169,7 +172,7 @@ function updateProgressingCondition(
     numberAt(counts, "replicas") === numberAt(counts, "updatedReplicas") &&
     textAt(oldCondition, "reason") === "NewReplicaSetAvailable";
   if (spec.isPaused || wasComplete) return conditions;
-  if (areAllReplicasUpdated(spec, counts)) {
+  if (areAllUpdatedAndAvailable(spec, counts)) {
     return setDeploymentCondition(
       conditions,
       progressingCondition(now, "True", {
@@ -249,7 +252,7 @@ function conditionSubject({ deployment, replicaSets }: DeploymentState): string 
     : `ReplicaSet "${idOf(replicaSets.current).name}"`;
 }
 
-function areAllReplicasUpdated(spec: DeploymentSpec, counts: JsonObject): boolean {
+function areAllUpdatedAndAvailable(spec: DeploymentSpec, counts: JsonObject): boolean {
   return ["replicas", "updatedReplicas", "availableReplicas"].every(
     (key) => (numberAt(counts, key) ?? 0) === spec.replicas,
   );

@@ -70,6 +70,7 @@ const cards = fc
   })
   .map((all) => all.map(([id, text]) => card(id, text)));
 
+/** Random pages with up to three lists. A card's id starts with its list's id, to be unique. */
 const frames = fc.uniqueArray(fc.constantFrom("x", "y", "z")).chain((ids) =>
   fc
     .tuple(

@@ -81,12 +81,13 @@ test("a client that keeps up is sent deltas, or a full frame after a gap", async
   expect(chunks).toEqual([RETRY, "delta 2;", "delta 3;", "full 5;", "heartbeat;"]);
 });
 
-test("a client that reads nothing for three heartbeats is dropped", () => {
+test("a client that reads nothing for more than three heartbeats is dropped", () => {
   const { client, body } = slowClient();
-  for (const beat of [1, 2, 3]) client.sendHeartbeat("heartbeat;", beat);
+  for (const nowMs of [1, 2, 3]) client.sendHeartbeat("heartbeat;", nowMs);
   expect(body.destroyed).toBe(false);
   client.sendHeartbeat("heartbeat;", 4);
   expect(body.destroyed).toBe(true);
+  // Sending to a dropped client must not throw.
   client.sendFrame(frame(2, 1));
   client.sendHeartbeat("heartbeat;", 5);
 });

@@ -183,12 +183,12 @@ test("an expanded card shows the full id, the commit, and the dependencies in bo
 
 test("an object with many edges lists twelve and counts the rest", () => {
   const ids = Array.from({ length: 15 }, (_, index) => `ConfigMap/shop/c${index}`);
-  const hub = objectStatus("Namespace/shop");
-  const edges = ids.map((id) => pageEdge(id, hub.id, "exists", "structure:Namespace"));
+  const namespace = objectStatus("Namespace/shop");
+  const edges = ids.map((id) => pageEdge(id, namespace.id, "exists", "structure:Namespace"));
   const context = createStackContext(
-    pageStack(stackStatus({ objects: [hub, ...ids.map((id) => objectStatus(id))] }), { edges }),
+    pageStack(stackStatus({ objects: [namespace, ...ids.map((id) => objectStatus(id))] }), { edges }),
   );
-  expect(pageLines(renderCard(hub, context)).slice(-2)).toEqual([
+  expect(pageLines(renderCard(namespace, context)).slice(-2)).toEqual([
     "ConfigMap/shop/c11 exists · structure:Namespace",
     "and 3 more",
   ]);

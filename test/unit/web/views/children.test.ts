@@ -3,6 +3,10 @@ import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { linkTargets, pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
 
+/**
+ * The repository of the parent stack `prod`, with three children. `a` is valid, `b` has a broken
+ * manifest, and `c` has an invalid declaration.
+ */
 const FILES = {
   "apps/a/a.yaml": configMapText("a", "1"),
   "apps/b/b.yaml": "kind: [",

@@ -6,6 +6,10 @@ import { clusterPage } from "../../../support/web/cluster-page.ts";
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
 import { linkTargets, pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
 
+/**
+ * 30 stacks with 20 objects each. `mail-worker`, `payments-api` and `search-web` are failing, and
+ * two more are not in sync.
+ */
 const CLUSTER = clusterPage(30);
 
 function textOf(page: PageNode, className: string): readonly string[] {
@@ -17,6 +21,7 @@ function search(query: string, document: PageDocument = CLUSTER): PageNode {
 }
 
 describe("the overview", () => {
+  // The last column is 1 if the page shows totals instead.
   test.each([
     [8, 8, 0],
     [9, 0, 1],
@@ -53,6 +58,7 @@ describe("the overview", () => {
     const pages = [1, 2, 3, 4].map((page) =>
       textOf(renderPage(cluster, { kind: "group", group: "in-sync", page }), "names"),
     );
+    // 445 stacks are in sync. Page 4 does not exist, so it shows the last page.
     expect(pages.map((names) => names.length)).toEqual([200, 200, 45, 45]);
     expect(new Set(pages.flat()).size).toBe(445);
     expect(withClass(renderPage(cluster), "pager").flatMap(linkTargets)).toEqual([

@@ -7,6 +7,7 @@ import { incidentPage, ROLLOUTS, rolledBackPage } from "../../../support/web/inc
 import { linkTargets, pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
 
 const REPOSITORY = "https://github.com/team/shop";
+// `ROLLOUTS` has 20 records, newest first. The newest is the rollback of the failed one.
 const [ROLLED_BACK, FAILED, LAST_GOOD] = ROLLOUTS;
 
 function timelineOf(records = ROLLOUTS) {
@@ -55,6 +56,7 @@ test("during a rollback, an object's declared version is shown as the one that i
 
 test("older rollouts are collapsed, but never the last good one", () => {
   const failures = Array.from({ length: 7 }, (_, index) => ({ ...FAILED, number: 30 - index }));
+  // The newest five are expanded, or more if the last good one is further back.
   expect(pageLines(timelineOf())).toContain("15 older");
   expect(pageLines(timelineOf([...failures, ...ROLLOUTS.slice(2, 5)]))).toContain("2 older");
 });

@@ -41,6 +41,8 @@ test("blocker targets outside the stack are listed once each, and each manifest'
     ...snapshot,
     desired: { ...snapshot.desired, manifests: countingManifests },
   });
+  // Each first-tier object waits for the unmanaged ConfigMap, and each second-tier object waits for
+  // the whole first tier.
   expect([blockers.length, unmanagedBlockers.map(({ id }) => objectKey(id)), idReadCount]).toEqual([
     count + count * count,
     ["ConfigMap/shop/other"],

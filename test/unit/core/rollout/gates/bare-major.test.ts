@@ -6,6 +6,9 @@ import { type GateResult } from "../../../../../src/core/rollout/gates/result.ts
 import { checkTarget } from "../../../../../src/core/rollout/gates/target-skew.ts";
 import { edgeBetween, endpointOf, workload } from "../../../../support/rollout/builders.ts";
 
+// A bare major version such as `8` may stand for any 8.x release. A gate whose result depends on
+// the exact release reports `VersionUnknown`.
+
 function endpointRunning(version: string): EdgeEndpoint {
   return endpointOf(
     workload("Deployment", version, { pods: [{ version }, { version }, { version }] }),
@@ -36,6 +39,11 @@ test.each([
   expect(reasonOf(evaluateGate({ edge, endpoint }, new Map()))).toBe(expected);
 });
 
+/**
+ * The result for an object that changes its version, while the other end of its edge runs
+ * `otherVersion`. Pass `checkTarget` if the object is the dependent, and `checkDependent` if it is
+ * the target.
+ */
 function checkVersionChange(
   check: typeof checkTarget,
   [from, to, otherVersion]: readonly [string, string, string],

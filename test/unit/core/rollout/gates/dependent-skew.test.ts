@@ -30,13 +30,13 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
-      "a downgraded dependent whose pods are not replaced yet holds it",
+      "a downgraded dependent whose pods are not replaced yet holds the downgrade",
       downgradingTarget,
       endpoint(KB, { spec: "8.19.2", status: "9.1.0" }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
-      "a downgraded dependent that has not rolled out holds it",
+      "a downgraded dependent that has not rolled out holds the downgrade",
       downgradingTarget,
       endpoint(KB, { spec: "8.19.2", otherStatusFields: RED }),
       "RollingOut, wants 8.19.2, has not rolled out, so its highest version is not known",
@@ -124,7 +124,7 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
       "open",
     ],
     [
-      "a version below the target's spec counts as a downgrade if its status has no version",
+      "if the target's status has no version, a version below its spec counts as a downgrade",
       endpoint(ES, { git: "8.19.2", spec: "9.1.0", status: "none" }),
       endpoint(KB, { git: "8.19.2", spec: "9.1.0" }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
@@ -136,7 +136,7 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
       "Stalled, wants 8.19.2, has 9.1.0; no progress",
     ],
     [
-      "a change to a tag that is no version is held",
+      "a change to a tag that is not a version is held",
       endpoint(ES, { git: "latest", spec: "9.1.0" }),
       endpoint(KB, { spec: "9.1.0" }),
       "VersionUnknown, wants a version, has it runs 9.1.0, but latest, this object's value in Git, is not a valid version to compare with",

@@ -35,6 +35,7 @@ function formatGateResult(
   );
 }
 
+/** An Elasticsearch with 9.1.0 in its spec and `version` in its status. */
 function esReporting(version: string | undefined): EdgeEndpoint {
   return endpointOf(
     elasticRollout("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "9.1.0", { version }),
@@ -246,6 +247,8 @@ describe("evaluateGate", () => {
 describe("a target outside the cluster", () => {
   const secret = endpointOf(rolloutStatusOf(liveObject("Secret/n/s")));
   const absent = absentEndpoint("Secret/n/s");
+  // Columns: title, the gate, the Secret with the target's URL and credentials, the result of
+  // polling the target, and the gate's result.
   test.each<[string, string, EdgeEndpoint, ExternalResult | undefined, string]>([
     [
       "not polled yet",
@@ -255,7 +258,7 @@ describe("a target outside the cluster", () => {
       "ExternalUnreachable, wants reachable, has not queried yet",
     ],
     [
-      "host not allowed",
+      "an explicit unpolled result",
       "ready",
       secret,
       { kind: "unpolled" },

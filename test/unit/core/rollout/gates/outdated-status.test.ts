@@ -9,7 +9,8 @@ import {
   UNCREATED_KIBANA,
 } from "../../../../support/rollout/skew-cases.ts";
 
-// `spec` and `status` are an object's version in the live spec and in the status.
+// `spec` and `status` are an object's version in the live spec and in the status. Live objects are
+// at generation 2.
 
 /**
  * A target that was downgraded by hand and upgraded again by Lockstep. Its status predates both

@@ -19,6 +19,7 @@ function formatRolledOut(endpoint: EdgeEndpoint, trust: "status" | "pods" = "sta
   return briefVerdict(assessRolledOut(endpoint, { paths: new Map(), trust }));
 }
 
+/** An Elasticsearch at generation 2, with 9.1.0 in its spec and `version` in its status. */
 function esReporting(version: string | undefined, statusYaml?: string): RolloutStatus {
   return elasticRollout(ES, "9.1.0", {
     version,

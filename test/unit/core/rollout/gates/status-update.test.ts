@@ -33,8 +33,8 @@ test.each<[what: string, isRoutine: boolean, after: JsonObject, before?: JsonObj
   ["another running version", false, database({ ...READY, version: "0.9.0" })],
   ["a changed spec", false, database(HEARTBEAT, {}, "2.0.0")],
   ["a new label", false, database(HEARTBEAT, { labels: { a: "b" } })],
-  ["a new object of that name", false, database(HEARTBEAT, { uid: "2" })],
-  ["lost ownership", false, database(HEARTBEAT, { managedFields: [STATUS_WRITE] })],
+  ["a new UID", false, database(HEARTBEAT, { uid: "2" })],
+  ["Lockstep's managedFields entry removed", false, database(HEARTBEAT, { managedFields: [STATUS_WRITE] })],
 ])(
   "an update with %s is a routine status update: %s",
   (_, isRoutine, after, before = database(READY)) => {

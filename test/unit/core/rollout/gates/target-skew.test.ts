@@ -48,7 +48,7 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
       "VersionBehind, wants 9.1.0, has 8.19.2",
     ],
     [
-      "a target with a downgraded spec holds the dependent, although its pods are still new",
+      "a target with a downgraded spec holds the dependent, although its pods still run the higher version",
       endpoint(KB, PENDING_UPGRADE),
       endpoint(ES, { spec: "8.19.2", git: "9.1.0", status: "9.1.0" }),
       "VersionBehind, wants 9.1.0, has 8.19.2",
@@ -94,7 +94,7 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
       "VersionUnknown, wants 9.1.0, has status reports no version",
     ],
     [
-      "Git's versions can never satisfy the gate",
+      "a target with a lower version in Git makes the gate unsatisfiable",
       endpoint(KB, PENDING_UPGRADE),
       endpoint(ES, { spec: "8.19.2", git: "9.0.0" }),
       "VersionUnsatisfiable, wants 9.1.0, has 9.0.0",
@@ -186,6 +186,7 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
 
 describe("rollout rule: a dependent's change waits for its target's change", () => {
   const changedAtSameVersion = endpoint(KB, { spec: "8.19.2" }, { change: "pending" });
+  // The columns are the same as in the table above.
   test.each<[string, EdgeEndpoint, EdgeEndpoint, string]>([
     [
       "a change at the same version waits for the target's pending change",
@@ -264,7 +265,7 @@ describe("rollout rule: a dependent's change waits for its target's change", () 
       "open",
     ],
     [
-      "a dependent without a version waits as for a rolled-out gate",
+      "a dependent without a version waits until its target has rolled out",
       { ...endpointOf(rolloutStatusOf(liveObject("ConfigMap/n/c"))), change: "pending" },
       endpoint(ES, { spec: "9.1.0", status: "8.19.2" }),
       "VersionBehind, wants 9.1.0, has 8.19.2",

@@ -192,7 +192,7 @@ describe("a gate on a target without a declared version", () => {
   );
 
   test("a configured version path counts as a declared version", () => {
-    const input = { versionPaths: new Map([["Database.x.io", databasePath()]]) };
+    const input = { versionPaths: new Map([["Database.x.io", databaseVersionRule()]]) };
     const target = manifest("Database.x.io/n/db", { spec: "{release: '2'}" });
     const graph = graphOf(
       [target, manifest("ConfigMap/n/a", { after: "Database.x.io/db" })],
@@ -202,7 +202,7 @@ describe("a gate on a target without a declared version", () => {
   });
 });
 
-function databasePath(): VersionRule {
+function databaseVersionRule(): VersionRule {
   const declared = pathFromKeys(["spec", "release"]);
   return { declared, running: pathFromKeys(["status", "release"]) };
 }

@@ -86,6 +86,7 @@ describe("buildGraph, tiers", () => {
 });
 
 describe("cycles are reported with their origins, and only the objects in them are rejected", () => {
+  // Columns: the graph, its cycles, and the rejected objects.
   test.each<[string, string[], string]>([
     ["a: b; b: a", ["a → b (after) → a (after)"], "a b"],
     ["b: a; a: b; c: a; d", ["a → b (after) → a (after)"], "a b"],
@@ -149,6 +150,8 @@ describe("lockstep.dev/after combined with other edges", () => {
   const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/es";
   const KB = "Kibana.kibana.k8s.elastic.co/kb";
   const AFTER = "annotation:lockstep.dev/after";
+  // Columns: title, the Kibana's annotation, the Elasticsearch's annotation (empty for none), and
+  // the edges.
   test.each<[string, string, string, string[]]>([
     [
       "replaces a built-in edge",
@@ -219,6 +222,7 @@ describe("lockstep.dev/after combined with other edges", () => {
       }),
     ]);
     expect(cyclesOf(graph)).toEqual([]);
+    // The tiers of the ConfigMap, the Deployment, the Service and the webhook configuration.
     expect([...graph.tiers.values()]).toEqual([2, 3, 0, 1]);
   });
 

@@ -26,7 +26,7 @@ test.each([
   ["status.items.exists(e, e.name.matches('^web-[0-9]+$'))", "ok"],
   ["status.items.exists_one(e, e.name.startsWith('web')) && size(status.items) == 2", "ok"],
   ["status.ready", "waiting"],
-])("%s is %s", (current, kind) => {
+])("the `current` expression %s gives the verdict %s", (current, kind) => {
   const object = yaml(
     "{spec: {replicas: 3}, status: {ready: 2, load: 0.5, items: [{name: web-1}, {name: db, port: 1}]}}",
   );
@@ -47,6 +47,7 @@ test.each([
 
 test("nested loops are not run over a long list", () => {
   const assess = compileCelRule({ current: "items.all(a, items.all(b, true))" });
+  // The limit is 250,000 steps, which two nested loops reach at 500 items.
   const verdicts = [500, 501].map((length) => assess({ items: Array.from({ length }, () => 1) }));
   expect(verdicts.map(({ kind }) => kind)).toEqual(["ok", "waiting"]);
 });

@@ -11,6 +11,10 @@ import {
   readStates,
 } from "../../../../support/rollout/health-states.ts";
 
+// The conventions are the heuristics that assess a custom resource whose kind has no health rule.
+// A state is one status to assess, written as
+// `<expected health> | <Type>=<Status>:<Reason> … | <other status fields>`. Any part may be empty.
+
 const KIND = "Thing.example.com";
 
 test.each(
@@ -47,7 +51,6 @@ test.each([
   },
 );
 
-// A state is written as `<expected health> | <Type>=<Status>:<Reason> … | <other status fields>`.
 test.each([
   "waiting | Running=True:Running",
   "ready | | active: true",
@@ -92,6 +95,8 @@ test.each([
   },
 );
 
+// Columns: title, whether the CRD has a status subresource, the status fields in its schema, the
+// object's state, and the verdict.
 test.each([
   ["a status subresource without fields", true, [], "|", "ok"],
   ["a status subresource with fields", true, ["url"], "|", "NotReady: it has no status yet"],
@@ -153,8 +158,7 @@ test.each([
   expect(isHealthUnknown(rolloutStatusOf(parseState(KIND, line).object))).toBe(expected);
 });
 
-// Operators name these fields freely, so a value of another type is a different field, not a
-// malformed one.
+// Columns: the other status fields, and the verdict's message.
 test.each([
   ["upgradeInProgress: true", "upgradeInProgress is true"],
   [

@@ -20,6 +20,7 @@ describe("observedGeneration is checked according to the kind's schema", () => {
     declaresObservedGeneration: false,
   };
   const withoutSubresource = { hasStatusSubresource: false, declaresObservedGeneration: true };
+  // The object is at generation 2.
   test.each([
     [
       "declared in the schema but missing from the status means not observed",

@@ -52,7 +52,7 @@ describe("a health rule for a custom kind", () => {
       "{status: {phase: Broken}}",
       `failed: the health rule reports a failure: status.phase is "Broken"`,
     ],
-    // The rule replaces the conditions.
+    // The rule decides instead of the Ready condition.
     [`{status: {phase: Ready, conditions: [{type: Ready, status: "False"}]}}`, "ok"],
     [
       `{status: {phase: Busy, conditions: [{type: Ready, status: "True"}]}}`,
@@ -80,7 +80,7 @@ describe("a health rule for a custom kind", () => {
     expect(briefVerdict(assessHealth(rollout))).toBe(expected);
   });
 
-  test("a rule with only a `failed` expression leaves readiness to the conventions", () => {
+  test("a rule with only a `failed` expression leaves readiness to the default checks", () => {
     const rule = { failed: FAILED };
     const ready = `{status: {conditions: [{type: Ready, status: "True"}]}}`;
     expect(briefVerdict(assessHealth(withRule(thing(ready), rule)))).toBe("ok");
@@ -110,6 +110,8 @@ describe("a health rule for a custom kind", () => {
 
 describe("a health rule for a built-in kind adds to the built-in check", () => {
   const pods = [{ version: "1.0.0" }, { version: "1.0.0" }, { version: "1.0.0" }];
+  // Columns: title, overrides of the Deployment's healthy status, the rule's `ready` expression,
+  // and the verdict.
   test.each([
     [
       "ready if the rule and the built-in check pass",

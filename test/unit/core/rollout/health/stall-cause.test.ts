@@ -62,12 +62,12 @@ describe("the cause of a stall comes from the new revision", () => {
       "none → RollingOut",
     ],
     [
-      "a container that is still being created is no cause",
+      "a container that is still being created is not a cause",
       [waitingPod("ContainerCreating")],
       "none → RollingOut",
     ],
     [
-      "an unschedulable pod is a cause, but no failure",
+      "an unschedulable pod is a cause, but not a failure",
       [UNSCHEDULABLE],
       "x-0 Unschedulable: 0/3 nodes → RollingOut",
     ],

@@ -4,6 +4,9 @@ import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import { briefVerdict, type PodOptions, workload } from "../../../../support/rollout/builders.ts";
 
+// `workload` builds a healthy workload with three replicas at generation 2. A row gives its pods,
+// and may override fields of its `spec` and `status`.
+
 const NEW: PodOptions = { version: "9.1.0" };
 const OLD: PodOptions = { version: "8.19.2", revision: "old" };
 const TERMINATING_OLD: PodOptions = { ...OLD, isTerminating: true };

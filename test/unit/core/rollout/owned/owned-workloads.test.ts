@@ -151,6 +151,7 @@ describe("a custom resource whose operator reports ready", () => {
   });
 
   test("waits while its workloads cannot be read, unless a permission is missing", () => {
+    // `isPartial` without an `unreadable` reason stands for a missing permission.
     expect(healthOf(rolloutOwning(THING, [], { isPartial: true }))).toBe("ok");
     expect(healthOf(rolloutOwning(THING, [], { isPartial: true, unreadable: "timeout" }))).toBe(
       "Unreadable: its workloads could not be read: timeout",
@@ -185,6 +186,8 @@ describe("a resource that takes its template from a Deployment", () => {
   );
   const canary = liveObject("Canary.flagger.app/shop/api", "status: {phase: Succeeded}");
   const olderTemplateVerdict = "RollingOut: ReplicaSet a has an older template than Deployment api";
+  // The Deployment uses the ConfigMap `c2`. When Flagger copies a template for a Canary, it appends
+  // `-primary` to the names of ConfigMaps.
   test.each([
     ["Thing", "c2", "ok"],
     ["Thing", "c1", olderTemplateVerdict],
@@ -233,6 +236,10 @@ describe("after a change of the spec", () => {
   });
 });
 
+/**
+ * A resource at generation 2 whose status has observed only generation 1. Its spec was written at
+ * second 5, and its status at `statusSecond`.
+ */
 function failedResource(kind: string, status: string, statusSecond: number): JsonObject {
   const managedFields = [
     { time: "2026-01-01T00:00:05Z", fieldsV1: { "f:spec": {} } },
@@ -266,6 +273,7 @@ describe("a failure in a status with an old generation", () => {
     },
   );
 
+  // RabbitMQ's operator does not advance `observedGeneration` when a reconciliation fails.
   test.each(["FailedReconcilePVC", "UnsupportedOperation", "TLSError"])(
     "counts for RabbitMQ's %s, unless its pods are being replaced",
     (reason) => {

@@ -9,6 +9,8 @@ function warning(reason: string, second: number, overrides: JsonObject = {}): Js
 
 const LATER = "2026-01-01T00:00:09.000000Z";
 
+// Each row's Event B competes with a Warning A from second 1. The last column is the reason that is
+// quoted.
 test.each<[string, JsonObject, string]>([
   ["the newer one is quoted", warning("B", 2), "B"],
   ["an older one that was repeated is quoted", warning("B", 0, { lastTimestamp: LATER }), "B"],

@@ -15,7 +15,7 @@ function ofFirstGeneration(pod: JsonObject): JsonObject {
 
 /**
  * The verdict on a DaemonSet whose template was changed and rolled back before any pod was
- * replaced.
+ * replaced. The template is at generation 3, but the pods still carry the label of generation 1.
  */
 function verdictOf(options: {
   readonly pods: readonly PodOptions[];

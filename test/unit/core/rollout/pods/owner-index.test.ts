@@ -6,6 +6,7 @@ import { OwnerIndex } from "../../../../../src/core/rollout/pods/owner-index.ts"
 import { liveObject } from "../../../../support/rollout/builders.ts";
 import { suiteSize } from "../../../../support/runner/soak.ts";
 
+/** An object whose owner has this `kind` and `name`. */
 function ownedObject(id: string, kind: string, name: string): JsonObject {
   const apiVersion = ["App", "Part"].includes(kind) ? "example.com/v1" : "apps/v1";
   const ownerReferences = [{ apiVersion, kind, name, uid: `uid-${name}` }];
@@ -52,7 +53,7 @@ test("a cycle of owners does not loop forever", () => {
   expect([...index.findAncestors(objectKey(idOf(PART)))]).toEqual(["uid-app", "uid-part"]);
 });
 
-test("set returns true when a custom owner gets its first object or loses its last", () => {
+test("`set` returns true when a custom resource gets its first owned object or loses its last", () => {
   const index = new OwnerIndex();
   const key = objectKey(idOf(DEPLOYMENT));
   expect([DEPLOYMENT, { ...DEPLOYMENT }, undefined].map((each) => index.set(key, each))).toEqual([

@@ -18,6 +18,7 @@ interface Row {
   readonly kind: string;
   readonly body: JsonObject;
   readonly annotations?: JsonObject;
+  /** The labels of the Secret. */
   readonly labels?: JsonObject;
   readonly restarts?: Partial<RestartRules>;
   readonly expected: string;
@@ -25,6 +26,8 @@ interface Row {
 
 const WORKLOAD_BODY = { spec: { template: { spec: POD_SPEC } } };
 
+// Each row is an object that uses the Secret `db`. `expected` is the effect of a change to that
+// Secret, and the reason.
 test.each<Row>([
   {
     what: "a Secret labelled for this agent",

@@ -14,8 +14,13 @@ import {
 import type { ContentKeys } from "../../../../../src/core/rollout/restart/source-view.ts";
 import { digest } from "../../../../support/plan/snapshot-builder.ts";
 
+// A mark records, in annotations, which content of a Secret or ConfigMap (its source) a workload
+// uses. Its `baseline` is the digest of the last known content, `absent` if the source did not
+// exist, or `none` if it is not watched. Its `content` is the digest on the pod template.
+
 /**
- * Content keys with readable digests: `<key>.<content>`. Only `k1` and the current key `k2` exist.
+ * Fake digest keys with readable digests: `<key>.<content>`. Only the older key `k1` and the
+ * current key `k2` exist.
  */
 const KEYS: ContentKeys = {
   digest: (object) => `k2.${contentOf(object)}`,
@@ -48,8 +53,6 @@ function marksText(marks: RestartMarks): string {
   return formatMarks(marks).replaceAll(`${SLOT} `, "");
 }
 
-// A mark records, in annotations, which content of a Secret or ConfigMap (its source) a workload
-// uses. The baseline is `absent` if the source did not exist, and `none` if it is not watched.
 interface Row {
   readonly what: string;
   readonly mark?: RestartMark;

@@ -29,6 +29,8 @@ function restartedAt(...minutes: readonly number[]): RestartRateLimit {
 }
 
 describe("restarts of one workload, budget 3 in 10 minutes", () => {
+  // `minutes` are the times of the earlier restarts. `nextMinute` is `undefined` if the next
+  // restart may happen at once.
   test.each([
     { what: "no restart so far", minutes: [], nowMinute: 0, nextMinute: undefined },
     { what: "within the budget", minutes: [0, 1], nowMinute: 2, nextMinute: undefined },
@@ -77,13 +79,14 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
   });
 
   test("many sources that change in turn share a budget four times as large", () => {
-    const names = Array.from({ length: 12 }, (_, index) => keyFrom(`Secret/shop/s${index}`));
+    const sources = Array.from({ length: 12 }, (_, index) => keyFrom(`Secret/shop/s${index}`));
     const context = { rules: RULES, nowMs: 0 };
-    const rateLimit = names.reduce(
-      (before, name) => recordRestart(before, [name], context),
+    const rateLimit = sources.reduce(
+      (history, source) => recordRestart(history, [source], context),
       NO_FIGHTS,
     );
     expect(findDeferredUntil(rateLimit, [LOGIN_SECRET], context)).toBe(MINUTE_MS);
+    // The empty source stands for all sources together.
     expect(listRateLimitedSources(rateLimit, context)).toEqual([
       { source: "", count: 12, firstMs: 0, endsMs: 10 * MINUTE_MS },
     ]);

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { SLOW_REASON } from "../../../../../src/agent/runtime/slow-requests.ts";
 import { warnOfUnwatchedSources } from "../../../../../src/core/rollout/restart/warnings.ts";
 
-test("a slow read or an unfinished list does not advise granting access", () => {
+test("the warning for a slow read or an unfinished list does not advise granting access", () => {
   const observation = { kind: "unreadable", reason: SLOW_REASON } as const;
   const warnings = warnOfUnwatchedSources({
     keys: undefined,

@@ -5,6 +5,10 @@ import {
 } from "../../../../../src/core/rollout/restart/wave-owners.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
+/**
+ * The owner reference that Wave adds to a Secret or ConfigMap for each workload that uses it. Wave
+ * is a controller that restarts pods when their configuration changes.
+ */
 const WAVE_OWNER =
   "{ apiVersion: apps/v1, kind: Deployment, name: web, uid: u1, blockOwnerDeletion: true, controller: false }";
 

@@ -62,6 +62,7 @@ test("a pod without a version is listed as unknown", () => {
   ).toEqual(["p1"]);
 });
 
+// With a maintenance window, PGVERSION changes before the data is upgraded, so no version is read.
 test.each([
   ["[]", { declared: "17", running: ["16", "17"], unknown: [] }],
   ["['01:00-02:00']", { declared: undefined, running: [] }],

@@ -69,6 +69,7 @@ describe("a workload's versions are those of all its live pods", () => {
   const midRollout = workload("Deployment", "9.1.0", { pods: [OLD, NEW] });
   const bothVersions = "declared 9.1.0; running 8.19.2,9.1.0; all 8.19.2,9.1.0";
   const newOnly = "declared 9.1.0; running 9.1.0; all 9.1.0";
+  // Columns: title, a change to the old pod, and the expected versions.
   test.each([
     ["a pod that the selector does not match", { metadata: { labels: {} } }, newOnly],
     ["a pod without an owner", { metadata: { ownerReferences: [] } }, newOnly],
@@ -107,6 +108,7 @@ describe("a CronJob's pods count for version skew, but not as running versions",
   };
   const [pod = {}] = workload("StatefulSet", "8.19.2", { pods: [OLD] }).pods;
 
+  // Columns: title, the name of the Job that owns an 8.19.2 pod, and the expected `all` versions.
   test.each([
     ["a Job that its status names", "by-hand", "8.19.2,9.1.0"],
     ["a Job that its status does not name yet", "x-29412345", "8.19.2,9.1.0"],

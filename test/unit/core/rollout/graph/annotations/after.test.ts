@@ -26,6 +26,7 @@ function parseAndFormat(object: string, value: string): string {
 }
 
 describe("parseAfter, on Deployment.apps/shop/web", () => {
+  // Columns: the value of the `lockstep.dev/after` annotation, and the formatted result.
   const rows = parseTable(`
     Deployment.apps/shop/db                       | Deployment.apps/shop/db [rolled-out]
     Deployment.apps/db                            | Deployment.apps/shop/db [rolled-out]

@@ -34,6 +34,8 @@ function configMap(name: string, annotations: Readonly<Record<string, Json>> = {
 }
 
 describe("config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
+  // Columns: the annotation's value, and the result: edges as `<target> [<gate>]`, and errors as
+  // `! <message>`.
   const rows = parseTable(`
     apps/namespaces/shop/Deployment/db               | Deployment.apps/shop/db [rolled-out]
     /namespaces/n/ConfigMap/b                        | ConfigMap/n/b [rolled-out]
@@ -144,6 +146,7 @@ describe("argocd.argoproj.io/sync-wave", () => {
   });
 
   test("with too many wave edges, all objects after the first wave are rejected", () => {
+    // Two waves of 320 objects would need 102,400 edges.
     const first = Array.from({ length: 320 }, (_, index) => configMap(`f${index}`));
     const second = Array.from({ length: 320 }, (_, index) => wave(`s${index}`, "1"));
     const graph = graphOf([...first, ...second]);
@@ -156,6 +159,7 @@ describe("argocd.argoproj.io/sync-wave", () => {
 
 describe("kapp.k14s.io/change-group and change-rule", () => {
   const database = configMap("db", { [GROUP]: "apps.example.org/db", [`${GROUP}.more`]: "data" });
+  // Columns: the change rule of the ConfigMap `a`, and the formatted graph.
   const rows = parseTable(`
     upsert after upserting apps.example.org/db  | a → db
     upsert after upserting data                 | a → db
@@ -211,7 +215,7 @@ describe("lockstep.dev/after combined with other tools' annotations", () => {
   const dependsOnB = { [DEPENDS_ON]: "/namespaces/n/ConfigMap/b" };
   test.each<[string, Manifest[], string]>([
     [
-      "it replaces their edge",
+      "lockstep.dev/after replaces the other tool's edge",
       [
         manifest("ConfigMap/n/a", { after: "ConfigMap/b@ready", annotations: dependsOnB }),
         manifest("ConfigMap/n/b", {}),
@@ -219,7 +223,7 @@ describe("lockstep.dev/after combined with other tools' annotations", () => {
       "ConfigMap/n/a → ConfigMap/n/b [ready] annotation:lockstep.dev/after",
     ],
     [
-      "@none disables their edge",
+      "@none disables the other tool's edge",
       [
         manifest("ConfigMap/n/a", { after: "ConfigMap/b@none", annotations: dependsOnB }),
         manifest("ConfigMap/n/b", {}),

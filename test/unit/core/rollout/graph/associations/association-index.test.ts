@@ -54,7 +54,7 @@ describe("each ECK association creates exactly one edge", () => {
   });
 });
 
-describe("configured associations on a Kibana", () => {
+describe("a configured association on a Kibana", () => {
   const baseAssociation: Association = {
     kind: withElasticGroup("Kibana"),
     field: "spec.elasticsearchRef",
@@ -69,6 +69,7 @@ describe("configured associations on a Kibana", () => {
   const edgeOptions = { compare: "minor", unknownVersion: "allow", trust: "pods" } as const;
   const logs = "spec.monitoring.logs.elasticsearchRefs[]";
   const database = { field: "spec.db", target: "Database.example.org" };
+  // Columns: title, overrides of `baseAssociation`, the Kibana's spec, and its edges.
   test.each<[string, Partial<Association>, string, string]>([
     [
       "replaces the built-in one",
@@ -107,6 +108,7 @@ describe("configured associations on a Kibana", () => {
   ])("%s", (...row) => {
     const [, entry, spec, expected] = row;
     const associations = [{ ...baseAssociation, ...entry }];
+    // The Class in Git shows that its kind is cluster-scoped.
     const manifests = [manifest("Kibana/shop/kb", { spec }), manifest("Class.example.org/slow")];
     const graph = graphOf(manifests, { associations });
     const targets = graph.edges.map((edge) =>

@@ -23,6 +23,7 @@ function readKibana(spec: string): { readonly edges: string[]; readonly problems
 }
 
 describe("findAssociationEdges, targets", () => {
+  // Columns: title, the Kibana's spec, and its edges as `<target> [<gate and edge options>]`.
   const rows = parseTable(`
     its own namespace by default      | {elasticsearchRef: {name: es}}                         | Elasticsearch/shop/es [lockstep]
     empty namespace                   | {elasticsearchRef: {name: es, namespace: ""}}          | Elasticsearch/shop/es [lockstep]
@@ -126,6 +127,7 @@ describe("findAssociationEdges, label selectors", () => {
     manifest("Elasticsearch/b/cold", { labels: { app: "es" } }),
     manifest("Namespace/a", { labels: { team: "x" } }),
   ];
+  // Columns: the spec of an AutoOpsAgentPolicy, and the Elasticsearch objects that it selects.
   const rows = parseTable(`
     {resourceSelector: {matchLabels: {app: es, zone: "1"}}}                                       | a/hot
     {resourceSelector: {}}                                                                        | a/hot, b/cold

@@ -50,7 +50,7 @@ test.each(
   Instance.rds.aws.m.upbound.io | {forProvider: {passwordSecretRef: {name: t}}} | Secret/shop/t | exists
 `),
 )(
-  "%s with %s comes after %s, if that is in the stack",
+  "%s with %s comes after %s, if that target is in the stack",
   (kind, spec = "", target = "", gate = "") => {
     const dependent = manifest(`${kind}/shop/d`, { spec });
     const others = [...new Set([target, "Secret/shop/t", "ConfigMap/shop/t"])].map((id) =>

@@ -89,7 +89,7 @@ describe("findStructureEdges, what a pod needs", () => {
     expect(targetsOf(id ?? "", bodyYaml)).toBe("Secret/shop/s [exists]");
   });
 
-  test("a pod that names no account runs as `default`", () => {
+  test("a pod that names no ServiceAccount runs as `default`", () => {
     const objects = indexObjects([
       graphObject("ServiceAccount/shop/default"),
       graphObject("Pod/shop/p", { spec: "{}" }),
@@ -102,6 +102,7 @@ describe("findStructureEdges, what a pod needs", () => {
 
 describe("findStructureEdges, other kinds", () => {
   const service = "clientConfig: {service: {name: web, namespace: other}}";
+  // Columns: the object, its fields, and its targets.
   const rows = parseTable(`
     RoleBinding.${RBAC}/shop/b        | {roleRef: {kind: Role, name: r}}                     | Role.${RBAC}/shop/r [exists]
     RoleBinding.${RBAC}/shop/b        | {roleRef: {kind: ClusterRole, name: r}}              | ClusterRole.${RBAC}/r [exists]
@@ -132,6 +133,7 @@ describe("findStructureEdges, other kinds", () => {
     expect(targetsOf(id ?? "", body ?? "")).toBe(expected);
   });
 
+  // Columns: the object, its fields, and `yes` if it waits for the workloads behind its Service.
   const backendRows = parseTable(`
     ValidatingWebhookConfiguration.admissionregistration.k8s.io/v | {webhooks: [{failurePolicy: Fail, SERVICE}]} | yes
     MutatingWebhookConfiguration.admissionregistration.k8s.io/m   | {webhooks: [{SERVICE}]}                       | yes
