@@ -13,13 +13,14 @@ import { objectOf, STRING } from "./objects/widget-schema.ts";
 const CRD_PATH = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.$ns.example.com";
 const SIMPLE_CRD = widgetCrd(objectOf({ a: STRING }));
 
+/** `SIMPLE_CRD` with one version per argument. Each argument overrides fields of its `v1`. */
 function withVersions(...versions: readonly JsonObject[]): JsonObject {
   const [first] = listAt(SIMPLE_CRD, "spec", "versions");
   return {
     ...SIMPLE_CRD,
     spec: {
       ...objectAt(SIMPLE_CRD, "spec"),
-      versions: versions.map((each) => ({ ...objectAt(first), ...each })),
+      versions: versions.map((overrides) => ({ ...objectAt(first), ...overrides })),
     },
   };
 }
@@ -145,16 +146,16 @@ compareScenarios("custom resource definitions", [
   }),
   scenario("names that another CRD has", async (client) => {
     await serveWidgets(client, withNames({ shortNames: ["wi"], categories: ["all"] }));
-    const other = {
+    const conflictingCrd = {
       ...withNames({ plural: "gadgets", kind: "Gadget", shortNames: ["wi"] }),
       metadata: { name: "gadgets.$ns.example.com" },
     };
-    await client.create(other);
+    await client.create(conflictingCrd);
     await client.untilBodyContains(
       "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/gadgets.$ns.example.com",
       "NotAccepted",
     );
-    await client.get(other);
+    await client.get(conflictingCrd);
     await client.send({ method: "GET", path: "/apis/$ns.example.com/v1" });
   }),
   scenario("columns and selectable fields", async (client) => {
@@ -237,7 +238,7 @@ compareScenarios("custom resource definitions", [
         { type: "string", "x-kubernetes-list-type": "set" },
         { type: "object", "x-kubernetes-map-type": "bogus" },
       ],
-      async (a) => client.create(widgetCrd(objectOf({ a })), { dryRun: "All" }),
+      async (schema) => client.create(widgetCrd(objectOf({ a: schema })), { dryRun: "All" }),
     );
   }),
 ]);

@@ -23,8 +23,9 @@ const NOT_SERVED =
   /^(componentstatuses|ipaddresses|servicecidrs|volumeattributesclasses)|\/(attach|ephemeralcontainers|exec|log|portforward|proxy|resize)$/;
 
 /**
- * Matches the OpenAPI types that are compared: those of the core and apps groups, except lists and
- * ComponentStatus, which the embedded cluster does not serve.
+ * Matches the OpenAPI types that are compared: those of the core and apps groups, except the list
+ * types. The ComponentStatus types are left out too, because the embedded cluster does not serve
+ * that kind.
  */
 const COMPARED_TYPES = /^io\.k8s\.api\.(apps|core)\.v1\.(?!Component)(?!\w+List$)/;
 
@@ -55,13 +56,13 @@ function isServed(resource: Json): boolean {
   return !NOT_SERVED.test(textAt(resource, "name") ?? "");
 }
 
-/** The resources of an aggregated document, each with its subresources. */
+/** The resources and subresources that both servers serve, from aggregated discovery. */
 function servedResources(version: Json | undefined): Json {
   const resources = selectSorted(listAt(version, "resources"), "resource");
   return resources.flatMap((each) => {
     const name = textAt(each, "resource") ?? "";
     const subresources = listAt(each, "subresources").filter(
-      (part) => !NOT_SERVED.test(`${name}/${textAt(part, "subresource") ?? ""}`),
+      (entry) => !NOT_SERVED.test(`${name}/${textAt(entry, "subresource") ?? ""}`),
     );
     return NOT_SERVED.test(name) ? [] : [sortStringLists({ ...objectAt(each), subresources })];
   });
@@ -169,7 +170,7 @@ compareScenarios("discovery", [
   }),
 ]);
 
-/** The types of an OpenAPI document. */
+/** The compared types of an OpenAPI document, by name. */
 function typesOf(document: Json): Json {
   const schemas = Object.entries(objectAt(document, "components", "schemas") ?? {});
   const types = schemas.filter(([name]) => COMPARED_TYPES.test(name));

@@ -121,6 +121,8 @@ const KNOWN_DIFFERENCES: readonly Scenario[] = [
   scenario(
     "ownership: a Service's defaulted policy after a change to ExternalName and back",
     async (client) => {
+      // The Service regains its defaulted policy fields in the last patch. The embedded cluster
+      // makes the manager of that patch their owner, and the real server does not.
       const webService = service([{ port: 80, name: "http" }]);
       await client.create(webService, { fieldManager: "alice" });
       await client.patch(webService, {

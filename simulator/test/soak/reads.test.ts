@@ -13,7 +13,7 @@ const ACCEPT_TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io,application/j
 const ACCEPT_METADATA_LIST = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
 const ACCEPT_METADATA = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io";
 
-async function createThree(client: RecordingClient): Promise<void> {
+async function createThreeConfigMaps(client: RecordingClient): Promise<void> {
   await client.create(configMap({ a: "1" }, { name: "a", labels: { app: "x", tier: "1" } }));
   await client.create(configMap({ b: "1" }, { name: "b", labels: { app: "y" } }));
   await client.create(configMap({ c: "1" }, { name: "c" }));
@@ -72,7 +72,7 @@ compareScenarios("reads", [
     await client.send({ method: "DELETE", path: "/apis/apps/v1" });
   }),
   scenario("a list", async (client) => {
-    await createThree(client);
+    await createThreeConfigMaps(client);
     await get(client, CONFIG_MAPS_PATH);
   }),
   scenario("an empty list", async (client) => {
@@ -80,7 +80,7 @@ compareScenarios("reads", [
     await get(client, "/apis/apps/v1/namespaces/$ns/deployments");
   }),
   scenario("lists by label", async (client) => {
-    await createThree(client);
+    await createThreeConfigMaps(client);
     for (const selector of [
       "app=x",
       "app!=x",
@@ -111,7 +111,7 @@ compareScenarios("reads", [
     }
   }),
   scenario("lists by field", async (client) => {
-    await createThree(client);
+    await createThreeConfigMaps(client);
     await get(client, `${CONFIG_MAPS_PATH}?fieldSelector=${encodeURIComponent("metadata.name=b")}`);
     await get(
       client,
@@ -140,7 +140,7 @@ compareScenarios("reads", [
     );
   }),
   scenario("pages", async (client) => {
-    await createThree(client);
+    await createThreeConfigMaps(client);
     const first = await get(client, `${CONFIG_MAPS_PATH}?limit=2`);
     const token = textAt(first, "metadata", "continue") ?? "";
     await get(client, `${CONFIG_MAPS_PATH}?limit=2&continue=${encodeURIComponent(token)}`);
@@ -154,7 +154,7 @@ compareScenarios("reads", [
     );
   }),
   scenario("resource versions of reads", async (client) => {
-    await createThree(client);
+    await createThreeConfigMaps(client);
     await get(client, `${CONFIG_MAPS_PATH}/a?resourceVersion=0`);
     await get(client, `${CONFIG_MAPS_PATH}?resourceVersion=0&limit=1`);
     await get(client, `${CONFIG_MAPS_PATH}?resourceVersion=x`);
@@ -163,12 +163,12 @@ compareScenarios("reads", [
     await get(client, `${CONFIG_MAPS_PATH}?resourceVersion=1&resourceVersionMatch=Bogus`);
   }),
   scenario("only metadata", async (client) => {
-    await createThree(client);
+    await createThreeConfigMaps(client);
     await get(client, `${CONFIG_MAPS_PATH}/a`, ACCEPT_METADATA);
     await get(client, CONFIG_MAPS_PATH, ACCEPT_METADATA_LIST);
   }),
   scenario("tables", async (client) => {
-    await createThree(client);
+    await createThreeConfigMaps(client);
     await get(client, `${CONFIG_MAPS_PATH}?includeObject=None`, ACCEPT_TABLE);
     await get(client, `${CONFIG_MAPS_PATH}/a?includeObject=Metadata`, ACCEPT_TABLE);
     await get(client, `${CONFIG_MAPS_PATH}?includeObject=Bogus`, ACCEPT_TABLE);
@@ -225,6 +225,7 @@ compareScenarios("reads", [
     await client.update(configMap({ a: "1" }, { resourceVersion: "x" }), { fieldManager: "bob" });
   }),
   scenario("more than ten managers", async (client) => {
+    // A server merges the oldest update entries of `managedFields` once there are more than ten.
     // The names sort in the order of the writes, so the result does not depend on the timestamps.
     await client.create(configMap({ m10: "0" }), { fieldManager: "m10" });
     await forEachInOrder(

@@ -13,8 +13,8 @@ const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const CONFIG_MAP = configMap({});
 /**
  * The number of changes that the embedded cluster keeps per kind. After more changes than this,
- * resourceVersion 1 has expired on both servers: the real one has no history from before the CRD was
- * created.
+ * resourceVersion 1 has expired there. On the real server it has expired from the start, because
+ * that server has no history from before the CRD was created.
  */
 const CHANGES_MAX = 2000;
 
@@ -81,13 +81,13 @@ compareScenarios("watches", [
     await serveWidgets(client, widgetCrd(objectOf({ count: { type: "integer" } })));
     await client.create(widget({ count: -1 }));
     // Make more than CHANGES_MAX changes, in batches of 50.
-    await forEachInOrder(Array.from({ length: CHANGES_MAX / 50 + 1 }), async (_, chunk) =>
+    await forEachInOrder(Array.from({ length: CHANGES_MAX / 50 + 1 }), async (_, batch) =>
       client.sendConcurrently(
         Array.from({ length: 50 }, (__, index) => ({
           method: "PATCH",
           path: `${WIDGETS}/x`,
           contentType: "application/merge-patch+json",
-          body: { spec: { count: chunk * 50 + index } },
+          body: { spec: { count: batch * 50 + index } },
         })),
       ),
     );
@@ -106,6 +106,7 @@ compareScenarios("watches", [
   }),
   scenario("a watch closes after timeoutSeconds", async (client) => {
     await client.create(configMap({}));
+    // Only one of the five events arrives, so this returns only if the server closes the watch.
     await client.watch(`${CONFIG_MAPS_PATH}?watch=true&timeoutSeconds=1`, { count: 5 });
   }),
   scenario("a modification after a resourceVersion", async (client) => {

@@ -46,7 +46,7 @@ test.each([
 
 test("a duplicate error appears once in the message and twice in the causes", () => {
   const fieldError: FieldError = { kind: "required", field: "spec.a", detail: "" };
-  const other: FieldError = { kind: "forbidden", field: "spec.b", detail };
+  const otherError: FieldError = { kind: "forbidden", field: "spec.b", detail };
   const object = { group: "apps", kind: "Deployment", name: "web" };
   const duplicateError = invalidObject(object, [fieldError, fieldError]);
   expect([duplicateError.code, duplicateError.message, duplicateError.details?.["causes"]]).toEqual(
@@ -59,7 +59,7 @@ test("a duplicate error appears once in the message and twice in the causes", ()
       ],
     ],
   );
-  expect(invalidObject(object, [fieldError, other, fieldError]).message).toBe(
+  expect(invalidObject(object, [fieldError, otherError, fieldError]).message).toBe(
     'Deployment.apps "web" is invalid: [spec.a: Required value, spec.b: Forbidden: some detail]',
   );
 });

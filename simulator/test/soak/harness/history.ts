@@ -15,6 +15,7 @@ export interface Write {
   readonly status: JsonObject;
   /** The operations to send if `verb` is `json`. */
   readonly operations: readonly JsonObject[];
+  /** The replica count to send if `verb` is `scale`. */
   readonly replicas: number;
 }
 

@@ -11,7 +11,7 @@ import { Placeholders } from "./placeholders.ts";
 import type { Exchange } from "./recording-client.ts";
 import { compareJson, sortCauses } from "./sort-causes.ts";
 
-/** Patterns of values that a server chooses at random, with the prefix of their placeholder. */
+/** Patterns of values that a server chooses at random, with their placeholder's category. */
 const RANDOM_VALUE_PATTERNS: readonly (readonly [category: string, pattern: RegExp])[] = [
   ["uid", /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g],
   ["volume", /kube-api-access-[a-z0-9]{5}/g],
@@ -154,9 +154,9 @@ function withoutListVersion(value: JsonObject): JsonObject {
   const kind = value["kind"];
   const { metadata } = value;
   const isBookmark = textAt(metadata, "annotations", "k8s.io/initial-events-end") !== undefined;
-  const isList =
+  const hasListVersion =
     isBookmark || (typeof kind === "string" && (kind.endsWith("List") || kind === "Table"));
-  if (!isList || !isJsonObject(metadata) || metadata["resourceVersion"] === undefined) return value;
+  if (!hasListVersion || !isJsonObject(metadata) || metadata["resourceVersion"] === undefined) return value;
   return { ...value, metadata: { ...metadata, resourceVersion: "" } };
 }
 

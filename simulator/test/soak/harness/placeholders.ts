@@ -37,6 +37,7 @@ export class Placeholders {
     };
     const before = responses.last === responseIndex ? responses.before : responses.last;
     this.#responsesByUid.set(objectUid, { last: responseIndex, before });
+    // `before` is the previous response with this object. A value missing from it was released.
     const isStillAllocated = (this.#lastResponseByValue.get(key) ?? -1) >= before;
     this.#lastResponseByValue.set(key, responseIndex);
     const existing = isStillAllocated ? this.#placeholders.get(key) : undefined;

@@ -5,11 +5,13 @@ import type { Verb, Write } from "./history.ts";
 
 const WRITE_COUNT = 20;
 /**
- * The replica counts of scale writes. The range is wide so that a count rarely repeats. A repeat changes only
- * a timestamp in whole seconds, so whether the real server stores it would depend on timing.
+ * The replica counts of scale writes. The range is wide so that a count rarely repeats. Scaling to
+ * the current count changes only a timestamp in whole seconds, so whether the real server stores
+ * that write would depend on timing.
  */
 const REPLICAS = { min: 10, max: 9999 };
 const MANAGERS = ["alice", "bob", "carol", "dave"] as const;
+/** The relative frequency of each verb. */
 const WEIGHTS: Readonly<Record<Verb, number>> = {
   apply: 10,
   "force-apply": 8,
@@ -26,6 +28,7 @@ const WEIGHTS: Readonly<Record<Verb, number>> = {
   "reset-managed-fields": 1,
   delete: 1,
 };
+/** JSON Patch operations. Those listed twice are chosen twice as often. */
 const OPERATIONS = ["add", "add", "replace", "replace", "remove", "test", "copy", "move"] as const;
 
 /** Generates a history: twenty random writes by four field managers to one object. */

@@ -29,8 +29,8 @@ export interface ClientRequest {
   readonly accept?: string | undefined;
 }
 
-const TRIES_MAX = 200;
-const WAIT_MS = 25;
+const POLL_TRIES_MAX = 200;
+const POLL_INTERVAL_MS = 25;
 
 /** Connections per server. All scenarios share them, because TLS handshakes are slow. */
 const CONNECTIONS_MAX = 16;
@@ -221,11 +221,11 @@ export class RecordingClient {
     input: ClientRequest,
     isDone: (response: { readonly status: number; readonly body: string }) => boolean,
   ): Promise<void> {
-    for (let tries = 0; tries < TRIES_MAX; tries += 1) {
+    for (let tries = 0; tries < POLL_TRIES_MAX; tries += 1) {
       const response = await this.#request(input);
       const body = await response.body.text();
       if (isDone({ status: response.statusCode, body })) return;
-      await delay(WAIT_MS);
+      await delay(POLL_INTERVAL_MS);
     }
     throw new Error(`${input.path} did not return the expected response in time`);
   }

@@ -12,9 +12,7 @@ const IGNORED_KEYWORDS: readonly string[] = [
   "x-kubernetes-group-version-kind",
 ];
 
-/**
- * The parts of an OpenAPI type that affect merging and field ownership, with references by name.
- */
+/** The parts of an OpenAPI type that affect merging and field ownership. `$ref` is not resolved. */
 export function comparableSchema(schema: Json): Json {
   if (isJsonList(schema)) return schema.map(comparableSchema);
   if (!isJsonObject(schema)) return schema;

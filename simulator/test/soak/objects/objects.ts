@@ -22,7 +22,7 @@ export function pod(containers: readonly Json[], spec: JsonObject = {}): JsonObj
   return { apiVersion: "v1", kind: "Pod", metadata: { name: "x" }, spec: { containers, ...spec } };
 }
 
-/** A Deployment with these containers and extra fields. */
+/** A Deployment with these containers. `extraFields.pod` is added to the pod template's spec. */
 export function deployment(
   containers: readonly Json[] = [container("web")],
   extraFields: {
@@ -89,7 +89,8 @@ export function identityOf(object: JsonObject, extraFields: JsonObject = {}): Js
 
 /**
  * A CRD of kind `Widget` with this schema of `spec`. `$ns` in its group stands for the scenario's
- * namespace.
+ * namespace. In `extraFields`, `version` is added to the only version, `root` is added to the
+ * schema of the whole object, and `status` replaces the schema of `status`.
  */
 export function widgetCrd(
   spec: JsonObject,

@@ -84,8 +84,9 @@ export const WIDGETS: KindContent = {
       metadata: plainMetadata(),
       spec: fc
         .record({
-          // The fields of RICH_SPEC: `whole` is an atomic map, and `open` has no schema.
-          keyed: optional(listOf(["a", "b", "c"], item)),
+          // Fields of `RICH_SPEC` in widget-schema.ts. `keyed` is a list keyed by name, `whole` is
+          // an atomic map, and `open` has no schema.
+          keyed: optional(listOf(["a", "b", "c"], keyedItem)),
           set: optional(STRING_LISTS),
           atomic: optional(STRING_LISTS),
           labels: optional(orNull(mapOf("a", "b"))),
@@ -110,10 +111,11 @@ export const WIDGETS: KindContent = {
   hasScale: false,
 };
 
+/** A Widget of the CRD that histories.test.ts registers for all of its tests. */
 function historyWidget(extraFields: JsonObject): JsonObject {
   return { ...identityOf(widget({})), apiVersion: "histories.example.com/v1", ...extraFields };
 }
 
-function item(name: string): fc.Arbitrary<JsonObject> {
+function keyedItem(name: string): fc.Arbitrary<JsonObject> {
   return fc.record({ name: fc.constant(name), value: optional(orNull(VALUE)) }).map(omitUndefined);
 }

@@ -13,7 +13,7 @@ import {
 import type { KindContent } from "./kind-content.ts";
 import { deployment, identityOf, pod, workload } from "./objects.ts";
 
-const CONTAINERS = "/spec/template/spec/containers";
+const CONTAINERS_POINTER = "/spec/template/spec/containers";
 
 /**
  * Random Deployments of one to three containers, with environment variables, arguments, ports and
@@ -27,12 +27,12 @@ export const DEPLOYMENTS: KindContent = {
   status: statuses(deployment(), ["Available", "Progressing"]),
   pointers: [
     "/spec/replicas",
-    `${CONTAINERS}/0/env`,
-    `${CONTAINERS}/0/env/0`,
-    `${CONTAINERS}/0/env/0/value`,
-    `${CONTAINERS}/0/env/-`,
-    `${CONTAINERS}/1`,
-    `${CONTAINERS}/0/args/0`,
+    `${CONTAINERS_POINTER}/0/env`,
+    `${CONTAINERS_POINTER}/0/env/0`,
+    `${CONTAINERS_POINTER}/0/env/0/value`,
+    `${CONTAINERS_POINTER}/0/env/-`,
+    `${CONTAINERS_POINTER}/1`,
+    `${CONTAINERS_POINTER}/0/args/0`,
   ],
   values: [1, "x", { name: "A", value: "3" }, [{ name: "B" }], []],
   hasScale: true,
@@ -42,10 +42,10 @@ export const STATEFUL_SETS: KindContent = {
   title: "StatefulSets",
   content: workloads(({ containers, metadata, pod: podSpec, ...spec }) => {
     const base = deployment(containers, { pod: podSpec, metadata });
-    return { ...workload("StatefulSet", { ...spec, ...templateOf(base) }), ...metadataOf(base) };
+    return { ...workload("StatefulSet", { ...spec, ...pickTemplate(base) }), ...pickMetadata(base) };
   }),
   status: statuses(workload("StatefulSet"), ["Foo", "Bar"]),
-  pointers: ["/spec/replicas", "/spec/serviceName", `${CONTAINERS}/0/env/0`, `${CONTAINERS}/-`],
+  pointers: ["/spec/replicas", "/spec/serviceName", `${CONTAINERS_POINTER}/0/env/0`, `${CONTAINERS_POINTER}/-`],
   values: [2, "x", { name: "A", value: "3" }, { name: "d", image: "d:1" }],
   hasScale: true,
 };
@@ -105,14 +105,14 @@ function workloads(build: (parts: WorkloadParts) => JsonObject): fc.Arbitrary<Js
     .map(({ spec, ...parts }) => build({ ...parts, ...spec }));
 }
 
-function templateOf(object: JsonObject): JsonObject {
+function pickTemplate(object: JsonObject): JsonObject {
   const { spec } = object;
   return spec === null || typeof spec !== "object" || !("template" in spec)
     ? {}
     : { template: spec["template"] };
 }
 
-function metadataOf({ metadata = {} }: JsonObject): JsonObject {
+function pickMetadata({ metadata = {} }: JsonObject): JsonObject {
   return { metadata };
 }
 
@@ -154,13 +154,13 @@ function volume(name: string): fc.Arbitrary<JsonObject> {
   );
 }
 
-function statuses(object: JsonObject, types: readonly string[]): fc.Arbitrary<JsonObject> {
+function statuses(object: JsonObject, conditionTypes: readonly string[]): fc.Arbitrary<JsonObject> {
   return fc
     .record({
       replicas: fc.constantFrom(0, 1, 2),
       readyReplicas: optional(fc.constantFrom(0, 1)),
       observedGeneration: rarely(fc.constantFrom(1, 2)),
-      conditions: optional(listOf(types, condition)),
+      conditions: optional(listOf(conditionTypes, condition)),
     })
     .map((status) => identityOf(object, { status: omitUndefined(status) }));
 }

@@ -28,7 +28,7 @@ function specChangeScenario(object: JsonObject, specs: readonly JsonObject[]): S
 const CLAIM = namespacedObject("v1", "PersistentVolumeClaim", {
   spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
 });
-const RBAC = "rbac.authorization.k8s.io";
+const RBAC_GROUP = "rbac.authorization.k8s.io";
 
 compareScenarios("changes", [
   specChangeScenario(deployment(), [
@@ -150,8 +150,8 @@ compareScenarios("changes", [
     ],
   ),
   scenario("changes to a role binding", async (client) => {
-    const binding = namespacedObject(`${RBAC}/v1`, "RoleBinding", {
-      roleRef: { kind: "Role", name: "x", apiGroup: RBAC },
+    const binding = namespacedObject(`${RBAC_GROUP}/v1`, "RoleBinding", {
+      roleRef: { kind: "Role", name: "x", apiGroup: RBAC_GROUP },
       subjects: [{ kind: "User", name: "a" }],
     });
     await client.create(binding);
@@ -159,9 +159,9 @@ compareScenarios("changes", [
     await client.patch(binding, { merge: { subjects: [{ kind: "Bogus", name: "a" }] } });
     await client.patch(binding, { merge: { subjects: [{ kind: "ServiceAccount", name: "a" }] } });
     await client.create({ ...binding, metadata: { name: "y" }, roleRef: {} });
-    await client.create(namespacedObject(`${RBAC}/v1`, "Role", { rules: [{ verbs: [] }] }));
+    await client.create(namespacedObject(`${RBAC_GROUP}/v1`, "Role", { rules: [{ verbs: [] }] }));
     await client.create(
-      namespacedObject(`${RBAC}/v1`, "Role", {
+      namespacedObject(`${RBAC_GROUP}/v1`, "Role", {
         rules: [{ nonResourceURLs: ["/"], verbs: ["get"] }],
       }),
     );

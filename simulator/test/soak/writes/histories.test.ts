@@ -17,7 +17,7 @@ import { DEPLOYMENTS, PODS, STATEFUL_SETS } from "../objects/workload-content.ts
 const SEED = 20;
 
 describeBoth("random histories of 20 writes by four managers", (servers) => {
-  // oxlint-disable-next-line vitest/no-hooks -- one kind for all histories
+  // oxlint-disable-next-line vitest/no-hooks -- all histories share one CRD
   beforeAll(async () => {
     const { real, embedded } = servers();
     await Promise.all([defineWidgets(real), defineWidgets(embedded)]);
@@ -41,6 +41,10 @@ describeBoth("random histories of 20 writes by four managers", (servers) => {
   });
 });
 
+/**
+ * Generates sequences of random writes ("histories") to one object of this kind: `count` of them in
+ * a soak run, and a tenth of that otherwise.
+ */
 function historiesOf(
   kind: KindContent,
   count: number,
@@ -82,7 +86,7 @@ function withoutWarnings(exchange: Exchange): Exchange {
   return { ...exchange, warnings: [] };
 }
 
-/** Creates the CRD that the random writes use. */
+/** Creates the CRD that the random writes use, in the group `histories.example.com`. */
 async function defineWidgets(address: KubeAddress): Promise<void> {
   const client = new RecordingClient(address, "histories");
   const status = objectOf({ a: STRING, b: STRING });

@@ -48,12 +48,12 @@ compareScenarios("owner references, finalizers and generated names", [
     const owner = await client.create(configMap({}, { name: "owner" }));
     const reference = { ...OWNER, uid: uidOf(owner) };
     await client.create(configMapOwnedBy(reference));
-    const other = { ...OWNER, uid: UID };
-    await client.patch(configMap({}), { strategic: { metadata: { ownerReferences: [other] } } });
+    const otherReference = { ...OWNER, uid: UID };
+    await client.patch(configMap({}), { strategic: { metadata: { ownerReferences: [otherReference] } } });
     await client.patch(configMap({}), {
       strategic: { metadata: { ownerReferences: [{ $patch: "delete", uid: UID }] } },
     });
-    await client.patch(configMap({}), { merge: { metadata: { ownerReferences: [other] } } });
+    await client.patch(configMap({}), { merge: { metadata: { ownerReferences: [otherReference] } } });
     await client.patch(configMap({}), { merge: { metadata: { ownerReferences: null } } });
   }),
   scenario("a reference with blockOwnerDeletion", async (client) => {

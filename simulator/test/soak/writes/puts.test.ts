@@ -17,7 +17,7 @@ import {
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
 // responses. `$ns` stands for the scenario's namespace.
 
-const RBAC = "rbac.authorization.k8s.io/v1";
+const RBAC_API_VERSION = "rbac.authorization.k8s.io/v1";
 const RULE = { apiGroups: [""], resources: ["pods"], verbs: ["get"] };
 const ROLE_REF = { kind: "Role", name: "x", apiGroup: "rbac.authorization.k8s.io" };
 const OTHER_UID = "01234567-89ab-cdef-0123-456789abcdef";
@@ -37,8 +37,8 @@ const OBJECTS: readonly JsonObject[] = [
   namespacedObject("v1", "ResourceQuota", { spec: {} }),
   namespacedObject("coordination.k8s.io/v1", "Lease", { spec: {} }),
   namespacedObject("networking.k8s.io/v1", "NetworkPolicy", { spec: { podSelector: {} } }),
-  namespacedObject(RBAC, "Role", { rules: [RULE] }),
-  namespacedObject(RBAC, "RoleBinding", { roleRef: ROLE_REF, subjects: [] }),
+  namespacedObject(RBAC_API_VERSION, "Role", { rules: [RULE] }),
+  namespacedObject(RBAC_API_VERSION, "RoleBinding", { roleRef: ROLE_REF, subjects: [] }),
   namespacedObject("policy/v1", "PodDisruptionBudget", { spec: { minAvailable: 1 } }),
 ];
 

@@ -86,6 +86,7 @@ compareScenarios("subresources and generation", [
   scenario("the first apply is to the status of a terminating pod", async (client) => {
     const metadata = { name: "x", finalizers: ["example.com/a"] };
     await client.create({ ...pod([container("a")]), metadata }, { fieldManager: "alice" });
+    // A list of one empty entry resets `managedFields`.
     await client.patch(pod([]), { merge: { metadata: { managedFields: [{}] } } });
     await client.delete(pod([]));
     const conditions = [{ type: "Ready", status: "True" }];

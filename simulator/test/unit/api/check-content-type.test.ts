@@ -6,6 +6,7 @@ const VERBS: readonly Verb[] = ["create", "update", "patch", "delete"];
 const PROTOBUF = "application/vnd.kubernetes.protobuf";
 const STRATEGIC = "application/strategic-merge-patch+json";
 
+// Columns: the verb and whether the kind is built-in or custom, the Content-Type, the outcome.
 test.each<[string, string, string]>([
   ["create built-in", "", "accepted"],
   ["create built-in", "application/json", "accepted"],

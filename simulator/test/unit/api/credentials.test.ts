@@ -59,7 +59,7 @@ test.each<[string, (folder: string) => unknown]>([
         readFileSync(join(folder, "tls.crt")).subarray(0, 100),
       ),
   ],
-  ["missing", (folder) => rmSync(join(folder, "tls.key"))],
+  ["missing its key", (folder) => rmSync(join(folder, "tls.key"))],
   [
     "paired with another key",
     async (folder) => writeFileSync(join(folder, "tls.key"), (await createCertificate(NOW)).key),
@@ -75,6 +75,7 @@ test.each<[string, (folder: string) => unknown]>([
   expect(await loadOrCreateCredentials(folder, NOW)).toEqual(second);
 });
 
+// Columns: the title, the days since the certificate was created, the outcome.
 test.each([
   ["valid for months is kept", 4 * 365, "kept"],
   ["about to expire is replaced", 5 * 365 - 29, "replaced"],
@@ -95,10 +96,10 @@ test("a damaged token is replaced", async () => {
 
 test("other files with names like temporary files are kept", async () => {
   const folder = newFolder();
-  const others = ["token.1x.new", "token.news", "xtoken.1.new"];
-  for (const name of others) writeFileSync(join(folder, name), "");
+  const similarNames = ["token.1x.new", "token.news", "xtoken.1.new"];
+  for (const name of similarNames) writeFileSync(join(folder, name), "");
   await loadOrCreateCredentials(folder, NOW);
-  expect(readdirSync(folder)).toEqual([...others, "tls.crt", "tls.key", "token"].toSorted());
+  expect(readdirSync(folder)).toEqual([...similarNames, "tls.crt", "tls.key", "token"].toSorted());
 });
 
 test("without a folder nothing is stored", async () => {

@@ -41,7 +41,7 @@ test("a kind that is never stored has no storage version hash", () => {
   expect(valueAt(review, "storageVersionHash")).toBeUndefined();
 });
 
-test("aggregated discovery omits the group of built-in kinds, but not of custom ones", () => {
+test("aggregated discovery gives the core group no name, and lists a custom group with its kinds", () => {
   const core = renderAggregated("core", resources);
   expect(canonicalText(valueAt(core, "items", 0, "metadata") ?? null)).toBe("{}");
   const groups = listAt(renderAggregated("groups", resources), "items");

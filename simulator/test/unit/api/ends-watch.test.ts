@@ -72,8 +72,9 @@ test.each<Case>([
   ({ kind, overrides, isClosed }) => {
     const change = crdChange(kind, widgetCrd(overrides), "widgets.example.com");
     expect(crdChangeStopsWatch(change, widgetResource(true))).toBe(isClosed);
+    // A watch of a built-in kind stays open, even if the kind has the CRD's group and plural.
     expect(crdChangeStopsWatch(change, widgetResource(false))).toBe(false);
-    const other = crdChange(kind, widgetCrd(overrides), "gadgets.example.com");
-    expect(crdChangeStopsWatch(other, widgetResource(true))).toBe(false);
+    const otherCrdChange = crdChange(kind, widgetCrd(overrides), "gadgets.example.com");
+    expect(crdChangeStopsWatch(otherCrdChange, widgetResource(true))).toBe(false);
   },
 );

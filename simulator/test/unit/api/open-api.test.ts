@@ -30,6 +30,7 @@ beforeAll(() => {
 
 const SCHEMAS = ["components", "schemas"];
 
+// Columns: the title, a path below `components.schemas`, the JSON expected there.
 test.each<[string, readonly string[], string]>([
   [
     "lists have their merge strategy",
@@ -80,6 +81,7 @@ test("encodes the document as Protocol Buffers exactly like the real server", ()
     paths: {},
     definitions: { a: { type: "string", "x-kubernetes-action": "list" } },
   };
+  // The encoding of the `x-kubernetes-action` entry.
   const extension = "fa01200a13782d6b756265726e657465732d616374696f6e12091207226c697374220a";
   expect(encodeOpenApi(document).toString("hex")).toBe(
     `0a03322e3012120a0a4b756265726e657465731204312e333442004a350a330a0161122eb201080a06737472696e67${extension}`,

@@ -10,7 +10,8 @@ import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";
 
 const decoder = new ProtobufDecoder(loadKubernetesTypes());
 
-/** The bodies that kubectl 1.33 sends for `kubectl create`, including Go's zero values. */
+// Columns: the arguments of `kubectl create`, the body that kubectl 1.33 sends (in base64), and the
+// decoded object without Go's zero values.
 test.each([
   [
     "configmap b --from-literal=a=b",
@@ -78,6 +79,7 @@ test.each<[string, Buffer, string]>([
 });
 
 test("a map key may be any string", () => {
+  // Field 2 of a ConfigMap is `data`. A map entry has its key in field 1 and its value in field 2.
   const entry = proto.message(2, proto.string(1, "__proto__"), proto.string(2, "x"));
   const { data } = decoder.decode(envelope("v1", "ConfigMap", entry));
   expect(canonicalText(data ?? null)).toBe('{"__proto__":"x"}');
@@ -88,6 +90,7 @@ test("an unknown field is dropped", () => {
   expect(canonicalText(decoder.decode(body))).toBe('{"apiVersion":"v1","kind":"ConfigMap"}');
 });
 
+/** Wraps an object's encoded fields in the `runtime.Unknown` message that Kubernetes sends. */
 function envelope(apiVersion: string, kind: string, ...fields: readonly Buffer[]): Buffer {
   const typeMeta = proto.message(1, proto.string(1, apiVersion), proto.string(2, kind));
   return Buffer.concat([MAGIC_PREFIX, typeMeta, proto.message(2, ...fields)]);

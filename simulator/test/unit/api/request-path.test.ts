@@ -100,6 +100,7 @@ function summarize(target: RequestTarget): string {
   return `${resource.plural} ns=${namespace} name=${name} sub=${subresource}${watch}`;
 }
 
+/** Formats a document's parameter. The only boolean one says whether the group is custom. */
 function briefValue(value: string | boolean): string {
   if (typeof value === "string") return value;
   return value ? "custom" : "";

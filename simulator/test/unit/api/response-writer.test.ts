@@ -56,9 +56,9 @@ test("releases buffers that were read or abandoned", async () => {
       budget.release(bytes);
     },
   };
-  const [reader, other] = [fakeClient(), fakeClient()];
+  const [reader, stalled] = [fakeClient(), fakeClient()];
   new ResponseWriter(reader.connection, trackingBudget).send(Buffer.alloc(100 * 1024));
-  const writer = new ResponseWriter(other.connection, trackingBudget);
+  const writer = new ResponseWriter(stalled.connection, trackingBudget);
   writer.send(Buffer.alloc(100 * 1024));
   writer.send(Buffer.alloc(1024));
   expect(retainedBuffers.size).toBe(3);
@@ -87,13 +87,14 @@ test("slow watches are disconnected when their unshared events exceed the limit"
   const budget = createMemoryBudget();
   const listWriter = new ResponseWriter(fakeClient().connection, budget);
   listWriter.send(Buffer.alloc(40 * MIB));
-  const watches = Array.from({ length: 10 }, () => fakeClient().connection);
-  for (const connection of watches) {
+  const watchConnections = Array.from({ length: 10 }, () => fakeClient().connection);
+  for (const connection of watchConnections) {
     const writer = new ResponseWriter(connection, budget);
     writer.markAsWatch();
     writer.send(Buffer.alloc(15 * MIB));
   }
-  expect(watches.filter(({ destroyed }) => destroyed).length).toBe(5);
+  // The limit is 128 MiB, so only five watches of 15 MiB fit beside the list of 40 MiB.
+  expect(watchConnections.filter(({ destroyed }) => destroyed).length).toBe(5);
   expect(budget.evictToFit()).toBe(true);
   expect(listWriter.unreadBytes).toBe(40 * MIB);
 });

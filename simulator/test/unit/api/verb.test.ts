@@ -14,6 +14,7 @@ const servedResources = watchServedResources(store);
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/shop/configmaps";
 const WIDGETS = "/apis/example.com/v1/namespaces/shop/widgets";
 
+// Columns: the method, the URL, and the verb or the HTTP status of the error.
 test.each([
   ["GET", CONFIG_MAPS_PATH, "list"],
   ["GET", `${CONFIG_MAPS_PATH}?watch`, "watch"],

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { warningHeaders } from "../../../src/api/http/reply.ts";
 
+// Columns: the title, the warnings, the header values. 299 is the warn code that Kubernetes uses.
 test.each<[string, readonly string[], readonly string[]]>([
   [
     "escapes quotes and backslashes",
@@ -15,6 +16,7 @@ test.each<[string, readonly string[], readonly string[]]>([
 });
 
 test("truncates long warnings, and drops those beyond the total limit", () => {
+  // Above a total of 4096 characters, each warning is cut to 256, so that 16 of them fit.
   expect(warningHeaders(["a".repeat(5000)])).toEqual([`299 - "${"a".repeat(256)}"`]);
   expect(
     warningHeaders(Array.from({ length: 100 }, (_, index) => `${index}`.padEnd(300, "x"))),

@@ -6,6 +6,7 @@ import type { Change } from "../../../src/store/object-store.ts";
 const MATCHING = { app: "x" };
 const NOT_MATCHING = { app: "y" };
 
+// The watch selects `app=x` in the namespace `shop`. Each change is from resourceVersion 3 to 9.
 // Events are written as `type label @resourceVersion`, and `-` is no event.
 test.each<[string, Change, string]>([
   ["a new matching object is ADDED", change("added", { after: MATCHING }), "ADDED app=x @9"],

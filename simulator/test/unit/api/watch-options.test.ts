@@ -5,6 +5,7 @@ import { StatusError } from "../../../src/base/status-error.ts";
 const WITH_INITIAL_EVENTS = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan";
 const WITHOUT_INITIAL_EVENTS = "sendInitialEvents=false&resourceVersionMatch=NotOlderThan";
 
+// Columns: the query, and the parsed options or the HTTP status and abbreviated error.
 test.each([
   ["", "initial events, after version 0"],
   ["resourceVersion=0", "initial events, after version 0"],
@@ -54,12 +55,12 @@ function outcome(query: string): string {
 
 /** Abbreviates the causes of a 422. */
 function shortened(message: string): string {
-  const parts = [
+  const shortForms = [
     ["sendInitialEvents requires setting resourceVersionMatch", "requires NotOlderThan"],
     ["unless sendInitialEvents is provided", "unless sendInitialEvents"],
     ["Unsupported value", "unsupported"],
     ["forbidden when continue", "forbidden with continue"],
   ] as const;
-  const abbreviations = parts.filter(([text]) => message.includes(text)).map(([, short]) => short);
+  const abbreviations = shortForms.filter(([text]) => message.includes(text)).map(([, short]) => short);
   return abbreviations.length === 0 ? message : abbreviations.join(", ");
 }

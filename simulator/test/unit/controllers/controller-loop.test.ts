@@ -98,6 +98,7 @@ test("requeues an object after the requested delay", () => {
 test("retries a rejected write with exponential backoff", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
+  // The stale resourceVersion makes every write fail with a conflict.
   const run = runTestController(cluster, (live) => ({
     writes: [mergePatch(live, { metadata: { resourceVersion: "1" } })],
   }));
@@ -148,6 +149,8 @@ test("merges identical Events into one with a count", () => {
 test("Events are removed after an hour", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
+  // Expired Events are deleted after every 50 recorded ones, so each reconcile records 60. Their
+  // messages start with the number of the reconcile.
   runTestController(cluster, (live, attempt) => ({
     writes: Array.from({ length: 60 }, (_, index) =>
       normalEvent(live, "Tested", `${attempt} ${index}`),
@@ -219,7 +222,7 @@ test("reports rejected pod creations in the status, and creates the pods once th
   );
 });
 
-test("creates pods beyond the burst limit later, and truncates long names", () => {
+test("creates the pods beyond the limit of 50 per reconcile later, and truncates long pod names", () => {
   const cluster = openControllerFixture();
   const name = "a-name-that-is-much-too-long-for-a-host-name-and-yet-a-valid-one";
   const spec = { replicas: 51, selector: { matchLabels: { app: "web" } } };

@@ -60,6 +60,7 @@ test("a Deployment is rolled out, stalls, is rolled back, scaled and deleted", (
   expect(summarizeDeployment(cluster)).toBe(
     "revision 3, observed, replicas 4 updated 1 ready 3 available 3, Available=True MinimumReplicasAvailable, Progressing=True ReplicaSetUpdated",
   );
+  // The default `progressDeadlineSeconds` is 600.
   cluster.timers.advance(601_000);
   expect(summarizeDeployment(cluster)).toBe(
     "revision 3, observed, replicas 4 updated 1 ready 3 available 3, Available=True MinimumReplicasAvailable, Progressing=False ProgressDeadlineExceeded",
@@ -92,6 +93,7 @@ test("a rollout resumes after a restart, and downtime does not count towards its
   cluster.stop();
   cluster.timers.advance(3_600_000);
   cluster.restart();
+  // The deadline of 600 seconds counts from the restart.
   cluster.timers.advance(590_000);
   expect(summarizeDeployment(cluster)).toContain("Progressing=True ReplicaSetUpdated");
   cluster.timers.advance(15_000);

@@ -8,9 +8,9 @@ import {
 import { imageTagPatch } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS } from "../../../src/kinds/model/collections.ts";
 
-function elastic(kind: string, group: string, spec: JsonObject): JsonObject {
+function elastic(kind: string, groupPrefix: string, spec: JsonObject): JsonObject {
   return {
-    apiVersion: `${group}.k8s.elastic.co/v1`,
+    apiVersion: `${groupPrefix}.k8s.elastic.co/v1`,
     kind,
     metadata: { name: "main", namespace: "shop" },
     spec: { version: "8.19.2", ...spec },
@@ -72,6 +72,7 @@ test("Elasticsearch reports a new version once all pods run it, and Kibana waits
   expect(namesOf(cluster.list(PODS))).not.toContain("main-es-default-0");
   cluster.remove(ELASTICSEARCH);
   cluster.timers.advance(3_000);
+  // The pods of Kibana and the APM server remain.
   expect(cluster.list(PODS)).toHaveLength(2);
   expect(cluster.internalErrors).toEqual([]);
 });

@@ -16,6 +16,7 @@ import { CRON_JOBS, JOBS, NODES, PODS } from "../../../src/kinds/model/collectio
 
 // In the expected strings, each image tag is followed by one symbol for each pod that has it: `+` ready,
 // `.` not ready, `=` succeeded, `x` failed. So `1 ==` is two succeeded pods with tag 1.
+// A container with a `fail-` tag exits with an error, and a `broken-` tag cannot be pulled.
 
 const DAEMON_SET = { apiVersion: "apps/v1", kind: "DaemonSet", name: "log" };
 const JOB = { apiVersion: "batch/v1", kind: "Job", name: "once" };
@@ -147,9 +148,10 @@ test("a CronJob creates a Job on each schedule, and keeps the last three", () =>
       jobTemplate: { spec: { template: template("tick", "1", { restartPolicy: "Never" }) } },
     },
   });
-  const minute = Math.floor(cluster.timers.now() / 60_000);
+  const startMinute = Math.floor(cluster.timers.now() / 60_000);
   cluster.timers.advance(630_000);
-  const names = [6, 8, 10].map((each) => `tick-${minute + each}`);
+  // A Job's name ends with its scheduled time, in minutes since the epoch.
+  const names = [6, 8, 10].map((minutes) => `tick-${startMinute + minutes}`);
   expect(namesOf(cluster.list(JOBS))).toEqual(names);
   const [cronJob] = cluster.list(CRON_JOBS);
   expect(textAt(cronJob, "status", "lastScheduleTime")).toBe("2026-01-01T00:10:00Z");

@@ -27,7 +27,7 @@ test.each([
     outcome: "Running ready main=running",
   },
   {
-    name: "its missing key is added",
+    name: "its Secret is created with the key",
     spec: containers("one:1", {
       env: [{ name: "A", valueFrom: { secretKeyRef: { name: "later", key: "a" } } }],
     }),
@@ -70,7 +70,7 @@ test.each([
     outcome: "Running ready main=running",
   },
   {
-    name: "the node gets the label",
+    name: "the node gets the label that the pod selects",
     spec: { ...containers("one:1"), nodeSelector: { disk: "fast" } },
     change: (cluster: ControllerFixture) =>
       cluster.patch(
@@ -98,7 +98,7 @@ test.each([
     outcome: "gone",
   },
   {
-    name: "it is deleted without grace",
+    name: "it is deleted with a grace period of 0",
     spec: containers("one:1"),
     change: (cluster: ControllerFixture) => cluster.remove(TEST_POD, { gracePeriodSeconds: 0 }),
     outcome: "gone",

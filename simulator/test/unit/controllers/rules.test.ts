@@ -84,14 +84,14 @@ test.each([
   ({ current, old, nextCurrent, nextOld }) => {
     const strategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
     const spec = deploymentSpecOf({ spec: { replicas: 4, strategy } });
-    const all = replicaSetsOf(current, old);
+    const replicaSets = replicaSetsOf(current, old);
     const newSizeByReplicaSet = new Map(
-      scaleDownOldReplicaSets(spec, all).map((each) => [each.replicaSet, each.replicas]),
+      scaleDownOldReplicaSets(spec, replicaSets).map((each) => [each.replicaSet, each.replicas]),
     );
-    const after = all.old.map(
+    const oldSizes = replicaSets.old.map(
       (each, index) => newSizeByReplicaSet.get(each) ?? Number(old[index]?.split("/")[0]),
     );
-    expect({ nextCurrent: allowedCurrentReplicas(spec, all), nextOld: after }).toEqual({
+    expect({ nextCurrent: allowedCurrentReplicas(spec, replicaSets), nextOld: oldSizes }).toEqual({
       nextCurrent,
       nextOld,
     });
@@ -104,6 +104,7 @@ test.each([
   { schedule: "0 9-17/4 * * mon-fri", outcome: "09:00 13:00 17:00" },
   { schedule: "30 4 1,15 * *", outcome: "04:30" },
   { schedule: "@hourly", outcome: "00:00 01:00 02:00" },
+  // If both the day of the month and the day of the week are set, either may match. 4 is Thursday.
   { schedule: "0 0 13 * 4", outcome: "00:00" },
   { schedule: "0 0 13 * 5", outcome: "" },
   { schedule: "5/20 0 * * *", outcome: "00:05 00:25 00:45" },
@@ -119,6 +120,7 @@ test.each([
 );
 
 test("a schedule follows its time zone", () => {
+  // 09:00 in New York is 14:00 UTC in January and 13:00 UTC in July.
   const parsed = parseCronSchedule("0 9 * * *", "America/New_York");
   expect(parsed?.matches(Date.UTC(2026, 0, 1, 14))).toBe(true);
   expect(parsed?.matches(Date.UTC(2026, 6, 1, 13))).toBe(true);
@@ -201,11 +203,11 @@ test("scaling down deletes unscheduled, pending and unready pods first, and the 
 });
 
 test("the template hash depends only on the template's content and the collision count", () => {
-  const one = { spec: { a: 1, b: [2] } };
-  expect(templateHash(one, 0)).toBe(templateHash({ spec: { b: [2], a: 1 } }, 0));
-  expect(templateHash(one, 0)).not.toBe(templateHash({ spec: { a: 1, b: [3] } }, 0));
-  expect(templateHash(one, 0)).not.toBe(templateHash(one, 1));
-  expect(templateHash(one, 0)).toMatch(/^[456789bcdf]{5,10}$/);
+  const template = { spec: { a: 1, b: [2] } };
+  expect(templateHash(template, 0)).toBe(templateHash({ spec: { b: [2], a: 1 } }, 0));
+  expect(templateHash(template, 0)).not.toBe(templateHash({ spec: { a: 1, b: [3] } }, 0));
+  expect(templateHash(template, 0)).not.toBe(templateHash(template, 1));
+  expect(templateHash(template, 0)).toMatch(/^[456789bcdf]{5,10}$/);
 });
 
 test.each([
@@ -214,6 +216,6 @@ test.each([
   [5, 160_000],
   [9, 300_000],
   [500, 300_000],
-])("after %i failures the backoff is %i ms", (failures, ms) => {
+])("after %i failures, a backoff that starts at 10 s is %i ms", (failures, ms) => {
   expect(backoffDelayMs(failures, 10_000)).toBe(ms);
 });

@@ -26,13 +26,13 @@ function podSpecWithPorts(name: string, ports: readonly JsonObject[]): JsonObjec
   return { containers: [{ name: "c", image: `${name}:1`, ports }] };
 }
 
-/** The Service's Endpoints, as `ready/unready:ports` for each subset. */
+/** The Service's Endpoints, as `ready/unready:ports` for each subset, or `none` if missing. */
 function summarizeEndpoints(cluster: ControllerFixture): string {
-  const found = cluster
+  const endpoints = cluster
     .list(ENDPOINTS)
     .find((each) => textAt(each, "metadata", "namespace") === "shop");
-  if (found === undefined) return "none";
-  return listAt(found, "subsets")
+  if (endpoints === undefined) return "none";
+  return listAt(endpoints, "subsets")
     .map((subset) => {
       const ports = listAt(subset, "ports").map((port) => numberAt(port, "port"));
       const [ready, unready] = ["addresses", "notReadyAddresses"].map(
@@ -65,11 +65,11 @@ test("a Service's endpoints have its pods' addresses, with named ports resolved 
   cluster.timers.advance(1_000);
   expect([summarizeEndpoints(cluster), summarizeSlices(cluster)]).toEqual(["", ""]);
   const ports = [{ name: "http", containerPort: 8080 }];
-  const object = workload("Deployment", "web", {
+  const deployment = workload("Deployment", "web", {
     replicas: 2,
     template: template("web", "1", podSpecWithPorts("web", ports)),
   });
-  cluster.create(object);
+  cluster.create(deployment);
   cluster.timers.advance(3_000);
   expect([summarizeEndpoints(cluster), summarizeSlices(cluster)]).toEqual(["2/0:8080", "rr"]);
   cluster.remove({ apiVersion: "apps/v1", kind: "Deployment", name: "web" });
@@ -131,7 +131,7 @@ test("a LoadBalancer Service gets an address after a delay, and keeps it when ed
 });
 
 function loadBalancerIpOf(cluster: ControllerFixture): unknown {
-  const found = cluster.list({ group: "", plural: "services" });
-  const object = found.find((each) => textAt(each, "metadata", "namespace") === "shop");
-  return valueAt(object ?? {}, "status", "loadBalancer", "ingress", 0, "ip");
+  const services = cluster.list({ group: "", plural: "services" });
+  const live = services.find((each) => textAt(each, "metadata", "namespace") === "shop");
+  return valueAt(live ?? {}, "status", "loadBalancer", "ingress", 0, "ip");
 }

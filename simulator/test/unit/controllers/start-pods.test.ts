@@ -104,12 +104,12 @@ test.each([
 ])("a new pod goes through the expected states: $name", ({ spec, states, mayContinue }) => {
   const cluster = openControllerFixture();
   cluster.create(pod("one", spec));
-  const lines: string[] = [];
+  const observedStates: string[] = [];
   for (let quarterSecond = 0; quarterSecond < 80; quarterSecond += 1) {
     cluster.timers.advance(250);
-    const line = briefPod(cluster);
-    if (lines.at(-1) !== line) lines.push(line);
+    const state = briefPod(cluster);
+    if (observedStates.at(-1) !== state) observedStates.push(state);
   }
-  expect(mayContinue ? lines.slice(0, states.length) : lines).toEqual(states);
+  expect(mayContinue ? observedStates.slice(0, states.length) : observedStates).toEqual(states);
   expect(cluster.internalErrors).toEqual([]);
 });

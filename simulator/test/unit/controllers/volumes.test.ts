@@ -30,6 +30,8 @@ function volume(name: string, storage: string, spec: JsonObject = {}): JsonObjec
 
 const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim", name: "data" };
 
+// `phaseAndVolume` is the claim's phase and the name of its volume, with `pvc` for a provisioned
+// one. `volumesAfterDelete` is the name and phase of each volume after the claim is deleted.
 test.each([
   {
     name: "of the default class gets a provisioned volume, which is deleted with the claim",

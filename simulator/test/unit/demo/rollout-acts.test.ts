@@ -66,6 +66,7 @@ test("raises all six versions in the example", () => {
   ]);
 });
 
+/** `db` and `api` list running versions. `gate` and `informational` describe api's dependency. */
 interface Row {
   readonly db: readonly string[];
   readonly api: readonly string[];
@@ -108,7 +109,7 @@ test.each<Row>([
 );
 
 test("the version check ignores a dependency between objects that are not in the status", () => {
-  const kind = { gate: "lockstep", origin: "", informational: false, unversioned: false };
-  const edge = { from: "A/a", to: "B/b", ...kind };
+  const edgeFields = { gate: "lockstep", origin: "", informational: false, unversioned: false };
+  const edge = { from: "A/a", to: "B/b", ...edgeFields };
   expect(findVersionSkew(stackStatus(), [edge])).toEqual([]);
 });

@@ -54,6 +54,7 @@ describe("a Service", () => {
         context,
       ),
     ).toEqual(["spec.ports[0].nodePort: Invalid value: 30001: provided port is already allocated"]);
+    // The Service `a` does not conflict with its own allocations.
     expect(validationErrorsOf(buildObject("v1 Service", { spec }, "a"), context)).toEqual([]);
   });
 
@@ -62,11 +63,12 @@ describe("a Service", () => {
       { port: 53, name: "a" },
       { port: 53, name: "b", protocol: "UDP" },
     ];
-    const spec = prepareCreate(
+    const service = prepareCreate(
       buildObject("v1 Service", { spec: { type: "NodePort", ports: twoPorts } }),
     );
-    const [a, b] = [0, 1].map((index) => valueAt(spec, "spec", "ports", index, "nodePort"));
+    const [a, b] = [0, 1].map((index) => valueAt(service, "spec", "ports", index, "nodePort"));
     expect(a).toBe(b);
+    // The ports 30000 to 30085 are allocated last, to leave them for explicit requests.
     expect(a).toBeGreaterThan(30_085);
   });
 
@@ -87,7 +89,7 @@ describe("a Service", () => {
     expect(prepareUpdate(live, { spec: change })["spec"]).toMatchObject(expected);
   });
 
-  test("loses its node ports when its type changes", () => {
+  test("loses its node ports when its type changes to ClusterIP", () => {
     const live = prepareCreate(buildObject("v1 Service", { spec: { type: "NodePort", ports } }));
     const spec = objectAt(prepareUpdate(live, { spec: { type: "ClusterIP" } }), "spec");
     expect(spec).not.toHaveProperty("externalTrafficPolicy");
@@ -107,7 +109,7 @@ describe("a Service", () => {
     expect(valueAt(renamed, "spec", "ports", 0, "nodePort")).not.toBe(allocated);
   });
 
-  test("does not share node ports that an update allocates", () => {
+  test("gets a separate node port for each protocol when an update allocates them", () => {
     const live = prepareCreate(buildObject("v1 Service", { spec: { ports } }));
     const twoPorts = [
       { port: 53, name: "a" },
@@ -130,7 +132,7 @@ describe("a Service", () => {
     );
   });
 
-  test("loses explicit node ports when it stops being a LoadBalancer without allocation", () => {
+  test("loses explicit node ports when a LoadBalancer that does not allocate them becomes ClusterIP", () => {
     const explicitPort = { name: "a", port: 80, nodePort: 30_500 };
     const spec = {
       type: "LoadBalancer",

@@ -29,6 +29,7 @@ function summarize(spec: JsonObject, value: Json, timeMsMax: number | undefined)
 
 const PATTERN = { type: "string", pattern: "^(a|a)*$" };
 
+// Columns: the value, the time limit (`undefined` for the default), the expected summary.
 test.each([
   ["aaa", undefined, '{"spec":"aaa"}'],
   ["ab", undefined, "invalid"],

@@ -4,6 +4,7 @@ import { buildObject, withDefaults } from "./kind-fixture.ts";
 
 const CONTAINER = { name: "c", image: "a:1" };
 
+/** The first container after defaulting, in a Pod or a workload with this pod spec. */
 function containerIn(spec: JsonObject, kind = "v1 Pod"): JsonObject[string] | undefined {
   const parts = kind === "v1 Pod" ? { spec } : { spec: { template: { spec } } };
   const object = withDefaults(buildObject(kind, parts));

@@ -34,6 +34,7 @@ test.each<[JsonObject, readonly string[]]>([
   ],
   [
     { containers: [{ name: "a", image: "", imagePullPolicy: "IfNotPresent" }] },
+    // The general validation and the validation of updates both report it.
     ["spec.containers[0].image: Required value", "spec.containers[0].image: Required value"],
   ],
   [{ containers: [{ name: "a", image: "b:2" }] }, []],

@@ -170,6 +170,7 @@ describe("other new objects", () => {
       { currentHealthy: 0, desiredHealthy: 0, disruptionsAllowed: 0, expectedPods: 0 },
     ],
   ] as const)("%s has %j: %j", (kind, path, value) => {
+    // The rows about `status` also show that a status sent by the client is discarded.
     const status = { conditions: [{ type: "Sent", status: "True" }] };
     const fields = kind === "v1 Node" ? {} : { status };
     expect(valueAt(prepareCreate(buildObject(kind, fields)), ...path)).toEqual(value);
@@ -222,14 +223,14 @@ describe("other new objects", () => {
 
   test("a DaemonSet's template generation annotation is incremented only when its template changes", () => {
     const live = prepareCreate(buildObject("apps/v1 DaemonSet", {}));
-    const counts = [
+    const generations = [
       { spec: { minReadySeconds: 1 } },
       { spec: { template: { metadata: { labels: { a: "b" } } } } },
       { metadata: { annotations: null } },
     ].map((change) =>
       textAt(prepareUpdate(live, change), "metadata", "annotations", TEMPLATE_GENERATION),
     );
-    expect(counts).toEqual(["1", "2", "1"]);
+    expect(generations).toEqual(["1", "2", "1"]);
   });
 
   test("a CRD records the versions in which objects were stored", () => {

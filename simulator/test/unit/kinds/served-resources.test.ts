@@ -43,6 +43,7 @@ function pathOf({ group, version, plural }: Resource): string {
   return `${group === "" ? "" : `${group}/`}${version} ${plural}`;
 }
 
+/** Formats a resource as `Kind [short names] scope: subresources`. */
 function briefResource({ kind, shortNames, isNamespaced, subresources }: Resource): string {
   const names = subresources.map((each) => each.name).toSorted();
   const scope = isNamespaced ? "namespaced" : "cluster";
@@ -120,6 +121,7 @@ describe("the kinds of CRDs", () => {
     const versions = [{ name: "v1beta1" }, { name: "v2alpha1", served: false }, { name: "v1" }];
     store.put({ ...CRDS, name: "zs.z.b" }, crd("zs", "z.b", { versions }));
     store.put({ ...CRDS, name: "as.a.b" }, crd("as", "a.b", { versions: [{ name: "v1beta1" }] }));
+    // An APIService is named `VERSION.GROUP`, and `v1.z.b` sorts before `v1beta1.a.b`.
     expect(servedCustomResources(watchServedResources(store))).toEqual([
       "zs.v1.z.b",
       "zs.v1beta1.z.b",

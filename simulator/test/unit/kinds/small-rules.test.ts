@@ -39,7 +39,7 @@ test.each([
   ["11.0.0.0/16", "10.0.0.0/8", false],
   ["fe80::/64", "10.0.0.0/8", false],
   ["2001:db8:1::/64", "2001:db8::/32", true],
-])("%s is within %s: %s", (part, range, isWithin) => {
+])("%s is a strict subset of %s: %s", (part, range, isWithin) => {
   expect(isWithinRange(part, range)).toBe(isWithin);
 });
 

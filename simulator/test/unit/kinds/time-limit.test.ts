@@ -6,6 +6,7 @@ function loopForever(): never {
   for (;;);
 }
 
+/** The result, the HTTP status of an API error (504 is a timeout), or any other error as text. */
 function outcomeOf(run: () => unknown): string {
   try {
     return String(run());

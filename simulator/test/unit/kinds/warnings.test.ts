@@ -36,8 +36,8 @@ test.each<[JsonObject, string]>([
 test("each pair of duplicate ports gets a warning", () => {
   const ports = [{ containerPort: 80 }];
   const containers = ["a", "b", "c"].map((name) => ({ name, ports }));
-  const other = { name: "d", ports: [{ containerPort: 80, protocol: "UDP" }] };
-  expect(podWarnings({ containers: [...containers, other] }, "spec")).toEqual([
+  const udpContainer = { name: "d", ports: [{ containerPort: 80, protocol: "UDP" }] };
+  expect(podWarnings({ containers: [...containers, udpContainer] }, "spec")).toEqual([
     "spec.containers[1].ports[0]: duplicate port definition with spec.containers[0].ports[0]",
     "spec.containers[2].ports[0]: duplicate port definition with spec.containers[0].ports[0]",
     "spec.containers[2].ports[0]: duplicate port definition with spec.containers[1].ports[0]",

@@ -3,10 +3,12 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { formatPaths, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { compareValues } from "../../../src/ownership/values/comparison.ts";
 
-// In the Widget schema, `whole` is an atomic map, and `open` and `mixed` preserve unknown fields.
+// In the Widget schema, `list` is an atomic list, `whole` is an atomic map, `tags` is a set, and
+// `open` and `mixed` preserve unknown fields.
 const { schema } = WIDGET;
 
-// In `expected`, `+` marks an added path, `~` a modified one and `-` a removed one.
+// In `expected`, `+` marks an added path, `~` a modified one and `-` a removed one. Paths omit
+// the leading `.spec`.
 describe("compareValues", () => {
   test.each<{ title: string; live: JsonObject; next: JsonObject; expected: string }>([
     { title: "equal values", live: { list: ["a"] }, next: { list: ["a"] }, expected: "" },

@@ -20,7 +20,7 @@ describe("conflicts", () => {
     ]);
   });
 
-  test("several conflicts are grouped by manager, with each level before its children", () => {
+  test("several conflicts are grouped by manager, with shallow paths before deeper ones", () => {
     const error = errorOf(
       applyBy("a", { items: [{ name: "a", value: "1" }], title: "1" }),
       applyBy("b", { title: "1" }),

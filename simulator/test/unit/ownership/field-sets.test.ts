@@ -3,7 +3,8 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { formatPaths, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { toFieldSet } from "../../../src/ownership/values/field-sets.ts";
 
-// In the Widget schema, `whole` is an atomic map, and `open` and `mixed` preserve unknown fields.
+// In the Widget schema, `list` is an atomic list, `whole` is an atomic map, and `open` and `mixed`
+// preserve unknown fields. The expected paths omit the leading `.spec`.
 const { schema } = WIDGET;
 
 describe("toFieldSet", () => {

@@ -22,18 +22,19 @@ describe("the last client-side apply", () => {
     expect(objectAt(object, "metadata", "annotations")).toEqual({
       [LAST_APPLIED]: `{"apiVersion":"test.dev/v1","kind":"Widget","metadata":{"name":"w"},"spec":{"title":"\\u003c2\\u003e"}}\n`,
     });
+    // The first entry is kubectl's apply. It has the time of the second write, and owns the title.
     expect(ownersOf(object)[0]).toBe("kubectl/Apply@2 .title");
   });
 
   test("conflicts for other managers, and for fields that have changed since", () => {
-    const other = runWrites(WIDGET, [clientSideApply, applyBy("flux", { title: "2" })]);
-    expect(other.error?.code).toBe(409);
-    const changed = runWrites(WIDGET, [
+    const byOtherManager = runWrites(WIDGET, [clientSideApply, applyBy("flux", { title: "2" })]);
+    expect(byOtherManager.error?.code).toBe(409);
+    const afterChange = runWrites(WIDGET, [
       clientSideApply,
       updateBy("u", { title: "9", list: ["a"] }),
       applyBy("kubectl", { title: "2", list: ["b"] }),
     ]);
-    expect(changed.error?.message).toBe(
+    expect(afterChange.error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using test.dev/v1: .spec.title`,
     );
   });

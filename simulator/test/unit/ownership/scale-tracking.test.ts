@@ -5,7 +5,7 @@ import { runWrites, type Write } from "../../../../test/support/ownership/write-
 
 // Each expected owner is one `managedFields` entry, written as
 // `manager/operation[/subresource]@time paths`. The nth write of a test happens at time n, and `@-` is
-// an entry without a time. Paths below `.spec` omit that prefix. In a write, `by` is the field manager.
+// an entry without a time. Paths below `.spec` omit that prefix.
 
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { replicas: ["spec", "replicas"] });
 

@@ -7,7 +7,7 @@ import { trackApply } from "../../../src/ownership/tracking.ts";
 
 // Each expected owner is one `managedFields` entry, written as
 // `manager/operation[/subresource]@time paths`. The nth write of a test happens at time n, and `@-` is
-// an entry without a time. Paths below `.spec` omit that prefix. In a write, `by` is the field manager.
+// an entry without a time. Paths below `.spec` omit that prefix.
 
 function applyBy(manager: string, spec: Json, options: Partial<Write> = {}): Write {
   return { manager, apply: { spec }, ...options };
@@ -177,6 +177,7 @@ describe("an apply", () => {
   });
 });
 
+/** A `managedFields` entry in which the manager `a` applied `title` and `flag` at time 1. */
 function applyEntryIn(apiVersion: string): JsonObject {
   return {
     manager: "a",

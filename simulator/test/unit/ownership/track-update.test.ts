@@ -10,10 +10,12 @@ import { runWrites, type Write } from "../../../../test/support/ownership/write-
 import { trackUpdate } from "../../../src/ownership/tracking.ts";
 
 // Each expected owner is one `managedFields` entry, written as
-// `manager/operation[/subresource]@time paths`. The nth write of a test happens at time n, and `@-` is
-// an entry without a time. Paths below `.spec` omit that prefix. In a write, `by` is the field manager.
+// `manager/operation[/apiVersion][/subresource]@time paths`, with the apiVersion only if it differs
+// from the object's. The nth write of a test happens at time n, and `@-` is an entry without a
+// time. Paths below `.spec` omit that prefix.
+//
+// In the Widget schema, `whole` and `list` are atomic, and `open` preserves unknown fields.
 
-// In the Widget schema, `whole` is an atomic map, and `open` preserves unknown fields.
 const CONFIG_MAP = builtInKind("v1", "ConfigMap");
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { hasStatus: true });
 
@@ -99,9 +101,9 @@ describe("an update", () => {
   });
 
   test("owns status only through the status subresource, which cannot own spec", () => {
-    const both = { ...specOf({ title: "1" }), status: { phase: "a" } };
-    expect(ownersAfter({ manager: "u", update: both })).toEqual(["u/Update@1 .spec .title"]);
-    const statusWrite = { manager: "s", update: both, subresource: "status" };
+    const specAndStatus = { ...specOf({ title: "1" }), status: { phase: "a" } };
+    expect(ownersAfter({ manager: "u", update: specAndStatus })).toEqual(["u/Update@1 .spec .title"]);
+    const statusWrite = { manager: "s", update: specAndStatus, subresource: "status" };
     expect(ownersAfter({ manager: "u", update: specOf({}) }, statusWrite)).toEqual([
       "u/Update@1 .spec",
       "s/Update/status@2 .status .status.phase",
@@ -121,42 +123,42 @@ describe("an update", () => {
 });
 
 describe("managedFields in the body of an update", () => {
-  const live = ["u/Update@1 .spec .title"];
-  const title = { "f:spec": { "f:title": {} } };
+  const unchangedOwners = ["u/Update@1 .spec .title"];
+  const titleFields = { "f:spec": { "f:title": {} } };
 
   test("replace the stored ones, without an entry for the updater", () => {
     expect(
       ownersAfterSending([
-        entry("x", title, { operation: "Apply", time: "1970-01-01T01:00:02+01:00" }),
+        entry("x", titleFields, { operation: "Apply", time: "1970-01-01T01:00:02+01:00" }),
       ]),
     ).toEqual(["x/Apply@2 .title"]);
-    expect(ownersAfterSending([entry("x", {}), entry("x", title), entry("y", {})])).toEqual([
+    expect(ownersAfterSending([entry("x", {}), entry("x", titleFields), entry("y", {})])).toEqual([
       "x/Update@1 .title",
     ]);
   });
 
   test("leave a custom resource without owners if they have a version that its CRD lacks", () => {
-    expect(ownersAfterSending([entry("x", title, { apiVersion: "test.dev/v2" })])).toEqual([
+    expect(ownersAfterSending([entry("x", titleFields, { apiVersion: "test.dev/v2" })])).toEqual([
       "x/Update/test.dev/v2@1 .title",
     ]);
     expect(
-      ownersAfterSending([entry("x", title, { apiVersion: "test.dev/v9" }), entry("y", title)]),
+      ownersAfterSending([entry("x", titleFields, { apiVersion: "test.dev/v9" }), entry("y", titleFields)]),
     ).toEqual([]);
   });
 
   test("are ignored when they are missing or invalid", () => {
-    expect(ownersAfterSending(null)).toEqual(live);
-    expect(ownersAfterSending([{}, {}])).toEqual(live);
-    expect(ownersAfterSending([entry("x", title, { operation: "Replace" })])).toEqual(live);
-    expect(ownersAfterSending([entry("x", title, { apiVersion: "" })])).toEqual(live);
-    expect(ownersAfterSending([entry("x", title, { fieldsType: "FieldsV2" })])).toEqual(live);
-    expect(ownersAfterSending([entry("x", { "k:{": {} })])).toEqual(live);
-    expect(ownersAfterSending([entry("x", title)], "status")).toEqual(live);
+    expect(ownersAfterSending(null)).toEqual(unchangedOwners);
+    expect(ownersAfterSending([{}, {}])).toEqual(unchangedOwners);
+    expect(ownersAfterSending([entry("x", titleFields, { operation: "Replace" })])).toEqual(unchangedOwners);
+    expect(ownersAfterSending([entry("x", titleFields, { apiVersion: "" })])).toEqual(unchangedOwners);
+    expect(ownersAfterSending([entry("x", titleFields, { fieldsType: "FieldsV2" })])).toEqual(unchangedOwners);
+    expect(ownersAfterSending([entry("x", { "k:{": {} })])).toEqual(unchangedOwners);
+    expect(ownersAfterSending([entry("x", titleFields)], "status")).toEqual(unchangedOwners);
   });
 
-  test("reset ownership with one empty entry, for built-in kinds with an empty list too", () => {
+  test("reset ownership if they are one empty entry or, for a built-in kind, an empty list", () => {
     expect(ownersAfterSending([{}])).toEqual([]);
-    expect(ownersAfterSending([])).toEqual(live);
+    expect(ownersAfterSending([])).toEqual(unchangedOwners);
     const { object } = runWrites(CONFIG_MAP, [
       { manager: "u", update: { data: { a: "1" } } },
       { manager: "u", update: { metadata: { managedFields: [] } } },
@@ -196,10 +198,10 @@ describe("managedFields in the body of an update", () => {
   });
 
   test("own a whole value once it has become atomic", () => {
-    const set = {
+    const fieldsV1 = {
       "f:spec": { "f:whole": { "f:a": {} }, "f:list": { 'v:"x"': {} }, "f:map": { "f:a": {} } },
     };
-    expect(ownersAfterSending([entry("x", set)])).toEqual(["x/Update@1 .list .map.a .whole"]);
+    expect(ownersAfterSending([entry("x", fieldsV1)])).toEqual(["x/Update@1 .list .map.a .whole"]);
   });
 });
 
@@ -229,7 +231,7 @@ describe("more than ten updaters", () => {
   });
 
   test("the only entry of another version is not merged, and Apply entries do not count", () => {
-    const old = { apiVersion: "test.dev/v2" };
+    const otherVersion = { apiVersion: "test.dev/v2" };
     const { object } = runWrites(WIDGET, updatesBy(...names.slice(0, 9)));
     const next = {
       ...object,
@@ -237,7 +239,7 @@ describe("more than ten updaters", () => {
         ...objectAt(object, "metadata"),
         managedFields: [
           ...listAt(object, "metadata", "managedFields").filter(isJsonObject),
-          entry("old", { "f:spec": { "f:title": {} } }, { ...old, time: "1970-01-01T00:00:00Z" }),
+          entry("old", { "f:spec": { "f:title": {} } }, { ...otherVersion, time: "1970-01-01T00:00:00Z" }),
           entry("last", { "f:spec": { "f:flag": {} } }),
           entry("a", { "f:spec": {} }, { operation: "Apply" }),
         ],
@@ -265,10 +267,12 @@ function numberedFieldsUpTo(last: number): JsonObject {
   return { open: Object.fromEntries(fields) };
 }
 
+/** One update per manager. The nth update, counted from 0, adds the field `open.f<n>`. */
 function updatesBy(...managers: readonly string[]): readonly Write[] {
   return managers.map((manager, index) => ({ manager, update: specOf(numberedFieldsUpTo(index)) }));
 }
 
+/** The owners after `initialCreate` and an update by `v` that sends only these `managedFields`. */
 function ownersAfterSending(managedFields: JsonObject["x"], subresource = ""): readonly string[] {
   const update = { metadata: { managedFields: managedFields ?? null } };
   return ownersAfter(initialCreate, { manager: "v", update, subresource });

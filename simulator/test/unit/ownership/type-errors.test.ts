@@ -3,6 +3,8 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { WIDGET, widget } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { findTypeErrors } from "../../../src/ownership/values/type-errors.ts";
 
+// In the Widget schema, `tags` is a set, and `items`, `ports` and `pairs` are keyed lists. The
+// messages are those of the real server, which prints values in Go's notation.
 const { schema } = WIDGET;
 
 describe("findTypeErrors", () => {

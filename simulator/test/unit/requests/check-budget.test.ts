@@ -13,6 +13,7 @@ interface Pod {
 /** A disruption budget that selects the three test pods. */
 interface Budget {
   readonly spec?: JsonObject;
+  /** The budget's `status.disruptionsAllowed`. */
   readonly allowed?: number;
   readonly observedGeneration?: number;
 }
@@ -44,12 +45,12 @@ function budget(
 
 /** The eviction's error, with its status code first, or `allowed`. */
 function evictionResult(
-  input: Pod,
+  evictedPod: Pod,
   { budgets, otherPods }: { budgets: readonly Budget[]; otherPods: readonly Pod[] },
 ): string {
   const context = openClusterContext();
   const podCollection = { group: "", plural: "pods", namespace: "shop" };
-  const pods = [input, ...otherPods].map((each, index) => pod(`web-${index}`, each));
+  const pods = [evictedPod, ...otherPods].map((each, index) => pod(`web-${index}`, each));
   for (const [index, each] of pods.entries()) {
     context.store.put({ ...podCollection, name: `web-${index}` }, each);
   }
@@ -63,7 +64,7 @@ function evictionResult(
     context.store.put(location, budget(location.name, each));
   }
   try {
-    checkBudget(pod("web-0", input), context);
+    checkBudget(pod("web-0", evictedPod), context);
     return "allowed";
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
@@ -134,7 +135,7 @@ test.each<Case>([
   },
 ])(
   "an eviction with $situation has the result: $expected",
-  ({ pod: input = {}, budgets, otherPods = TWO_READY_PODS, expected }) => {
-    expect(evictionResult(input, { budgets, otherPods })).toBe(expected);
+  ({ pod: evictedPod = {}, budgets, otherPods = TWO_READY_PODS, expected }) => {
+    expect(evictionResult(evictedPod, { budgets, otherPods })).toBe(expected);
   },
 );

@@ -4,12 +4,12 @@ import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
 import { watchServedResources } from "../../../src/kinds/served-resources.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
-const CRDS = new URL("transcript-crds.json", import.meta.url);
+const CRDS_FILE = new URL("transcript-crds.json", import.meta.url);
 const START = Date.parse("2026-01-01T00:00:00Z");
 
 /**
  * A cluster without controllers and with a fixed clock. It has the namespaces `shop` and `default`,
- * and the CRDs of the transcripts.
+ * and the CRDs that the requests recorded in `transcripts/` need.
  */
 export function openClusterContext(): ClusterContext {
   const store = openStore({ folder: undefined, historyMax: 1_000 });
@@ -32,7 +32,7 @@ export function openClusterContext(): ClusterContext {
       { kind: "Namespace", apiVersion: "v1", metadata: { name, labels } },
     );
   }
-  const crds: unknown = JSON.parse(readFileSync(CRDS, "utf8"));
+  const crds: unknown = JSON.parse(readFileSync(CRDS_FILE, "utf8"));
   for (const crd of Array.isArray(crds) ? crds.filter(isJsonObject) : []) {
     const name = textAt(crd, "metadata", "name") ?? "";
     const group = "apiextensions.k8s.io";

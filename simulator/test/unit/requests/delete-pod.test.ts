@@ -35,6 +35,8 @@ function withClockAdvanced(context: ClusterContext, seconds: number): ClusterCon
   return { ...context, now: () => context.now() + seconds * 1_000 };
 }
 
+// A second delete can only shorten the grace period, which still counts from the first delete. If
+// the shorter period has already passed, the deadline is now and the grace period is 1 s.
 test.each([
   { atSeconds: 5, query: "gracePeriodSeconds=20", expected: "20Z 20" },
   { atSeconds: 20, query: "gracePeriodSeconds=10", expected: "20Z 1" },

@@ -3,6 +3,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { applyJsonPatch } from "../../../src/requests/patch/json-patch.ts";
 import { PatchFailure } from "../../../src/requests/patch/patch-document.ts";
 
+/** Operations that each copy `/a` into itself, which doubles its size. */
 function nestedCopyOperations(count: number): Parameters<typeof applyJsonPatch>[1] {
   return Array.from({ length: count }, (_, index) => ({
     op: "copy",
@@ -19,6 +20,7 @@ test("rejects nested copies before they exhaust memory", () => {
 });
 
 test("rejects many small copies that together exceed the limit", () => {
+  // A patch may copy 500,000 values, and each copy of this list counts as about 1,000.
   const smallList = Array.from({ length: 999 }, () => 1);
   const copyOperations = Array.from({ length: 600 }, (_, index) =>
     operation("copy", `/c${index}`, { from: "/a" }),
@@ -53,8 +55,8 @@ function operation(op: string, path: string, rest: Partial<Operation> = {}): Ope
   return { op, path, from: undefined, value: undefined, ...rest };
 }
 
-function tenThousandOperations(make: (index: number) => Operation): readonly Operation[] {
-  return Array.from({ length: 10_000 }, (_, index) => make(index));
+function tenThousandOperations(build: (index: number) => Operation): readonly Operation[] {
+  return Array.from({ length: 10_000 }, (_, index) => build(index));
 }
 
 const LARGE_OBJECT = Object.fromEntries(

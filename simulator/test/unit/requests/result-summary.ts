@@ -45,11 +45,11 @@ export function summarizeResult({ code, body, warnings }: RecordedResponse): rea
 function errorText(body: Json): string {
   const details = objectAt(body, "details");
   const objectParts = ["kind", "group", "name"].flatMap((field) => textAt(details, field) ?? []);
-  const causes = listAt(details, "causes").length;
+  const causeCount = listAt(details, "causes").length;
   return [
     textAt(body, "reason") ?? "-",
     ...(details === undefined ? [] : [`(${objectParts.join(" ")})`]),
-    ...(causes > 1 ? [`${String(causes)} causes`] : []),
+    ...(causeCount > 1 ? [`${String(causeCount)} causes`] : []),
     textAt(body, "message") ?? "",
   ].join(" ");
 }
@@ -88,18 +88,18 @@ function managersOf(value: Json): Json {
     .filter((entry) => entry["manager"] !== "kube-controller-manager")
     .map((entry) => {
       const names = ["manager", "operation", "apiVersion", "subresource"];
-      const fields = JSON.stringify(sorted(entry["fieldsV1"] ?? {})).replaceAll('"', "");
+      const fields = JSON.stringify(sortKeys(entry["fieldsV1"] ?? {})).replaceAll('"', "");
       return [...names.flatMap((name) => textAt(entry, name) ?? []), fields].join(" ");
     });
 }
 
-function sorted(value: Json): Json {
+function sortKeys(value: Json): Json {
   if (!isJsonObject(value)) return value;
   const object: JsonObject = value;
   return Object.fromEntries(
     Object.keys(object)
       .toSorted()
-      .map((key) => [key, sorted(object[key] ?? null)]),
+      .map((key) => [key, sortKeys(object[key] ?? null)]),
   );
 }
 

@@ -159,8 +159,8 @@ function parseTarget(url: URL, { servedResources }: ClusterContext): RequestTarg
   const resource = servedResources.find({ group, version, plural });
   if (resource === undefined) throw new Error(`no resource ${url.pathname}`);
   const empty = { namespace: "", name: "", subresource: "" };
-  const named = Object.entries({ namespace, name, subresource }).filter(
+  const presentParts = Object.entries({ namespace, name, subresource }).filter(
     ([, text]) => text !== undefined,
   );
-  return { ...empty, ...Object.fromEntries(named), resource, query: url.searchParams };
+  return { ...empty, ...Object.fromEntries(presentParts), resource, query: url.searchParams };
 }

@@ -4,9 +4,9 @@ import { formatFieldError } from "../../../src/base/field-error.ts";
 import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
 import { validateCustomResource } from "../../../src/schema/validation/object-checks.ts";
 
-// Validates a custom object with `value` at `spec.x`, whose schema is `fieldSchema`. The expected errors
-// in this file were recorded from kube-apiserver 1.34.4.
+// The expected errors in this file were recorded from kube-apiserver 1.34.4.
 
+/** Validates a custom object with `value` at `spec.x`, whose schema is `fieldSchema`. */
 function validationErrorsOf(
   fieldSchema: JsonObject,
   value: Json,
@@ -40,7 +40,8 @@ const KEYED_LIST = {
 };
 const SET = { type: "array", "x-kubernetes-list-type": "set", items: { type: "string" } };
 
-describe("scalar values", () => {
+describe("errors of the value itself", () => {
+  // Columns: the schema, the value, and the error (empty for a valid value).
   test.each([
     [STRING, "abc", ""],
     [STRING, 5, 'Invalid value: "integer": spec.x in body must be of type string: "integer"'],
@@ -67,6 +68,7 @@ describe("scalar values", () => {
       0.3,
       "Invalid value: 0.3: spec.x in body should be a multiple of 0.5",
     ],
+    // For an integer value, the real server truncates the factor 0.5 to 0.
     [
       { type: "number", multipleOf: 0.5 },
       1,
@@ -125,7 +127,7 @@ describe("scalar values", () => {
   });
 });
 
-describe("nested values", () => {
+describe("errors inside the value", () => {
   test.each([
     [KEYED_LIST, [{ port: 1 }], ["spec.x[0].name: Required value"]],
     [
@@ -167,7 +169,7 @@ describe("nested values", () => {
       {},
       ["spec.x.apiVersion: Required value", "spec.x.kind: Required value"],
     ],
-  ] as const)("%j: %j", (schema, value, fieldErrors) => {
+  ] as const)("with the schema %j, the value %j has the errors %j", (schema, value, fieldErrors) => {
     expect(validationErrorsOf(schema, value)).toEqual(fieldErrors);
   });
 });
@@ -212,7 +214,7 @@ describe("anyOf, oneOf, allOf and not", () => {
       ],
     ],
     [{ b: "x", c: 5 }, ['<nil>: Invalid value: "": "spec.x" must not validate the schema (not)']],
-  ] as const)("%j", (value, fieldErrors) => {
+  ] as const)("the value %j has the errors %j", (value, fieldErrors) => {
     expect(validationErrorsOf(branches, value)).toEqual(fieldErrors);
   });
 });

@@ -69,7 +69,7 @@ describe("unknown fields", () => {
       },
       "spec.object.rr spec.object.spec.zz spec.object.metadata.zz",
     ],
-  ] as const)("%j: %s", (body, paths) => {
+  ] as const)("%j has these unknown fields, which are dropped: %s", (body, paths) => {
     const { object, unknownFields } = decodeObject(body, SCHEMA);
     expect(unknownFields.join(" ")).toBe(paths);
     expect(decodeObject(object, SCHEMA)).toEqual({
@@ -101,7 +101,7 @@ describe("decoding errors", () => {
       'spec.object.metadata: Invalid value: {"labels":{"a":5}}: json: cannot unmarshal number into Go struct field ObjectMeta.labels of type string',
     ],
     [{ spec: "x" }, undefined],
-  ] as const)("%j: %s", (body, message) => {
+  ] as const)("%j has the decoding error: %s", (body, message) => {
     expect(decodeObject(body, SCHEMA).decodeError).toBe(message);
   });
 });
@@ -132,7 +132,7 @@ describe("defaults and nulls", () => {
       { any: { a: null }, free: { a: null } },
       { ...defaults, any: { a: null }, free: { a: null } },
     ],
-  ] as readonly (readonly [JsonObject, Json])[])("%j", (spec, expected) => {
+  ] as readonly (readonly [JsonObject, Json])[])("the spec %j becomes %j", (spec, expected) => {
     const filled = fillDefaults(decodeObject({ spec }, SCHEMA).object, SCHEMA);
     expect(filled["spec"]).toEqual(expected);
     expect(fillDefaults(filled, SCHEMA)).toEqual(filled);

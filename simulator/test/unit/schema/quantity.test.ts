@@ -43,6 +43,7 @@ test.each([
   ["5.", "5."],
   ["01", "01"],
   [" 1 ", "1"],
+  // There is no suffix above `E`. The real server omits the suffix, which changes the value.
   ["100000000000000000000000000000000000", "100"],
   ["", FORMAT_ERROR],
   ["x", FORMAT_ERROR],

@@ -5,8 +5,9 @@ function itemsNamed(names: string): readonly { name: string }[] {
   return names === "" ? [] : names.split(" ").map((name) => ({ name }));
 }
 
-// The real server deletes from a Go slice in place and reads it again at its old length, so the
-// last item can appear twice.
+// `serverOrder` gives the live items as the real server sees them when it applies
+// `$setElementOrder`. The server deletes from and appends to a Go slice in place, and then reads it
+// at its old length. So the last item can appear twice, and added items can be cut off.
 test.each([
   { live: "a b c", deleted: "", added: "x", order: "a b c" },
   { live: "a b c", deleted: "a", added: "", order: "b c c" },

@@ -46,8 +46,8 @@ function summarize(spec: JsonObject): string {
   return items.join(" ");
 }
 
-function pair(object: Json, key: string, value: string): string {
-  return `${textAt(object, key)}=${textAt(object, value)}`;
+function pair(object: Json, keyField: string, valueField: string): string {
+  return `${textAt(object, keyField)}=${textAt(object, valueField)}`;
 }
 
 describe("lists with a merge key", () => {
@@ -112,7 +112,7 @@ describe("other fields", () => {
       { volumes: [{ name: "v", hostPath: { path: "/x" } }] },
     ],
     [{ foo: 1 }, { foo: 1 }],
-  ] as readonly (readonly [JsonObject, object])[])("%j", (patch, changed) => {
+  ] as readonly (readonly [JsonObject, object])[])("the patch %j results in the fields %j", (patch, changed) => {
     expect(strategicMerge(LIVE, patch, POD_SPEC)).toEqual({ ...LIVE, ...changed });
   });
 });
@@ -125,7 +125,7 @@ describe("lists of strings", () => {
     [{ "$deleteFromPrimitiveList/nothing": ["a"] }, ["a", "b"]],
     [{ finalizers: ["c"], "$setElementOrder/finalizers": ["c", "b", "a"] }, ["c", "b", "a"]],
     [{ "$setElementOrder/finalizers": ["b"] }, ["a", "b"]],
-  ] as readonly (readonly [JsonObject, readonly string[]])[])("%j → %j", (patch, finalizers) => {
+  ] as readonly (readonly [JsonObject, readonly string[]])[])("the patch %j turns the finalizers a and b into %j", (patch, finalizers) => {
     expect(strategicMerge({ finalizers: ["a", "b"] }, patch, META)).toEqual({ finalizers });
   });
 });
@@ -176,7 +176,7 @@ describe("patches that cannot be applied", () => {
       { "$setElementOrder/containers": [{ name: "c" }], containers: [{ name: "d" }] },
       "500 The order in patch list:\n[map[name:d]]\n doesn't match $setElementOrder list:\n[map[name:c]]\n",
     ],
-  ] as readonly (readonly [JsonObject, string])[])("%j: %s", (patch, error) => {
+  ] as readonly (readonly [JsonObject, string])[])("%j is rejected with: %s", (patch, error) => {
     expect(errorOf(patch)).toBe(error);
   });
 });
@@ -187,14 +187,14 @@ const ITEM_COUNT = suiteSize({ sample: 5_000, soak: 100_000 });
 test.each([
   ["replaced in another order", (item: JsonObject) => item, ITEM_COUNT],
   ["deleted", (item: JsonObject) => ({ ...item, $patch: "delete" }), 0],
-])("merges a long list whose items are all %s", (_, change, length) => {
+])("merges a long list whose items are all %s", (_, toPatchItem, mergedLength) => {
   const items = Array.from({ length: ITEM_COUNT }, (__, index) => ({ name: `c${index}` }));
   const patch = {
-    containers: items.toReversed().map(change),
+    containers: items.toReversed().map(toPatchItem),
     "$setElementOrder/containers": items.toReversed(),
   };
   const merged = strategicMerge({ containers: items }, patch, POD_SPEC);
-  expect(merged["containers"]).toHaveLength(length);
+  expect(merged["containers"]).toHaveLength(mergedLength);
 });
 
 function errorOf(patch: JsonObject): string {

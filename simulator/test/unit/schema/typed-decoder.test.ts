@@ -15,22 +15,23 @@ function schemaOf(apiVersion: string, kind: string): Schema {
   return loadKubernetesTypes().ofKind({ group, version, kind }) ?? createSchema({ type: "any" });
 }
 
+/** A Deployment with these values at their slash-separated paths, such as `spec/replicas`. */
 function deployment(fields: { readonly [path: string]: Json }): JsonObject {
   const body: JsonObject = { apiVersion: "apps/v1", kind: "Deployment" };
   return Object.entries(fields).reduce(
-    (object, [path, value]) => put(object, path.split("/"), value),
+    (object, [path, value]) => withValueAt(object, path.split("/"), value),
     body,
   );
 }
 
-function put(object: JsonObject, path: readonly string[], value: Json): JsonObject {
+function withValueAt(object: JsonObject, path: readonly string[], value: Json): JsonObject {
   const [key = "", ...rest] = path;
   const inner = object[key];
   if (rest.length === 0) return { ...object, [key]: value };
-  return { ...object, [key]: put(isJsonObject(inner) ? inner : {}, rest, value) };
+  return { ...object, [key]: withValueAt(isJsonObject(inner) ? inner : {}, rest, value) };
 }
 
-const POD = "spec/template/spec";
+const POD_SPEC = "spec/template/spec";
 
 describe("a value of a wrong type", () => {
   test.each([
@@ -55,43 +56,43 @@ describe("a value of a wrong type", () => {
       message: "array into Go struct field DeploymentSpec.spec.replicas of type int32",
     },
     {
-      at: `${POD}/containers`,
+      at: `${POD_SPEC}/containers`,
       value: [{ name: 5 }],
       message:
         "number into Go struct field Container.spec.template.spec.containers.name of type string",
     },
     {
-      at: `${POD}/containers`,
+      at: `${POD_SPEC}/containers`,
       value: {},
       message:
         "object into Go struct field PodSpec.spec.template.spec.containers of type []v1.Container",
     },
     {
-      at: `${POD}/containers`,
+      at: `${POD_SPEC}/containers`,
       value: [[]],
       message:
         "array into Go struct field PodSpec.spec.template.spec.containers of type v1.Container",
     },
     {
-      at: `${POD}/restartPolicy`,
+      at: `${POD_SPEC}/restartPolicy`,
       value: 5,
       message:
         "number into Go struct field PodSpec.spec.template.spec.restartPolicy of type v1.RestartPolicy",
     },
     {
-      at: `${POD}/containers`,
+      at: `${POD_SPEC}/containers`,
       value: [{ command: [1] }],
       message:
         "number into Go struct field Container.spec.template.spec.containers.command of type string",
     },
     {
-      at: `${POD}/containers`,
+      at: `${POD_SPEC}/containers`,
       value: [{ stdin: "true" }],
       message:
         "string into Go struct field Container.spec.template.spec.containers.stdin of type bool",
     },
     {
-      at: `${POD}/overhead`,
+      at: `${POD_SPEC}/overhead`,
       value: [],
       message:
         "array into Go struct field PodSpec.spec.template.spec.overhead of type v1.ResourceList",
@@ -117,7 +118,7 @@ describe("a value of a wrong type", () => {
       message: "number into Go struct field ObjectMeta.metadata.creationTimestamp of type string",
     },
     {
-      at: `${POD}/containers`,
+      at: `${POD_SPEC}/containers`,
       value: [{ livenessProbe: { httpGet: { port: true } } }],
       message:
         "bool into Go struct field HTTPGetAction.spec.template.spec.containers.livenessProbe.httpGet.port of type int32",
@@ -130,7 +131,7 @@ describe("a value of a wrong type", () => {
     expect(decodeError).toBe(`json: cannot unmarshal ${message}`);
   });
 
-  test("reports the first error, unless a later one aborts decoding", () => {
+  test("an error that aborts decoding is reported instead of earlier type errors", () => {
     const body = deployment({
       "spec/replicas": "x",
       "spec/paused": "y",
@@ -144,7 +145,7 @@ describe("a value of a wrong type", () => {
   test.each([
     { at: "spec/replicas", value: "x", message: "unrecognized type: int32" },
     { at: "spec/replicas", value: 1.5, message: "cannot convert float64 to int32" },
-    { at: `${POD}/containers`, value: 5, message: "cannot restore slice from int64" },
+    { at: `${POD_SPEC}/containers`, value: 5, message: "cannot restore slice from int64" },
     { at: "spec", value: 5, message: "cannot restore struct from: int64" },
     { at: "metadata/labels", value: 5, message: "cannot restore map from int64" },
     { at: "metadata/labels", value: { a: { b: "c" } }, message: "unrecognized type: string" },
@@ -169,7 +170,7 @@ describe("a value of a wrong type", () => {
 test("unknown fields are dropped, and up to 100 are reported in document order", () => {
   const body = deployment({
     "spec/foo": 1,
-    [`${POD}/containers`]: [{ name: "c", Image: "x", ports: [{ containerPort: 1, b: 1 }] }],
+    [`${POD_SPEC}/containers`]: [{ name: "c", Image: "x", ports: [{ containerPort: 1, b: 1 }] }],
     foo: 1,
   });
   const schema = schemaOf("apps/v1", "Deployment");
@@ -178,12 +179,13 @@ test("unknown fields are dropped, and up to 100 are reported in document order",
     "spec.foo spec.template.spec.containers[0].Image spec.template.spec.containers[0].ports[0].b foo",
   );
   expect(decodeObject(object, schema).unknownFields).toEqual([]);
-  const many = Object.fromEntries(Array.from({ length: 120 }, (_, at) => [`x${at}`, 1]));
+  const many = Object.fromEntries(Array.from({ length: 120 }, (_, index) => [`x${index}`, 1]));
   expect(decodeObject(deployment({ spec: many }), schema).unknownFields).toHaveLength(100);
 });
 
-function crd(items: Json, properties: JsonObject = {}): JsonObject {
-  const openAPIV3Schema = { properties: { a: { items, ...properties } } };
+/** A CRD whose schema has one field, with this value of `items` and these other keywords. */
+function crd(items: Json, keywords: JsonObject = {}): JsonObject {
+  const openAPIV3Schema = { properties: { a: { items, ...keywords } } };
   return { spec: { versions: [{ schema: { openAPIV3Schema } }] } };
 }
 
@@ -208,6 +210,6 @@ describe("a schema in a CRD", () => {
 
 test("decoding is idempotent", () => {
   const schema = schemaOf("apps/v1", "Deployment");
-  const once = decodeObject(deployment({ [`${POD}/containers`]: [{}] }), schema).object;
+  const once = decodeObject(deployment({ [`${POD_SPEC}/containers`]: [{}] }), schema).object;
   expect(decodeObject(once, schema).object).toEqual(once);
 });

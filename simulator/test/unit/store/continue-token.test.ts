@@ -21,6 +21,7 @@ test("tokens match those of the real server", () => {
   expect(decodeContinueToken(text)).toEqual(position);
 });
 
+// Columns: the title, the last object of the page, and whether each name is on the next page.
 test.each([
   [
     "in a namespace",

@@ -6,6 +6,10 @@ import {
   type SelectableKind,
 } from "../../../src/store/selectors/field-selector.ts";
 
+/**
+ * Describes the kind named `Kind.group`. `Color` is a custom kind with selectable fields, and
+ * `Plain` is a cluster-scoped custom kind without any.
+ */
 function selectableKind(name: string): SelectableKind {
   const [kind = "", ...group] = name.split(".");
   const isNamespaced = !["Namespace", "Node", "Plain"].includes(kind);
@@ -79,6 +83,7 @@ test.each<[string, JsonObject, string, boolean]>([
   ["Pod", POD, "spec.nodeName=n1", true],
   ["Pod", POD, "spec.hostNetwork=false", true],
   ["Pod", POD, "status.podIP=10.0.0.1", true],
+  // The real server always compares `status.podIPs` as an empty string.
   ["Pod", POD, "status.podIPs=", true],
   ["Pod", POD, "status.nominatedNodeName=", true],
   ["Pod", POD, "status.phase!=Running", false],

@@ -30,6 +30,7 @@ test("a folder stays locked until it is unlocked", () => {
   );
   unlock();
   expect(filesOf(folder)).toBe("");
+  // `lockFolder` returns the function that unlocks, so this locks and unlocks again.
   lockFolder(folder)();
 });
 

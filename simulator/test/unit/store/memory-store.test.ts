@@ -88,10 +88,10 @@ test("keeps a change history that is limited by count and by size", () => {
   expect(since(4)).toBe("");
   expect(since(5)).toBe("");
 
-  const small = openTestStore({ limits: { historyBytesMax: 300 } });
-  for (const data of ["1", "2", "3", "4"]) put(small, "a/x", data.repeat(20));
-  expect(summarizeChanges(small.changesSince(CONFIG_MAPS, 2))).toBe("gone");
-  expect(small.changesSince(CONFIG_MAPS, 4)).toHaveLength(1);
+  const smallStore = openTestStore({ limits: { historyBytesMax: 300 } });
+  for (const data of ["1", "2", "3", "4"]) put(smallStore, "a/x", data.repeat(20));
+  expect(summarizeChanges(smallStore.changesSince(CONFIG_MAPS, 2))).toBe("gone");
+  expect(smallStore.changesSince(CONFIG_MAPS, 4)).toHaveLength(1);
 });
 
 test("a change larger than the history limit forces watchers to relist", () => {
@@ -125,13 +125,13 @@ test("watchers receive changes in order, including those that a watcher makes", 
 test("a watcher added during a change gets only later ones, and a stopped one gets none", () => {
   const store = openTestStore();
   const received: string[] = [];
-  function late(change: Change): void {
+  function lateWatcher(change: Change): void {
     received.push(`late: ${summarizeChanges([change])}`);
   }
   const stop = store.watch(() => {
     stop();
     stopOther();
-    store.watch(late);
+    store.watch(lateWatcher);
   });
   const stopOther = store.watch((change) => received.push(`other: ${summarizeChanges([change])}`));
   put(store, "a/x");

@@ -29,7 +29,10 @@ import {
   parseState as readStateOf,
 } from "../../../src/store/state-format.ts";
 
-/** The state file after three changes, and the offset at which each line ends. */
+/**
+ * The state file after three changes, and the offset at which each line ends. The first line is the
+ * header, and each change adds one line.
+ */
 function stateFileAfterThreeChanges(): { bytes: Buffer; lineEnds: readonly number[] } {
   const folder = newFolder();
   const store = openTestStore({ folder });
@@ -48,7 +51,10 @@ function readStateBytes(bytes: Buffer): ParsedState {
   return readStateOf(bytes, "/state.jsonl");
 }
 
-/** Opens a store in the folder, and summarizes its revision, objects and repairs. */
+/**
+ * Opens a store in the folder, and summarizes its revision, objects and repairs. It then writes an
+ * object and opens the store once more, to check that the file is still usable.
+ */
 function reopen(folder: string): string {
   const messages: string[] = [];
   const store = openTestStore({ folder, report: (message) => messages.push(message) });
@@ -61,10 +67,13 @@ function reopen(folder: string): string {
   return messages.length === 0 ? summary : `${summary} (${messages.join(" ").replace(folder, "")})`;
 }
 
-/** The store after each change, as `revision: namespace/name=data@resourceVersion …`. */
+/** The store after 0 to 3 changes, as `revision: namespace/name=data@resourceVersion …`. */
 const STATES = ["1: ", "2: a/x=1@2", "3: a/x=1@2 a/y=ü@3", "4: a/y=ü@3"];
 
-/** Sample offsets at which to cut or corrupt a line: both ends, the checksum and the JSON. */
+/**
+ * Sample offsets at which to cut or corrupt a line: both ends, the checksum and the JSON. A line is
+ * eight hex digits of checksum, a space, the JSON and a line break.
+ */
 function sampleOffsets(from: number, to: number): readonly number[] {
   const middle = Math.floor((from + to) / 2);
   return [from, from + 4, from + 8, from + 9, from + 10, middle, to - 2, to - 1];
@@ -236,12 +245,13 @@ test.skipIf(process.getuid?.() === 0)("a folder without write permission is reje
   expect(errorOf(() => openTestStore({ folder }))).toContain("folder-not-writable: ");
 });
 
-test("writes succeed for a limited time while compaction fails", () => {
+test("a limited number of writes succeed while compaction fails", () => {
   const folder = newFolder();
   const store = openTestStore({ folder, logBytesMin: 1000 });
   put(store, "a/x", "1");
   // A non-empty folder at the temporary path makes compaction fail.
   mkdirSync(join(`${stateFile(folder)}.new`, "in the way"), { recursive: true });
+  // Writes are rejected once the log reaches a small multiple of `logBytesMin`.
   let writes = 0;
   const error = errorOf(() => {
     for (; writes < 1000; writes += 1) put(store, "a/x", String(writes));
@@ -273,10 +283,10 @@ test.each([
       truncateSync(path, 3 * 2 ** 30);
     },
   ],
-])("%s in place of the state file is rejected without blocking", (_, make) => {
+])("%s in place of the state file is rejected without blocking", (_, createAt) => {
   const folder = newFolder();
   mkdirSync(folder, { recursive: true });
-  make(stateFile(folder));
+  createAt(stateFile(folder));
   expect(errorOf(() => openTestStore({ folder }))).toMatch(
     /^state-damaged: .*state\.jsonl is not a regular file of at most 1024 MiB: remove it/,
   );

@@ -5,8 +5,9 @@ import { columnsOfCrd } from "../../../src/tables/crd-columns.ts";
 const NOW = Date.parse("2026-11-30T03:10:00Z");
 
 function cell(object: JsonObject, jsonPath: string, type = "string"): Json {
-  const [, shown] = columnsOfCrd({ additionalPrinterColumns: [{ name: "X", type, jsonPath }] });
-  return shown?.cell(object, NOW) ?? null;
+  // The first column is always Name.
+  const [, column] = columnsOfCrd({ additionalPrinterColumns: [{ name: "X", type, jsonPath }] });
+  return column?.cell(object, NOW) ?? null;
 }
 
 const OBJECT = {

@@ -45,6 +45,6 @@ test.each([
   ["2026-11-30T01:00:00Z", "60m"],
   ["2026-11-30T02:00:01.500000Z", "0s"],
   ["2026-11-30T03:00:00+01:00", "0s"],
-])("the age of %s is %s", (time, text) => {
+])("at 02:00:00Z, the age of %s is %s", (time, text) => {
   expect(ageSince(time, Date.parse("2026-11-30T02:00:00Z"))).toBe(text);
 });

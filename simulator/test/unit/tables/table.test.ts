@@ -49,7 +49,7 @@ test("a table has the shape of the real server's", () => {
 test.each([
   ["None", null],
   ["Object", ITEM],
-] as const)("with includeObject=%s a row has the matching object", (includeObject, object) => {
+] as const)("includeObject=%s decides whether a row contains the object", (includeObject, object) => {
   const table = renderTable({ resource: CONFIG_MAP, items: [ITEM], includeObject, now: NOW });
   expect(table["rows"]).toEqual([{ cells: ["a", 1, "10m"], object }]);
 });
