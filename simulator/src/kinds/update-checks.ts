@@ -35,6 +35,9 @@ const STATEFUL_SET_MUTABLE_FIELDS = new Set([
   "minReadySeconds",
 ]);
 
+/**
+ * Any other field of a PersistentVolume's spec is a volume source, such as `csi`, and immutable.
+ */
 const VOLUME_NON_SOURCE_FIELDS = new Set([
   "capacity",
   "accessModes",
@@ -47,6 +50,7 @@ const VOLUME_NON_SOURCE_FIELDS = new Set([
   "volumeAttributesClassName",
 ]);
 
+/** The update validators, keyed by `Kind.group`. */
 const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ["ClusterRole.rbac.authorization.k8s.io", clusterRoleErrors],
   [

@@ -13,14 +13,14 @@ const STAGES = ["", "beta", "alpha"];
 export function compareVersions(a: string, b: string): number {
   const sortKeys = [sortKeyOf(a), sortKeyOf(b)];
   const [keyA = [], keyB = []] = sortKeys;
-  for (const [index, each] of keyA.entries()) {
-    const difference = each - (keyB[index] ?? 0);
+  for (const [index, partA] of keyA.entries()) {
+    const difference = partA - (keyB[index] ?? 0);
     if (difference !== 0) return difference;
   }
   return compareUtf16(a, b);
 }
 
-/** The sort key of a version: its stage, then its major and minor numbers in descending order. */
+/** The sort key of a version: stage, major, minor. Numbers are negated so that higher ones lead. */
 function sortKeyOf(version: string): readonly number[] {
   const parts = VERSION.exec(version)?.groups;
   if (parts === undefined) return [STAGES.length, 0, 0];

@@ -52,7 +52,8 @@ interface ApplyResult {
 
 /**
  * Merges an applied configuration and computes the new ownership.
- * @throws {StatusError} 500 if a custom resource has an entry of an unknown version.
+ * @throws {StatusError} 500 if a custom resource has a `managedFields` entry whose API version is
+ * not in its CRD.
  */
 export function recordApply(liveManagers: Managers, apply: ApplyInput): ApplyResult {
   const { live, config, resource, now } = apply;
@@ -65,8 +66,8 @@ export function recordApply(liveManagers: Managers, apply: ApplyInput): ApplyRes
     ...managers,
     [applierKey, { ...writerIdentity, timeSeconds: previousEntry?.timeSeconds, fields }],
   ]);
-  const otherFieldSets = [...managers].flatMap(([otherIdentity, each]) =>
-    otherIdentity === applierKey ? [] : [each.fields],
+  const otherFieldSets = [...managers].flatMap(([otherIdentity, otherManager]) =>
+    otherIdentity === applierKey ? [] : [otherManager.fields],
   );
   const merged = mergeValues(live, config, resource.schema);
   const object = pruneDroppedFields(
@@ -118,7 +119,8 @@ interface UpdateInput extends Writer {
 /**
  * Computes field ownership after an update. The updating manager gains the fields that it added or
  * changed, and all other managers lose the fields that it touched. The time of its entry changes only if
- * it gained a field. All ownership is dropped if a custom resource has an entry of an unknown version.
+ * it gained a field. All ownership is dropped if a custom resource has an entry whose API version
+ * is not in its CRD.
  */
 export function recordUpdate(managers: Managers, update: UpdateInput): Managers {
   const { live, next, resource, now } = update;

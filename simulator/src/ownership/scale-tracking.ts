@@ -185,8 +185,8 @@ function managersAfterScale(
   const unmatchedScaleManagers = new Map(scaleManagers);
   const existingManagers = managersOfKnownVersions(objectManagers, resource).flatMap((manager) => {
     if (!hasPath(manager.fields, path)) return [manager];
-    // The identity of an Update entry includes its API version, which differs for a `Scale`. So only
-    // Apply entries are found here, and stay unchanged.
+    // An entry that still owns the count in the `Scale` stays unchanged. Only Apply entries match,
+    // because an Update entry's identity includes the API version, which differs for a `Scale`.
     if (unmatchedScaleManagers.delete(managerIdentity(manager))) return [manager];
     const fields = differenceSets(manager.fields, replicasFieldSet);
     return isEmptySet(fields) ? [] : [{ ...manager, fields }];

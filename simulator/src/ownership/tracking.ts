@@ -99,7 +99,10 @@ function checkTypes(
   );
 }
 
-/** The managers of the live object. If it has none, `before-first-apply` gets all its fields. */
+/**
+ * The managers of the live object. If it has none, a placeholder manager named `before-first-apply`
+ * owns all its fields.
+ */
 function initialManagers(
   { live, resource, subresource, now }: ApplyRequest,
   liveWithoutManagers: JsonObject,
@@ -189,7 +192,7 @@ function clearsManagedFields(
 }
 
 /**
- * The object that a newly created one is compared with to find the creator's fields. For a built-in kind
+ * The baseline for a create: the creator owns the fields that differ from it. For a built-in kind
  * it is the empty Go struct, whose nested structs always exist and so are not owned. For a custom
  * resource it is empty.
  */

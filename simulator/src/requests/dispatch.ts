@@ -20,8 +20,8 @@ import { finalizeNamespace, updateObject } from "./write/update.ts";
 export function handleCall(call: ObjectCall, context: ClusterContext): CallResult {
   const deprecationWarning = deprecationWarningOf(call.resource);
   return withWarnings(deprecationWarning === undefined ? [] : [deprecationWarning], () =>
-    // All expensive steps of a write share one time limit. Other requests do not, because listing many
-    // objects needs a separate limit for each.
+    // The slow steps of a write, such as defaulting and schema validation, share one time limit.
+    // Other requests limit each step separately, because a list runs defaulting for every object.
     WRITE_VERBS.has(call.verb)
       ? withSharedTimeLimit(() => dispatch(call, context))
       : dispatch(call, context),

@@ -53,7 +53,7 @@ function defaultOf({ defaultValue, go }: Schema): Json | undefined {
  * keeps its nulls. For built-in kinds this is always false, because their decoder has already handled
  * nulls.
  * @see
-https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
  */
 export function isPrunableNull(
   value: Json,

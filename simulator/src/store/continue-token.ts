@@ -33,7 +33,7 @@ interface ListItem {
   readonly name: string;
 }
 
-/** The position just after an object. */
+/** The position just after an object. Appending `\0` gives the smallest key after its own. */
 export function positionAfter(revision: number | undefined, last: ListItem): ListPosition {
   return { revision, start: `${itemKey(last)}\0` };
 }

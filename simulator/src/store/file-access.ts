@@ -31,6 +31,7 @@ function openToRead(path: string): number | ReadFileResult {
   } catch (error) {
     const code = systemCode(error);
     if (code === "ENOENT") return { kind: "absent" };
+    // ENXIO means a socket, or a device that does not exist.
     if (code === "ENXIO") return { kind: "unusable" };
     throw error;
   }

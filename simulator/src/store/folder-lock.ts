@@ -161,10 +161,11 @@ function linuxStartTime(pid: number): string | undefined {
   // Parse from the last `)`. The program name before it is in parentheses, and may itself contain spaces
   // and parentheses.
   const [state, ...fields] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  // `Z` is a zombie and `X` a dead process.
   if (state === "Z" || state === "X") return undefined;
-  const boot = tryReadFile("/proc/sys/kernel/random/boot_id") ?? "";
+  const bootId = tryReadFile("/proc/sys/kernel/random/boot_id") ?? "";
   // `fields` begins at field 4 of the file, so index 18 is field 22, `starttime`.
-  return `${boot.trim()} ${fields[18] ?? ""}`;
+  return `${bootId.trim()} ${fields[18] ?? ""}`;
 }
 
 function tryReadFile(path: string): string | undefined {

@@ -190,10 +190,11 @@ class Store implements ObjectStore {
     return this.#collections.get(`${group}/${plural}`);
   }
 
-  #ensureCollection(query: Collection): StoredCollection {
+  #ensureCollection(collection: Collection): StoredCollection {
     const storedCollection =
-      this.#findCollection(query) ?? new StoredCollection(this.#openedAtRevision, this.#limits);
-    this.#collections.set(`${query.group}/${query.plural}`, storedCollection);
+      this.#findCollection(collection) ??
+      new StoredCollection(this.#openedAtRevision, this.#limits);
+    this.#collections.set(`${collection.group}/${collection.plural}`, storedCollection);
     return storedCollection;
   }
 }

@@ -19,8 +19,8 @@ const STATE_FORMAT = "lockstep-embedded-state";
 const STATE_VERSION = 1;
 
 /**
- * Encodes the first line of a state file. It is followed by one line for each object at `revision`,
- * and then by the change log. `objects` is the number of those objects.
+ * Encodes the first line of a state file. It is followed by the snapshot, which has one line for
+ * each object at `revision`, and then by the change log. `objects` is the snapshot's line count.
  */
 export function encodeHeader(state: { revision: number; objects: number }): Buffer {
   return encodeStateLine({ format: STATE_FORMAT, version: STATE_VERSION, ...state });

@@ -185,6 +185,7 @@ function firstSeen(event: JsonObject, now: number): string {
   return ageSince(first ?? textAt(event, "eventTime"), now);
 }
 
+/** How often the event occurred. An event without a count occurred once. */
 function countOf(event: JsonObject): number {
   const series = objectAt(event, "series");
   if (series !== undefined) return numberAt(series, "count") ?? 0;

@@ -175,6 +175,7 @@ function readFilter(text: string): PathFilter | undefined {
   const [operator = ""] = match ?? [];
   const operatorIndex = match?.index ?? text.length;
   const left = readOperand(text.slice(0, operatorIndex));
+  // A filter without an operator ignores its right operand, so `true` is only a placeholder.
   const right = readOperand(match === null ? "true" : text.slice(operatorIndex + operator.length));
   if (left === undefined || right === undefined) return undefined;
   return { left, operator: operatorOf(operator), right };

@@ -93,6 +93,7 @@ function podSummary(pod: JsonObject): PodSummary {
     ready: init.sidecars.ready + runningStatuses.length,
   };
   const reason = firstContainerReason(statuses) ?? init.status ?? podReason(pod);
+  // The pod has not completed while another container still runs.
   const status = reason === "Completed" && runningStatuses.length > 0 ? runningStatus(pod) : reason;
   return { ...totals, containers, status: withTerminating(pod, status) };
 }
@@ -107,8 +108,8 @@ function summarizeInitContainers(pod: JsonObject): InitSummary {
   for (const [index, status] of listAt(pod, "status", "initContainerStatuses").entries()) {
     const isSidecarStatus = sidecarNames.has(textAt(status, "name"));
     const isStarted = isSidecarStatus && valueAt(status, "started") === true;
-    const ready = isStarted && valueAt(status, "ready") === true ? 1 : 0;
-    all = { ...addRestarts(all, [status]), ready: all.ready + ready };
+    const readyCount = isStarted && valueAt(status, "ready") === true ? 1 : 0;
+    all = { ...addRestarts(all, [status]), ready: all.ready + readyCount };
     if (isSidecarStatus) sidecars = { ...addRestarts(sidecars, [status]), ready: all.ready };
     const hasSucceeded = numberAt(status, "state", "terminated", "exitCode") === 0;
     if (hasSucceeded || isStarted) continue;

@@ -25,6 +25,7 @@ const ACCESS_MODES: readonly { readonly mode: string; readonly short: string }[]
   { mode: "ReadWriteOncePod", short: "RWOP" },
 ];
 
+/** The deprecated annotation for the storage class. It overrides `spec.storageClassName`. */
 const CLASS_ANNOTATION = "volume.beta.kubernetes.io/storage-class";
 
 /** The annotations that mark the default storage class when set to `true`. */

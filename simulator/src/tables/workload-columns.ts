@@ -244,7 +244,7 @@ const METRIC_FIELDS: ReadonlyMap<string, string> = new Map([
   ["ContainerResource", "containerResource"],
 ]);
 
-/** An autoscaler's current and target metrics: `cpu: <unknown>/80%`. */
+/** An autoscaler's current and target metrics, such as `cpu: <unknown>/80%`. */
 function formatMetrics(autoscaler: JsonObject): string {
   const metrics = listAt(autoscaler, "spec", "metrics");
   if (metrics.length === 0) return "<none>";

@@ -44,8 +44,8 @@ async function start(
 }
 
 /**
- * Sends a request, and returns the response on one line, such as `404 text/plain 404 page not
- * found`.
+ * Sends a request, and returns the response's status, content type and message on one line, such as
+ * `404 text/plain 404 page not found`. A JSON body without a message shows as `ok`.
  */
 async function summarizeResponse(request: RawRequest): Promise<string> {
   const { status, headers, body } = await requestCluster(cluster, request);
@@ -70,6 +70,7 @@ async function create(name: string, labels: JsonObject = {}): Promise<void> {
   expect(response.status).toBe(201);
 }
 
+// Columns: title, token. `<first half>` is a placeholder, because the cluster has not started yet.
 test.each([
   ["no token", ""],
   ["a wrong token", "0".repeat(64)],
@@ -124,11 +125,11 @@ test("an oversized body with Expect: 100-continue is rejected before it is sent"
     "",
   ];
   socket.write(head.join("\r\n"));
-  const first = await new Promise<string>((resolve) => {
+  const statusLine = await new Promise<string>((resolve) => {
     socket.once("data", (data: Buffer) => resolve(data.toString("utf8").slice(0, 12)));
   });
   socket.destroy();
-  expect(first).toBe("HTTP/1.1 413");
+  expect(statusLine).toBe("HTTP/1.1 413");
 });
 
 test("accepts and returns YAML", async () => {
@@ -178,6 +179,7 @@ test("the server shuts down despite an open watch and an idle connection", async
     idle.once("secureConnect", resolve);
   });
   const watch = watchLines(server, `${CONFIG_MAPS_PATH}?watch=true&resourceVersion=0`);
+  // Wait until the watch has started.
   await watch.untilCount(0);
   idle.resume();
   await server.close();

@@ -41,6 +41,7 @@ function widgetCrd(properties: JsonObject): JsonObject {
   };
 }
 
+/** Creates the Widget CRD, and one widget named `wheel`. */
 async function serveWidgets(): Promise<void> {
   expect(await send("POST", CRDS, widgetCrd({ a: { type: "string" } }))).toBe(201);
   await eventually("widgets are served", async () => (await send("GET", WIDGETS)) === 200);
@@ -48,7 +49,7 @@ async function serveWidgets(): Promise<void> {
   expect(await send("POST", WIDGETS, wheel)).toBe(201);
 }
 
-async function removeWidgets(): Promise<void> {
+async function deleteWidgetCrd(): Promise<void> {
   expect(await send("DELETE", `${CRDS}/widgets.example.com`)).toBe(200);
 }
 
@@ -66,12 +67,13 @@ test("deleting a CRD removes its objects, watches, lists and discovery entry", a
   await watch.untilCount(1);
   expect(await listGroups()).toContain("example.com");
 
-  await removeWidgets();
+  await deleteWidgetCrd();
 
   expect(await watch.ended).toBe("ADDED wheel, DELETED wheel");
   expect(await send("GET", WIDGETS)).toBe(404);
   expect(await send("GET", `${WIDGETS}?watch=true`)).toBe(404);
   expect(await listGroups()).not.toContain("example.com");
+  // A watch of another kind still works.
   expect(await namespaceWatch.ended).toContain("ADDED default");
 });
 
@@ -86,7 +88,7 @@ test("a watch ends when the CRD's schema changes, but not when its labels change
   await watch.untilCount(2);
   expect(await send("PATCH", path, widgetCrd({ b: { type: "string" } }))).toBe(200);
   expect(await watch.ended).toBe("ADDED wheel, MODIFIED wheel");
-  await removeWidgets();
+  await deleteWidgetCrd();
 });
 
 test("a watch that accepts only PartialObjectMetadataList ends without sending an event", async () => {
@@ -112,6 +114,7 @@ test("the table of a Scale shows its replica counts", async () => {
   const table: unknown = JSON.parse(body);
   expect(table).toMatchObject({
     kind: "Table",
+    // Columns: name, desired replicas, available replicas, age.
     rows: [{ cells: ["web", 3, 0, expect.any(String)] }],
   });
 });

@@ -7,8 +7,8 @@ import { type EmbeddedCluster, startEmbeddedCluster } from "../../src/embedded-c
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/default/configmaps";
 
 /**
- * The number of watches. The full soak run uses 200, at which a separate copy of each event for each
- * watch would exceed the server's memory budget.
+ * The number of watches. With the 200 of a full soak run, the server would exceed its memory budget
+ * if it copied each event for each watch.
  */
 const WATCHERS = suiteSize({ sample: 10, soak: 200 });
 
@@ -43,6 +43,7 @@ test("clients that do not read their watches do not block other requests", async
   await cluster.close();
 });
 
+/** Goes into the ConfigMap, so that every apply changes it and causes a watch event. */
 let applyCount = 0;
 
 async function applyLargeConfigMap(cluster: EmbeddedCluster): Promise<number> {

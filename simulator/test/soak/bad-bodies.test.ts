@@ -24,7 +24,7 @@ compareScenarios("bad bodies", [
     await post(client, '"text"');
     await post(client, '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"}} trailing');
   }),
-  scenario("no kind or version", async (client) => {
+  scenario("a missing or wrong kind or apiVersion", async (client) => {
     await post(client, "{}");
     await post(client, '{"kind":"ConfigMap"}');
     await post(client, '{"apiVersion":"v1"}');

@@ -42,7 +42,7 @@ compareScenarios("objects that are not valid", [
     await client.create({ ...service([{ port: 80 }]), metadata: { name: "1st" } });
     await client.create({ ...service([{ port: 80 }]), metadata: { name: "with.dot" } });
   }),
-  scenario("the namespace of a body", async (client) => {
+  scenario("a mismatched, missing or invalid namespace", async (client) => {
     await client.create(configMap({}, { namespace: "other" }));
     await client.send({
       method: "POST",
@@ -172,7 +172,7 @@ compareScenarios("objects that are not valid", [
       },
     });
   }),
-  scenario("a generated name", async (client) => {
+  scenario("generateName beside a name, and an invalid generateName", async (client) => {
     const created = await client.send({
       method: "POST",
       path: `${CONFIG_MAPS_PATH}?dryRun=All`,

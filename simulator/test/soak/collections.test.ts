@@ -10,6 +10,7 @@ import { configMap, container, pod } from "./objects/objects.ts";
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 
+/** Creates the ConfigMaps `a` and `b` with the label `app=x`, and `c` to `e` with `app=y`. */
 async function createFive(client: RecordingClient): Promise<void> {
   await forEachInOrder(["a", "b", "c", "d", "e"], async (name) =>
     client.create(configMap({}, { name, labels: { app: name < "c" ? "x" : "y", all: "1" } })),
@@ -95,7 +96,7 @@ compareScenarios("collections", [
     await remove(client, "labelSelector=app%3Dx", { dryRun: ["All"] });
     await get(client, "limit=500");
   }),
-  scenario("deleting all in the foreground", async (client) => {
+  scenario("deleting with Foreground and Orphan propagation", async (client) => {
     await createFive(client);
     await remove(client, "labelSelector=app%3Dx", { propagationPolicy: "Foreground" });
     await remove(client, "propagationPolicy=Orphan&labelSelector=app%3Dy");
@@ -122,7 +123,7 @@ compareScenarios("collections", [
     });
     await client.get(pod([]));
   }),
-  scenario("deleting all of a kind that does not allow it", async (client) => {
+  scenario("deleting all Namespaces, or ConfigMaps across namespaces", async (client) => {
     await client.send({ method: "DELETE", path: "/api/v1/namespaces" });
     await client.send({ method: "DELETE", path: "/api/v1/configmaps?labelSelector=none%3D$ns" });
   }),

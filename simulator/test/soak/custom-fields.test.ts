@@ -7,8 +7,10 @@ import { objectOf, RICH_SPEC, STRING } from "./objects/widget-schema.ts";
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
 // responses. `$ns` stands for the scenario's namespace.
 
-// In RICH_SPEC, `keyed`, `set`, `atomic` and `plain` are lists of type map, set, atomic and unset.
-// `whole` is an atomic map, `open` has no schema, and `nothing` is nullable.
+// RICH_SPEC is a schema with a field of each type. `keyed`, `set` and `atomic` have the list types
+// map, set and atomic, and `plain` has none. `whole` is an atomic map, `open` has no schema,
+// `nothing` is nullable, and `template` is an embedded resource. `size` and `nested.deep` have
+// defaults.
 compareScenarios("fields of custom resources", [
   scenario("unknown fields are pruned", async (client) => {
     await serveWidgets(client, widgetCrd(objectOf({ a: STRING })));

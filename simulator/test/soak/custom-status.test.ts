@@ -119,7 +119,7 @@ compareScenarios("status and scale of custom objects", [
       "status",
     );
   }),
-  scenario("a strategic patch of the status", async (client) => {
+  scenario("a strategic patch and a JSON patch of the status", async (client) => {
     await serveWithStatus(client);
     await client.create(widget({ a: "1" }));
     await client.patch(
@@ -133,7 +133,7 @@ compareScenarios("status and scale of custom objects", [
       { subresource: "status", fieldManager: "operator" },
     );
   }),
-  scenario("a scale by PUT", async (client) => {
+  scenario("a PUT of the scale subresource", async (client) => {
     await serveWithStatus(client);
     await client.create(widget({ replicas: 1 }), { fieldManager: "alice" });
     await client.patch(
@@ -160,7 +160,7 @@ compareScenarios("status and scale of custom objects", [
     });
     await client.get(widget({}));
   }),
-  scenario("a scale of an object without replicas", async (client) => {
+  scenario("the scale of an object without replicas", async (client) => {
     await serveWithStatus(client);
     await client.create(widget({ a: "1" }));
     await client.send({ method: "GET", path: `${WIDGETS}/x/scale` });

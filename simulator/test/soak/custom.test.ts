@@ -41,7 +41,7 @@ compareScenarios("custom resources", [
       );
     },
   ),
-  scenario("with a status subresource", async (client) => {
+  scenario("writes to a kind with a status subresource", async (client) => {
     await serveWidgets(
       client,
       widgetCrd(objectOf({ a: STRING }), { version: { subresources: { status: {} } } }),
@@ -56,7 +56,7 @@ compareScenarios("custom resources", [
     await client.patch(widget({}), { merge: { spec: { a: "2" } } }, { fieldManager: "carol" });
     await client.apply(widget({}, { status: { c: "3" } }), { fieldManager: "dave" }, "status");
   }),
-  scenario("with a scale subresource", async (client) => {
+  scenario("reading and patching the scale subresource", async (client) => {
     const scale = {
       specReplicasPath: ".spec.replicas",
       statusReplicasPath: ".status.replicas",
@@ -78,7 +78,7 @@ compareScenarios("custom resources", [
     });
     await client.get(widget({}));
   }),
-  scenario("no strategic patches", async (client) => {
+  scenario("a strategic patch fails, and a JSON patch works", async (client) => {
     await serveWidgets(client, widgetCrd(objectOf({ a: STRING })));
     await client.create(widget({ a: "1" }));
     await client.patch(widget({}), { strategic: { spec: { a: "2" } } });
@@ -95,7 +95,7 @@ compareScenarios("custom resources", [
     await client.update({ ...created, spec: { a: "2" } }, { fieldManager: "bob" });
     await client.update({ ...created, spec: { a: "3" } }, { fieldManager: "bob" });
   }),
-  scenario("names that are not allowed", async (client) => {
+  scenario("invalid metadata", async (client) => {
     await serveWidgets(client, widgetCrd(objectOf({ a: STRING })));
     await client.create(widget({}, { metadata: { name: "Upper_Case" } }));
     await client.create(widget({}, { metadata: { name: "x", labels: { "bad key!": "1" } } }));

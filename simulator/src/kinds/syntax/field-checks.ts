@@ -123,7 +123,7 @@ export function immutableField(path: string): Strategy["validateUpdate"] {
 
 export const PORT_MAX = 65_535;
 
-/** The protocols, in the order of the error message. */
+/** The port protocols, in the order in which the real server's error message lists them. */
 export const PROTOCOLS = ["SCTP", "TCP", "UDP"];
 
 const PORT_MESSAGE = "must be between 1 and 65535, inclusive";

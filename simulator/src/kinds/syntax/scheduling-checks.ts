@@ -112,7 +112,7 @@ function tolerationOperatorErrors(
   switch (operator) {
     case "Equal":
     case "":
-      return labelValueErrors(value).map((each) => invalid(field, value, each));
+      return labelValueErrors(value).map((detail) => invalid(field, value, detail));
     case "Exists":
       return value === ""
         ? []
@@ -145,7 +145,7 @@ function nodeSelectorTermErrors(term: JsonObject, fieldPath: string): readonly F
     const key = textAt(expression, "key") ?? "";
     return [
       ...nodeOperatorErrors(expression, path),
-      ...labelKeyErrors(key).map((each) => invalid(`${path}.key`, key, each)),
+      ...labelKeyErrors(key).map((detail) => invalid(`${path}.key`, key, detail)),
     ];
   });
 }
@@ -181,7 +181,7 @@ function podTermErrors(term: JsonObject, fieldPath: string): readonly FieldError
     ...objectErrors(term, `${fieldPath}.labelSelector`, selectorErrors),
     ...objectErrors(term, `${fieldPath}.namespaceSelector`, selectorErrors),
     ...(key === "" ? [required(`${fieldPath}.topologyKey`, "can not be empty")] : []),
-    ...labelKeyErrors(key).map((each) => invalid(`${fieldPath}.topologyKey`, key, each)),
+    ...labelKeyErrors(key).map((detail) => invalid(`${fieldPath}.topologyKey`, key, detail)),
   ];
 }
 

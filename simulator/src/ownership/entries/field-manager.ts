@@ -131,8 +131,8 @@ function mergeIntoAncientChanges(
   managers.set(ancientKey, { ...manager, ...ancientIdentity, fields });
 }
 
-function compareAge([a, first]: [string, Manager], [b, second]: [string, Manager]): number {
-  return (first.timeSeconds ?? 0) - (second.timeSeconds ?? 0) || compareText(a, b);
+function compareAge([keyA, a]: [string, Manager], [keyB, b]: [string, Manager]): number {
+  return (a.timeSeconds ?? 0) - (b.timeSeconds ?? 0) || compareText(keyA, keyB);
 }
 
 /** The fields that an apply would take from another manager. */

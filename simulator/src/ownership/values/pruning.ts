@@ -41,11 +41,15 @@ export function pruneDroppedFields(
   const keptFields = otherFieldSets.reduce(unionSets, applierFields);
   const allPaths = pathsOf(merged, schema);
   const previouslyOwnedPaths = withAncestorStructFields(previousFields, schema);
+  // Take out everything that the applier owned. What disappears is removable, unless a manager
+  // still owns it.
   const pathsAfterRemoval = pathsOf(removePaths(merged, previouslyOwnedPaths, schema), schema);
   const removablePaths = differenceSets(
     allPaths,
     unionSets(pathsAfterRemoval, withAncestorStructFields(keptFields, schema)),
   );
+  // Removing a path also removes the paths below it. Of all those, prune only what the applier
+  // owned.
   const survivingPaths = pathsOf(removePaths(merged, removablePaths, schema), schema);
   return removePaths(
     merged,

@@ -54,6 +54,7 @@ function checkValue(node: TypedNode, options: CheckOptions): readonly string[] {
   return message === undefined ? [] : [errorAt(node, message)];
 }
 
+/** The messages mirror the real server's, which print values in Go syntax such as `&{…}`. */
 function scalarTypeError({ value, schema }: TypedNode): string | undefined {
   const { type, format } = schema;
   if (type === "string" && format !== "quantity" && typeof value !== "string") {

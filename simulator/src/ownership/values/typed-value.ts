@@ -33,7 +33,7 @@ const UNTYPED_FIELD: FieldType = { schema: UNTYPED_SCHEMA, isDeclared: false };
 const UNKNOWN_FIELD: FieldType = { schema: undefined, isDeclared: false };
 
 /**
- * How a value is owned and merged.
+ * Classifies a value as a leaf, list or map, which decides how it is owned and merged.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy
  */
 export function classifyValue(value: Json, schema: Schema | undefined): TypedValue {
@@ -62,6 +62,7 @@ export function isUntyped(schema: Schema): boolean {
   return schema.type === "any" && schema.typeName === "";
 }
 
+/** Whether each key is owned separately, as with `x-kubernetes-map-type: granular`. */
 function isGranularMap(schema: Schema): boolean {
   return schema.type === "object" ? !schema.isAtomic : isUntyped(schema);
 }

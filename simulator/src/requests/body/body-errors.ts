@@ -13,6 +13,7 @@ import type { BodyType } from "./body-type.ts";
 import { scanJson } from "./json-scan.ts";
 import { nonObjectType, objectOrEmpty } from "./parsed-body.ts";
 
+/** The Go type that the real server names when it cannot read apiVersion and kind. */
 const GO_TYPE_META_STRUCT = String.raw`struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }`;
 
 /** The error if apiVersion and kind cannot be read, or `undefined`. */
@@ -95,7 +96,7 @@ export function wrongKindError(
   ]);
 }
 
-/** The real server's internal type name: `apps.Deployment`. */
+/** The real server's internal type name, such as `apps.Deployment`. */
 function internalName({ group, kind }: BodyType): string {
   const [goPackage = ""] = (group === "" ? "core" : group).split(".");
   return `${goPackage}.${kind}`;
@@ -104,8 +105,7 @@ function internalName({ group, kind }: BodyType): string {
 /** The unknown and duplicate fields of a body. */
 interface StrictViolations {
   /**
-   * The text of a JSON body, in which the errors' positions are looked up to sort them. Empty for a YAML
-   * body.
+   * The text of a JSON body, used to sort the errors by position. Empty for a YAML body.
    */
   readonly body: string;
   readonly unknownFields: readonly string[];

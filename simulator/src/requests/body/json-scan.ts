@@ -203,9 +203,9 @@ function fail(scan: ScanState, errorContext: string): false {
  * non-ASCII character.
  */
 function quoteCharacter(codePoint: number): string {
-  const first =
+  const firstByte =
     codePoint < 0x80 ? codePoint : (Buffer.from(String.fromCodePoint(codePoint))[0] ?? 0);
-  const character = String.fromCodePoint(first);
+  const character = String.fromCodePoint(firstByte);
   if (character === "'") return String.raw`'\''`;
   return character === '"' ? `'"'` : `'${JSON.stringify(character).slice(1, -1)}'`;
 }

@@ -141,7 +141,9 @@ function excerpt(body: string): string {
   return (body.startsWith("{") ? prefix.toString() : prefix.toString("hex")) + ellipsis;
 }
 
-/** A missing apiVersion or kind defaults to that of the request's path. */
+/**
+ * Checks the type of a built-in object. A missing apiVersion or kind comes from the request path.
+ */
 function builtInObject(value: Json, { type, servedResources }: DecodeOptions): JsonObject {
   const { kind: _kind, apiVersion: _version, ...otherFields } = objectOrEmpty(value);
   const kind = nonEmptyStringAt(value, "kind") ?? type.kind;
@@ -152,7 +154,7 @@ function builtInObject(value: Json, { type, servedResources }: DecodeOptions): J
   return sentObject;
 }
 
-/** A custom object must declare its own apiVersion and kind. */
+/** Checks the type of a custom object, which must declare its own apiVersion and kind. */
 function customObject(
   value: Json,
   { call, type }: { call: ObjectCall; type: BodyType },

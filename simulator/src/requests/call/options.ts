@@ -108,7 +108,7 @@ function managerOf({ query, userAgent }: ObjectCall): string {
   return Array.from(clientName).filter(isPrintable).join("").slice(0, MANAGER_BYTES_MAX);
 }
 
-/** Parses a boolean query parameter. Only `0` and `false` are false. */
+/** Parses a boolean query parameter. It is false only if it is absent, `0` or `false`. */
 export function parseBooleanParameter(value: string | null): boolean {
   return value !== null && value !== "0" && value.toLowerCase() !== "false";
 }

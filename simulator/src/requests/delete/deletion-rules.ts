@@ -88,7 +88,8 @@ function markObject(live: JsonObject, deletion: DeletionContext): JsonObject {
 
 /**
  * Applies a second delete, which can only shorten the grace period. The period still counts from
- * the first delete.
+ * the first delete. If the shorter period is already over, it ends now, but is recorded as one
+ * second unless 0 was requested. That keeps the pod from being removed at once.
  */
 function shortenGracePeriod(object: JsonObject, { options, now }: DeletionContext): JsonObject {
   const previousGraceSeconds = numberAt(object, "metadata", "deletionGracePeriodSeconds") ?? 0;
@@ -207,8 +208,8 @@ export function isGraceful(resource: Resource): boolean {
 }
 
 /**
- * The grace period in seconds. It is 0 for other kinds than Pod, and for unscheduled or finished
- * pods.
+ * The grace period in seconds. It is 0 for kinds other than Pod, and for unscheduled or finished
+ * pods. As on the real server, a pod's default is 30, and a negative value counts as 1.
  */
 function gracePeriodSeconds(
   { object, resource }: { object: JsonObject; resource: Resource },

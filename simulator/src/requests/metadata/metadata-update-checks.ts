@@ -53,14 +53,14 @@ export function checkMetadataUpdate(
   if (genericErrors.length === 0 && (resource.isCustom || hasValidMetadata(next, resource))) {
     return [];
   }
-  const unqualifiedNameErrors = unqualifiedFinalizerErrors(metadata, resource);
+  const finalizerNameErrors = unqualifiedFinalizerErrors(metadata, resource);
   const { updateCheckCount, createCheckCount } = metadataCheckCountsOf(call);
   const createErrors = checkMetadata(next, resource);
   return [
     ...genericErrors,
     ...Array.from({ length: updateCheckCount }, () => [
       ...updateErrors,
-      ...unqualifiedNameErrors,
+      ...finalizerNameErrors,
     ]).flat(),
     ...Array.from({ length: createCheckCount }, () => createErrors).flat(),
   ];

@@ -106,7 +106,7 @@ export interface PatchOperation {
   readonly op: string;
   readonly path: string | undefined;
   readonly from: string | undefined;
-  /** `undefined` when it is left out, which counts as null. */
+  /** `undefined` if omitted. `add` and `replace` then use null, and `test` fails. */
   readonly value: Json | undefined;
 }
 

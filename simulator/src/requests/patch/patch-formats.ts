@@ -148,7 +148,7 @@ function missingKindError(object: JsonObject, live: JsonObject): string | undefi
   return missingKindMessage(JSON.stringify(sortKeysOfChangedObjects(object, live)));
 }
 
-/** A patch cannot change a custom object's apiVersion or kind. @throws {StatusError} 422. */
+/** @throws {StatusError} 422 if the patch changed a custom object's apiVersion or kind. */
 function checkTypeMetaUnchanged(object: JsonObject, type: BodyType): void {
   const { kind, apiVersion } = typeMetaOf(object);
   if (kind !== type.kind) throw wrongKindError(object, { type, kind });

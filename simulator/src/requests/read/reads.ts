@@ -105,7 +105,7 @@ function locationIn(
 
 /**
  * The body of a list response. Items of built-in kinds omit apiVersion and kind. Custom resources keep
- * them, and their list has `metadata.continue` even when it is empty.
+ * them, and their list always has `metadata.continue`, which is "" on the last page.
  */
 function listBody(
   items: readonly JsonObject[],

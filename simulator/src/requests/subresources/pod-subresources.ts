@@ -34,8 +34,8 @@ const CREATED_STATUS: JsonObject = {
 };
 
 /**
- * Handles a `POST` to `binding`, which assigns the pod to a node. @throws {StatusError} 409 if it
- * already has one.
+ * Handles a `POST` to `binding`, which assigns the pod to a node.
+ * @throws {StatusError} 409 if the pod already has a node or is terminating.
  */
 export function bindPod(call: ObjectCall, context: ClusterContext): CallResult {
   const {

@@ -126,7 +126,7 @@ function scaleOf(object: JsonObject, resource: Resource): JsonObject {
   };
 }
 
-/** The label selector as text: `app=web,tier in (a,b)`; empty when there is none. */
+/** The label selector as text, such as `app=web,tier in (a,b)`. Empty if there is none. */
 function selectorOf(object: JsonObject, { scale, kind }: Resource): string {
   const path = scale?.selector ?? [];
   const selector = path.length === 0 ? undefined : valueAt(object, ...path);
@@ -199,8 +199,8 @@ function checkReplicas(replicas: number, { name, resource }: ObjectCall): void {
 }
 
 /**
- * Returns the live object with the resourceVersion that the request's `Scale` has, if any, so that
- * `checkResourceVersion` checks that version as the write's precondition.
+ * Copies the resourceVersion of the request's `Scale`, if any, onto the live object.
+ * `checkResourceVersion` then uses it as the write's precondition.
  */
 function withResourceVersion(live: JsonObject, resourceVersion: string): JsonObject {
   if (resourceVersion === "") return live;

@@ -48,7 +48,7 @@ function createDecoded(object: JsonObject, request: WriteRequest): CallResult {
 
 /** The length of a generated name's random suffix. */
 const SUFFIX_LENGTH = 5;
-/** A longer `generateName` is truncated to this length, so that the name stays a valid DNS label. */
+/** A longer `generateName` is truncated, so that the name fits a DNS label's 63 characters. */
 const PREFIX_LENGTH_MAX = 63 - SUFFIX_LENGTH;
 /** The number of attempts to generate an unused name. */
 const NAME_ATTEMPTS_MAX = 8;

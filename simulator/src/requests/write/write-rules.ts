@@ -92,7 +92,8 @@ export function writeWarnings(
 }
 
 /**
- * Warns about a custom resource's new finalizers without a domain. Most built-in kinds reject them.
+ * Warns about new finalizers without a domain on a custom resource. Built-in kinds get no warning,
+ * because most reject such finalizers.
  */
 function finalizerWarnings(
   next: JsonObject,

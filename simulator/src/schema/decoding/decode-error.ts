@@ -8,7 +8,7 @@ export interface DecodePosition {
   readonly struct: string;
   /** The path in Go's error messages: field names only, without indices or map keys. */
   readonly goPath: string;
-  /** Such as `spec.containers[0].name`. */
+  /** The full path, such as `spec.containers[0].name`. */
   readonly path: string;
 }
 
@@ -26,8 +26,8 @@ export interface DecodeError {
 /** A type mismatch, in the words of Go's JSON decoder. */
 export function typeError(value: Json, schema: Schema, position: DecodePosition): DecodeError {
   const goType = schema.go?.type ?? schema.type;
-  const isFraction = typeof value === "number" && schema.type === "integer";
-  const actualType = isFraction ? `number ${value}` : jsonTypeName(value);
+  const isInvalidInteger = typeof value === "number" && schema.type === "integer";
+  const actualType = isInvalidInteger ? `number ${value}` : jsonTypeName(value);
   return {
     message: cannotUnmarshal(actualType, goType, position),
     patchMessage: strategicPatchMessage(value, schema, goType),

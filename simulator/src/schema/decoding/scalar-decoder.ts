@@ -36,7 +36,8 @@ const DECODERS: Readonly<Partial<Record<Schema["type"], Decode>>> = {
 };
 
 /**
- * Schemas for Go's `uint8` and `int32`. `zero: "kept"` means that a zero is serialized if it was sent.
+ * The schemas of Go's `uint8` and, below, `int32`. `zero: "kept"` means that a zero is serialized
+ * if it was sent.
  */
 const UINT8_SCHEMA = {
   type: "integer",
@@ -199,6 +200,7 @@ function findPaddingError(
     firstNonBase64Index,
   }: { readonly offsets: readonly number[]; readonly firstNonBase64Index: number },
 ): number | undefined {
+  // Valid padding is `xx==` or `xxx=`, and nothing may follow it.
   const indexInGroup = firstNonBase64Index % BASE64_GROUP_LENGTH;
   if (bytes[offsets[firstNonBase64Index] ?? -1] !== "=" || indexInGroup < 2) {
     return offsets[firstNonBase64Index];

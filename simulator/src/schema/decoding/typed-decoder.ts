@@ -84,8 +84,8 @@ function decodeValue(value: Json, walk: WalkContext): Json | undefined {
 }
 
 function decodeAny(value: Json, { schema, position, findings }: WalkContext): Json | undefined {
-  const result = decodeSchemaUnion(value, schema, (props, propsSchema) =>
-    decodeTyped(props, propsSchema),
+  const result = decodeSchemaUnion(value, schema, (nestedSchema, propsSchema) =>
+    decodeTyped(nestedSchema, propsSchema),
   );
   if (result.formatError === undefined) return result.value;
   findings.errors.push(fatalError(result.formatError(position), result.formatError(undefined)));
@@ -100,10 +100,10 @@ function decodeStructOrMap(value: Json, walk: WalkContext): Json | undefined {
   }
   const { values } = schema;
   if (values === undefined) return decodeStruct(value, walk);
-  return mapFields(value, (each, key) => {
+  return mapFields(value, (mapValue, key) => {
     const childPosition = { ...position, path: `${position.path}.${key}` };
     return (
-      decodeValue(each, { schema: values, position: childPosition, findings }) ?? zeroOf(values)
+      decodeValue(mapValue, { schema: values, position: childPosition, findings }) ?? zeroOf(values)
     );
   });
 }
@@ -115,9 +115,9 @@ function decodeList(value: Json, { schema, position, findings }: WalkContext): J
     return undefined;
   }
   if (items === undefined) return value;
-  return value.map((each, index) => {
+  return value.map((item, index) => {
     const childPosition = { ...position, path: `${position.path}[${index}]` };
-    return decodeValue(each, { schema: items, position: childPosition, findings }) ?? zeroOf(items);
+    return decodeValue(item, { schema: items, position: childPosition, findings }) ?? zeroOf(items);
   });
 }
 

@@ -59,6 +59,7 @@ function formatNumber(number: number): string {
   if (isInteger(number)) return String(number);
   const exponent = Math.floor(Math.log10(Math.abs(number)));
   const isPlain = exponent >= PLAIN_EXPONENT_MIN && exponent < PLAIN_EXPONENT_LIMIT;
+  // Go pads the exponent to two digits, as in `1e-07`.
   return isPlain ? String(number) : number.toExponential().replace(/e([+-])(\d)$/, "e$10$2");
 }
 

@@ -12,6 +12,7 @@ type ParsedQuantity =
  * original text.
  */
 const VERBATIM_DIGITS_MAX = 18;
+/** The same limit for a binary suffix such as `Gi`, which uses up some of the digits. */
 const VERBATIM_BINARY_DIGITS_MAX = 15;
 
 /**
@@ -37,6 +38,8 @@ export function parseQuantity(raw: string): ParsedQuantity {
 function looksCanonical({ whole, fraction }: Digits, { notation, exponent }: Suffix): boolean {
   const length = whole.length + fraction.length;
   if (notation === "binary") {
+    // The real server's estimate: each factor of 2^10 adds three digits. A multiple of 8 is always
+    // reformatted, because it might fit a larger suffix.
     const digitsMax = VERBATIM_BINARY_DIGITS_MAX - Math.trunc((exponent * 3) / 10) - 1;
     return fraction === "" && length <= digitsMax && BigInt(whole) % 8n !== 0n;
   }
@@ -118,7 +121,9 @@ const DECIMAL_SUFFIXES = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
 const BINARY_SUFFIXES = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 const NANO_EXPONENT = -9;
 const NANOS_PER_UNIT = 10n ** 9n;
+/** A larger quantity with a binary suffix is capped at this value, the largest int64. */
 const BINARY_MAX = 2n ** 63n - 1n;
+
 /** Splits a quantity such as `500m` or `1Gi` into sign, digits and suffix. */
 export function splitQuantity(raw: string): QuantityParts {
   const text = raw.trim();

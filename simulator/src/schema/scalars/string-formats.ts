@@ -41,7 +41,7 @@ const FORMAT_CHECKS: ReadonlyMap<string, (text: string) => boolean> = new Map([
 ]);
 
 /**
- * Whether the server checks this format of a CRD.
+ * Whether the server validates strings that have this `format` in a CRD's schema.
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
  */
 export function isCheckedFormat(format: string): boolean {
@@ -81,11 +81,12 @@ function withoutLeadingZeros(text: string): string {
  * @see https://github.com/google/re2/wiki/Syntax
  */
 export function compilePattern(pattern: string): RegExp | undefined {
+  // RE2 sets flags with a prefix such as `(?i)`, which JavaScript does not accept.
   const [, flags = "", source = ""] = /^(?:\(\?([is]+)\))?(.*)$/s.exec(pattern) ?? [];
   // Try Unicode mode first. It rejects some escapes that RE2 allows, so fall back to the normal mode.
-  for (const each of [`${flags}u`, flags]) {
+  for (const candidateFlags of [`${flags}u`, flags]) {
     try {
-      return new RegExp(source, each);
+      return new RegExp(source, candidateFlags);
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
     }

@@ -9,7 +9,7 @@ type TimePrecision = "seconds" | "micros";
 interface ParseState {
   /** The unparsed input. */
   readonly remaining: string;
-  /** The text that each layout element has matched so far, in order. */
+  /** The text that each layout element has matched so far. `partAsNumber` lists the indices. */
   readonly parts: readonly string[];
   readonly error: string | undefined;
 }
@@ -52,6 +52,7 @@ const LAYOUTS: Readonly<
     elements: [
       ...DATE_ELEMENTS,
       ...CLOCK_ELEMENTS,
+      // Go accepts fractional seconds even though this layout has none.
       { name: "", pattern: /^(?:[.,]\d+)?/ },
       ZONE_ELEMENT,
     ],

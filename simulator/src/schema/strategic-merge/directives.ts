@@ -27,7 +27,8 @@ export function stripItems(items: readonly Json[]): readonly Json[] {
 }
 
 /**
- * A patch that cannot be applied. The real server reports most of these as a 500 without a reason.
+ * The error for a patch that cannot be applied. The real server reports most such errors as a 500
+ * without a reason.
  */
 export function patchError(message: string): StatusError {
   return unclassifiedError(message);

@@ -27,6 +27,7 @@ export function mergeItems(
   if (!isJsonObject(live[0] ?? patch[0])) {
     const allItems = [...live, ...patch];
     const seenKeys = new Set<string>();
+    // Drop duplicates. The set grows only for a value's first occurrence.
     const merged = allItems.filter((item) => {
       const { size } = seenKeys;
       return seenKeys.add(canonicalText(item)).size > size;
@@ -166,11 +167,11 @@ export function checkOrder(
   if (elementOrder.length === 0 || patch.length === 0) return;
   const items = patch.filter((item) => directiveOf(item) !== "delete");
   let index = 0;
-  for (const each of elementOrder) {
+  for (const orderEntry of elementOrder) {
     while (directiveOf(items[index]) !== undefined) index += 1;
     const item = items[index];
     if (item === undefined) return;
-    if (isJsonEqual(keyOf(item, mergeKey), keyOf(each, mergeKey))) index += 1;
+    if (isJsonEqual(keyOf(item, mergeKey), keyOf(orderEntry, mergeKey))) index += 1;
   }
   if (index >= items.length) return;
   throw patchError(
@@ -224,7 +225,7 @@ function interleave(
 function sortByIndex(items: readonly IndexedItem[]): readonly IndexedItem[] {
   // If all items have an index, a normal sort gives the same result faster.
   if (items.every(({ index }) => index >= 0)) {
-    return items.toSorted((a, other) => a.index - other.index);
+    return items.toSorted((a, b) => a.index - b.index);
   }
   const result: IndexedItem[] = [];
   for (const item of items) {
@@ -263,8 +264,8 @@ class ItemIndex {
   }
 
   /**
-   * The index of the first item with the same key, or -1. @throws {StatusError} if the search
-   * reaches an item without a key.
+   * The index of the first item with the same key, or -1.
+   * @throws {StatusError} if the search reaches an item without a key.
    */
   indexOf(item: Json): number {
     const index = this.#indices.get(canonicalText(keyOf(item, this.#mergeKey)));
@@ -328,11 +329,11 @@ function deleteInPlace(
   }
   const deletedIndices = new Set<number>();
   const staleTail: Json[] = [];
-  let last = live.length - 1;
+  let lastKeptIndex = live.length - 1;
   for (const key of deleted) {
     for (const index of indicesByKey.get(key) ?? []) {
-      while (deletedIndices.has(last)) last -= 1;
-      staleTail.push(live[last] ?? null);
+      while (deletedIndices.has(lastKeptIndex)) lastKeptIndex -= 1;
+      staleTail.push(live[lastKeptIndex] ?? null);
       deletedIndices.add(index);
     }
     indicesByKey.delete(key);

@@ -43,6 +43,7 @@ export function strategicMerge(live: JsonObject, patch: JsonObject, schema: Sche
   return Object.fromEntries(fields);
 }
 
+/** Applies an object's `$patch: replace` or `$patch: delete`. */
 function applyDirective(patch: JsonObject): JsonObject {
   const { [PATCH_DIRECTIVE]: directive, ...replacement } = patch;
   if (directive === "replace") return replacement;
@@ -195,7 +196,10 @@ function strategyOf({ patchStrategies }: Schema): string | undefined {
   return patchStrategies.find((each) => each !== "retainKeys");
 }
 
-/** The type of a field as the server looks it up for a strategic merge patch. @throws {StatusError} 500 when there is none. */
+/**
+ * The schema of a struct's field.
+ * @throws {StatusError} 500, like the real server, if `schema` is a map or lacks the field.
+ */
 function fieldSchemaOf(schema: Schema, name: string): Schema {
   if (schema.values !== undefined) {
     throw patchError("merging an object in json but data type is not struct, instead is: map");

@@ -21,6 +21,7 @@ const BLOCKING_ERROR_KINDS: ReadonlySet<FieldError["kind"]> = new Set<FieldError
   "type-invalid",
 ]);
 
+/** `<nil>` is how the real server prints an error that has no field path. */
 const CEL_RULES_SKIPPED_ERROR: FieldError = {
   kind: "invalid",
   field: "<nil>",
@@ -34,7 +35,7 @@ const CEL_RULES_SKIPPED_ERROR: FieldError = {
  * server checks an object's fields in random order; here they are checked in the schema's order. CEL
  * rules (`x-kubernetes-validations`) are not evaluated.
  * @see
-https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
  */
 export function validateCustomResource(object: JsonObject, schema: Schema): readonly FieldError[] {
   const errors = [
@@ -48,8 +49,8 @@ export function validateCustomResource(object: JsonObject, schema: Schema): read
 }
 
 /**
- * Whether the schema has CEL rules. It stops at built-in types such as metadata, so the walk cannot
- * cycle.
+ * Whether the schema has CEL rules. Like the walks below, it stops at built-in types such as
+ * metadata, which are those with `schema.go`. Only built-in types can be cyclic.
  */
 function hasCelRules(schema: Schema): boolean {
   if (schema.go !== undefined) return false;
@@ -146,9 +147,9 @@ function checkChildren(
   if (isJsonList(value) && items !== undefined) {
     return value.flatMap((item, index) => check(item, items, `${path}[${index}]`));
   }
-  return Object.entries(objectAt(value) ?? {}).flatMap(([name, each]) => {
+  return Object.entries(objectAt(value) ?? {}).flatMap(([name, fieldValue]) => {
     const field = properties.get(name);
-    if (field !== undefined) return check(each, field, childPath(path, name));
-    return values === undefined ? [] : check(each, values, `${path}[${name}]`);
+    if (field !== undefined) return check(fieldValue, field, childPath(path, name));
+    return values === undefined ? [] : check(fieldValue, values, `${path}[${name}]`);
   });
 }

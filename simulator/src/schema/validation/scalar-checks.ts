@@ -103,6 +103,8 @@ function checkMultipleOf(
     const detail = `factor MultipleOf declared for ${path} must be positive: ${formatGoValue(factor)}`;
     return [invalid(path, factor, detail)];
   }
+  // For a factor below 1, multiply by its inverse to avoid rounding errors: 0.3 / 0.1 is not
+  // exactly 3.
   const quotient = factor < 1 && !isIntegral ? (1 / factor) * value : value / factor;
   if (Number.isInteger(quotient) && Math.abs(quotient) <= Number.MAX_SAFE_INTEGER) return [];
   return [inBodyError(path, value, `should be a multiple of ${formatGoValue(factor)}`)];
@@ -139,6 +141,7 @@ function checkLengthAndPattern(
     : [inBodyError(path, text, `should match '${pattern}'`)];
 }
 
+/** A pattern that JavaScript cannot compile accepts every string. */
 function matches(text: string, pattern: string): boolean {
   return compilePattern(pattern)?.test(text) ?? true;
 }

@@ -24,6 +24,7 @@ export function checkValue(value: Json, schema: Schema, path: string): CheckResu
   const contentResult = checkByType(value, schema, path);
   const typeCheckCount = schema.type === "any" ? 0 : 1;
   return {
+    // The real server reports an object's errors after the enum error, and other values' before it.
     errors: [
       ...typeErrors,
       ...branches.errors,
@@ -91,8 +92,8 @@ function checkObject(object: JsonObject, schema: Schema, path: string): CheckRes
 }
 
 /**
- * Validates a declared property. The only property with a Go type is `metadata`. It was already decoded
- * as a built-in type, so only the CRD's extra constraints on `name` and `generateName` are checked.
+ * Validates a declared property. Only `metadata` has a built-in type (`field.go`). The decoder has
+ * already checked it, so only the CRD's extra constraints on `name` and `generateName` are checked.
  */
 function checkProperty(value: Json, field: Schema, path: string): CheckResult {
   if (field.go === undefined) return checkValue(value, field, path);

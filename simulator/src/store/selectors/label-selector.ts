@@ -62,7 +62,7 @@ function matchesComparison(
   return operator === ">" ? difference > 0n : difference < 0n;
 }
 
-/** Maps operator tokens to operators. */
+/** The operator for each token. `a=b` is treated as `a in (b)`, and `a!=b` as `a notin (b)`. */
 const OPERATORS: ReadonlyMap<LabelToken["kind"], LabelRequirement["operator"]> = new Map([
   ["in", "in"],
   ["=", "in"],
