@@ -115,6 +115,7 @@ describe("the backoff of a rejected dry run", () => {
   });
 
   test("doubles when a later dry run is rejected too", () => {
+    // Dry runs are compared by reference, so the copy stands for an earlier one.
     const before = { preflight: { ...preflight }, refused: rejectionWithAttempts(1) };
     expect(rejectionAfterDryRun(before, preflight)).toMatchObject({
       attempts: 2,
@@ -182,7 +183,7 @@ describe("the history after a write", () => {
   });
 });
 
-test("a rejected delete for a recreate backs off with its own error, not that of the update", () => {
+test("if the delete of a recreate is rejected, the backoff records that error, not the update's", () => {
   const writeError = writeErrorOf("after-change");
   const immutable = { ...writeError, code: "immutable" };
   const nextHistory = { ...NO_HISTORY, preflight: { desiredHash: "hash", outcome: immutable } };
@@ -208,6 +209,7 @@ describe("a rejection that a target's write may fix", () => {
     objectPlan(DEPENDENT_ID, { nextHistory: { ...NO_HISTORY, refused } }),
   );
 
+  // The dependent's write was rejected. A retry time of 0 means that it is retried at once.
   test.each<{ readonly result: StepResult; readonly retryAtMs: number }>([
     { result: { kind: "written" }, retryAtMs: 0 },
     { result: { kind: "conflict" }, retryAtMs: FAR_FUTURE_MS },

@@ -28,6 +28,8 @@ import {
 } from "../../../support/plan/snapshot-builder.ts";
 import { findChangedKeys } from "../../../support/plan/snapshot-changes.ts";
 
+// The last argument of `planWith` is the keys that changed since the previous plan, or `"all"`.
+
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { extraFields: "data: {x: '1'}" });
 const changedA = manifest(ID, { extraFields: "data: {x: '2'}" });
@@ -59,7 +61,7 @@ function withRolloutStatus(snapshot: Snapshot, overrides: Partial<RolloutStatus>
   return { ...snapshot, rollouts: new Map([...snapshot.rollouts, [keyFrom(ID), rollout]]) };
 }
 
-function withFacts(snapshot: Snapshot, overrides: Partial<RolloutStatus["facts"]>): Snapshot {
+function withKindFacts(snapshot: Snapshot, overrides: Partial<RolloutStatus["facts"]>): Snapshot {
   const { facts } = rolloutStatusOf(live, "cache");
   return withRolloutStatus(snapshot, { facts: { ...facts, ...overrides } });
 }
@@ -101,11 +103,11 @@ describe("a converged object", () => {
     },
     {
       what: "whether its kind has a status",
-      change: (snapshot) => withFacts(snapshot, { hasStatusSubresource: true }),
+      change: (snapshot) => withKindFacts(snapshot, { hasStatusSubresource: true }),
     },
     {
       what: "whether its status must have observedGeneration",
-      change: (snapshot) => withFacts(snapshot, { declaresObservedGeneration: true }),
+      change: (snapshot) => withKindFacts(snapshot, { declaresObservedGeneration: true }),
     },
     {
       what: "the graph's validation errors",
@@ -194,6 +196,7 @@ describe("in a larger stack", () => {
 
   test("a commit does not replan unchanged converged objects, and needs no checkout of the previous commit", () => {
     const { planner, snapshot, observations } = planOnce();
+    // The objects were applied at `NEW_COMMIT`, so `OLD_COMMIT` serves as the next commit here.
     const next = { ...snapshot, desired: desiredOf([changedA, held, ...others], OLD_COMMIT) };
     const plan = planWith(planner, next, new Set());
     expect([...observations.lookups].filter((key) => key.includes("other"))).toEqual([]);
@@ -250,17 +253,17 @@ describe("an unreadable object", () => {
   });
 
   test("holds the downgrade of a target that it refers to in the cluster but not in Git", () => {
-    const es = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/es";
-    const kb = "Kibana.kibana.k8s.elastic.co/shop/kb";
-    const target = manifest(es, { spec: "version: 9.1.0" });
+    const esId = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/es";
+    const kibanaId = "Kibana.kibana.k8s.elastic.co/shop/kb";
+    const target = manifest(esId, { spec: "version: 9.1.0" });
     const dependent = appliedAt(
-      manifest(kb, { spec: "{ version: 9.1.0, elasticsearchRef: { name: es } }" }),
+      manifest(kibanaId, { spec: "{ version: 9.1.0, elasticsearchRef: { name: es } }" }),
     );
     const snapshot = snapshotOf({
-      git: [es, kb].map((id) => manifest(id, { spec: "version: 9.0.0" })),
+      git: [esId, kibanaId].map((id) => manifest(id, { spec: "version: 9.0.0" })),
       before: [target],
       live: [runningAt(target, OLD_COMMIT, "9.1.0")],
-      observations: { [kb]: unreadable[ID] },
+      observations: { [kibanaId]: unreadable[ID] },
     });
     const { plan } = planWithQueryResults(snapshot, {
       dependents: { objects: [dependent], listFailed: [] },

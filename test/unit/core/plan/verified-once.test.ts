@@ -23,7 +23,7 @@ function withReadCounter(
   return { object: copy, count: () => readCount };
 }
 
-test("a target's status is assessed once, however many edges end at it", () => {
+test("a target's status is assessed once, however many dependents it has", () => {
   const rollout = workload("Deployment", "9.1.0", { pods: [{ version: "9.1.0" }] });
   const { object, count } = withReadCounter(rollout.object, "status");
   const target = endpointOf({ ...rollout, object });

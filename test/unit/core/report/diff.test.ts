@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { renderDiff } from "../../../../src/core/report/entries/adoption.ts";
 
+// A diff has no context lines, because they might belong to a Secret in the same file.
 test.each([
   ["changed", "a\nsecret\nb\n", "A\nsecret\nB\n", "@@ -1 +1 @@\n-a\n+A\n@@ -3 +3 @@\n-b\n+B\n"],
   ["added", "secret", "secret\na\nb", "@@ -1,0 +2,2 @@\n+a\n+b\n"],

@@ -127,6 +127,7 @@ describe("a report with omitted entries", () => {
   test("counts what it omits, and can be parsed", () => {
     const { json, markdown } = committed;
     const report = parseReport(JSON.parse(json)) ?? driftReport();
+    // `dropped` counts the omitted drift entries, and `omitted` those of the other lists.
     expect(report.entries.length + report.dropped).toBe(ENTRY_COUNT);
     const { held, ignored, fights, orphans = [], overrides = [], skipped = [], tiers } = report;
     const lists = { held, ignored, fights, orphans, overrides, skipped, tiers };

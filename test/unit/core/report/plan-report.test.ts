@@ -2,8 +2,9 @@ import { describe, expect, test } from "vitest";
 import { ReportHistory } from "../../../support/documents/report-history.ts";
 
 // `passAt(minute, drifts)` runs a pass, or only retries the push if `drifts` is omitted. Each drift
-// is `name=value [action]`. The result is `keep` (no commit), `wait until <minute>`, `commit found:
-// <entries>`, or `commit none: <entries>`, which closes the report.
+// is `name=value [action]`, and the action defaults to `reverted`. The result is `keep` (no
+// commit), `wait until <minute>`, `commit found: <entries>`, or `commit none: <entries>`, which
+// closes the report. The interval between commits is five minutes.
 describe("when a report is committed", () => {
   test("no report is written if there was never any drift", () => {
     const reportBranch = new ReportHistory();
@@ -160,6 +161,7 @@ describe("the report branch is unreachable", () => {
     reportBranch.passAt(2, []);
     reportBranch.isRepositoryDown = false;
     const line = reportBranch.passAt(3);
+    // The line has 1,000 entries and the count of dropped ones.
     expect([line.split(", ").length, line.includes("d2=1"), line.includes("d3=1")]).toEqual([
       1001,
       false,

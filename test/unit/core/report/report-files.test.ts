@@ -28,6 +28,7 @@ describe("the report files", () => {
     graph: graphOf("ConfigMap/shop/a", "Deployment.apps/shop/web"),
   };
 
+  /** The commit that is planned when the report branch has this document as its previous report. */
   function commitAfter(document: unknown): Extract<ReportDecision, { kind: "commit" }> | undefined {
     const decision = planReport({ ...input, previous: parseReport(document) });
     return decision.kind === "commit" ? decision : undefined;
@@ -55,7 +56,7 @@ describe("the report files", () => {
     );
   });
 
-  test("with several drifts, the opening and closing commit messages name each with its manager", () => {
+  test("the opening and closing commit messages list up to 20 drifts, each with its manager", () => {
     const drifts = Array.from({ length: 22 }, (_, index) => driftAt(`k${index}=1`, 0));
     const openingDecision = planReport({ ...input, drifts, previous: undefined });
     if (openingDecision.kind !== "commit") throw new Error(openingDecision.kind);

@@ -7,7 +7,10 @@ import {
 } from "../../../../src/core/report/queue.ts";
 import { driftAt } from "../../../support/documents/report-history.ts";
 
-/** The queue after a series of passes, each of which found the given drifts. */
+/**
+ * The queue after a series of passes, each of which found the given drifts. `a=1` is a drift of the
+ * ConfigMap `a` with the live value 1. It has ended once a pass does not find it.
+ */
 function queueAfter(queue: ReportQueue, ...passes: readonly (readonly string[])[]): ReportQueue {
   return passes.reduce(
     (before, driftSpecs) =>

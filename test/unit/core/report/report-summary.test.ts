@@ -13,7 +13,7 @@ test("open drift is listed before ended drift, whatever its age", () => {
   expect(text.match(/[ABC]\/\w+/g)).toEqual(["C/open", "A/reverted", "B/gone"]);
 });
 
-test("the summary of many differences counts the objects and names the top managers", () => {
+test("the summary of more than ten differences counts the objects and names the top managers", () => {
   const managers = ["k9s", "k9s", "k9s", "b", "b", "", "", "a|b", "d", "e", "f"];
   function summaryLine(count: number): string | undefined {
     const entries = managers

@@ -17,7 +17,8 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `query <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
+// `query <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check, and
+// `preflight` is the dry run of a change.
 
 const ID = "Service/shop/x";
 const RECREATE_ALLOWED = { "lockstep.dev/recreate": "allowed" };
@@ -86,7 +87,7 @@ describe("an existing object that this stack never applied", () => {
       live: editObject(unannotated.body, "anna", yaml("spec: {tag: '1'}")),
     },
     {
-      what: "a hand-made copy of ours, with all labels and annotations",
+      what: "a hand-made copy of this stack's object, with all labels and annotations",
       live: {
         ...appliedByStack,
         metadata: { ...objectAt(appliedByStack, "metadata"), managedFields: [] },
@@ -160,7 +161,7 @@ test.each([
   { id: ID, isForced: false, step: undefined },
   { id: "PersistentVolumeClaim/shop/data", isForced: true, step: undefined },
 ])(
-  "with apply.force: $isForced, an immutable change of $id plans $step",
+  "with apply.force: $isForced, the step for an immutable change of $id is $step",
   ({ id, isForced, step }) => {
     const applied = manifest(id, { spec: "{tag: '1'}" });
     const snapshot = snapshotOf({

@@ -22,8 +22,8 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `query <type> <id>` is a query that the planner sends. In plan lines, a blocker is
-// `<target> <reason> actual<required`.
+// `query <type> <id>` is a query that the planner sends. Its type `preflight` is the dry run of a
+// change. In plan lines, a blocker is `<target> <reason> actual<required`.
 
 const RECREATE_ALLOWED = { "lockstep.dev/recreate": "allowed" };
 const SERVICE = "Service/shop/web";
@@ -70,7 +70,7 @@ function snapshot(history?: ReadonlyMap<ObjectKey, ObjectHistory>, nowMs = NOW_M
   });
 }
 
-/** Plans a pass at the retry time in the history. */
+/** Plans a pass at the time when the rejected change in the history is due to be retried. */
 function planAtRetryTime(
   history?: ReadonlyMap<ObjectKey, ObjectHistory>,
   dryRunCreate?: DryRunCreateResult,

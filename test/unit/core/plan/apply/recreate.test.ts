@@ -17,7 +17,8 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `query <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
+// `query <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check, and
+// `preflight` is the dry run of a change.
 
 const ID = "Job.batch/shop/migrate";
 const RECREATE_ALLOWED = { "lockstep.dev/recreate": "allowed" };
@@ -79,7 +80,7 @@ describe("a Job that may be recreated", () => {
     ]);
   });
 
-  test("is never deleted for a revert, even if that fails on an immutable field", () => {
+  test("is never deleted for a revert, even if the revert fails on an immutable field", () => {
     const live = editObject(
       appliedAt(before, NEW_COMMIT),
       "kubectl-edit",
@@ -321,6 +322,7 @@ describe("a change that the API server rejects", () => {
   });
 });
 
+// A `neverRecreate` entry forbids recreating a kind, unless its `unless` expression is true.
 test.each<[string, boolean, Partial<Row>]>([
   ["Cluster.postgresql.cnpg.io", false, {}],
   [

@@ -12,11 +12,11 @@ test.each([
   ["config.kubernetes.io/depends-on", ""],
   ["kapp.k14s.io/change-rule", "upsert sometime"],
   ["lockstep.dev/after", "nothing"],
-])("%s, set on an orphan by another client, does not hold its prune", (key, value) => {
-  const annotations = { annotations: { [key]: value } };
+])("an invalid %s, set on an orphan by another client, does not hold its prune", (key, value) => {
+  const metadataPatch = { annotations: { [key]: value } };
   const live = [
     appliedAt(kept),
-    editObject(appliedAt(orphan), "kubectl", { metadata: annotations }),
+    editObject(appliedAt(orphan), "kubectl", { metadata: metadataPatch }),
   ];
   const { plan } = planWithQueryResults(snapshotOf({ git: [kept], before: [kept, orphan], live }));
   expect(plan.orphans.map(({ action, reason }) => `${action}: ${reason}`)).toEqual([

@@ -2,7 +2,9 @@ import { expect, test } from "vitest";
 import { findNarrowing } from "../../../../../src/core/plan/crds/narrowing.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
-/** A CRD whose only field, `a`, has this schema. To narrow a CRD is to remove or restrict a part of it. */
+// To narrow a CRD is to remove or restrict a part of it.
+
+/** A CRD whose only field, `a`, has this schema. */
 function crdWithField(schema: string) {
   return yaml(
     `spec: {versions: [{name: v1, schema: {openAPIV3Schema: {properties: {a: {${schema}}}}}}]}`,

@@ -42,6 +42,7 @@ const markedAsShared = editObject(appliedAt(crdWithTwoVersions), "lockstep", {
   metadata: { annotations: { [SHARED_ANNOTATION]: "true" } },
 });
 
+/** Our two-version CRD, applied at `revision`, after a user replaced its spec with this one. */
 function editedTo({ body }: Manifest, revision?: string) {
   return editObject(appliedAt(crdWithTwoVersions, revision), "kubectl-edit", {
     spec: body["spec"],
@@ -61,6 +62,9 @@ function outcomeOf(options: SnapshotOptions): string {
     .join(" ");
 }
 
+// Columns: the case, the outcome, and the snapshot. A foreign CRD is one that Helm installed, and a
+// marked one has the shared annotation. `newer`, `older` and `equal` compare the live CRD with
+// Git's.
 test.each<[string, string, SnapshotOptions]>([
   ["a newer foreign CRD", "keep warned", { git: [crdWithOneVersion], live: [installedByHelm] }],
   ["an equal foreign CRD", "keep", { git: [crdWithTwoVersions], live: [installedByHelm] }],
@@ -158,6 +162,7 @@ test("a held upgrade is not replaced by a revert that would remove a version of 
   ]);
 });
 
+// Columns: title, live CRD, whether `helm.skipCrds` is set, and the action.
 test.each([
   ["is pruned if prune.allowKinds lists it", appliedAt(crdWithTwoVersions), false, "prune"],
   ["is kept under helm.skipCrds", appliedAt(crdWithTwoVersions), true, "keep"],

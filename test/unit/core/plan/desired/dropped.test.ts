@@ -35,10 +35,10 @@ function dataAfterApply(
   queryResults: Parameters<typeof planWithQueryResults>[1] = {},
 ): unknown {
   const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
-  const [plan] = planWithQueryResults(snapshot, queryResults).plan.objects;
-  const transfer = plan?.step?.transfer ?? [];
+  const [objectPlan] = planWithQueryResults(snapshot, queryResults).plan.objects;
+  const transfer = objectPlan?.step?.transfer ?? [];
   const transferred = transfer.length === 0 ? object : applyJsonPatch(object, transfer);
-  return applyObject(transferred, plan?.step?.desired ?? {})["data"];
+  return applyObject(transferred, objectPlan?.step?.desired ?? {})["data"];
 }
 
 const UNRELATED_FIELDS = { fieldsV1: { "f:data": { "f:z": {} } } };
@@ -93,8 +93,8 @@ describe("a field that Git drops is removed", () => {
     const object = withManagedFields((ourEntry) => [ourEntry, { ...ourEntry, manager: "peer" }]);
     const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
     const rejections = { "query dry-run ConfigMap/shop/a": "invalid" } as const;
-    const [plan] = planWithQueryResults(snapshot, { rejections }).plan.objects;
-    expect([plan?.step?.why, plan?.step?.transfer.length]).toEqual(["change", 2]);
+    const [objectPlan] = planWithQueryResults(snapshot, { rejections }).plan.objects;
+    expect([objectPlan?.step?.why, objectPlan?.step?.transfer.length]).toEqual(["change", 2]);
   });
 
   test("without reading other API versions in a converged pass", () => {

@@ -42,5 +42,6 @@ test.each([
   ["priority: null", false],
   ["containers: []", false],
 ])("the spec { %s } matches what the API server stores: %s", (spec, isMatch) => {
+  // `true` accepts values that the API server has normalised.
   expect(matchesManifest(yaml(NORMALIZED_POD), yaml(`spec: { ${spec} }`), true)).toBe(isMatch);
 });

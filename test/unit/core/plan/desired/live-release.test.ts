@@ -5,6 +5,9 @@ import {
   withLiveEdits,
 } from "../../../../../src/core/plan/desired/live-release.ts";
 
+// A release is the set of objects that a Helm chart renders. It is live if the cluster has all of
+// them as rendered.
+
 const KEY = "ConfigMap/shop/app";
 const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "app" };
 
@@ -18,6 +21,7 @@ function configMap(fields: object, digest?: string) {
   };
 }
 
+/** A release of one ConfigMap. `generated` lists the fields whose values the chart generates. */
 function snapshotOf(rendered: object, observation: object, generated: object[] = []) {
   const manifest = {
     id: ID,
@@ -61,7 +65,8 @@ test("an unreadable object is not taken for a pending install", () => {
 });
 
 // Helm's `lookup` returned the value `found`, and someone then changed the live value to `edited`.
-// `digest` is the live object's last applied digest, and the manifest's is `new`.
+// `digest` is the live object's last applied digest. The manifest's digest is `new`, so `old` means
+// that a change is pending.
 test.each([
   { what: "a value that the chart keeps", rendered: "found", digest: "new", expected: "edited" },
   { what: "a value that the chart sets", rendered: "set", digest: "new", expected: "found" },

@@ -19,7 +19,7 @@ import { es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts
 // Drift is shown with its outcome, as in `changed <path> by <manager> reverted`. `with transfer`
 // means that managedFields is patched first.
 
-const IGNORE: IgnoreRule = {
+const IGNORE_X_RULE: IgnoreRule = {
   kinds: [],
   names: [],
   path: "/data/x",
@@ -29,7 +29,7 @@ const IGNORE: IgnoreRule = {
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '1'}" });
 const withNewX = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2', y: '1'}" });
 const withNewXAndY = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2', y: '2'}" });
-const rules = { ignore: [IGNORE] };
+const rules = { ignore: [IGNORE_X_RULE] };
 const liveOwningPath = appliedAt(a, NEW_COMMIT);
 /** The object after Lockstep gave up its ownership of the path and another client changed it. */
 const editedByTool = editObject(appliedAt(a, OLD_COMMIT), "tool", yaml("data: {x: '9'}"));
@@ -81,7 +81,7 @@ describe("unmanaged paths", () => {
   });
 
   test("an ignore rule that expires requeues the stack, and then no longer applies", () => {
-    const expiringRules = { ignore: [{ ...IGNORE, untilMs: NOW_MS + 10 }] };
+    const expiringRules = { ignore: [{ ...IGNORE_X_RULE, untilMs: NOW_MS + 10 }] };
     const before = snapshotOf({
       git: [a],
       before: [a],
@@ -101,8 +101,8 @@ describe("unmanaged paths", () => {
     ]);
   });
 
-  test("gates use the running version if Git's version is ignored", () => {
-    const ignore = [{ ...IGNORE, kinds: [kindKey(es("1.0.0").id)], path: "/spec/version" }];
+  test("gates use the running version if an ignore rule covers the version in Git", () => {
+    const ignore = [{ ...IGNORE_X_RULE, kinds: [kindKey(es("1.0.0").id)], path: "/spec/version" }];
     const git = [es("8.19.2"), kb("9.1.0")];
     const fresh = ["Elasticsearch/shop/es", "Kibana/shop/kb"];
     const upgrade = {
@@ -122,7 +122,7 @@ describe("unmanaged paths", () => {
     const id = "Job.batch/shop/migrate";
     const job = manifest(id, { spec: "{tag: '1', note: a}" });
     const manager = { kind: "exact", text: "tool" } as const;
-    const ignoreToolRules = { ignore: [{ ...IGNORE, path: "/spec/note", manager }] };
+    const ignoreToolRules = { ignore: [{ ...IGNORE_X_RULE, path: "/spec/note", manager }] };
     const completeStatus = { status: { conditions: [{ type: "Complete", status: "True" }] } };
     const editedJob = editObject(appliedAt(job, NEW_COMMIT), "tool", yaml("spec: {note: b}"));
     const first = planWithQueryResults(
@@ -138,6 +138,7 @@ describe("unmanaged paths", () => {
   });
 });
 
+// The empty pointer covers the whole object.
 describe("a rule with a JSON pointer", () => {
   test.each([
     { path: "/data/x", manager: undefined, git: a, step: undefined },
@@ -146,8 +147,8 @@ describe("a rule with a JSON pointer", () => {
     { path: "", manager: undefined, git: withNewX, step: "change" },
     { path: "", manager: compilePattern("tool"), git: a, step: undefined },
     { path: "", manager: compilePattern("other"), git: a, step: "revert" },
-  ])("row %#: '$path' leads to the step $step after an edit", ({ git, step, ...rule }) => {
-    const ignore = [{ ...IGNORE, ...rule, isPointer: true as const }];
+  ])("row %#: after an edit, ignoring '$path' leads to the step $step", ({ git, step, ...rule }) => {
+    const ignore = [{ ...IGNORE_X_RULE, ...rule, isPointer: true as const }];
     const snapshot = snapshotOf({
       git: [git],
       before: [a],
@@ -167,7 +168,7 @@ test.each([
 ])(
   "with driftOnly, a change sends the ignored value only if Git changed it: $data",
   ({ git, data }) => {
-    const ignore = [{ ...IGNORE, isPointer: true as const, driftOnly: true }];
+    const ignore = [{ ...IGNORE_X_RULE, isPointer: true as const, driftOnly: true }];
     const { plan } = planWithQueryResults(
       snapshotOf({ git: [git], before: [a], live: [editedByTool], rules: { ignore } }),
     );

@@ -27,6 +27,7 @@ function elasticPair(version: string): readonly ReturnType<typeof manifest>[] {
   ];
 }
 
+// A commit adopts an edit if it sets the field to the value that the live object already has.
 describe("a commit that adopts a live edit", () => {
   const before = [settings("1")];
   const live = [

@@ -35,7 +35,10 @@ const editedByRivalAndPerson = editObject(
   yaml("metadata: {labels: {team: red}}"),
 );
 
-/** A fight with five reverts of `/data/x`, the last one at minute 1. The edits were made by `k9s`. */
+/**
+ * A fight with five reverts of `/data/x`, the last one at minute 1. The edits were made by `k9s`.
+ * The reverts have used up the budget, so the field is contested: further reverts are rate-limited.
+ */
 const { fights } = simulateFight(changesEvery(15_000, 75_000), 2 * MINUTE_MS);
 const LAST_REVERT_MS = 60_000;
 
@@ -127,7 +130,7 @@ describe("a fight over a field", () => {
       requeueAtMs: undefined,
     },
     {
-      title: "there is no fight where nothing is reverted",
+      title: "there is no fight in mode observe, because nothing is reverted",
       nowMs: LAST_REVERT_MS + 11 * MINUTE_MS,
       overrides: { rules: { mode: "observe" } },
       lines: [`would revert ${ID}: changed /data/x by rival observed [Ready]`],
@@ -152,6 +155,7 @@ describe("a fight over a field", () => {
 describe("which outcomes count as a revert", () => {
   const object = live;
 
+  // `count` is the number of reverts after the step. It was five before.
   test.each<{ readonly what: string; readonly result: StepResult; readonly count: number }>([
     { what: "a successful write counts", result: { kind: "written" }, count: 6 },
     {

@@ -31,7 +31,7 @@ describe("an object whose change is held is still protected from drift", () => {
   const blocker =
     "ConfigMap/shop/none TargetNotFound it is neither in the cluster nor in Git<exists";
 
-  test("it is not compared with a manifest that was applied in another API version", () => {
+  test("it is reported as Unprotected, without a dry run, if it was last applied in another API version", () => {
     const beta = { ...a, apiVersion: "v1beta1", body: { ...a.body, apiVersion: "v1beta1" } };
     const { queries, lines } = planWithQueryResults(
       snapshotOf({

@@ -131,7 +131,7 @@ describe("a revert request", () => {
         'revert {"x":"1","y":"1","z":"1"} | acknowledged | kubectl-annotate requested a revert of everything: reverting now | /data/y reverted',
     },
     {
-      title: "mode create-only reverts to the created state",
+      title: "mode create-only reverts to the manifest that the object was created from",
       snapshot: {
         git: [changed],
         before: [original],
@@ -229,6 +229,7 @@ describe("a revert request", () => {
     const result = planWithQueryResults(snapshotOf(snapshot));
     const results = resultsOf({ [ID]: { kind: "written" as const, object: edited } });
     const history = historyAfterPass(result.plan, results, result.snapshot).get(keyFrom(ID));
+    // `verified` records the desired state that the live object last matched.
     expect(history?.verified).toBeUndefined();
   });
 });

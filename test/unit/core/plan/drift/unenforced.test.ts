@@ -48,7 +48,8 @@ function elasticPair(
     }),
   ];
 }
-/** The Kibana's blockers, one line each, with their notes. */
+
+/** The Kibana's blockers, each as `<reason> <the target's actual state>; <note>`. */
 function kibanaBlockers(snapshot: Parameters<typeof snapshotOf>[0]): readonly string[] {
   const { plan } = planWithQueryResults(snapshotOf(snapshot));
   const [kibana] = plan.objects.filter(({ ref }) => ref.id.kind === "Kibana");
@@ -143,9 +144,9 @@ function specUsingConfigMap(name: string): string {
 }
 
 describe("orphans that are not enforced", () => {
-  const other = manifest("ConfigMap/shop/b", { extraFields: "data: {x: '1'}" });
+  const manifestInGit = manifest("ConfigMap/shop/b", { extraFields: "data: {x: '1'}" });
   const orphan = appliedAt(settings("1", "create-only"), OLD_COMMIT);
-  const liveObjectInGit = appliedAt(other, NEW_COMMIT);
+  const liveObjectInGit = appliedAt(manifestInGit, NEW_COMMIT);
 
   test.each<{
     readonly title: string;
@@ -181,7 +182,7 @@ describe("orphans that are not enforced", () => {
     },
     {
       title: "an orphan is kept while the repository is unreachable",
-      snapshot: { before: "unreachable", git: [other] },
+      snapshot: { before: "unreachable", git: [manifestInGit] },
       line: "keep orphan ConfigMap/shop/a: its mode at commit 1111111111 cannot be read from the repository",
     },
     {
@@ -198,10 +199,11 @@ describe("orphans that are not enforced", () => {
       line: "keep orphan ConfigMap/shop/a: mode off (set for its kind) disables pruning",
     },
   ])("$title", ({ snapshot, line }) => {
+    // `before: "unreachable"` covers only the objects in Git, so the orphan needs its own entry.
     const unreachable = new Map([
       [`${keyFrom("ConfigMap/shop/a")}\n${OLD_COMMIT}`, "unreachable" as const],
     ]);
-    const baseSnapshot = snapshotOf({ git: [other], live: [orphan, liveObjectInGit], ...snapshot });
+    const baseSnapshot = snapshotOf({ git: [manifestInGit], live: [orphan, liveObjectInGit], ...snapshot });
     const finalSnapshot =
       snapshot.before === "unreachable"
         ? { ...baseSnapshot, earlierManifests: unreachable }
@@ -248,7 +250,7 @@ describe("orphans that are not enforced", () => {
 
   test("a skipped orphan requeues the stack for the end of the skip, and is pruned then", () => {
     const live = [withLabels(orphan, SKIP_LABEL, "1970-01-01T01:00:00Z"), liveObjectInGit];
-    const snapshot = { git: [other], before: [settings("1")], live };
+    const snapshot = { git: [manifestInGit], before: [settings("1")], live };
     const { plan } = planWithQueryResults(snapshotOf(snapshot));
     expect(plan.orphans).toMatchObject([{ action: "keep", requeueAtMs: 3_600_000 }]);
     expect(plan.requeueAtMs).toBe(3_600_000);

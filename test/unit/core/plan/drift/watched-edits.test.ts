@@ -17,7 +17,7 @@ import {
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '1'}" });
 const live = editObject(appliedAt(a, NEW_COMMIT), "anna", yaml("data: {x: null}"));
 
-/** The plan when the watch, which is current as of this resourceVersion, saw ben remove `/data/x`. */
+/** The plan after the watch saw ben remove `/data/x`. Its last event had this resourceVersion. */
 function planWithEditAt(resourceVersion: string): ReturnType<typeof planWithQueryResults> {
   const writer = { manager: "ben", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
   const watchedEdits: WatchedHistory = {
@@ -43,7 +43,7 @@ test("a revert is attributed to the manager that removed the field, according to
   ).toEqual([[["ben"]]]);
 });
 
-test("the manager that removed a field is named for the watched resourceVersion", () => {
+test("the manager that removed a field is named if the watch saw the live resourceVersion", () => {
   expect(linesWithEditAt(resourceVersionOf(live))).toEqual([
     "revert ConfigMap/shop/a: removed /data/x by ben reverted [Ready]",
   ]);

@@ -7,8 +7,9 @@ import {
 const PHASES = { S: "Stalled", D: "Stalled", a: "ApplyingChanges" } as const;
 
 // One letter for each second: `S` stalled, `D` past its progress deadline, `a` applying, `-` ready.
-// A rollout fails once an object has been stalled for three seconds in total since it was last ready.
-// The expected second is `undefined` if the object is not stalled at the end.
+// A rollout fails once an object has been stalled for three seconds in total since it was last
+// ready, or at once if it is past its deadline. The expected second is `undefined` if the object is
+// not stalled at the end.
 test.each<[string, number | undefined]>([
   ["S", 3],
   ["aaS", 5],

@@ -87,6 +87,7 @@ describe("a deadlock is reported on each of its objects", () => {
       message: `ConfigMap/shop/user → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/user (its deletion); in Git, remove or relax ${ES} in lockstep.dev/after of ConfigMap/shop/user, at least until all of them are applied`,
     },
     {
+      // Kibana waits for the downgrade of a second Elasticsearch, whose own Kibana stays at 9.0.0.
       title: "through a target whose other dependents cannot change",
       snapshot: withSecondDowngrade("9.0.0"),
       ids: ["Elasticsearch/shop/es2", ES, KB],

@@ -79,6 +79,8 @@ const NEW_VERSION = { kind: "version", version: "9.1.0" } as const;
 const OLD_VERSION = { kind: "version", version: "8.19.2" } as const;
 const UNAUTHORIZED = { kind: "unreachable", error: "unauthorized" } as const;
 
+// The target is an Elasticsearch whose address is in the Secret `cloud`. A query asks it for its
+// version.
 describe("a target outside the cluster", () => {
   // Columns: title, cached result, result of a query, whether it is queried, plan line.
   test.each<readonly [string, ExternalResult | undefined, ExternalResult, boolean, string]>([
@@ -227,7 +229,7 @@ describe("a target outside the cluster", () => {
     ]);
   });
 
-  test("opens the gate without another query if its result is fresh", () => {
+  test("is not queried again if its result is fresh", () => {
     const fresh = { result: NEW_VERSION, secretVersion: "6", freshness: "fresh" } as const;
     const snapshot = snapshotOf(
       upgrade(undefined, { external: new Map([[EXTERNAL_TARGET_KEY, fresh]]) }),

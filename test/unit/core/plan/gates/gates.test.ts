@@ -25,7 +25,7 @@ describe("only a fresh read opens a gate", () => {
   };
   const history = historyAfterFirstPass(options);
 
-  test("if the cache shows it open, both ends are read once and nothing is written yet", () => {
+  test("if the cache shows it open, target and dependent are read once and nothing is written yet", () => {
     expect(planLines(planPass(snapshotOf({ ...options, history })))).toEqual([
       "query rollout Elasticsearch/shop/es",
       "query rollout Kibana/shop/kb",
@@ -73,7 +73,7 @@ describe("only a fresh read opens a gate", () => {
     );
   });
 
-  test("a target that this pass also writes is read for the version of its pods", () => {
+  test("a target that this pass also writes is read for its running version", () => {
     const bothChanged = snapshotOf({
       git: [elasticsearchWithCount(2), web(2)],
       before: [elasticsearchWithCount(1), web(1)],

@@ -43,7 +43,7 @@ describe("configured health rules", () => {
 
   test.each([
     {
-      title: "the ready expression is false",
+      title: "the dependent is held while the ready expression is false",
       status: { phase: "Busy" },
       healthConfig: expressionRule,
       lines: [
@@ -52,7 +52,7 @@ describe("configured health rules", () => {
       ],
     },
     {
-      title: "the failed expression has just become true",
+      title: "the dependent is held when the failed expression becomes true",
       status: { phase: "Down" },
       healthConfig: expressionRule,
       lines: [
@@ -61,13 +61,13 @@ describe("configured health rules", () => {
       ],
     },
     {
-      title: "the ready expression is true",
+      title: "the dependent is applied once the ready expression is true",
       status: { phase: "Up" },
       healthConfig: expressionRule,
       lines: ["keep Thing.example.com/shop/t [Ready]", "apply ConfigMap/shop/c create [Pending]"],
     },
     {
-      title: "the version at a configured path is behind",
+      title: "the dependent is held while the version at a configured path is behind",
       status: { image: "1.4.0" },
       healthConfig: { version },
       lines: [
@@ -76,7 +76,7 @@ describe("configured health rules", () => {
       ],
     },
     {
-      title: "the version at a configured path is reached",
+      title: "the dependent is applied once the version at a configured path is reached",
       status: { image: "1.5.0" },
       healthConfig: { version },
       lines: ["keep Thing.example.com/shop/t [Ready]", "apply ConfigMap/shop/c create [Pending]"],

@@ -8,13 +8,13 @@ test.each([
   ["is upgraded", "9.5.0"],
   ["does not change", "9.4.0"],
   ["loses its version too", "latest"],
-])("a target without a valid version in Git needs a commit if its dependent %s", (_, version) => {
+])("a target without a valid version in Git is deadlocked if its dependent %s", (_, version) => {
   const messages = deadlockMessages({ ...BEFORE, git: [es("latest"), kb(version)] });
   expect(Object.fromEntries(messages)).toEqual({
     [ES]: `it has no valid version in Git to compare with its dependent ${KB}, so waiting will not help; commit a version such as 1.2.3`,
   });
 });
 
-test("it needs none if its dependent is being removed", () => {
+test("a target without a valid version in Git is not deadlocked if its dependent is being removed", () => {
   expect(deadlockMessages({ ...BEFORE, git: [es("latest")] }).size).toBe(0);
 });

@@ -28,10 +28,11 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
-// `query <type> <id>` is a query that the planner sends.
+// `query <type> <id>` is a query that the planner sends. Its type `preflight` is the dry run of a
+// change.
 
 const BEAT = "Beat/shop/b";
-/** The spec of `BEAT`, with a version above Elasticsearch's in Git. */
+/** The version is above Elasticsearch's in Git, so only another commit can unblock the Beat. */
 const BEAT_SPEC = "{version: 9.5.0, elasticsearchRef: {name: es}}";
 
 // Most rows alter a snapshot with this cycle: Elasticsearch's downgrade waits for Kibana's, which
@@ -105,7 +106,7 @@ describe("no deadlock is reported", () => {
       queryResults: { rejections: { [`query preflight ${KB}`]: "invalid" } },
     },
     {
-      title: "if a deleted cycle member is restored once another object changes",
+      title: "if a deleted cycle member can be restored once another object changes",
       snapshot: deletedMemberSnapshot(),
     },
     {
@@ -176,8 +177,8 @@ describe("no deadlock is reported", () => {
 });
 
 /**
- * A cycle through a deleted Kibana, whose last applied version is higher than its Elasticsearch
- * runs.
+ * A cycle through a deleted Kibana. Its last applied version is higher than the version that its
+ * Elasticsearch runs.
  */
 function deletedMemberSnapshot(): SnapshotOptions {
   const [deletedId, secondEsId] = ["Kibana/shop/kb2", "Elasticsearch/shop/es2"];

@@ -61,12 +61,12 @@ function ownedByBilling(object: JsonObject): JsonObject {
 describe("a downgrade waits for live dependents in other stacks", () => {
   test.each([
     {
-      title: "a dependent with a reference holds the downgrade",
+      title: "a dependent with an elasticsearchRef holds the downgrade",
       lines: planDowngrade([newKibana]),
       expected: [HELD_LINE],
     },
     {
-      title: "a dependent with an applied annotation holds the downgrade",
+      title: "a dependent with an applied lockstep.dev/after annotation holds the downgrade",
       lines: planDowngrade([
         ownedByBilling(runningAt(kibanaWithAfterAnnotation, OLD_COMMIT, "9.1.0")),
       ]),

@@ -12,9 +12,9 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { beat, es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 
-// `query <type> <id>` is a query that the planner sends. In plan lines, a blocker is
-// `<target> <reason> actual<required`. Drift is shown with its outcome (`open`: not reverted yet).
-// `refused <code>` is a rejected write or dry run.
+// `query <type> <id>` is a query that the planner sends. Its type `preflight` is the dry run of a
+// change. In plan lines, a blocker is `<target> <reason> actual<required`. Drift is shown with its
+// outcome (`open`: not reverted yet). `refused <code>` is a rejected write or dry run.
 
 interface Row {
   readonly title: string;
@@ -208,7 +208,7 @@ describe("reverts and live edges also respect version skew", () => {
       ],
     },
     {
-      title: "one commit cannot remove the reference and lower the target at once",
+      title: "a target's downgrade is held although the same commit removes its dependent's reference",
       snapshot: {
         git: [es("8.19.2"), manifest("Kibana/shop/kb", { spec: "{version: 9.1.0}" })],
         before: [es("9.1.0"), kb("9.1.0")],
@@ -220,7 +220,7 @@ describe("reverts and live edges also respect version skew", () => {
       ],
     },
     {
-      title: "a rollback of the dependent does not wait for the target's hanging upgrade",
+      title: "a rollback of the dependent does not wait for the target's unfinished upgrade",
       snapshot: {
         git: [es("9.1.0"), kb("8.18.0")],
         before: [es("9.1.0"), kb("8.19.2")],

@@ -57,6 +57,10 @@ const newKibana = runningAt(kb("9.1.0"), OLD_COMMIT, "9.1.0");
 const oldKibana = runningAt(kb("8.19.2"), OLD_COMMIT, "8.19.2");
 const LIST_FAILURE = { group: "kibana.k8s.elastic.co", kind: "Kibana", reason: "no" } as const;
 
+/**
+ * Plans the downgrade when a search of the cluster finds these dependents. Returns the search query
+ * and the queries about Kibana, followed by the plan lines.
+ */
 function planDowngrade(dependents: Partial<FoundDependents>): readonly string[] {
   const found = { objects: [], listFailed: [], ...dependents };
   const { queries, lines } = planWithQueryResults(snapshotOf(DOWNGRADE), {
@@ -89,7 +93,7 @@ describe("before a downgrade, the cluster is searched for dependents", () => {
       expected: [DEPENDENTS_QUERY, "query rollout Kibana/shop/kb", APPLIED_LINE],
     },
     {
-      title: "@none in an annotation that another agent applied disables the reference",
+      title: "@none in an annotation that another agent applied disables the gate of the elasticsearchRef",
       found: { objects: [appliedByOtherAgent(kibanaWithGate("none"))] },
       expected: [DEPENDENTS_QUERY, APPLIED_LINE],
     },
@@ -154,7 +158,7 @@ test("a failed list is retried after 30 s, and an unmanaged dependent that holds
   ).toEqual([["kb", "kibana.k8s.elastic.co/v1"]]);
 });
 
-test("while a failed list holds a write, the objects that follow it wait too", () => {
+test("while a failed list holds a write, the dependents of that object wait too", () => {
   const after = `Elasticsearch.${GROUP}/shop/es@rolled-out`;
   const git = [...DOWNGRADE.git, manifest("ConfigMap/shop/settings", { after })];
   const { lines } = planWithQueryResults(snapshotOf({ ...DOWNGRADE, git }), {

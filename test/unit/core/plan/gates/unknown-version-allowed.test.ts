@@ -17,6 +17,7 @@ const targetWithoutVersion = withStatus(appliedAt(es, NEW_COMMIT), {
   observedGeneration: 1,
   health: "green",
 });
+// `VersionOverridden` reports that `unknownVersion: allow` opened a gate.
 const OVERRIDDEN_LINE = "keep Kibana/shop/kb: VersionOverridden [Ready]";
 
 test.each([

@@ -21,6 +21,8 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `checkedPlanner` plans each snapshot incrementally, and throws if a full plan would differ.
+
 /** The snapshot after a pass that wrote nothing. */
 function afterIdlePass(snapshot: Snapshot): Snapshot {
   const result = planWithQueryResults(snapshot);
@@ -28,12 +30,12 @@ function afterIdlePass(snapshot: Snapshot): Snapshot {
 }
 
 test("a held downgrade notices a new live dependent that it has never read", () => {
-  const es = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/es";
-  const before = manifest(es, { spec: "version: 9.1.0" });
+  const esId = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/es";
+  const before = manifest(esId, { spec: "version: 9.1.0" });
   const kibana = manifest("Kibana.kibana.k8s.elastic.co/shop/kb", {
     spec: "{ version: 9.1.0, elasticsearchRef: { name: es } }",
   });
-  const git = [manifest(es, { spec: "version: 9.0.0", after: "ConfigMap/shop/none" })];
+  const git = [manifest(esId, { spec: "version: 9.0.0", after: "ConfigMap/shop/none" })];
   const live = [before, kibana].map((each) => runningAt(each, OLD_COMMIT, "9.1.0"));
   const replan = checkedPlanner();
   const snapshot = afterIdlePass(snapshotOf({ git, before: [before], live: live.slice(0, 1) }));

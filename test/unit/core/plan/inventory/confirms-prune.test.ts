@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { confirmsPrune } from "../../../../../src/core/plan/inventory/state-config-map.ts";
 
+// The trailer must be in the last paragraph that the author wrote, so footers that a forge appends
+// are skipped. In a squash, each joined message starts with `* ` and has its own last paragraph.
 test.each([
   ["Drop all\n\nLockstep-Confirm-Prune: shop\n", true],
   ["Drop all\n\nWhy.\n\nSigned-off-by: A <a@b>\nlockstep-confirm-prune:shop", true],

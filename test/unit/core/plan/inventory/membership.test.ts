@@ -73,7 +73,7 @@ test.each([
     live: withStatus(appliedAt(a, NEW_COMMIT), {}),
     expected: true,
   },
-])("membership of an object: $title", ({ live, expected }) => {
+])("$title; is a member of the stack's ApplySet: $expected", ({ live, expected }) => {
   expect(
     isMember(live, {
       applySetId: "applyset-shop-v1",

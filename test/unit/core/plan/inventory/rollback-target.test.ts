@@ -7,7 +7,7 @@ import type { RolloutRecord } from "../../../../../src/core/report/documents/rol
 
 /**
  * Parses rollouts, newest first. `a1/x` is commit `a1` with the inputs `x`, `a1!` failed, and `<a1`
- * is a rollback to `a1`.
+ * is a rollback to `a1`. Inputs are the settings, variables and chart versions used for rendering.
  */
 function recordsOf(history: string): RolloutRecord[] {
   return (history.match(/\S+/g) ?? []).map((word, index, words) => {
@@ -63,6 +63,7 @@ describe("the target of a rollback", () => {
     });
   });
 
+  // `--to` takes a prefix of a commit, in upper or lower case.
   it.each([undefined, "b1", "B"])(
     "stays the same if a second rollback is requested with --to %s",
     (to) => {
@@ -89,6 +90,7 @@ describe("the target of a rollback", () => {
     },
   );
 
+  // Columns: history, request, error code, and part of the message.
   it.each([
     ["", {}, "no-earlier-commit", "no recorded rollout"],
     ["b1! a1!", {}, "no-earlier-commit", "no good commit before b1"],

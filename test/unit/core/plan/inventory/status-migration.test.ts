@@ -17,7 +17,8 @@ import {
   stackStatus,
 } from "../../../../support/documents/status-builder.ts";
 
-// In the titles, "old" means worded as the earlier Lockstep builds e4b1e2e and 3eaf4ae stored it.
+// In the titles, "old" means in the wording that the Lockstep builds e4b1e2e and 3eaf4ae stored. A
+// blocker's `have` is the target's actual state, and `want` is the required one.
 
 function storeAndRead(fields: Partial<StackStatus>): StackStatus {
   const status = readStatus(renderStatusText(stackStatus(fields)));

@@ -55,9 +55,9 @@ describe("fights in the state ConfigMap", () => {
 
   test("stay within the size limit and keep the newest objects", () => {
     const manyEntries = Array.from({ length: 500 }, (_, index) => {
-      const edits = changesEvery(15_000, HOUR_MS, (edit) => ({
-        path: `/data/${"é".repeat(200)}${edit}`,
-        managers: [`m${edit}${"x".repeat(100)}`],
+      const edits = changesEvery(15_000, HOUR_MS, (editIndex) => ({
+        path: `/data/${"é".repeat(200)}${editIndex}`,
+        managers: [`m${editIndex}${"x".repeat(100)}`],
       })).map((edit) => ({ ...edit, atMs: edit.atMs + index }));
       return [
         `ConfigMap/shop/c${index}`,

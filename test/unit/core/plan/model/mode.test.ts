@@ -22,7 +22,7 @@ test.each<Row>([
   { stack: "off", kind: "enforce", annotation: "enforce", expected: "off by the stack" },
   { stack: "enforce", kind: "observe", annotation: "obsrve", expected: "observe by the kind" },
 ])(
-  "the effective mode for stack $stack, kind $kind and annotation $annotation",
+  "with the modes $stack (stack), $kind (kind) and $annotation (annotation), the mode is $expected",
   ({ stack, kind, annotation, expected }) => {
     const annotations = annotation === undefined ? {} : { "lockstep.dev/mode": annotation };
     const object = manifest("Deployment.apps/shop/web", { annotations });

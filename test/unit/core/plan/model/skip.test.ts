@@ -100,7 +100,7 @@ test.each<Row>([
       `label ${SKIP} is ignored, because skipping is disabled (allowSkip: false)`,
     ],
   },
-])("the skip for labels $labels, skip-until $until and rules $rules", (row) => {
+])("the labels $labels, skip-until $until and rules $rules give $expected", (row) => {
   expect(formatSkip(row)).toEqual(row.expected);
 });
 

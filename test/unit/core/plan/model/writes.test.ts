@@ -16,6 +16,7 @@ const transferPatch = { op: "replace", path: "/metadata/managedFields", value: [
 const changeStep = writeStep(ID);
 const deleteStep = { ref: changeStep.ref, uid: "uid-a", resourceVersion: "1", after: [] };
 
+// `transfer` is a patch of managedFields that takes over fields from other managers.
 test.each([
   { what: "an absent object", step: writeStep(ID, { live: undefined }), writes: "create" },
   {
@@ -58,6 +59,7 @@ const plan = {
   ],
 };
 
+/** The requests that the status lists for each object. A pass without results is a preview. */
 function formatWrites(
   results: Parameters<typeof resultsOf>[0],
   overrides: Parameters<typeof passResultOf>[1] = {},

@@ -11,7 +11,8 @@ function allowPruningOf(kind: string): Partial<StackRules> {
   return { prune: { ...rulesOf().prune, unprotected: new Set([kind]) } };
 }
 
-// Columns: id, spec, stack rules, and whether the prune loses data.
+// Columns: id, spec, stack rules, and whether data loss is reported. It is not reported for an
+// orphan that is kept, such as a claim whose kind may not be pruned.
 test.each<[string, string, Partial<StackRules>, boolean]>([
   [ELASTICSEARCH, "{}", {}, true],
   [ELASTICSEARCH, "{volumeClaimDeletePolicy: DeleteOnScaledownOnly}", {}, false],

@@ -35,7 +35,7 @@ function notUnderstoodMessage(snapshot: SnapshotOptions): string {
   return allConditions.find(({ type }) => type === "NotUnderstood")?.message ?? "no warning";
 }
 
-describe("control keys on a live object that are invalid or have no effect", () => {
+describe("invalid or ineffective Lockstep labels and annotations on a live object", () => {
   test.each<{
     readonly title: string;
     readonly snapshot: SnapshotOptions;

@@ -28,44 +28,44 @@ const INSTANCE_LABEL_FIELDS = {
 // Expected: `<tool that manages the object>: <command that suspends it>`.
 describe("findOtherAgent", () => {
   test.each([
-    { title: "no tool", live: CONFIG_MAP, expected: undefined },
+    { title: "finds no tool on a plain object", live: CONFIG_MAP, expected: undefined },
     {
-      title: "Flux",
+      title: "finds a Flux Kustomization",
       live: withMetadata(CONFIG_MAP, KUSTOMIZATION_LABELS),
       expected:
         "Flux (Kustomization flux-system/apps): flux suspend kustomization apps -n flux-system",
     },
     {
-      title: "Flux's labels, set by Git",
+      title: "ignores Flux's labels if Git sets them",
       live: withMetadata(CONFIG_MAP, KUSTOMIZATION_LABELS),
       git: withMetadata(CONFIG_MAP, KUSTOMIZATION_LABELS),
       expected: undefined,
     },
     {
-      title: "a Flux HelmRelease",
+      title: "finds a Flux HelmRelease",
       live: withMetadata(CONFIG_MAP, HELM_RELEASE_LABELS),
       expected: "Flux (HelmRelease shop/web): flux suspend helmrelease web -n shop",
     },
     {
-      title: "Argo CD by annotation",
+      title: "finds Argo CD by its annotation",
       live: withMetadata(CONFIG_MAP, ARGO_TRACKING_ID),
       expected:
         "Argo CD (Application argocd_shop): argocd app set argocd_shop --sync-policy manual",
     },
     {
-      title: "Argo CD by an annotation with an invalid name",
+      title: "gives no command if Argo CD's annotation has an invalid name",
       live: withMetadata(CONFIG_MAP, INVALID_TRACKING_ID),
       expected: "Argo CD: ",
     },
     {
-      title: "Argo CD by label",
+      title: "finds Argo CD by the instance label",
       live: withManagedFields(withMetadata(CONFIG_MAP, INSTANCE_LABEL), [
         rawEntry("argocd-controller/Apply", INSTANCE_LABEL_FIELDS),
       ]),
       expected: "Argo CD (Application shop): argocd app set shop --sync-policy manual",
     },
     {
-      title: "another tool with that label",
+      title: "ignores the instance label if another tool set it",
       live: withManagedFields(withMetadata(CONFIG_MAP, INSTANCE_LABEL), [
         rawEntry("helm/Update", INSTANCE_LABEL_FIELDS),
       ]),

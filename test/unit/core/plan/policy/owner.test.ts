@@ -101,7 +101,7 @@ describe("which stack owns an object", () => {
       lines: [reclaimedLine("shop")],
     },
     {
-      title: "naming another owner has no effect",
+      title: "a take-over annotation that names a stack other than the owner has no effect",
       snapshot: {
         git: [manifest("ConfigMap/shop/a", { annotations: { "lockstep.dev/take-over": "third" } })],
         live: [ownedByOtherStack],

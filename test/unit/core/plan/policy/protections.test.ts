@@ -17,7 +17,8 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
-// `query <type> <id>` is a query that the planner sends.
+// `query <type> <id>` is a query that the planner sends. Its type `preflight` is the dry run of a
+// change.
 
 const ID = "ConfigMap/shop/a";
 const FLUX = "kustomize.toolkit.fluxcd.io";
@@ -122,6 +123,7 @@ describe.each(
       before: [before],
       live: [appliedAt(before, OLD_COMMIT)],
     };
+    // `releases` would list the fields that Lockstep gives up instead of removing them.
     expect(planOf(snapshot).objects[0]?.step).toMatchObject({ why: "change", releases: [] });
   });
 });
@@ -190,7 +192,7 @@ test("a mark does not override mode observe, and lockstep.dev/mode overrides the
   expect(modeOf(settings("1", enforced), rulesOf()).mode).toBe("enforce");
 });
 
-test("a live mark that stops updates is named with its author", () => {
+test("a live mark that stops updates is reported with the manager that set it", () => {
   const live = [liveWithMetadata({ annotations: { [`${FLUX}/reconcile`]: "disabled" } })];
   const message = `no changes are applied (protection ${FLUX}/reconcile, set by kubectl-edit)`;
   expect(planOf({ git: [settings("1")], live }).objects[0]?.conditions).toEqual([

@@ -113,6 +113,7 @@ test("the fresh reads before a prune are sent in one round, and none without a p
     const reads = queries.filter((line) => line.startsWith("query rollout"));
     return [...reads, ...lines.filter((line) => line.includes("orphan "))];
   }
+  // One read for each workload, and the orphan's line.
   expect(readsAndOrphanLines(liveOrphan)).toHaveLength(15 + 1);
   expect(readsAndOrphanLines(liveOrphan).at(-1)).toBe(
     "delete orphan ConfigMap/shop/settings: removed from Git",
@@ -122,25 +123,26 @@ test("the fresh reads before a prune are sent in one round, and none without a p
   ).toHaveLength(1);
 });
 
-function chain(version: string): readonly Manifest[] {
+function elasticPair(version: string): readonly Manifest[] {
   return [
     manifest("Elasticsearch/shop/s", { spec: `version: ${version}` }),
     manifest("Kibana/shop/t", { spec: `{version: ${version}, elasticsearchRef: {name: s}}` }),
   ];
 }
 
-test("a downgrade chain and the prune of its top dependent do not wait for each other", () => {
-  const topDependent = manifest("ApmServer/shop/d", {
+test("the prune of a dependent does not wait for the downgrades of its targets, which wait for it", () => {
+  const apmServer = manifest("ApmServer/shop/d", {
     spec: "{version: 9.1.0, kibanaRef: {name: t}}",
   });
-  const before = chain("9.1.0");
-  const running = [...before, topDependent].map((each) => runningAt(each, OLD_COMMIT, "9.1.0"));
+  const before = elasticPair("9.1.0");
+  const running = [...before, apmServer].map((each) => runningAt(each, OLD_COMMIT, "9.1.0"));
   const { lines } = planWithQueryResults(
-    snapshotOf({ git: chain("8.19.2"), before: [...before, topDependent], live: running }),
+    snapshotOf({ git: elasticPair("8.19.2"), before: [...before, apmServer], live: running }),
   );
   expect(lines.at(-1)).toBe("delete orphan ApmServer/shop/d: removed from Git");
 });
 
+/** The live ConfigMap `from`, which depends on the ConfigMap `to`. */
 function liveWithEdge(from: string, to: string): JsonObject {
   return appliedAt(
     manifest(`ConfigMap/shop/${from}`, { after: `ConfigMap/shop/${to}@exists` }),
@@ -252,7 +254,7 @@ describe("orphans that depend on each other", () => {
 });
 
 describe("a kind that the agent is forbidden to list", () => {
-  const { id } = settings;
+  const { id: orphanId } = settings;
   test("holds the whole dependency cycle of one of its orphans", () => {
     const cycleMembers = [
       manifest("ConfigMap/shop/a", { after: "Secret/shop/b@exists" }),
@@ -285,7 +287,7 @@ describe("a kind that the agent is forbidden to list", () => {
       planWithQueryResults(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan ")),
     ).toEqual([
       "hold orphan ConfigMap/shop/db: waits for Secret/shop/key, which must be pruned first",
-      `delete orphan ${objectKey(id)}: removed from Git`,
+      `delete orphan ${objectKey(orphanId)}: removed from Git`,
       "hold orphan Secret/shop/key: no permission to list Secret (forbidden)",
     ]);
   });

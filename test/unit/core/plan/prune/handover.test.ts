@@ -62,8 +62,8 @@ test.each([
   expect(orphanActions(snapshotDuringRollout(git, [oldWorkload]))).toEqual([action]);
 });
 
-function applied(each, commit, { year, status = { observedGeneration: 1 } }) {
-  const object = withStatus(appliedAt(each, commit), each.id.group === "apps" ? status : {});
+function createdInYear(source, commit, { year, status = { observedGeneration: 1 } }) {
+  const object = withStatus(appliedAt(source, commit), source.id.group === "apps" ? status : {});
   const creationTimestamp = `${year}-01-01T00:00:00Z`;
   return { ...object, metadata: { ...objectAt(object, "metadata"), creationTimestamp } };
 }
@@ -79,18 +79,19 @@ function application(namespace, image) {
 }
 
 test.each([
-  // The actions are for the old Deployment, Ingress and Service.
+  // Columns: title, the new application's image and live state, and the actions for the old
+  // Deployment, Ingress and Service. The old application runs `web:1` and was created in 2025.
   ["is not created yet", "web:1", undefined, ["hold", "hold", "hold"]],
   ["is not ready", "web:2", { year: 2026 }, ["hold", "hold", "hold"]],
   ["has a ready pod", "web:2", { year: 2026, status: SERVING }, ["prune", "prune", "hold"]],
   ["is older", "web:1", { year: 2024 }, ["prune", "prune", "hold"]],
   ["runs another image", "cart:1", undefined, ["prune", "prune", "hold"]],
-])("an application is dropped while one in another namespace %s", (_, image, state, actions) => {
+])("the actions for a dropped application, if its possible successor in another namespace %s", (_, image, state, actions) => {
   const before = [...application("shop", "web:1"), ingress("web", "shop.example")];
   const git = application("store", image);
   const live = [
-    ...before.map((each) => applied(each, OLD_COMMIT, { year: 2025, status: SERVING })),
-    ...(state === undefined ? [] : git.map((each) => applied(each, NEW_COMMIT, state))),
+    ...before.map((each) => createdInYear(each, OLD_COMMIT, { year: 2025, status: SERVING })),
+    ...(state === undefined ? [] : git.map((each) => createdInYear(each, NEW_COMMIT, state))),
   ];
   expect(orphanActions(snapshotOf({ git, before, live }))).toEqual(actions);
 });
@@ -130,6 +131,7 @@ test.each([
   },
 );
 
+// A successor that requests the old address cannot get it until the old Service is deleted.
 test.each([
   [undefined, "hold"],
   ["192.0.2.1", "prune"],
@@ -151,6 +153,7 @@ test.each([
   },
 );
 
+// A scheduled pod that needs the old pod's exclusive volume cannot start until that pod is deleted.
 test.each([
   ["ReadWriteOnce", "True", "prune"],
   ["ReadWriteOnce", "False", "hold"],
@@ -189,6 +192,8 @@ test.each([
     const snapshot = snapshotDuringRollout(git, [oldWorkload]);
     const key = "Deployment.apps/shop/new";
     const rollouts = new Map([...snapshot.rollouts].filter(([each]) => each !== key));
+    // `ownMode` is the orphan's last mode annotation. It overrides the kind's mode, so the orphan
+    // can be pruned.
     const history = historyOf({ [keyOf(oldWorkload.body)]: { ownMode: "enforce" } });
     const rules = { ...snapshot.rules, modes: new Map([["Deployment.apps", "observe"]]) };
     expect(planWithQueryResults({ ...snapshot, rollouts, history, rules }).queries).toContain(

@@ -32,6 +32,7 @@ describe("the prune limit", () => {
   const limitExceeded =
     /^hold orphan .*: prune limit exceeded \(11 objects of \d+\): to confirm pruning, add the commit trailer "Lockstep-Confirm-Prune: shop" \(it lapses with the next commit\), or run: lockstep sync --stack shop --confirm-prune 2222222222$/;
 
+  // The limits are 10 objects and 20 percent of the stack.
   test.each([
     { title: "both limits are exceeded", keptCount: 5, removedCount: 11, isHeld: true },
     { title: "the percentage is not exceeded", keptCount: 60, removedCount: 11, isHeld: false },
@@ -51,7 +52,7 @@ describe("the prune limit", () => {
     },
   );
 
-  test("an empty source holds even a single prune", () => {
+  test("holds even a single prune if Git has no objects", () => {
     expect(orphanLines({ git: [], live: liveObjectsOf(settings) })).toEqual([
       expect.stringContaining("hold orphan ConfigMap/shop/settings: Git contains no objects: "),
     ]);

@@ -30,7 +30,8 @@ test.each([
   },
 );
 
-// An object that is replaced by one with another hash or version suffix does not count as removed.
+// A ConfigMap, Secret or Job that is replaced by one with another hash or version suffix does not
+// count as removed.
 test.each([
   ["Secret", ["a-2b4c5d6f7g", "a-8h9k2m4t5b"], ["a-6c7d8f9g2h"], "prune"],
   ["ConfigMap", ["a-v1", "b-1.2.0", "c-3fa9c1"], ["a-v2", "b-1.3.0", "c-77be02"], "prune"],

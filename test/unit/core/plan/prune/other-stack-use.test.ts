@@ -71,7 +71,7 @@ describe("whether an orphan waits for a live object that another stack saw in it
         "Deployment.apps/shop/user in stack billing, which still depends on it (structure:ConfigMap)",
     },
     {
-      title: "an annotation holds the prune",
+      title: "a lockstep.dev/after annotation holds the prune",
       billingObjects: [
         inApplySet(appliedAt(withAfterAnnotation, NEW_COMMIT), "applyset-billing-v1"),
       ],
@@ -79,7 +79,7 @@ describe("whether an orphan waits for a live object that another stack saw in it
         "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
     },
     {
-      title: "an association holds the prune",
+      title: "an elasticsearchRef holds the prune",
       orphan: appliedAt(database, NEW_COMMIT),
       billingObjects: [inApplySet(appliedAt(kibana, NEW_COMMIT), "applyset-billing-v1")],
       waitsFor:
@@ -87,7 +87,7 @@ describe("whether an orphan waits for a live object that another stack saw in it
     },
     {
       // The stack billing used to be named invoices.
-      title: "a dependent under an earlier name of that stack holds the prune",
+      title: "a dependent that is labelled with the other stack's earlier name holds the prune",
       billingObjects: [
         inApplySet(appliedAt(withAfterAnnotation, NEW_COMMIT), "applyset-invoices-v1"),
       ],
@@ -141,6 +141,8 @@ describe("whether an orphan waits for a live object that another stack saw in it
   });
 });
 
+// `pruneBlockersByOrphan` holds what each orphan of billing waited for in its last pass. `keys`
+// holds the objects that billing has in Git, and is undefined until its manifests are loaded.
 describe("orphans of two stacks that depend on each other", () => {
   const a = manifest("ConfigMap/shop/a", { after: "ConfigMap/shop/b@exists" });
   const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });
@@ -169,14 +171,14 @@ describe("orphans of two stacks that depend on each other", () => {
       line: /^hold orphan ConfigMap\/shop\/b: waits for ConfigMap\/shop\/a in stack billing/,
     },
     {
-      title: "neither is deleted unless the other is known to wait only for it",
+      title: "ours is held unless the other stack's orphan is known to wait only for it",
       orphan: a,
       billingOrphans: [b],
       billingState: {},
       line: /^hold orphan/,
     },
     {
-      title: "neither is deleted while the other also waits for a third object",
+      title: "ours is held while the other stack's orphan also waits for a third object",
       orphan: a,
       billingOrphans: [b, c],
       billingState: { pruneBlockersByOrphan: new Map([[keyOfB, [keyOfA, keyOfC]]]) },
@@ -195,7 +197,7 @@ describe("orphans of two stacks that depend on each other", () => {
       line: /^hold orphan/,
     },
     {
-      title: "neither is deleted if Git has the other one again",
+      title: "ours is held if the other stack has its object in Git again",
       orphan: a,
       billingOrphans: [b],
       billingState: {

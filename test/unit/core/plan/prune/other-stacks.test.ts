@@ -40,7 +40,8 @@ const QUERY_LINE = `query other-stacks ${SETTINGS}`;
 const NOT_LOADED_LINE = `hold orphan ${SETTINGS}: it may be moving to stack billing, whose manifests are not loaded yet`;
 
 // `keys` holds the objects that another stack has in Git, and is undefined until its manifests are
-// loaded. `stackChecks` holds the time at which an earlier pass checked them for each orphan.
+// loaded. `stackChecks` holds the time at which an earlier pass searched the other stacks for each
+// orphan.
 describe("the repositories of other stacks are checked", () => {
   test.each<{
     readonly title: string;

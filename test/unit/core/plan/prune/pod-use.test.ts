@@ -81,6 +81,7 @@ test.each([
   expect(lines.at(-1)).toBe(`hold orphan ${kind}/shop/old: waits for Pod/shop/user, which uses it`);
 });
 
+// `forbidden` means that the agent may not list pods, and `unreadable` is any other failure.
 test.each([
   ["unreadable", "hold"],
   ["forbidden", "prune"],

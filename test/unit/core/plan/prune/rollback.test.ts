@@ -41,9 +41,9 @@ function claimAndConsumer(size: number): readonly Manifest[] {
   ];
 }
 
-function database(name: string): Manifest {
+function database(serviceName: string): Manifest {
   const annotations = { "lockstep.dev/recreate": "allowed" };
-  return manifest("StatefulSet.apps/shop/db", { annotations, spec: `{serviceName: ${name}}` });
+  return manifest("StatefulSet.apps/shop/db", { annotations, spec: `{serviceName: ${serviceName}}` });
 }
 
 describe("a rollback", () => {
@@ -83,7 +83,7 @@ describe("a rollback", () => {
   });
 
   test("that exceeds the prune limit asks for confirmation by command, not by commit trailer", () => {
-    const added = Array.from({ length: 11 }, (_, at) => manifest(`Service/shop/s${at}`));
+    const added = Array.from({ length: 11 }, (_, index) => manifest(`Service/shop/s${index}`));
     expect(planOrphans(added)[0]?.reason).toBe(
       "prune limit exceeded (11 objects of 12); to confirm, run: lockstep sync --stack shop --confirm-prune 2222222222",
     );
@@ -121,6 +121,7 @@ describe("a rollback", () => {
 
   const DELETES_CLAIMS_ON_SCALE_DOWN = "persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}";
   const ELASTIC = "Elasticsearch.elasticsearch.k8s.elastic.co";
+  // A rollback leaves an object as it is (`keep`) if scaling it down would delete data.
   test.each([
     ["StatefulSet.apps", `replicas: 3, ${DELETES_CLAIMS_ON_SCALE_DOWN}`, "replicas: 2", "keep"],
     ["StatefulSet.apps", "replicas: 3", `replicas: 2, ${DELETES_CLAIMS_ON_SCALE_DOWN}`, "keep"],
@@ -159,7 +160,7 @@ describe("a rollback", () => {
     },
   );
 
-  test("keeps an orphan that an object still uses because it is not rolled back", () => {
+  test("keeps an orphan that is still used by an object that is not rolled back", () => {
     const volumes = "template: {spec: {volumes: [{name: a, configMap: {name: unused}}]}}";
     const before = [
       manifest("StatefulSet.apps/shop/db", {

@@ -26,7 +26,7 @@ const orphan = appliedAt(manifest("ConfigMap/shop/settings"), NEW_COMMIT);
 /**
  * The rollout queries and the orphan's plan line, when `live` is the state of the Kibana `slow`.
  */
-function planWithSlowKibana(live: JsonObject): readonly string[] {
+function queriesAndOrphanLine(live: JsonObject): readonly string[] {
   const running = workloads.map((each) => runningAt(each, NEW_COMMIT, "9.1.0"));
   const snapshot = snapshotOf({ git: [...workloads, slow], live: [...running, live, orphan] });
   const { queries, lines } = planWithQueryResults(snapshot);
@@ -35,13 +35,13 @@ function planWithSlowKibana(live: JsonObject): readonly string[] {
 
 test("while the cache shows an unfinished rollout, no workload is read", () => {
   const status = { observedGeneration: 1, health: "red", version: "9.0.0" };
-  expect(planWithSlowKibana(withStatus(appliedAt(slow, NEW_COMMIT), status))).toEqual([
+  expect(queriesAndOrphanLine(withStatus(appliedAt(slow, NEW_COMMIT), status))).toEqual([
     "hold orphan ConfigMap/shop/settings: waits for Kibana/shop/slow, which may use it until its rollout completes",
   ]);
 });
 
 test("once the cache shows no unfinished rollout, all workloads that this commit changed are read before the prune", () => {
-  expect(planWithSlowKibana(runningAt(slow, NEW_COMMIT, "9.1.0"))).toEqual([
+  expect(queriesAndOrphanLine(runningAt(slow, NEW_COMMIT, "9.1.0"))).toEqual([
     ...["a", "b", "c", "slow"].map((name) => `query rollout Kibana/shop/${name}`),
     "delete orphan ConfigMap/shop/settings: removed from Git",
   ]);

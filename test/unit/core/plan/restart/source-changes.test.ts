@@ -32,7 +32,7 @@ const WEB = manifest("Deployment.apps/shop/web", {
 });
 const SECRET_KEY = keyFrom("Secret/shop/db");
 
-/** Replaces the keyed digest of a Secret's content with the readable `k.<content>`. */
+/** A fake digest of a Secret's content, which is the readable `k.<content>`. */
 const CONTENT_KEYS: ContentKeys = {
   digest: (object) => `k.${contentOf(object)}`,
   isSame: (object, storedDigest) => storedDigest === `k.${contentOf(object)}`,
@@ -127,6 +127,7 @@ describe("a changed Secret of a workload that is not written", () => {
       { action: "keep", stepReason: "", restartMessage: "" },
       { action: "keep", stepReason: "", restartMessage: "" },
       { action: "keep", stepReason: "", restartMessage: OBSERVE_MESSAGE },
+      // The wait for further changes is over, so the restart is due. Mode observe plans no step.
       { action: "restart", stepReason: "", restartMessage: OBSERVE_MESSAGE },
       { action: "keep", stepReason: "", restartMessage: "" },
     ]);

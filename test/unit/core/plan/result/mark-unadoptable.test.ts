@@ -16,6 +16,7 @@ interface Row {
 
 const ROLE = "Role.rbac.authorization.k8s.io/shop/a";
 
+// To adopt drift is to write the live value to Git.
 test.each<Row>([
   { what: "a value that Git sets", reason: undefined },
   { what: "a Secret", id: "Secret/shop/a", reason: "secret" },

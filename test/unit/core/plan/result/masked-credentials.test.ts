@@ -22,5 +22,6 @@ test("credentials in messages from controllers and the API server are masked", (
   const { status } = summarizePass(passResultOf(planOf(plan), { results }));
   const text = JSON.stringify(status);
   expect(text).not.toContain("hunter2");
+  // Three in the blocker, and one each in the condition, the cause and the error.
   expect(text.match(/postgres:\/\/\(credentials\)@db\.example/g)).toHaveLength(6);
 });

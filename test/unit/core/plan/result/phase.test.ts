@@ -169,6 +169,7 @@ describe("the phase that follows from the rollout", () => {
       phase: "Stalled ProgressDeadlineExceeded",
     },
     {
+      // The history describes another state of the pods, so the rollout has progressed since.
       title: "progress restarts the deadline",
       scenario: { rollout: unfinishedRollout, history: withoutProgressFor(newPodIsStuck, 600) },
       phase: "ApplyingChanges, requeue in 600 s",

@@ -77,6 +77,7 @@ function workload(kind: string, spec: JsonObject, pod: JsonObject): JsonObject {
   return { ...deployment("web", { spec, pod }), kind };
 }
 
+// Git changes the image in every row. `live` and `git` are further fields of the two specs.
 test.each([
   { kind: "Deployment", live: {}, git: {}, revertedPaths: [], restarts: true },
   {

@@ -17,13 +17,13 @@ function withSidecar(pod: JsonObject = {}): JsonObject {
   return { ...pod, spec: { containers: [sidecar, ...listAt(pod, "spec", "containers")] } };
 }
 
-const { object, pods, ...rest } = workload("Deployment", "nightly", {
+const { object, pods, ...otherRolloutFields } = workload("Deployment", "nightly", {
   pods: [{ version: "1.1.0", revision: "old" }, { version: "nightly" }],
 });
 const template = withVersionAnnotation(objectAt(object, "spec", "template"));
 /** The template has just got a version annotation, which the old pod lacks. */
 const ROLLOUT = {
-  ...rest,
+  ...otherRolloutFields,
   object: { ...object, spec: { ...objectAt(object, "spec"), template } },
   pods: [withSidecar(pods[0]), withVersionAnnotation(pods[1])],
 };
@@ -35,7 +35,7 @@ test("a pod from before the version annotation is shown with its image tag", () 
   expect(plan.objects[0]?.version.running).toEqual(["1.1.0", "1.2.0"]);
 });
 
-test("gates do not compare that tag, and say why", () => {
+test("gates do not use the image tag of a pod from before the version annotation, and say why", () => {
   const versions = readVersions(ROLLOUT, { paths: new Map(), trust: "status" });
   expect(versions.all).toEqual(["1.2.0"]);
   expect(findUnreportedVersion(versions)?.detail).toBe(

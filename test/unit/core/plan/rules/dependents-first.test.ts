@@ -58,6 +58,7 @@ function withPod(rollout: RolloutStatus): RolloutStatus {
   return { ...rollout, replicaSets: [replicaSet], pods: [pod] };
 }
 
+/** An object of this kind, controlled by the object with this uid. Its own uid is its kind. */
 function ownedBy(uid: string, kind: string): JsonObject {
   const ownerReferences = [{ uid, controller: true }];
   return {
@@ -67,8 +68,8 @@ function ownedBy(uid: string, kind: string): JsonObject {
   };
 }
 
-function liveWithStatus(each: Manifest, revision: string, status: JsonObject = READY): JsonObject {
-  return withStatus(appliedAt(each, revision), { observedGeneration: 1, ...status });
+function liveWithStatus(source: Manifest, revision: string, status: JsonObject = READY): JsonObject {
+  return withStatus(appliedAt(source, revision), { observedGeneration: 1, ...status });
 }
 
 /**
@@ -114,8 +115,8 @@ function rollBack(
     for (const each of written) {
       live.set(keyOf(each.body), liveWithStatus(each, NEW_COMMIT, finalStatuses[each.id.name]));
     }
-    const steps = plan.objects.flatMap(({ step }) => (step ? objectKey(step.ref.id) : []));
-    written = git.filter(({ id }) => steps.includes(objectKey(id)));
+    const writtenKeys = plan.objects.flatMap(({ step }) => (step ? objectKey(step.ref.id) : []));
+    written = git.filter(({ id }) => writtenKeys.includes(objectKey(id)));
     for (const each of written) {
       live.set(keyOf(each.body), liveWithStatus(each, NEW_COMMIT, { observedGeneration: 0 }));
     }
@@ -138,7 +139,7 @@ describe("a rollback", () => {
     expect(rollBack(threeTiers, { isRollback: false })).toBe("db . api . web");
   });
 
-  test("restores a custom resource that runs nothing before the workload that follows it", () => {
+  test("restores a custom resource without pods before the workload of a later wave", () => {
     const synced = { login: { conditions: [{ type: "Synced", status: "True" }] } };
     const passes = rollBack(
       (v) => [
@@ -210,7 +211,7 @@ describe("a rollback", () => {
     );
   });
 
-  test("does not wait for a dependent that is held by a stalled object between it and the target", () => {
+  test("does not wait for an indirect dependent that a stalled object holds", () => {
     expect(rollBack(withUnchangedApi, { initialStatuses: { api: STALLED } })).toBe(". db");
   });
 });

@@ -23,8 +23,8 @@ function runChecks(stopAt: readonly ("hold" | "needs")[], checks: readonly Check
   return { ...results, reads: [...context.queries.values()].map(({ ref }) => ref.id.name) };
 }
 
-// `needs` requests reads. `holdWith` takes the reason, when the hold ends, and reads that may end
-// it.
+// `needs` requests cluster reads. The arguments of `holdWith` are the reason, the time at which the
+// hold ends, and the reads that may end it. `stopAt` lists the results that skip the later rules.
 const CHECKS = [
   PASS,
   needs([objectQuery("a")]),

@@ -11,7 +11,8 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `query <type> <id>` is a query that the planner sends.
+// `query <type> <id>` is a query that the planner sends. Its type `preflight` is the dry run of a
+// change.
 
 const DB = "StatefulSet.apps/shop/db";
 
@@ -43,6 +44,7 @@ function storageClass(allowVolumeExpansion: boolean): JsonObject {
   return { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata, allowVolumeExpansion };
 }
 
+/** The StatefulSet's plan. `claimsAndClasses` is `undefined` if the claims cannot be listed. */
 function planOf(
   before: Manifest,
   after: Manifest,
@@ -62,6 +64,7 @@ const RESIZE_COMMAND = `kubectl patch pvc data-db-0 data-db-1 -n shop -p '{"spec
 const NO_CLASS = { storageClassName: "" };
 
 describe("a change of a StatefulSet's claim templates", () => {
+  // Columns: title, old claim spec, new claim spec, live StorageClasses, and part of the error.
   test.each<[string, JsonObject, JsonObject, readonly JsonObject[], string]>([
     ["a larger size", SMALL, LARGE, [storageClass(true)], RESIZE_COMMAND],
     ["a larger size, with unreadable StorageClasses", SMALL, LARGE, [], RESIZE_COMMAND],
@@ -110,6 +113,7 @@ describe("a change of a StatefulSet's claim templates", () => {
     expect(message).toContain("kubectl delete statefulset db -n shop --cascade=orphan");
   });
 
+  // Columns: title, new manifest, live claims, and whether the pods keep running.
   test.each<[string, Manifest, readonly JsonObject[], true | undefined]>([
     ["the claims have grown", statefulSet(LARGE), claims(claimSpec("2048Mi")), true],
     ["the claims are larger still", statefulSet(LARGE), claims(claimSpec("3Gi")), true],
@@ -122,6 +126,7 @@ describe("a change of a StatefulSet's claim templates", () => {
   });
 });
 
+// Columns: title, live claims, and the command that the stall's message suggests.
 test.each<[string, readonly JsonObject[] | undefined, string | undefined]>([
   ["smaller claims", claims(SMALL), RESIZE_COMMAND],
   [

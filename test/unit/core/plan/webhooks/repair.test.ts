@@ -14,6 +14,7 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// The backend is the Deployment that serves the webhook.
 const BACKEND = "Deployment.apps/shop/policy";
 const SETTINGS = "ConfigMap/shop/settings";
 const service = manifest("Service/shop/policy", { spec: "{selector: {app: policy}}" });
@@ -108,8 +109,8 @@ const BACKEND_EXEMPTION = selectorYaml("object", "app", "NotIn", "policy");
 const MATCH_CONDITION = 'matchConditions: [{name: a, expression: "false"}]';
 
 describe("a change of a webhook configuration, while its backend is upgraded", () => {
-  // Columns: the change, when it is applied first, the old fields, and the new fields per webhook.
-  // `when rejected` means only after the webhook has rejected the backend's write.
+  // Columns: the change, when it is applied before the backend, the old fields, and the new fields
+  // per webhook. `when rejected` means only after the webhook has rejected the backend's write.
   test.each<[string, "always" | "when rejected" | "never", string, readonly string[]]>([
     ["an object selector", "always", "", [BACKEND_EXEMPTION]],
     [
@@ -172,7 +173,7 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
     ]);
   });
 
-  test("an exemption that an annotation orders after the backend waits, unless the webhook rejects the backend's write", () => {
+  test("an exemption with lockstep.dev/after waits for the backend, unless the webhook rejects the backend's write", () => {
     const scenario = {
       before: [webhookConfiguration([""])],
       after: [webhookConfiguration([BACKEND_EXEMPTION], BACKEND)],
@@ -194,7 +195,7 @@ describe("a webhook that rejects the repair of its backend", () => {
     ]);
   });
 
-  test("is a deadlock only after five attempts if the backend is still starting", () => {
+  test("is a deadlock only from the sixth attempt if the backend is still starting", () => {
     const scenario = { ...unchanged, rejected: backend("2"), isBackendStarting: true };
     expect(deadlocksOf(planOf({ ...scenario, attempts: 5 }))).toEqual([]);
     expect(deadlocksOf(planOf({ ...scenario, attempts: 6 }))).toHaveLength(1);
@@ -213,6 +214,7 @@ describe("a webhook that rejects the repair of its backend", () => {
   });
 });
 
+// An unavailable APIService may block the rollout, so its prune does not wait for the rollout.
 test.each([
   ["False", "prune"],
   ["True", "hold"],

@@ -6,6 +6,7 @@ import { diffLines } from "../../../../../src/core/report/diff/lines.ts";
 
 const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "a" };
 
+/** The diff of two objects, in at most 20 lines. */
 function diffText(before: JsonObject | undefined, after: JsonObject, options = {}): string {
   return diffLines(
     diffFields(before, after, { id: ID, serverObjects: [], isSensitive: false, ...options }),
@@ -42,6 +43,7 @@ test("a Secret shows its keys, but neither data nor annotations", () => {
 });
 
 test("an object with decrypted values has all values masked, even in the key of a list item", () => {
+  // managedFields shows that `ip` is the list's key, so its value would appear in the path.
   const fieldsV1 = { "f:spec": { "f:hosts": { 'k:{"ip":"hidden/1"}': { "f:ip": {} } } } };
   const serverObjects = [
     {

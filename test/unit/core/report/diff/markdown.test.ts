@@ -4,6 +4,7 @@ import { MARKDOWN_LENGTH_MAX, renderReview } from "../../../../../src/core/repor
 import { reviewPlan } from "../../../../../src/core/report/diff/review.ts";
 import { emptyStatus } from "../../../../../src/core/report/status/empty-status.ts";
 
+/** The Markdown of a plan in which `count` ConfigMaps each change one value. */
 function render(count: number, after: string, before?: string): string {
   const objects = Array.from({ length: count }, (_, index) => ({
     id: `ConfigMap/shop/map-${index}`,
@@ -42,6 +43,7 @@ test.each(["```", "`````", "\r```", "/merge", "  /close now", "\u001b[2J"])(
       "\n",
     ]);
     expect(escapeQuickActions(text)).toBe(text);
+    // No control character other than a newline.
     expect(text).not.toMatch(/[^\P{Cc}\n]/u);
   },
 );

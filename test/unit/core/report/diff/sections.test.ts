@@ -28,5 +28,6 @@ test("sections that are too long get equal shares", () => {
 
 test("if there are too many sections, the last ones are omitted and counted", () => {
   const lines = fit(Array<number>(100).fill(5_000));
+  // Of the 100 sections, `lines.length - 1` are shown. The last line is the notice.
   expect(lines.at(-1)).toContain(`of ${101 - lines.length} stacks do not fit`);
 });

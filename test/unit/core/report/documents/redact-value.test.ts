@@ -122,7 +122,7 @@ describe("credentials in a text", () => {
     ["registry.example/a@sha256:0123", "registry.example/a@sha256:0123"],
     ["basic understanding", "basic understanding"],
     ["a: b", "a: b"],
-  ])("%s", (text, expected) => {
+  ])("%j is shown as %j", (text, expected) => {
     expect(maskCredentials(text)).toBe(expected);
   });
 

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { commitText } from "../../../../../src/core/report/messages/markdown.ts";
 
+// Untrusted text must not form a mention, an issue reference, a CI command, a trailer or a new
+// line.
 test.each([
   ["kubectl-edit", "kubectl-edit"],
   ["spec.containers[name=web].image", "spec.containers[name=web].image"],

@@ -8,7 +8,9 @@ import {
   stackStatus,
 } from "../../../../support/documents/status-builder.ts";
 
+/** The active commit. */
 const REVISION = "c0ffee0000000000000000000000000000000000";
+/** A newer commit on the branch. */
 const TIP = "beef000000000000000000000000000000000000";
 const ready = objectStatus("ConfigMap/shop/a", { phase: "Ready" });
 const held = objectStatus("Deployment.apps/shop/web", {

@@ -11,6 +11,7 @@ import {
 const WEB = "Deployment.apps/shop/web";
 const DB = "Deployment.apps/shop/db";
 
+// An `open` difference makes `lockstep drift` exit with code 1, and a `harmless` one does not.
 const rows: readonly (readonly [DriftOverrides, outcome: string])[] = [
   [{}, "open: the next sync reverts it"],
   [

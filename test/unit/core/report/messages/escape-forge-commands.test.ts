@@ -4,6 +4,7 @@ import {
   markdownCode,
 } from "../../../../../src/core/report/messages/markdown.ts";
 
+// A forge command is text that a Git host acts on, such as `[skip ci]` or `Closes #12`.
 test.each([
   ["x [skip ci]", "x \\u005bskip ci]"],
   ["[CI-SKIP][no ci][skip actions]", "\\u005bCI-SKIP]\\u005bno ci]\\u005bskip actions]"],

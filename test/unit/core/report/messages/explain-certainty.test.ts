@@ -46,7 +46,7 @@ const rows: readonly (readonly [DriftOverrides, writer: string, certainty: RegEx
     /^unknown: .* who deletes/,
   ],
   [
-    // `legacy` drift: a managedFields entry that predates Lockstep also owns its fields.
+    // `legacy` drift without a manager means that Lockstep's own managedFields entry was lost.
     { class: "legacy", manager: "", attribution: "unknown" },
     "an unknown field manager",
     /^unknown: the cluster does not record who resets/,

@@ -22,6 +22,7 @@ function permanentWait(
   };
 }
 
+/** The wait of a target's downgrade for its own dependent, which reverses the usual direction. */
 const DOWNGRADE_WAIT = { reason: "VersionAhead", gate: "lockstep", isReverse: true } as const;
 const WAVE = "annotation:argocd.argoproj.io/sync-wave";
 const AFTER = "annotation:lockstep.dev/after";

@@ -31,7 +31,7 @@ const WEB = HOTFIX.id;
 const ready = objectStatus(WEB);
 const rolling = objectStatus(WEB, { phase: "ApplyingChanges" });
 const stalled = objectStatus(WEB, { phase: "Stalled" });
-const otherDrift = driftStatus("ConfigMap/shop/a", { action: "open" });
+const unrelatedDrift = driftStatus("ConfigMap/shop/a", { action: "open" });
 
 function shop(overrides: Partial<StackStatus>): StackStatus {
   return stackStatus({ objects: [ready], inSync: false, rollout: "complete", ...overrides });
@@ -54,6 +54,8 @@ const heldByDependencyWindow = shop({
 });
 const WINDOW_WAIT_TEXT = "f1f1f1f waits for the deployment window at 2026-03-02 08:00 UTC";
 
+// Columns: the stack's status, its group in the overview, and the text of its state. The active
+// commit is 1a2b3c4 (`GOOD`), badbadb (`BAD`) failed, and f1f1f1f (`FIX`) follows it.
 test.each<readonly [StackStatus, string, string]>([
   [rolledBack, "on-hold", "rolled back to 1a2b3c4 from badbadb"],
   [
@@ -72,7 +74,7 @@ test.each<readonly [StackStatus, string, string]>([
     "rolled back to 1a2b3c4 from badbadb; a request to the forge failed (unreachable)",
   ],
   [
-    { ...rolledBack, drift: [otherDrift] },
+    { ...rolledBack, drift: [unrelatedDrift] },
     "failing",
     "rolled back to 1a2b3c4 from badbadb with 1 unresolved difference",
   ],
@@ -118,7 +120,7 @@ test.each<readonly [StackStatus, string, string]>([
     "out of sync at 1a2b3c4; 1 hot-fix live",
   ],
   [
-    shop({ hotfixes: [HOTFIX], drift: [otherDrift] }),
+    shop({ hotfixes: [HOTFIX], drift: [unrelatedDrift] }),
     "failing",
     "out of sync at 1a2b3c4 with 1 unresolved difference; 1 hot-fix live",
   ],
@@ -133,7 +135,7 @@ test.each<readonly [StackStatus, string, string]>([
     "rolling back to 1a2b3c4 from badbadb, 1 of 2 children done",
   ],
   [parentOf(rolledBack, rolledBack), "on-hold", "rolled back to 1a2b3c4 from badbadb"],
-])("the group and state of row %#", (status, group, state) => {
+])("row %# has the expected overview group and state text", (status, group, state) => {
   expect(assessStack({ status })).toMatchObject({ group, state });
   expect(describeState(status).tone).toBe(group === "failing" ? "bad" : "wait");
 });
@@ -165,6 +167,7 @@ test("a stall names the next step, unless the stack is already rolling back", ()
   expect(listIncidentNotes(shop({ objects: [stalled] })).map(noteText)).toEqual([
     "see what changed with lockstep history shop; undo the last rollout with lockstep rollback shop",
   ]);
+  // The only note is that of the rollback.
   expect(listIncidentNotes({ ...rolledBack, objects: [stalled] })).toHaveLength(1);
 });
 

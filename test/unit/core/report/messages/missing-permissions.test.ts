@@ -15,8 +15,8 @@ function denied(name: string, { user = AGENT, resource = "services" } = {}) {
 }
 
 test("errors for the same missing permission share a line, and other errors get their own", () => {
-  const other = { id: "Pod/shop/p", code: "forbidden", message: "no such account" };
-  expect(describeApiErrors([denied("a"), other, denied("b")])).toEqual([
+  const unrelatedError = { id: "Pod/shop/p", code: "forbidden", message: "no such account" };
+  expect(describeApiErrors([denied("a"), unrelatedError, denied("b")])).toEqual([
     `${AGENT} may not patch services in namespace shop (forbidden); run lockstep install and apply its output, ${RBAC_RULE_ADVICE}`,
     expect.stringContaining("Pod/shop/p: no such account"),
   ]);

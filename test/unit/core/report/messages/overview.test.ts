@@ -25,13 +25,15 @@ const problems = [{ where: "a.yaml:1:1", what: "is broken", expected: "" }];
 const notInSync = [{ name: "db", isProgressing: false }];
 const children = { total: 2, inSync: 1, rolledOut: 1, progressing: 0, notInSync, rejected: [] };
 
+// Columns: title, status, the stack's group in the overview, and its cause. In a status, `refusals`
+// are API errors, `problems` are validation errors, and `tip` is the newest commit.
 test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
   ["in sync", {}, "in-sync", /^$/],
   ["a parent of a failing child", { inSync: false, children }, "waiting", /^$/],
   ["a parent that rolls out too", { objects: [rolling], children }, "progressing", /rolling out$/],
   ["a parent with a stall of its own", { objects: [stalled], children }, "failing", /CrashLoop/],
   [
-    "a parent that rejects a declaration",
+    "a parent with an invalid child declaration",
     { inSync: false, children: { ...children, rejected: problems } },
     "failing",
     /^a\.yaml:1:1: is broken/,
@@ -75,7 +77,7 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
     "failing",
     /^no route \(unreachable\)/,
   ],
-  ["not enforced", { objects: [stalled], notEnforcing: { lastSeenAt: "" } }, "failing", /^$/],
+  ["not compared with Git by its agent", { objects: [stalled], notEnforcing: { lastSeenAt: "" } }, "failing", /^$/],
   [
     "drifted",
     { inSync: false, drift: [driftStatus(WEB, { action: "open" })] },

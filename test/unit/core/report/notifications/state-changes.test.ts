@@ -8,6 +8,9 @@ import { StateChanges } from "../../../../../src/core/report/notifications/state
 import { emptyStatus } from "../../../../../src/core/report/status/empty-status.ts";
 import { digest } from "../../../../support/plan/snapshot-builder.ts";
 
+// In a status, `revision` is the active commit, `tip` is the newest commit, `problems` are
+// validation errors, and `refusals` are API errors.
+
 const BASE = { ...emptyStatus("shop"), revision: "a", tip: "a", rollout: "incomplete" };
 const SYNCED = { inSync: true };
 const INVALID = { tip: "b", problems: [{ where: "a.yaml:1:1", what: "is broken", expected: "" }] };
@@ -74,8 +77,8 @@ function eventsOf(changesByPass): readonly string[] {
 }
 
 // Each row is a series of statuses, and the events that each causes ("" for none). `a=b` is an
-// event `a` that repeats the news of an event `b`.
-describe.each([false, true])("with a restart after each pass: %s", (restarts) => {
+// event `a` that only repeats what an event `b` has reported.
+describe.each([false, true])("with an agent restart after each pass: %s", (restarts) => {
   test.each([
     [
       "each commit causes one rolled-out event",
@@ -172,10 +175,11 @@ describe.each([false, true])("with a restart after each pass: %s", (restarts) =>
   });
 });
 
+// The last column is whether a blocked event is sent once the status has lasted two minutes.
 test.each([
   ["a Git error", unreachableStatus("repository"), true],
   [
-    "a Git error outside a window",
+    "a Git error outside a deployment window",
     { ...unreachableStatus("repository"), window: { opensAt: "" } },
     true,
   ],
@@ -192,8 +196,8 @@ test.each([
     { objects: [HELD, objectInPhase("x", "ApplyingChanges")] },
     true,
   ],
-  ["a health check", { healthChecks: [{ target: "db", message: "missing" }] }, true],
-  ["a finalizer", { orphans: [{ id: "x", action: "prune", terminating: true }] }, true],
+  ["a failing health check", { healthChecks: [{ target: "db", message: "missing" }] }, true],
+  ["an orphan that stays terminating", { orphans: [{ id: "x", action: "prune", terminating: true }] }, true],
   [
     "a wait for a target that is rolling out",
     { objects: [HELD, objectInPhase("db", "ApplyingChanges")] },
@@ -201,7 +205,7 @@ test.each([
   ],
   ["a wait for a target with a hot-fix", { objects: [HELD], hotfixes: [HOTFIX] }, false],
   ["a kept orphan", { orphans: [{ id: "x", action: "keep" }] }, false],
-  ["a window", { tip: "b", window: { opensAt: "" } }, false],
+  ["a wait for a deployment window", { tip: "b", window: { opensAt: "" } }, false],
   ["a finished rollback", ROLLBACK, false],
   ["a forge error", unreachableStatus("forge"), false],
   ["an error of the report branch", unreachableStatus("reports"), false],
@@ -210,7 +214,7 @@ test.each([
   expect(events.slice(1)).toEqual(["", isBlocked ? "blocked" : "", ""]);
 });
 
-test("the deadline for a blocked event counts from the rollout's last progress for a stall, but not for an error", () => {
+test("time without progress counts towards the blocked event of a stall, but not that of an error", () => {
   expect(eventsOf(changesOfEach([ROLLING, ROLLING, STALLED])).at(-1)).toBe(
     "stalled blocked=stalled",
   );
@@ -262,7 +266,8 @@ test("a hot-fix that was stored without its expiry is not announced again", () =
 test.each([
   ["changed the parent's objects", "old", ", which still has the change of first"],
   ["changed only a child", "new", ""],
-])("a parent's stall, if the commit that failed first %s", (_, goodContent, mention) => {
+])("a parent's stall names the first failed commit only if it changed the parent's objects (it %s)", (_, goodContent, mention) => {
+  // Newest first. `content` is a digest of the parent's own manifests.
   const rollouts = [
     { commit: "a", outcome: "failed", content: "new" },
     { commit: "good", outcome: "succeeded", content: goodContent, trigger: "rollback" },

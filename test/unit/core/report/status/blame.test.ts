@@ -23,6 +23,7 @@ function gitOf(
  * Formats each owner of a field as `path = value (Git: desired): manager category: explanation`.
  * Among the categories (`standing`), `own` is Lockstep, `legacy` predates Lockstep, `left` is
  * ignored unless Git sets the field, and `released` is a path that Lockstep does not manage.
+ * `merged` marks an entry into which the API server merged several old managers.
  */
 function blameLines(
   live: JsonObject,

@@ -80,6 +80,7 @@ describe("isQuiescent: whether a stack will make no more progress by itself", ()
       overrides: { refusals: [{ id: "a", code: "invalid", message: "" }] },
       expected: true,
     },
+    // Open drift is about to be reverted, unless the object has no applied state to revert to.
     {
       objects: ["a Stalled"],
       overrides: {

@@ -49,6 +49,7 @@ function formatStatus({ objects, drift, refusals, inSync }: StackStatus): string
 }
 
 describe("the status of one object", () => {
+  // A row without a `result` is a preview, in which no step is executed.
   test.each<{
     readonly title: string;
     readonly plan: typeof heldPlan;
@@ -162,7 +163,7 @@ describe("the status of one object", () => {
     expect(reported).toEqual([1, 0, 0]);
   });
 
-  test("a revert that conflicts repeatedly is reported as open", () => {
+  test("a revert is reported as open from its third conflict on", () => {
     const results = resultsOf({ [ID]: { kind: "conflict" } });
     const reported = [2, 3].map((conflictCount) => {
       const plan = planOf({

@@ -53,6 +53,7 @@ function contestedSnapshot(overrides: Partial<SnapshotOptions>): ReturnType<type
 test.each<{
   readonly what: string;
   readonly overrides: Partial<SnapshotOptions>;
+  /** Each path that is not reverted, with the reason. The empty path is the whole object. */
   readonly unenforced: readonly (readonly [string, string])[];
   readonly isContested?: boolean;
 }>([
@@ -91,7 +92,7 @@ test.each<{
     ],
   },
   {
-    what: "a suspended stack is not reverted",
+    what: "an object of a suspended stack is not reverted",
     overrides: { isSuspended: true },
     unenforced: [["", "the stack is suspended"]],
   },
