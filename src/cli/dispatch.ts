@@ -132,10 +132,15 @@ function childSearchOf(command: RunnableCommand): ChildSearch {
   return { git: {}, readsState: true, preview };
 }
 
-async function runOnObjects(enteredCommand: ObjectCommand, context: CommandContext): Promise<number> {
+async function runOnObjects(
+  enteredCommand: ObjectCommand,
+  context: CommandContext,
+): Promise<number> {
   // With an id, --namespace is the object's namespace and does not filter the stacks.
   const namespace =
-    "ids" in enteredCommand && enteredCommand.ids.length === 0 ? enteredCommand.namespace : undefined;
+    "ids" in enteredCommand && enteredCommand.ids.length === 0
+      ? enteredCommand.namespace
+      : undefined;
   return withSelectedStacks(
     { ...enteredCommand, namespace },
     childSearchOf(enteredCommand),

@@ -119,7 +119,9 @@ async function runBenchmark(fixture: ServedFixture): Promise<void> {
   try {
     await Promise.race([cluster.stdout, cluster.stderr].map(async (each) => once(each, "data")));
     await lockstep(folder, ["sync"]);
-    const rows = await measure(SIZES.map((size, index) => listOperations(fixture, urls[index], size)));
+    const rows = await measure(
+      SIZES.map((size, index) => listOperations(fixture, urls[index], size)),
+    );
     const headings = ["", ...SIZES.map((size) => `${size} ms`), "ratio"];
     process.stdout.write(renderTable([headings, ...rows]));
   } finally {

@@ -85,15 +85,18 @@ test.each<JsonResponse | undefined>([
   { body: {} },
   { status: 403, body: {} },
   undefined,
-])("a cluster whose /version gives %j gets writes, without a version request before each", async (version) => {
-  const api = await startServer(version);
-  const { inspector } = await connect(api);
-  await inspector.isAllowed(PERMISSION, undefined);
-  const requestCount = api.requests.length;
-  await inspector.isAllowed(PERMISSION, undefined);
-  expect(api.requests.slice(requestCount)).toEqual([expect.stringMatching(/^POST /)]);
-  await expect(inspector.requireSupportedVersion()).resolves.toBeUndefined();
-});
+])(
+  "a cluster whose /version gives %j gets writes, without a version request before each",
+  async (version) => {
+    const api = await startServer(version);
+    const { inspector } = await connect(api);
+    await inspector.isAllowed(PERMISSION, undefined);
+    const requestCount = api.requests.length;
+    await inspector.isAllowed(PERMISSION, undefined);
+    expect(api.requests.slice(requestCount)).toEqual([expect.stringMatching(/^POST /)]);
+    await expect(inspector.requireSupportedVersion()).resolves.toBeUndefined();
+  },
+);
 
 test("a cluster that is too old gets no write, even if it was unavailable at the start", async () => {
   const api = await startServer({ status: 502, body: {} }, TOO_OLD);

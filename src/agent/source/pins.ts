@@ -296,7 +296,8 @@ export class Pins {
         : {},
     );
     if (!isWritten) return false;
-    if (updatedRollback !== undefined) return updatedRollback.seen?.isHeld === true || rollback.seen?.isHeld === true;
+    if (updatedRollback !== undefined)
+      return updatedRollback.seen?.isHeld === true || rollback.seen?.isHeld === true;
     this.#setup.ports.log.info(`commit ${shortCommit(tip)} ends the rollback`, {
       stack: this.#name,
       commit: tip,

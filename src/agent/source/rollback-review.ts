@@ -190,10 +190,7 @@ export class RollbackReview {
     const changeSinceBadCommit = await this.#compare(from, tip);
     this.#hasComparisonFailed = changeSinceBadCommit === "unknown";
     if (isSame(changeSinceBadCommit)) return "continues";
-    if (
-      changeSinceBadCommit === "pending" ||
-      (await this.#mayMirrorLag(tip.commit, from.commit))
-    ) {
+    if (changeSinceBadCommit === "pending" || (await this.#mayMirrorLag(tip.commit, from.commit))) {
       return "undecided";
     }
     const before = {

@@ -249,9 +249,14 @@ function findInvalidWaits(
 }
 
 /** The first entry of the stack's `dependsOn` that leads back to the stack. */
-function findEntryInCycle({ dependsOn, name }: StackConfig, allStacks: StackSet): string | undefined {
+function findEntryInCycle(
+  { dependsOn, name }: StackConfig,
+  allStacks: StackSet,
+): string | undefined {
   return dependsOn?.find((entry) => {
     const dependency = allStacks.get(entry);
-    return dependency && allStacks.withDependencies([dependency]).some((each) => each.name === name);
+    return (
+      dependency && allStacks.withDependencies([dependency]).some((each) => each.name === name)
+    );
   });
 }

@@ -117,7 +117,11 @@ export class StackCheckout {
       },
     });
     const manifests = result.ok ? result.value.desired.manifests : undefined;
-    this.#secrets.collect(this.#stack.name, { values: new Set(foundSecrets), manifests, watches: [] });
+    this.#secrets.collect(this.#stack.name, {
+      values: new Set(foundSecrets),
+      manifests,
+      watches: [],
+    });
     if (!result.ok) {
       this.#warn("problem", describeProblems(tip, result.problems));
       return undefined;

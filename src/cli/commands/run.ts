@@ -73,7 +73,8 @@ async function runAgent(
   });
   function applyConfig(): void {
     const { config: newConfig, stacks } = watcher.current;
-    if (!isDeepStrictEqual({ ...newConfig, stacks: [] }, { ...config, stacks: [] })) restart.abort();
+    if (!isDeepStrictEqual({ ...newConfig, stacks: [] }, { ...config, stacks: [] }))
+      restart.abort();
     manager.setStacks(newConfig.stacks, stacks);
     manager.setConfigRejected(watcher.isRejected);
   }

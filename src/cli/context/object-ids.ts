@@ -19,7 +19,8 @@ export async function withFullIds(
   config: AgentConfig,
   context: Pick<CommandContext, "inspect">,
 ): Promise<Parsed<ObjectCommand>> {
-  const enteredIds = "ids" in command ? command.ids : ["id" in command ? command.id : command.target];
+  const enteredIds =
+    "ids" in command ? command.ids : ["id" in command ? command.id : command.target];
   const resolved = await Promise.all(
     enteredIds.map(async (text) => resolveId(text, command.namespace, config, context)),
   );

@@ -23,7 +23,9 @@ export function parseRoute(path: string, query: URLSearchParams): Route | undefi
     const group = STACK_GROUPS.find((each) => each === query.get("state"));
     const page = query.get("page") ?? "1";
     const isValidPage = /^[1-9]\d{0,5}$/.test(page);
-    return group !== undefined && isValidPage ? { kind: "group", group, page: Number(page) } : undefined;
+    return group !== undefined && isValidPage
+      ? { kind: "group", group, page: Number(page) }
+      : undefined;
   }
   const [, name] = /^\/stacks\/([^/]+)$/.exec(path) ?? [];
   if (name === undefined) return undefined;

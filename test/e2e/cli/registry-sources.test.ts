@@ -33,7 +33,10 @@ describeReal("a private registry", () => {
       }),
     });
     const db = stackDocument("db", {
-      helm: { chart: { repository, name: "db", version: "1.x", ...secretRefs }, versionSuffix: "digest" },
+      helm: {
+        chart: { repository, name: "db", version: "1.x", ...secretRefs },
+        versionSuffix: "digest",
+      },
     });
     async function publish(version: string): Promise<string> {
       const settings = configMap("settings", `\${COLOUR}-${version}`);

@@ -74,7 +74,9 @@ describeReal("a change of the restart settings while restarts are due", () => {
   }
 
   async function untilRestartDue(): Promise<void> {
-    await eventually("a restart is due", async () => (await storedStatusJson()).includes("RestartDue"));
+    await eventually("a restart is due", async () =>
+      (await storedStatusJson()).includes("RestartDue"),
+    );
   }
 
   /**

@@ -61,7 +61,9 @@ describeReal("lockstep rollback under the generated roles", () => {
     await workspace.configure({ source, stack: { prune, schedule: "* * * * * *" } });
     const goodCommit = await workspace.commit(manifestFiles(...shopManifests("1.0.0", "1.0.0")));
     const added = [CLAIM, configMapManifest("flags", { on: "yes" })];
-    const badCommit = await workspace.commit(manifestFiles(...shopManifests("2.0.0", "broken-2"), ...added));
+    const badCommit = await workspace.commit(
+      manifestFiles(...shopManifests("2.0.0", "broken-2"), ...added),
+    );
     const roles = await run("install --image registry.example/lockstep:1");
     expect(await kubectl(["apply", "-f", "-"], { input: roles.stdout })).toMatchObject({ code: 0 });
     const token = await kubectl(["-n", agentNamespace, "create", "token", "lockstep"]);

@@ -186,7 +186,10 @@ describeReal("status is either current or marked as stale", () => {
         expect(differences).toMatchObject([{ ...change, open: true }]);
         expect(await liveImage()).toBe("web:1.0.0");
         await workspace.run("resume shop");
-        const resumedStatus = await workspace.until("the stack is in sync again", ({ inSync }) => inSync);
+        const resumedStatus = await workspace.until(
+          "the stack is in sync again",
+          ({ inSync }) => inSync,
+        );
         expect(resumedStatus.drift).toMatchObject([{ ...change, action: "reverted" }]);
         expect(JSON.stringify(resumedStatus.fights)).not.toContain("lockstep.dev");
         expect(await liveImage()).toBe("web:2.0.0");

@@ -59,7 +59,12 @@ describeReal("switching over to Lockstep", () => {
     ]);
     const switchOver = await openSwitchOver("flux", [registry.host]);
     const { namespace, workspace } = switchOver;
-    function fluxObject(apiVersion: string, kind: string, name: string, spec: JsonObject): JsonObject {
+    function fluxObject(
+      apiVersion: string,
+      kind: string,
+      name: string,
+      spec: JsonObject,
+    ): JsonObject {
       const [group, version] = apiVersion.split("/");
       const metadata = { name, namespace };
       return { apiVersion: `${group}.toolkit.fluxcd.io/${version}`, kind, metadata, spec };

@@ -65,7 +65,9 @@ describeReal("A Flux repository on Gitea, in observe mode", () => {
           kustomization("apps"),
         ),
         "apps/kustomization.yaml": yamlOf({ resources: CHART_NAMES.map((name) => `${name}.yaml`) }),
-        ...Object.fromEntries(CHART_NAMES.map((name) => [`apps/${name}.yaml`, release(name, "1.0.0")])),
+        ...Object.fromEntries(
+          CHART_NAMES.map((name) => [`apps/${name}.yaml`, release(name, "1.0.0")]),
+        ),
       };
       await clone.push("main", files, await admin.tipOf(repository, "main"));
       const liveDataFlags = ["--from-literal=version=v1.0.0", "--from-literal=colour=red"];

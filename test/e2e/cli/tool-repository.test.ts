@@ -55,7 +55,10 @@ async function openRepository(helmRepositoryFields = {}) {
       kustomization("future", { path: "./sources", colour: "red" }),
     ),
     "sources/charts.yaml": yaml(
-      fluxObject("HelmRepository", `${namespace}/charts`, { url: charts.url, ...helmRepositoryFields }),
+      fluxObject("HelmRepository", `${namespace}/charts`, {
+        url: charts.url,
+        ...helmRepositoryFields,
+      }),
     ),
     "apps/web.yaml": yaml(
       fluxObject("HelmRelease", `${namespace}/web`, {

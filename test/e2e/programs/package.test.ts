@@ -34,7 +34,9 @@ beforeAll(async () => {
     await git(clone, ["commit", "--quiet", "--message=Snapshot"]);
   }
   await symlink(join(ROOT, "node_modules"), join(clone, "node_modules"));
-  await exec("env", [`PATH=${pathWith("helm")}`, ".ci/release", "files", releaseFolder], { cwd: clone });
+  await exec("env", [`PATH=${pathWith("helm")}`, ".ci/release", "files", releaseFolder], {
+    cwd: clone,
+  });
   await install("tarball", join(releaseFolder, `lockstep-${version}.tgz`));
   if (IS_SOAK) await install("git", `git+file://${clone}`);
   await rm(clone, { recursive: true });

@@ -39,7 +39,10 @@ beforeAll(async () => {
   tip = await commitFiles(shop.folder, { files: { a: "1", bulk: randomBytes(300_000) } });
   const unrelatedPublicKey = await generateSshKey(join(root, "other"));
   await generateSshKey(join(root, "key-with-passphrase"), "-N", "a passphrase");
-  await writeFile(join(root, "changed-known-hosts"), `[127.0.0.1]:${server.port} ${unrelatedPublicKey}`);
+  await writeFile(
+    join(root, "changed-known-hosts"),
+    `[127.0.0.1]:${server.port} ${unrelatedPublicKey}`,
+  );
   await writeFile(join(root, "empty"), "");
 });
 // `intercept` sets a shell script that the server runs on each login, before it serves Git.

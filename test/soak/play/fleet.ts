@@ -121,7 +121,8 @@ function folderOf(app: App): Record<string, string> {
 function passwordTemplateOf({ namespace, hasClaim, isFlux }: App): string {
   const random = "randAlphaNum 24 | b64enc";
   const lookupCall = `lookup "v1" "Secret" "${namespace}" "${GENERATED_SECRET}"`;
-  const password = hasClaim || isFlux ? `dig "data" "password" (${random}) (${lookupCall})` : random;
+  const password =
+    hasClaim || isFlux ? `dig "data" "password" (${random}) (${lookupCall})` : random;
   const metadata = { name: GENERATED_SECRET, namespace };
   return `${yamlOf({ apiVersion: "v1", kind: "Secret", metadata })}data:\n  password: {{ ${password} | quote }}\n`;
 }
@@ -140,7 +141,9 @@ function objectsOf(app: App, tag: string): JsonObject[] {
     ...deploymentsOf(app, tag),
     coreObject("Service", "api", { spec: { selector: { app: "api" }, ports: [{ port: 80 }] } }),
     coreObject("ConfigMap", `settings-${app.settings}`, { data: { colour: "green" } }),
-    ...app.extras.map((number) => coreObject("ConfigMap", `extra-${number}`, { data: { size: "1" } })),
+    ...app.extras.map((number) =>
+      coreObject("ConfigMap", `extra-${number}`, { data: { size: "1" } }),
+    ),
     ...(app.hasClaim ? [coreObject("PersistentVolumeClaim", "data", { spec: claim })] : []),
   ];
 }

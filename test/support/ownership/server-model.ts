@@ -106,7 +106,9 @@ function mergeValue(live: Json | undefined, config: Json): Json {
     const configItem = config.find((candidate) => candidate["name"] === item["name"]);
     return configItem === undefined ? item : mergeJson(item, configItem);
   });
-  const newItems = config.filter((item) => !live.some((liveItem) => liveItem["name"] === item["name"]));
+  const newItems = config.filter(
+    (item) => !live.some((liveItem) => liveItem["name"] === item["name"]),
+  );
   return [...mergedItems, ...newItems];
 }
 

@@ -213,7 +213,10 @@ async function writesSince(
   auditPosition: number,
   { user, agentNamespace }: StackSetup,
 ): Promise<readonly SentWrite[]> {
-  return sentWrites(await auditSince(auditPosition, { isWrite: true, user: user.name }), agentNamespace);
+  return sentWrites(
+    await auditSince(auditPosition, { isWrite: true, user: user.name }),
+    agentNamespace,
+  );
 }
 
 /**

@@ -46,14 +46,20 @@ test("a commit that restores an object protects it once the agent has applied th
 test.each([
   [11, []],
   [9, ["shop/configmaps/settings: deleted while pods/api-1.0.0 uses it"]],
-])("an orphan deleted at %d s, while a pod uses it until 10 s, gives the violations %j", (at, expected) => {
-  const consumer = pod("api", "1.0.0", "settings");
-  const recording = installed().write(2, consumer, OTHER).commit(5, []).delete(10, consumer, OTHER);
-  const verdict = checkDeletes(recording.delete(at, SETTINGS).end());
-  expect(messagesOf(verdict)).toEqual(expected);
-  // The check examined one delete, and a pod had used the deleted object.
-  expect(Object.values(verdict.cases)).toEqual([1, 1]);
-});
+])(
+  "an orphan deleted at %d s, while a pod uses it until 10 s, gives the violations %j",
+  (at, expected) => {
+    const consumer = pod("api", "1.0.0", "settings");
+    const recording = installed()
+      .write(2, consumer, OTHER)
+      .commit(5, [])
+      .delete(10, consumer, OTHER);
+    const verdict = checkDeletes(recording.delete(at, SETTINGS).end());
+    expect(messagesOf(verdict)).toEqual(expected);
+    // The check examined one delete, and a pod had used the deleted object.
+    expect(Object.values(verdict.cases)).toEqual([1, 1]);
+  },
+);
 
 test("a workload's template uses an object, and a finished pod does not", () => {
   const finished = { ...pod("api", "1.0.0", "settings"), status: { phase: "Succeeded" } };
@@ -65,22 +71,25 @@ test("a workload's template uses an object, and a finished pod does not", () => 
 test.each([
   [11, 0],
   [9, 1],
-])("a target deleted at %d s, while its dependent's pod runs until 10 s, gives %d violations", (at, count) => {
-  // `deployment` makes `api` depend on `db`.
-  const [api, db, apiPod] = [
-    deployment("api", "1.0.0"),
-    deployment("db", "1.0.0"),
-    pod("api", "1.0.0"),
-  ];
-  const recording = new RecordingBuilder()
-    .commit(0, undefined)
-    .write(1, db)
-    .write(1, api)
-    .write(2, apiPod, OTHER);
-  expect(judge(recording.delete(5, api).delete(10, apiPod, OTHER).delete(at, db))).toHaveLength(
-    count,
-  );
-});
+])(
+  "a target deleted at %d s, while its dependent's pod runs until 10 s, gives %d violations",
+  (at, count) => {
+    // `deployment` makes `api` depend on `db`.
+    const [api, db, apiPod] = [
+      deployment("api", "1.0.0"),
+      deployment("db", "1.0.0"),
+      pod("api", "1.0.0"),
+    ];
+    const recording = new RecordingBuilder()
+      .commit(0, undefined)
+      .write(1, db)
+      .write(1, api)
+      .write(2, apiPod, OTHER);
+    expect(judge(recording.delete(5, api).delete(10, apiPod, OTHER).delete(at, db))).toHaveLength(
+      count,
+    );
+  },
+);
 
 test("a PersistentVolumeClaim may never be deleted", () => {
   const claim = { kind: "PersistentVolumeClaim", metadata: { name: "data" } };

@@ -16,7 +16,10 @@ const BASELINE = {
  * Checks a run with ten samples a minute. `change` overrides a sample's fields, and receives the
  * fraction of the run that has passed.
  */
-function checkRun(minutes: number, change: (share: number) => Partial<ResourceSample> = () => ({})) {
+function checkRun(
+  minutes: number,
+  change: (share: number) => Partial<ResourceSample> = () => ({}),
+) {
   const length = minutes * 10 + 1;
   return checkResources(
     Array.from({ length }, (_, index) => ({

@@ -38,21 +38,27 @@ function roll(
 test.each([
   [21, []],
   [19, ["shop/deployments/api: raised to 1.10.0 while pods/db-1.9.0 is at 1.9.0"]],
-])("an upgrade of the dependent at %d s, while the target's old pod runs until 20 s, gives the violations %j", (at, expected) => {
-  const recording = roll(running(OLD), "db", OLD, NEW).write(at, deployment("api", NEW));
-  expect(messagesOf(checkSkew(recording.end()))).toEqual(expected);
-});
+])(
+  "an upgrade of the dependent at %d s, while the target's old pod runs until 20 s, gives the violations %j",
+  (at, expected) => {
+    const recording = roll(running(OLD), "db", OLD, NEW).write(at, deployment("api", NEW));
+    expect(messagesOf(checkSkew(recording.end()))).toEqual(expected);
+  },
+);
 
 test.each([
   [21, []],
   [19, ["shop/deployments/db: lowered to 1.9.0 while pods/api-1.10.0 is at 1.10.0"]],
-])("a downgrade of the target at %d s, while the dependent's newer pod runs until 20 s, gives the violations %j", (at, expected) => {
-  const verdict = checkSkew(
-    roll(running(NEW), "api", NEW, OLD).write(at, deployment("db", OLD)).end(),
-  );
-  expect(messagesOf(verdict)).toEqual(expected);
-  expect(hasFailed(verdict)).toBe(expected.length > 0);
-});
+])(
+  "a downgrade of the target at %d s, while the dependent's newer pod runs until 20 s, gives the violations %j",
+  (at, expected) => {
+    const verdict = checkSkew(
+      roll(running(NEW), "api", NEW, OLD).write(at, deployment("db", OLD)).end(),
+    );
+    expect(messagesOf(verdict)).toEqual(expected);
+    expect(hasFailed(verdict)).toBe(expected.length > 0);
+  },
+);
 
 test("a dependent may not be created before its target", () => {
   expect(

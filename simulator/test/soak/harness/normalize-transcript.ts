@@ -156,7 +156,8 @@ function withoutListVersion(value: JsonObject): JsonObject {
   const isBookmark = textAt(metadata, "annotations", "k8s.io/initial-events-end") !== undefined;
   const hasListVersion =
     isBookmark || (typeof kind === "string" && (kind.endsWith("List") || kind === "Table"));
-  if (!hasListVersion || !isJsonObject(metadata) || metadata["resourceVersion"] === undefined) return value;
+  if (!hasListVersion || !isJsonObject(metadata) || metadata["resourceVersion"] === undefined)
+    return value;
   return { ...value, metadata: { ...metadata, resourceVersion: "" } };
 }
 

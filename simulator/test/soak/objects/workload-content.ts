@@ -42,10 +42,18 @@ export const STATEFUL_SETS: KindContent = {
   title: "StatefulSets",
   content: workloads(({ containers, metadata, pod: podSpec, ...spec }) => {
     const base = deployment(containers, { pod: podSpec, metadata });
-    return { ...workload("StatefulSet", { ...spec, ...pickTemplate(base) }), ...pickMetadata(base) };
+    return {
+      ...workload("StatefulSet", { ...spec, ...pickTemplate(base) }),
+      ...pickMetadata(base),
+    };
   }),
   status: statuses(workload("StatefulSet"), ["Foo", "Bar"]),
-  pointers: ["/spec/replicas", "/spec/serviceName", `${CONTAINERS_POINTER}/0/env/0`, `${CONTAINERS_POINTER}/-`],
+  pointers: [
+    "/spec/replicas",
+    "/spec/serviceName",
+    `${CONTAINERS_POINTER}/0/env/0`,
+    `${CONTAINERS_POINTER}/-`,
+  ],
   values: [2, "x", { name: "A", value: "3" }, { name: "d", image: "d:1" }],
   hasScale: true,
 };

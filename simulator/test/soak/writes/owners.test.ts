@@ -49,11 +49,15 @@ compareScenarios("owner references, finalizers and generated names", [
     const reference = { ...OWNER, uid: uidOf(owner) };
     await client.create(configMapOwnedBy(reference));
     const otherReference = { ...OWNER, uid: UID };
-    await client.patch(configMap({}), { strategic: { metadata: { ownerReferences: [otherReference] } } });
+    await client.patch(configMap({}), {
+      strategic: { metadata: { ownerReferences: [otherReference] } },
+    });
     await client.patch(configMap({}), {
       strategic: { metadata: { ownerReferences: [{ $patch: "delete", uid: UID }] } },
     });
-    await client.patch(configMap({}), { merge: { metadata: { ownerReferences: [otherReference] } } });
+    await client.patch(configMap({}), {
+      merge: { metadata: { ownerReferences: [otherReference] } },
+    });
     await client.patch(configMap({}), { merge: { metadata: { ownerReferences: null } } });
   }),
   scenario("a reference with blockOwnerDeletion", async (client) => {

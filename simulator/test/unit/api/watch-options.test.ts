@@ -61,6 +61,8 @@ function shortened(message: string): string {
     ["Unsupported value", "unsupported"],
     ["forbidden when continue", "forbidden with continue"],
   ] as const;
-  const abbreviations = shortForms.filter(([text]) => message.includes(text)).map(([, short]) => short);
+  const abbreviations = shortForms
+    .filter(([text]) => message.includes(text))
+    .map(([, short]) => short);
   return abbreviations.length === 0 ? message : abbreviations.join(", ");
 }

@@ -102,7 +102,9 @@ describe("an update", () => {
 
   test("owns status only through the status subresource, which cannot own spec", () => {
     const specAndStatus = { ...specOf({ title: "1" }), status: { phase: "a" } };
-    expect(ownersAfter({ manager: "u", update: specAndStatus })).toEqual(["u/Update@1 .spec .title"]);
+    expect(ownersAfter({ manager: "u", update: specAndStatus })).toEqual([
+      "u/Update@1 .spec .title",
+    ]);
     const statusWrite = { manager: "s", update: specAndStatus, subresource: "status" };
     expect(ownersAfter({ manager: "u", update: specOf({}) }, statusWrite)).toEqual([
       "u/Update@1 .spec",
@@ -142,16 +144,25 @@ describe("managedFields in the body of an update", () => {
       "x/Update/test.dev/v2@1 .title",
     ]);
     expect(
-      ownersAfterSending([entry("x", titleFields, { apiVersion: "test.dev/v9" }), entry("y", titleFields)]),
+      ownersAfterSending([
+        entry("x", titleFields, { apiVersion: "test.dev/v9" }),
+        entry("y", titleFields),
+      ]),
     ).toEqual([]);
   });
 
   test("are ignored when they are missing or invalid", () => {
     expect(ownersAfterSending(null)).toEqual(unchangedOwners);
     expect(ownersAfterSending([{}, {}])).toEqual(unchangedOwners);
-    expect(ownersAfterSending([entry("x", titleFields, { operation: "Replace" })])).toEqual(unchangedOwners);
-    expect(ownersAfterSending([entry("x", titleFields, { apiVersion: "" })])).toEqual(unchangedOwners);
-    expect(ownersAfterSending([entry("x", titleFields, { fieldsType: "FieldsV2" })])).toEqual(unchangedOwners);
+    expect(ownersAfterSending([entry("x", titleFields, { operation: "Replace" })])).toEqual(
+      unchangedOwners,
+    );
+    expect(ownersAfterSending([entry("x", titleFields, { apiVersion: "" })])).toEqual(
+      unchangedOwners,
+    );
+    expect(ownersAfterSending([entry("x", titleFields, { fieldsType: "FieldsV2" })])).toEqual(
+      unchangedOwners,
+    );
     expect(ownersAfterSending([entry("x", { "k:{": {} })])).toEqual(unchangedOwners);
     expect(ownersAfterSending([entry("x", titleFields)], "status")).toEqual(unchangedOwners);
   });
@@ -239,7 +250,11 @@ describe("more than ten updaters", () => {
         ...objectAt(object, "metadata"),
         managedFields: [
           ...listAt(object, "metadata", "managedFields").filter(isJsonObject),
-          entry("old", { "f:spec": { "f:title": {} } }, { ...otherVersion, time: "1970-01-01T00:00:00Z" }),
+          entry(
+            "old",
+            { "f:spec": { "f:title": {} } },
+            { ...otherVersion, time: "1970-01-01T00:00:00Z" },
+          ),
           entry("last", { "f:spec": { "f:flag": {} } }),
           entry("a", { "f:spec": {} }, { operation: "Apply" }),
         ],

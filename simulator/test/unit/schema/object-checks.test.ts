@@ -169,9 +169,12 @@ describe("errors inside the value", () => {
       {},
       ["spec.x.apiVersion: Required value", "spec.x.kind: Required value"],
     ],
-  ] as const)("with the schema %j, the value %j has the errors %j", (schema, value, fieldErrors) => {
-    expect(validationErrorsOf(schema, value)).toEqual(fieldErrors);
-  });
+  ] as const)(
+    "with the schema %j, the value %j has the errors %j",
+    (schema, value, fieldErrors) => {
+      expect(validationErrorsOf(schema, value)).toEqual(fieldErrors);
+    },
+  );
 });
 
 describe("anyOf, oneOf, allOf and not", () => {

@@ -112,9 +112,12 @@ describe("other fields", () => {
       { volumes: [{ name: "v", hostPath: { path: "/x" } }] },
     ],
     [{ foo: 1 }, { foo: 1 }],
-  ] as readonly (readonly [JsonObject, object])[])("the patch %j results in the fields %j", (patch, changed) => {
-    expect(strategicMerge(LIVE, patch, POD_SPEC)).toEqual({ ...LIVE, ...changed });
-  });
+  ] as readonly (readonly [JsonObject, object])[])(
+    "the patch %j results in the fields %j",
+    (patch, changed) => {
+      expect(strategicMerge(LIVE, patch, POD_SPEC)).toEqual({ ...LIVE, ...changed });
+    },
+  );
 });
 
 describe("lists of strings", () => {
@@ -125,9 +128,12 @@ describe("lists of strings", () => {
     [{ "$deleteFromPrimitiveList/nothing": ["a"] }, ["a", "b"]],
     [{ finalizers: ["c"], "$setElementOrder/finalizers": ["c", "b", "a"] }, ["c", "b", "a"]],
     [{ "$setElementOrder/finalizers": ["b"] }, ["a", "b"]],
-  ] as readonly (readonly [JsonObject, readonly string[]])[])("the patch %j turns the finalizers a and b into %j", (patch, finalizers) => {
-    expect(strategicMerge({ finalizers: ["a", "b"] }, patch, META)).toEqual({ finalizers });
-  });
+  ] as readonly (readonly [JsonObject, readonly string[]])[])(
+    "the patch %j turns the finalizers a and b into %j",
+    (patch, finalizers) => {
+      expect(strategicMerge({ finalizers: ["a", "b"] }, patch, META)).toEqual({ finalizers });
+    },
+  );
 });
 
 describe("patches that cannot be applied", () => {

@@ -49,10 +49,13 @@ test("a table has the shape of the real server's", () => {
 test.each([
   ["None", null],
   ["Object", ITEM],
-] as const)("includeObject=%s decides whether a row contains the object", (includeObject, object) => {
-  const table = renderTable({ resource: CONFIG_MAP, items: [ITEM], includeObject, now: NOW });
-  expect(table["rows"]).toEqual([{ cells: ["a", 1, "10m"], object }]);
-});
+] as const)(
+  "includeObject=%s decides whether a row contains the object",
+  (includeObject, object) => {
+    const table = renderTable({ resource: CONFIG_MAP, items: [ITEM], includeObject, now: NOW });
+    expect(table["rows"]).toEqual([{ cells: ["a", 1, "10m"], object }]);
+  },
+);
 
 test("a list's table has its metadata and the requested version", () => {
   const listMetadata = { resourceVersion: "9", continue: "x", remainingItemCount: 3 };

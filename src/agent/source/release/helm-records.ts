@@ -80,7 +80,8 @@ export function warnOfDroppedObjects(
   const renderedNames = new Set(manifests.map(({ id }) => kindAndNameOf(id)));
   const names = recordedIds.map(kindAndNameOf).filter((name) => !renderedNames.has(name));
   if (names.length === 0) return [];
-  const list = names.slice(0, LISTED_NAMES_MAX).join(", ") + (names.length > LISTED_NAMES_MAX ? ", …" : "");
+  const list =
+    names.slice(0, LISTED_NAMES_MAX).join(", ") + (names.length > LISTED_NAMES_MAX ? ", …" : "");
   const what = `Helm's last revision has objects that the chart no longer renders; delete them if they are not needed: ${list}`;
   return [{ where: "take-over", what }];
 }

@@ -88,7 +88,8 @@ export function countApplications(
  */
 function mayHideApplications({ stack, checkout, needsDownload }: StackResult): boolean {
   const { parent, children } = stack;
-  const mayDeclareApplications = toolsIn(children?.from).length > 0 && parent?.tool?.id.kind !== "HelmRelease";
+  const mayDeclareApplications =
+    toolsIn(children?.from).length > 0 && parent?.tool?.id.kind !== "HelmRelease";
   return mayDeclareApplications && !checkout.ok && !needsDownload;
 }
 

@@ -47,5 +47,7 @@ function declaringKindsOf(tools: readonly Tool[]): readonly DeclaringKind[] {
  * only built-in groups have none, and they have no Flux or Argo CD kinds.
  */
 function isSimilarGroup(group: string, intendedGroup: string): boolean {
-  return isFluxGroup(group) || !group.includes(".") || suggestKey(group, [intendedGroup]) !== undefined;
+  return (
+    isFluxGroup(group) || !group.includes(".") || suggestKey(group, [intendedGroup]) !== undefined
+  );
 }

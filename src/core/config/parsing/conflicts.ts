@@ -64,7 +64,8 @@ function findReportBranchConflicts(config: Json, stacks: readonly Json[]): reado
     branches
       .filter(
         (other) =>
-          other.repository === stackBranches.repository && refsCollide(stackBranches.reportBranch, other.sourceBranch),
+          other.repository === stackBranches.repository &&
+          refsCollide(stackBranches.reportBranch, other.sourceBranch),
       )
       .slice(0, 1)
       .map((other) =>

@@ -52,7 +52,10 @@ function templatesOf({ value, positionOf }: YamlDocument): readonly Definition["
  * Adds the source file and line to the object and to each of its findings (unsupported fields).
  * Unless exactly one definition matches, the location remains the kustomization or template.
  */
-export function locateFindings(object: ToolObject, allDefinitions: readonly Definition[]): ToolObject {
+export function locateFindings(
+  object: ToolObject,
+  allDefinitions: readonly Definition[],
+): ToolObject {
   const definitions = definitionsOf(object, allDefinitions);
   const findings = object.findings.map((finding) => {
     const { steps } = finding;
@@ -112,7 +115,10 @@ function locateIfUnique(
  * The definitions that best match the object's id. A build may change the namespace, add a prefix or
  * suffix to the name, or replace variables in it.
  */
-function definitionsOf({ id }: ToolObject, allDefinitions: readonly Definition[]): readonly Definition[] {
+function definitionsOf(
+  { id }: ToolObject,
+  allDefinitions: readonly Definition[],
+): readonly Definition[] {
   const candidates = allDefinitions
     .filter(({ document: { value } }) => textAt(value, "kind") === id.kind)
     .filter(({ document: { value } }) => textAt(value, "apiVersion")?.startsWith(`${id.group}/`))

@@ -64,7 +64,9 @@ export function planStep(
     desiredHash: write.desired.hash,
     revision: write.desired.revision,
     live,
-    ...(live === undefined ? NO_TRANSFERS : planOwnershipTransfers(item, { ...write, live }, snapshot)),
+    ...(live === undefined
+      ? NO_TRANSFERS
+      : planOwnershipTransfers(item, { ...write, live }, snapshot)),
     after: write.after,
     restartsFor: write.kind === "change" && item.restart.isDue ? item.restart.changedSources : [],
     ...(item.manifest.isImplicit === true && { isOnlyIfAbsent: true }),

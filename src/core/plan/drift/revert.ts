@@ -101,7 +101,9 @@ export function findUnenforcedPaths(
       const unmanagedPath = path === "" ? undefined : findUnmanaged(item.unmanaged.paths, path);
       if (unmanagedPath === undefined) {
         const field = { id: item.manifest.id, path };
-        const [rule, ...otherRules] = managers.map((each) => findUnconditionalRule(each, field, rules));
+        const [rule, ...otherRules] = managers.map((each) =>
+          findUnconditionalRule(each, field, rules),
+        );
         // No rule allows removing a field (which leaves `isDrifted` set) or deleting the object
         // (the empty path).
         const isAllowed = rule !== undefined && !otherRules.includes(undefined) && !isDrifted;

@@ -112,7 +112,8 @@ function isRuleWithin(rule: Json, rules: readonly Json[]): boolean {
       ["*", textAt(rule, "scope")].includes(textAt(candidate, "scope") ?? "*") &&
       ["operations", "apiGroups", "apiVersions"].every(
         (field) =>
-          listAt(candidate, field).includes("*") || isSubset(listAt(rule, field), listAt(candidate, field)),
+          listAt(candidate, field).includes("*") ||
+          isSubset(listAt(rule, field), listAt(candidate, field)),
       ),
   );
   const patterns = new Set(coveringRules.flatMap((each) => resourcesOf(each)));

@@ -68,7 +68,11 @@ export function describeRevert(
     ({ stack, commit, good, stalled: [cause] }) =>
       `${stack}: ${shortCommit(commit)} failed (${commitText(cause?.reason ?? "Stalled")}); restore the files of ${shortCommit(good)}.`,
   );
-  return { title, body: blocks.join("\n\n"), message: `Revert ${subject}\n\n${messageLines.join("\n")}` };
+  return {
+    title,
+    body: blocks.join("\n\n"),
+    message: `Revert ${subject}\n\n${messageLines.join("\n")}`,
+  };
 }
 
 /** Summarizes one stack's failure. Commit ids are written in full, so that forges link them. */

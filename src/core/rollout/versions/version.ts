@@ -154,7 +154,10 @@ function rangeOfMajor({ major }: Version): string {
 /** Whether the range has neither an upper bound nor gaps. */
 export function hasNoUpperBound(range: string): boolean {
   const alternatives = new semver.Range(range).set;
-  return alternatives.length === 1 && semver.satisfies(HIGHEST_VERSION, range, { includePrerelease: true });
+  return (
+    alternatives.length === 1 &&
+    semver.satisfies(HIGHEST_VERSION, range, { includePrerelease: true })
+  );
 }
 
 /** Higher than any real version. */

@@ -91,9 +91,9 @@ describeReal("Applying", () => {
     expect(ownedPaths(changed, "lockstep Apply")).toEqual(
       [...LOCKSTEP_METADATA_PATHS, ...WEB_PATHS, "metadata.annotations.note"].toSorted(),
     );
-    expect(ownedPaths(await admin().get(addressIn(namespace, configMap)), "lockstep Apply")).toEqual(
-      [...LOCKSTEP_METADATA_PATHS, "data.mode"].toSorted(),
-    );
+    expect(
+      ownedPaths(await admin().get(addressIn(namespace, configMap)), "lockstep Apply"),
+    ).toEqual([...LOCKSTEP_METADATA_PATHS, "data.mode"].toSorted());
   });
 
   test("a container that Git drops is removed, including the fields that other managers added to it", async () => {

@@ -70,7 +70,10 @@ async function openNormalizedStack(): Promise<{
   return { stack, targets };
 }
 
-async function requestsSince(stack: TestStack, auditPosition: number): Promise<readonly AuditEntry[]> {
+async function requestsSince(
+  stack: TestStack,
+  auditPosition: number,
+): Promise<readonly AuditEntry[]> {
   const entries = await auditSince(auditPosition, { user: stack.user.name });
   return entries.filter(({ verb }) => verb !== "watch");
 }

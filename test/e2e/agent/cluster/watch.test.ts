@@ -54,11 +54,14 @@ describeReal("ClusterPort on a real API server", () => {
         cluster.watch(
           { ...CONFIG_MAPS, namespace, labelSelector: `${label}=set-${index}` },
           (key) => {
-            if (key !== undefined) notifications.push(`${index}: ${namesIn(stackWatches[index]).join()}`);
+            if (key !== undefined)
+              notifications.push(`${index}: ${namesIn(stackWatches[index]).join()}`);
           },
         ),
       );
-      await eventually("synced", () => stackWatches.every((each) => each.state().kind === "synced"));
+      await eventually("synced", () =>
+        stackWatches.every((each) => each.state().kind === "synced"),
+      );
       await admin().create(configMap(namespace, "a"));
       for (const set of ["set-1", "set-2", null]) {
         await admin().patch(
@@ -147,7 +150,9 @@ describeReal("ClusterPort on a real API server", () => {
       const callsAtStop = calls;
       await admin().create(configMap(namespace, "later"));
       const secondWatch = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {});
-      await eventually("another watch has the new object", () => namesIn(secondWatch).includes("later"));
+      await eventually("another watch has the new object", () =>
+        namesIn(secondWatch).includes("later"),
+      );
       expect([calls, namesIn(watch).includes("later")]).toEqual([callsAtStop, false]);
     });
   });

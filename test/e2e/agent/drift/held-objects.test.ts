@@ -26,7 +26,12 @@ function elasticsearch(version: string): JsonObject {
 const OLD_KIBANA = elasticObject(
   "Kibana",
   { name: "ui", labels: { team: "blue" } },
-  { version: OLD_VERSION, count: 1, elasticsearchRef: { name: "logs" }, config: { theme: "light" } },
+  {
+    version: OLD_VERSION,
+    count: 1,
+    elasticsearchRef: { name: "logs" },
+    config: { theme: "light" },
+  },
 );
 
 /** The pending change: a new version, count and label, and no theme. */
@@ -34,7 +39,12 @@ const NEW_KIBANA = withMetadata(
   elasticObject(
     "Kibana",
     { name: "ui", labels: { team: "blue" } },
-    { version: NEW_VERSION, count: 3, elasticsearchRef: { name: "logs" }, config: { mode: "dark" } },
+    {
+      version: NEW_VERSION,
+      count: 3,
+      elasticsearchRef: { name: "logs" },
+      config: { mode: "dark" },
+    },
   ),
   { labels: { stage: "next" } },
 );

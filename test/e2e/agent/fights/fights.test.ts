@@ -41,7 +41,10 @@ async function changeColour(
   colour: string,
   fieldManager = "painter",
 ): Promise<PassWithWrites> {
-  return changeAndReconcile(fixture, fixture.target, { fieldManager, patch: { data: { sky: colour } } });
+  return changeAndReconcile(fixture, fixture.target, {
+    fieldManager,
+    patch: { data: { sky: colour } },
+  });
 }
 
 /** Changes the colour five times, which uses up the revert budget. */

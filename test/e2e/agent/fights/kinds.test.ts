@@ -139,10 +139,14 @@ describeReal("Fights over any kind", () => {
     expect(contestedMessage(reconciler.status, coreId)).toMatch(/^rival changed /);
     expect(contestedMessage(reconciler.status, customId)).toBeUndefined();
 
-    const { status, writes } = await changeAndReconcile(fixture, addressIn(namespace, customService), {
-      fieldManager: "visitor",
-      patch,
-    });
+    const { status, writes } = await changeAndReconcile(
+      fixture,
+      addressIn(namespace, customService),
+      {
+        fieldManager: "visitor",
+        patch,
+      },
+    );
     expect(writes).toEqual(["patch services/web 200"]);
     expect(status.fights).toMatchObject([{ id: coreId, managers: ["rival"], count: 3 }]);
     expect(status.drift.map(({ id, action }) => `${id} ${action}`)).toEqual([

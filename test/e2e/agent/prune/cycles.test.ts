@@ -62,7 +62,9 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
       for (const each of [shop, billing, replicaBilling, replicaShop]) {
         await each.pass();
       }
-      return [shop, replicaBilling].every(({ reconciler }) => reconciler.status.orphans.length === 0);
+      return [shop, replicaBilling].every(
+        ({ reconciler }) => reconciler.status.orphans.length === 0,
+      );
     });
     const found = [ONE, TWO].map(async (each) => admin().find(addressIn(shop.namespace, each)));
     expect(await Promise.all(found)).toEqual([undefined, undefined]);

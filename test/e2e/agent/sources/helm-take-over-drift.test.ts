@@ -109,7 +109,12 @@ describeReal("taking over a Helm release", () => {
       // Without its release Secret, Helm installs over existing objects only if they have its ownership
       // label and annotations.
       const releaseSecretName = `sh.helm.release.v1.${name}.v1`;
-      await admin().delete({ apiVersion: "v1", kind: "Secret", namespace, name: releaseSecretName });
+      await admin().delete({
+        apiVersion: "v1",
+        kind: "Secret",
+        namespace,
+        name: releaseSecretName,
+      });
       await runTool(helm, `${install} --dry-run=server`, folder);
     },
   );

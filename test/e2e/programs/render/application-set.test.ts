@@ -143,7 +143,10 @@ test.each([
   ['{{ getHostByName "localhost" }}', 'function "getHostByName" not defined'],
   ["{{ randAlpha 20 }}", "its templates differ in each render"],
 ])("the template %s gives one error", async (template, message) => {
-  const { results, errors } = await render({ a: template }, { ...STRICT, generators: [folders("apps/*")] });
+  const { results, errors } = await render(
+    { a: template },
+    { ...STRICT, generators: [folders("apps/*")] },
+  );
   expect(errors).toEqual([expect.stringContaining(message)]);
   expect(results).toEqual([]);
 });

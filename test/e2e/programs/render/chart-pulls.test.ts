@@ -122,22 +122,27 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     [
       "a link in an index",
       "http",
-      (forbiddenHost) => repositoryOf([{ version: "1.0.0", urls: [`http://${forbiddenHost}/db.tgz`] }]),
+      (forbiddenHost) =>
+        repositoryOf([{ version: "1.0.0", urls: [`http://${forbiddenHost}/db.tgz`] }]),
     ],
     [
       "a registry in an index",
       "http",
-      (forbiddenHost) => repositoryOf([{ version: "1.0.0", urls: [`oci://${forbiddenHost}/db:1.0.0`] }]),
+      (forbiddenHost) =>
+        repositoryOf([{ version: "1.0.0", urls: [`oci://${forbiddenHost}/db:1.0.0`] }]),
     ],
-  ])("does not reach a loopback port that is not allowed through %s", async (_, scheme, pointTo) => {
-    const forbidden = await serve(registryOf(ARCHIVE));
-    const { host } = await serve(pointTo(forbidden.host));
-    await expect(pull(`${scheme}://${host}`, host)).rejects.toMatchObject({
-      message: `here: downloads from ${forbidden.host} are not allowed`,
-      isTransient: false,
-    });
-    expect(forbidden.authorizations).toEqual([]);
-  });
+  ])(
+    "does not reach a loopback port that is not allowed through %s",
+    async (_, scheme, pointTo) => {
+      const forbidden = await serve(registryOf(ARCHIVE));
+      const { host } = await serve(pointTo(forbidden.host));
+      await expect(pull(`${scheme}://${host}`, host)).rejects.toMatchObject({
+        message: `here: downloads from ${forbidden.host} are not allowed`,
+        isTransient: false,
+      });
+      expect(forbidden.authorizations).toEqual([]);
+    },
+  );
 
   test("rejects a manifest that points to layers elsewhere", async () => {
     const layerServer = await serve(registryOf(ARCHIVE));

@@ -92,12 +92,15 @@ test.each<[string, number, Files]>([
       ),
     },
   ],
-])("a kustomization with %s gives the same objects as kustomize without load restrictions", async (_, count, files) => {
-  const expected = await buildUnrestricted(files);
-  expect(expected).toHaveLength(count);
-  const { errors, objects } = await renderOnce(files);
-  expect({ errors, objects }).toEqual({ errors: [], objects: expected });
-});
+])(
+  "a kustomization with %s gives the same objects as kustomize without load restrictions",
+  async (_, count, files) => {
+    const expected = await buildUnrestricted(files);
+    expect(expected).toHaveLength(count);
+    const { errors, objects } = await renderOnce(files);
+    expect({ errors, objects }).toEqual({ errors: [], objects: expected });
+  },
+);
 
 test("a chart is still rendered if a kustomization reads its Chart.yaml as data", async () => {
   const { objects } = await renderOnce({

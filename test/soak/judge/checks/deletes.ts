@@ -34,7 +34,10 @@ export function checkDeletes(evidence: Evidence): Verdict {
   });
   return {
     rule: "no delete of anything in Git or in use",
-    cases: { deletes: deletes.length, "deletes of what pods had used": deletesOfUsedObjects.length },
+    cases: {
+      deletes: deletes.length,
+      "deletes of what pods had used": deletesOfUsedObjects.length,
+    },
     violations: deletes.flatMap((write) => {
       const objection = findObjection(evidence, write);
       return objection === undefined ? [] : [violationBy(write, `deleted ${objection}`)];

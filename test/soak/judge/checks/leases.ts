@@ -45,7 +45,8 @@ export function checkLeases(evidence: Evidence): Verdict {
     object?.spec?.holderIdentity ? [[key, object.spec.holderIdentity] as const] : [],
   );
   // Each holder of a Lease after its first one is a change of leader.
-  const successorCount = new Set(leaseHolderPairs.map(String)).size - new Map(leaseHolderPairs).size;
+  const successorCount =
+    new Set(leaseHolderPairs.map(String)).size - new Map(leaseHolderPairs).size;
   return {
     rule: "only the holder of the Lease writes",
     cases: { writes: writes.length, "changes of leader": successorCount },

@@ -38,7 +38,9 @@ export function checkResources(samples: readonly ResourceSample[]): Verdict {
   const lifetimes = [...new Set(samples.map(nameOfProcess))]
     .map((name) => thirdsOf(samples.filter((each) => nameOfProcess(each) === name)))
     .filter((thirds) => thirds.every(({ length }) => length >= SAMPLES_MIN));
-  const longLifetimes = lifetimes.filter((thirds) => minutesOf(thirds.flat()) >= LIFETIME_MIN_MINUTES);
+  const longLifetimes = lifetimes.filter(
+    (thirds) => minutesOf(thirds.flat()) >= LIFETIME_MIN_MINUTES,
+  );
   if (minutesOf(samples) < 2 * LIFETIME_MIN_MINUTES && longLifetimes.length === 0) {
     const undecided = `too short to tell; it takes a process that lives ${LIFETIME_MIN_MINUTES} minutes`;
     return { rule, cases: { samples: samples.length }, violations: [], undecided };

@@ -58,7 +58,9 @@ export function checkWrites(input: CheckInput): CheckResult {
       const findings = checkWrite({ before, after, request }, input);
       checkedCount += findings.length > 0 ? 1 : 0;
       const edgeViolations = findings.filter((violation) => violation !== undefined);
-      violations.push(...edgeViolations.map((violation) => `${describeWrite(after)}: ${violation}`));
+      violations.push(
+        ...edgeViolations.map((violation) => `${describeWrite(after)}: ${violation}`),
+      );
     }
   }
   return { violations, checkedCount };

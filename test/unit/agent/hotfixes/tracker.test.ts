@@ -226,15 +226,18 @@ describe("the hot-fix annotation", () => {
     { text: "1970-01-01T00:00:01Z", config: [], type: "NotUnderstood" },
     { text: "true", config: [], type: "NotUnderstood" },
     { text: "1h", config: ["allowSkip: false"], type: "SkipIgnored" },
-  ])("with the value $text and the config $config gives the condition $type", async ({ text, config, type }) => {
-    const shop = await openShop(config);
-    shop.edit("kubectl-edit", withHotfixAnnotation(text, { x: "fix" }));
-    await shop.wait();
-    expect(shop.data()).toMatchObject({ x: type === undefined ? "fix" : "git" });
-    expect(shop.status().objects[0]?.conditions.map((each) => each.type)).toEqual(
-      type === undefined ? [] : [type],
-    );
-  });
+  ])(
+    "with the value $text and the config $config gives the condition $type",
+    async ({ text, config, type }) => {
+      const shop = await openShop(config);
+      shop.edit("kubectl-edit", withHotfixAnnotation(text, { x: "fix" }));
+      await shop.wait();
+      expect(shop.data()).toMatchObject({ x: type === undefined ? "fix" : "git" });
+      expect(shop.status().objects[0]?.conditions.map((each) => each.type)).toEqual(
+        type === undefined ? [] : [type],
+      );
+    },
+  );
 
   test("is dropped from a manifest, with a warning", async () => {
     const shop = await openShop();

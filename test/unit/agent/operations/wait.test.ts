@@ -73,6 +73,11 @@ test("an outage is retried, and rejected credentials are not", async () => {
   expect(isRolledOutReports).toEqual([true]);
 });
 
-test.each(["wait", "wait --commit 3f2a9c4", "wait --commit main"])("`%s` is rejected for lack of a full commit id", (line) => {
-  expect(parseArguments(line.split(" "), "0")).toMatchObject({ problems: [{ where: "--commit" }] });
-});
+test.each(["wait", "wait --commit 3f2a9c4", "wait --commit main"])(
+  "`%s` is rejected for lack of a full commit id",
+  (line) => {
+    expect(parseArguments(line.split(" "), "0")).toMatchObject({
+      problems: [{ where: "--commit" }],
+    });
+  },
+);

@@ -349,11 +349,14 @@ describe("a Kustomization's child", () => {
       true,
     ],
     ["is unknown to Flux", [], true],
-  ])("is enforced only if Flux does not reconcile it: its Kustomization %s", async (_, live, isEnforced) => {
-    const { has, statusOf } = await runBesideTool([...live, RUNNING_CONTROLLER], {}, FILES);
-    expect(has("ConfigMap/shop/settings")).toBe(isEnforced);
-    expect(statusOf("apps")?.otherAgent?.state).toBe(isEnforced ? undefined : "running");
-  });
+  ])(
+    "is enforced only if Flux does not reconcile it: its Kustomization %s",
+    async (_, live, isEnforced) => {
+      const { has, statusOf } = await runBesideTool([...live, RUNNING_CONTROLLER], {}, FILES);
+      expect(has("ConfigMap/shop/settings")).toBe(isEnforced);
+      expect(statusOf("apps")?.otherAgent?.state).toBe(isEnforced ? undefined : "running");
+    },
+  );
 
   test("observes while Kustomizations cannot be listed", async () => {
     const { cluster, live, push, put } = await runBesideTool([], {}, FILES);

@@ -11,7 +11,9 @@ const reports = {
   },
 };
 
-function summarizeStacks(...stacks: readonly { source: object; reports?: object }[]): readonly string[] {
+function summarizeStacks(
+  ...stacks: readonly { source: object; reports?: object }[]
+): readonly string[] {
   const completeStacks = stacks.map((stack, index) => ({
     ...stack,
     name: `s${index}`,

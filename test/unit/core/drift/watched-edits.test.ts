@@ -138,9 +138,15 @@ describe("recording which write removed or set a field", () => {
   });
 
   test("keeps at most 16 edits, and none with a large value", () => {
-    const manyFields = Object.fromEntries(Array.from({ length: 40 }, (_, index) => [`k${index}`, "1"]));
+    const manyFields = Object.fromEntries(
+      Array.from({ length: 40 }, (_, index) => [`k${index}`, "1"]),
+    );
     expect(
-      recordEdits([], live({ ...manyFields, a: "1" }, lockstepEntry), live({ a: "1" }, lockstepEntry)),
+      recordEdits(
+        [],
+        live({ ...manyFields, a: "1" }, lockstepEntry),
+        live({ a: "1" }, lockstepEntry),
+      ),
     ).toHaveLength(16);
     const withLargeValue = live({ a: "1", b: "x".repeat(5000) }, lockstepEntry);
     expect(recordEdits([], withLargeValue, live({ a: "1" }, lockstepEntry))).toEqual([]);

@@ -203,7 +203,9 @@ describe("assembleManifests, errors", () => {
   test("more than 100,000 objects are rejected", () => {
     const result = assemble(object("A", "name: a"));
     const [manifest] = result.ok ? result.value.manifests : [];
-    const many = Array.from({ length: 100_001 }, () => manifest).filter((each) => each !== undefined);
+    const many = Array.from({ length: 100_001 }, () => manifest).filter(
+      (each) => each !== undefined,
+    );
     const largeResult = assembleManifests(many, {
       defaultNamespace: "x",
       scopeOf: scopeFromDiscovery,

@@ -120,7 +120,11 @@ describe("selectFiles, .lockstepignore", () => {
       [".lockstepignore: /charts/\n# c\n", "charts/a/x.yaml", "b/charts/x.yaml"],
       "b/charts/x.yaml",
     ],
-    ["a `!` pattern includes a file again", [".lockstepignore: *.yaml\n!keep.yaml", "a.yaml", "keep.yaml"], "keep.yaml"],
+    [
+      "a `!` pattern includes a file again",
+      [".lockstepignore: *.yaml\n!keep.yaml", "a.yaml", "keep.yaml"],
+      "keep.yaml",
+    ],
     [
       "a `!` pattern cannot include a file below an ignored folder",
       [".lockstepignore: a/\n!a/keep.yaml", "a/keep.yaml", "b.yaml"],

@@ -186,7 +186,9 @@ test("an object with many edges lists twelve and counts the rest", () => {
   const namespace = objectStatus("Namespace/shop");
   const edges = ids.map((id) => pageEdge(id, namespace.id, "exists", "structure:Namespace"));
   const context = createStackContext(
-    pageStack(stackStatus({ objects: [namespace, ...ids.map((id) => objectStatus(id))] }), { edges }),
+    pageStack(stackStatus({ objects: [namespace, ...ids.map((id) => objectStatus(id))] }), {
+      edges,
+    }),
   );
   expect(pageLines(renderCard(namespace, context)).slice(-2)).toEqual([
     "ConfigMap/shop/c11 exists · structure:Namespace",

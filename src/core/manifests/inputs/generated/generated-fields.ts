@@ -44,7 +44,9 @@ export function findGeneratedFields(
   second: JsonObject,
 ): readonly GeneratedField[] {
   function compare(path: readonly PathSegment[]): readonly GeneratedField[] {
-    const [firstValue = null, secondValue = null] = [first, second].map((body) => valueAt(body, ...path));
+    const [firstValue = null, secondValue = null] = [first, second].map((body) =>
+      valueAt(body, ...path),
+    );
     if (isJsonEqual(firstValue, secondValue) || isReordered(firstValue, secondValue)) return [];
     if (typeof firstValue === "string" && typeof secondValue === "string") {
       const [bytes, secondBytes] = isBase64Field(first, path)

@@ -37,7 +37,10 @@ type Match =
  * The result has the rendered length, and each name keeps its live item. The list may be the whole
  * field, or the value of one line.
  */
-export function keepListItems(generatedText: GeneratedText, fixedTexts: FixedTextsOf): GeneratedText {
+export function keepListItems(
+  generatedText: GeneratedText,
+  fixedTexts: FixedTextsOf,
+): GeneratedText {
   const { live, field } = generatedText;
   if (live === undefined || field.pattern === undefined) return generatedText;
   function resolve(versions: Versions): Partial<GeneratedText> | undefined {

@@ -120,7 +120,12 @@ export function chooseFrame(
   );
   const hasSameCount = findEmbedded(generatedText.text, pattern).length === matchCount;
   // Prefer the live text for certificates, so that a difference in white space causes no write.
-  const isLiveTextUsable = hasSameCount && generatedText.holdReason === undefined && pattern === PEM;
-  if (frame === otherFrame && !isLiveTextUsable) return { text: generatedText.rendered, holdReason: undefined };
-  return { text: generatedText.text, holdReason: hasSameCount ? generatedText.holdReason : "mixed-text" };
+  const isLiveTextUsable =
+    hasSameCount && generatedText.holdReason === undefined && pattern === PEM;
+  if (frame === otherFrame && !isLiveTextUsable)
+    return { text: generatedText.rendered, holdReason: undefined };
+  return {
+    text: generatedText.text,
+    holdReason: hasSameCount ? generatedText.holdReason : "mixed-text",
+  };
 }

@@ -105,7 +105,11 @@ function phaseAfterRestart(key: ObjectKey, context: PlanContext): Phase | undefi
     : undefined;
 }
 
-function sharesChangedSource(otherWorkload: ObjectState, item: ObjectState, { snapshot }: PlanContext): boolean {
+function sharesChangedSource(
+  otherWorkload: ObjectState,
+  item: ObjectState,
+  { snapshot }: PlanContext,
+): boolean {
   const templatePath = podTemplatePathOf(otherWorkload.manifest.id, snapshot.rules.restarts) ?? [];
   const { namespace } = otherWorkload.manifest.id;
   const sourceKeys = snapshot.memos

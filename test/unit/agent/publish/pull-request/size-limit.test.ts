@@ -80,7 +80,8 @@ describe("more drift than fits in one pull request", () => {
       live: "x".repeat(1_000),
     }));
     await publishAllReverted(fake, drifts);
-    const { offered: proposedCount = 0 } = fake.reconciler.pullRequests.pullRequestState.pullRequest ?? {};
+    const { offered: proposedCount = 0 } =
+      fake.reconciler.pullRequests.pullRequestState.pullRequest ?? {};
     expect(proposedCount).toBeGreaterThan(40);
     fake.forge.editPullRequest(1, { state: "closed" });
     await fake.clock.advance(REPORT_INTERVAL_MS);

@@ -18,10 +18,13 @@ test.each([
   ["Aplication.argoproj.io", "Application"],
   ["Application.argoproj", "Application"],
   ["ApplicationSet.argoproject.io", "ApplicationSet"],
-])("%s is reported as a misspelled %s only if the stack reads that tool's objects", (kind, intendedKind) => {
-  expect(suggestionsFor(kind)).toEqual([expect.stringContaining(`kind: ${intendedKind} in`)]);
-  expect(suggestionsFor(kind, ["lockstep"])).toEqual([]);
-});
+])(
+  "%s is reported as a misspelled %s only if the stack reads that tool's objects",
+  (kind, intendedKind) => {
+    expect(suggestionsFor(kind)).toEqual([expect.stringContaining(`kind: ${intendedKind} in`)]);
+    expect(suggestionsFor(kind, ["lockstep"])).toEqual([]);
+  },
+);
 
 test.each([
   "HelmRelease.helm.toolkit.fluxcd.io",

@@ -48,13 +48,16 @@ test.each([
 test.each([
   [{ values: { a: "${UNKNOWN}" }, releaseName: "${UNKNOWN:=db}" }, []],
   [{ releaseName: "${UNKNOWN}" }, ["spec.releaseName"]],
-])("if variables cannot be read from a cluster, %j has the rejected fields %j", async (spec, fields) => {
-  const variables = { ...VARIABLES, isIncomplete: true };
-  expect(await secretsAndRejectedFields({ text: helmRelease("db", spec) }, variables)).toEqual({
-    secrets: [],
-    fields,
-  });
-});
+])(
+  "if variables cannot be read from a cluster, %j has the rejected fields %j",
+  async (spec, fields) => {
+    const variables = { ...VARIABLES, isIncomplete: true };
+    expect(await secretsAndRejectedFields({ text: helmRelease("db", spec) }, variables)).toEqual({
+      secrets: [],
+      fields,
+    });
+  },
+);
 
 test.each([
   ["a secret in spec.values", helmRelease("db", { values: { a: "hunter2" } }), ["hunter2"], []],

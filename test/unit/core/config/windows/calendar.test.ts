@@ -15,7 +15,11 @@ function window(
 }
 
 /** The verdict, or for a closed one the time at which it opens. Times are in UTC. */
-function verdictAt(windows: readonly DeploymentWindow[], time: string, commitMessage = "Fix"): string {
+function verdictAt(
+  windows: readonly DeploymentWindow[],
+  time: string,
+  commitMessage = "Fix",
+): string {
   const stack = { name: "shop", windows, parent: { lineage: ["prod"] } };
   const verdict = calendar.assess(stack, Date.parse(`${time}Z`), commitMessage);
   if (verdict.kind !== "closed") return verdict.kind;
@@ -111,10 +115,13 @@ test.each([
   ["ends at its local time in spring", "deny", "0 17 * * fri", 64, "03-28T00:00", "03-30T07:00"],
   ["ends at its local time in autumn", "deny", "0 17 * * fri", 64, "10-24T00:00", "10-26T08:00"],
   ["leaves no gap on a day of 25 hours", "deny", "0 0 * 10 *", 24, "10-25T22:30", "10-31T23:00"],
-] as const)("across daylight saving, a window %s", (...[, kind, schedule, hours, time, opensAt]) => {
-  const windows = [window(kind, schedule, hours, { timeZone: "Europe/Berlin" })];
-  expect(verdictAt(windows, `2026-${time}`)).toBe(`2026-${opensAt}`);
-});
+] as const)(
+  "across daylight saving, a window %s",
+  (...[, kind, schedule, hours, time, opensAt]) => {
+    const windows = [window(kind, schedule, hours, { timeZone: "Europe/Berlin" })];
+    expect(verdictAt(windows, `2026-${time}`)).toBe(`2026-${opensAt}`);
+  },
+);
 
 describe("the Lockstep-Override-Window trailer", () => {
   // The stack is `shop` and its parent is `prod`. The commit is checked on Saturday, 2026-12-05.

@@ -79,7 +79,11 @@ test.each<{
 test("a path that changes again after a quiet window gets a new budget and keeps its history", () => {
   const { fights } = simulateFight(changesEvery(15_000, 75_000), 2 * MINUTE_MS);
   const context = { rules: FIGHT_RULES, nowMs: 20 * MINUTE_MS };
-  const updatedFights = recordReverts(recordForeignChanges(fights, [change], context), [change], context);
+  const updatedFights = recordReverts(
+    recordForeignChanges(fights, [change], context),
+    [change],
+    context,
+  );
   // The state `again` means that the path was contested earlier, and is now within a new budget.
   expect(listFights(updatedFights, context).map(formatFight)).toEqual(["6 again"]);
 });

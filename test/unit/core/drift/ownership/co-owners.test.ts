@@ -146,7 +146,9 @@ describe("findRemovedPaths and findCoOwners", () => {
   });
 
   test("removes nothing if the desired object sets every owned path, or none is owned", () => {
-    const completeObject: JsonObject = { spec: { paused: true, volumes: [{ name: "cfg", emptyDir: {} }] } };
+    const completeObject: JsonObject = {
+      spec: { paused: true, volumes: [{ name: "cfg", emptyDir: {} }] },
+    };
     const entry = entryOf(withManagedFields({}, [lockstepEntry]), "lockstep/Apply");
     expect(isEmptySet(findRemovedPaths(entry.fields, completeObject))).toBe(true);
     expect(isEmptySet(findRemovedPaths(EMPTY_SET, {}))).toBe(true);

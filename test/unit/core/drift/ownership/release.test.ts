@@ -107,7 +107,8 @@ describe("planObjectRelease", () => {
   test("keeps other entries unchanged, and adds a marker that owns no existing field", () => {
     const live = withManagedFields(WITH_STACK_LABELS, [LOCKSTEP_ENTRY, USER_ENTRY]);
     const patch = planObjectRelease({ live, managers: ["lockstep"], time: TIME });
-    const managedFields = patch.find(({ path }) => path === "/metadata/managedFields")?.value ?? null;
+    const managedFields =
+      patch.find(({ path }) => path === "/metadata/managedFields")?.value ?? null;
     expect(managedFields).toEqual([USER_ENTRY, RELEASE_MARKER]);
     const entries = listAt({ list: managedFields }, "list").filter(isJsonObject);
     expect(wasReleased(withManagedFields(WITHOUT_LABELS, entries))).toBe(true);

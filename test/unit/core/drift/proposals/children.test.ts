@@ -11,6 +11,10 @@ test("the proposals of a child whose state is unknown are kept until the child i
     stack,
   }));
   // The callback says whether a child without known state may still exist.
-  const next = copyChildProposals([ofParent, ofStartingChild, ofGoneChild], new Map(), (name) => name === "starting");
+  const next = copyChildProposals(
+    [ofParent, ofStartingChild, ofGoneChild],
+    new Map(),
+    (name) => name === "starting",
+  );
   expect(next).toEqual([ofParent, ofStartingChild]);
 });

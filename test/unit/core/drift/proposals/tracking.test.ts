@@ -83,11 +83,17 @@ describe("which drift is proposed", () => {
   ])("%s counts as a user's tool, and reports.people adds others", (manager) => {
     const drift = proposalCandidate(proposedDrift("x", { manager }), "reverted");
     expect(proposalsAfterPass([], 0, [drift])).toHaveLength(1);
-    const otherManagerDrift = proposalCandidate(proposedDrift("x", { manager: `not-${manager}` }), "reverted");
+    const otherManagerDrift = proposalCandidate(
+      proposedDrift("x", { manager: `not-${manager}` }),
+      "reverted",
+    );
     expect(proposalsAfterPass([], 0, [otherManagerDrift])).toHaveLength(0);
     const people = [compilePattern(`not-${manager.slice(0, 3)}*`)];
     expect(
-      proposalsAfterPassWithRules({ ...RULES, people }, { proposals: [], day: 0, drifts: [otherManagerDrift] }),
+      proposalsAfterPassWithRules(
+        { ...RULES, people },
+        { proposals: [], day: 0, drifts: [otherManagerDrift] },
+      ),
     ).toHaveLength(1);
   });
 

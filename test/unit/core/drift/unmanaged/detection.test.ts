@@ -68,8 +68,14 @@ describe("findUnmanagedPaths", () => {
     const toolEntry = rawEntry("tool", {
       "f:spec": { "f:items": { 'k:{"name":"a"}': { ".": {}, "f:name": {}, "f:value": {} } } },
     });
-    const otherEntry = rawEntry("other", { "f:spec": { "f:items": { 'k:{"name":"b"}': { ".": {} } } } });
-    const statusEntry = rawEntry("tool", { "f:spec": { "f:items": {} } }, { subresource: "status" });
+    const otherEntry = rawEntry("other", {
+      "f:spec": { "f:items": { 'k:{"name":"b"}': { ".": {} } } },
+    });
+    const statusEntry = rawEntry(
+      "tool",
+      { "f:spec": { "f:items": {} } },
+      { subresource: "status" },
+    );
     const manager = { kind: "exact", text: "tool" } as const;
     const itemKind = "node-only";
     const ignore = [rule({ path: "/spec/items/*", manager })];

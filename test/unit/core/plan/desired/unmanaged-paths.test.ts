@@ -147,16 +147,19 @@ describe("a rule with a JSON pointer", () => {
     { path: "", manager: undefined, git: withNewX, step: "change" },
     { path: "", manager: compilePattern("tool"), git: a, step: undefined },
     { path: "", manager: compilePattern("other"), git: a, step: "revert" },
-  ])("row %#: after an edit, ignoring '$path' leads to the step $step", ({ git, step, ...rule }) => {
-    const ignore = [{ ...IGNORE_X_RULE, ...rule, isPointer: true as const }];
-    const snapshot = snapshotOf({
-      git: [git],
-      before: [a],
-      live: [editedByTool],
-      rules: { ignore },
-    });
-    expect(planWithQueryResults(snapshot).plan.objects[0]?.step?.why).toBe(step);
-  });
+  ])(
+    "row %#: after an edit, ignoring '$path' leads to the step $step",
+    ({ git, step, ...rule }) => {
+      const ignore = [{ ...IGNORE_X_RULE, ...rule, isPointer: true as const }];
+      const snapshot = snapshotOf({
+        git: [git],
+        before: [a],
+        live: [editedByTool],
+        rules: { ignore },
+      });
+      expect(planWithQueryResults(snapshot).plan.objects[0]?.step?.why).toBe(step);
+    },
+  );
 });
 
 test.each([

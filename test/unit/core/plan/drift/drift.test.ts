@@ -144,7 +144,8 @@ describe("drift of one object", () => {
       ],
     },
     {
-      title: "if the last applied commit is lost, Git's manifest is applied and other managers' edits are reported",
+      title:
+        "if the last applied commit is lost, Git's manifest is applied and other managers' edits are reported",
       snapshot: { git: [a], before: "lost", live: [editWithKubectl(liveAtOldCommit)] },
       queries: [],
       lines: [
@@ -165,7 +166,8 @@ describe("drift of one object", () => {
     },
     {
       // The API server merges its oldest managedFields entries into `ancient-changes`.
-      title: "an added field whose ownership cannot be transferred is reported, and no write is planned",
+      title:
+        "an added field whose ownership cannot be transferred is reported, and no write is planned",
       snapshot: { git: [a], live: [editObject(live, "ancient-changes", yaml("data: {y: '2'}"))] },
       queries: driftCheckAndDryRunCreate,
       lines: ["keep ConfigMap/shop/a: added /data/y by ancient-changes observed [Ready]"],

@@ -203,7 +203,11 @@ describe("orphans that are not enforced", () => {
     const unreachable = new Map([
       [`${keyFrom("ConfigMap/shop/a")}\n${OLD_COMMIT}`, "unreachable" as const],
     ]);
-    const baseSnapshot = snapshotOf({ git: [manifestInGit], live: [orphan, liveObjectInGit], ...snapshot });
+    const baseSnapshot = snapshotOf({
+      git: [manifestInGit],
+      live: [orphan, liveObjectInGit],
+      ...snapshot,
+    });
     const finalSnapshot =
       snapshot.before === "unreachable"
         ? { ...baseSnapshot, earlierManifests: unreachable }

@@ -208,7 +208,8 @@ describe("reverts and live edges also respect version skew", () => {
       ],
     },
     {
-      title: "a target's downgrade is held although the same commit removes its dependent's reference",
+      title:
+        "a target's downgrade is held although the same commit removes its dependent's reference",
       snapshot: {
         git: [es("8.19.2"), manifest("Kibana/shop/kb", { spec: "{version: 9.1.0}" })],
         before: [es("9.1.0"), kb("9.1.0")],

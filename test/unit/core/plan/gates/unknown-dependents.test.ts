@@ -93,7 +93,8 @@ describe("before a downgrade, the cluster is searched for dependents", () => {
       expected: [DEPENDENTS_QUERY, "query rollout Kibana/shop/kb", APPLIED_LINE],
     },
     {
-      title: "@none in an annotation that another agent applied disables the gate of the elasticsearchRef",
+      title:
+        "@none in an annotation that another agent applied disables the gate of the elasticsearchRef",
       found: { objects: [appliedByOtherAgent(kibanaWithGate("none"))] },
       expected: [DEPENDENTS_QUERY, APPLIED_LINE],
     },

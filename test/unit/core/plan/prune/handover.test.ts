@@ -86,15 +86,18 @@ test.each([
   ["has a ready pod", "web:2", { year: 2026, status: SERVING }, ["prune", "prune", "hold"]],
   ["is older", "web:1", { year: 2024 }, ["prune", "prune", "hold"]],
   ["runs another image", "cart:1", undefined, ["prune", "prune", "hold"]],
-])("the actions for a dropped application, if its possible successor in another namespace %s", (_, image, state, actions) => {
-  const before = [...application("shop", "web:1"), ingress("web", "shop.example")];
-  const git = application("store", image);
-  const live = [
-    ...before.map((each) => createdInYear(each, OLD_COMMIT, { year: 2025, status: SERVING })),
-    ...(state === undefined ? [] : git.map((each) => createdInYear(each, NEW_COMMIT, state))),
-  ];
-  expect(orphanActions(snapshotOf({ git, before, live }))).toEqual(actions);
-});
+])(
+  "the actions for a dropped application, if its possible successor in another namespace %s",
+  (_, image, state, actions) => {
+    const before = [...application("shop", "web:1"), ingress("web", "shop.example")];
+    const git = application("store", image);
+    const live = [
+      ...before.map((each) => createdInYear(each, OLD_COMMIT, { year: 2025, status: SERVING })),
+      ...(state === undefined ? [] : git.map((each) => createdInYear(each, NEW_COMMIT, state))),
+    ];
+    expect(orphanActions(snapshotOf({ git, before, live }))).toEqual(actions);
+  },
+);
 
 test("a dropped workload without a ready pod waits for no successor", () => {
   const git = [web, workload("new", { app: "web" })];

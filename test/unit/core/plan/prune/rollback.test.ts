@@ -43,7 +43,10 @@ function claimAndConsumer(size: number): readonly Manifest[] {
 
 function database(serviceName: string): Manifest {
   const annotations = { "lockstep.dev/recreate": "allowed" };
-  return manifest("StatefulSet.apps/shop/db", { annotations, spec: `{serviceName: ${serviceName}}` });
+  return manifest("StatefulSet.apps/shop/db", {
+    annotations,
+    spec: `{serviceName: ${serviceName}}`,
+  });
 }
 
 describe("a rollback", () => {

@@ -68,7 +68,11 @@ function ownedBy(uid: string, kind: string): JsonObject {
   };
 }
 
-function liveWithStatus(source: Manifest, revision: string, status: JsonObject = READY): JsonObject {
+function liveWithStatus(
+  source: Manifest,
+  revision: string,
+  status: JsonObject = READY,
+): JsonObject {
   return withStatus(appliedAt(source, revision), { observedGeneration: 1, ...status });
 }
 

@@ -77,7 +77,12 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
     "failing",
     /^no route \(unreachable\)/,
   ],
-  ["not compared with Git by its agent", { objects: [stalled], notEnforcing: { lastSeenAt: "" } }, "failing", /^$/],
+  [
+    "not compared with Git by its agent",
+    { objects: [stalled], notEnforcing: { lastSeenAt: "" } },
+    "failing",
+    /^$/,
+  ],
   [
     "drifted",
     { inSync: false, drift: [driftStatus(WEB, { action: "open" })] },

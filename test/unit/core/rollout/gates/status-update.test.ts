@@ -34,7 +34,11 @@ test.each<[what: string, isRoutine: boolean, after: JsonObject, before?: JsonObj
   ["a changed spec", false, database(HEARTBEAT, {}, "2.0.0")],
   ["a new label", false, database(HEARTBEAT, { labels: { a: "b" } })],
   ["a new UID", false, database(HEARTBEAT, { uid: "2" })],
-  ["Lockstep's managedFields entry removed", false, database(HEARTBEAT, { managedFields: [STATUS_WRITE] })],
+  [
+    "Lockstep's managedFields entry removed",
+    false,
+    database(HEARTBEAT, { managedFields: [STATUS_WRITE] }),
+  ],
 ])(
   "an update with %s is a routine status update: %s",
   (_, isRoutine, after, before = database(READY)) => {

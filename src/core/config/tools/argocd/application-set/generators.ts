@@ -232,7 +232,9 @@ export class Generators {
     parameterSets: readonly Parameters[],
     values: JsonObject | null | undefined,
   ): Promise<readonly Parameters[]> {
-    return Promise.all(parameterSets.map(async (each) => this.#templates.addValues(each, values ?? {})));
+    return Promise.all(
+      parameterSets.map(async (each) => this.#templates.addValues(each, values ?? {})),
+    );
   }
 
   #countAgainstLimit(results: readonly Parameters[]): readonly Parameters[] {
@@ -261,7 +263,10 @@ function indexByKeys(
   keys: readonly string[],
 ): ReadonlyMap<string, Parameters> {
   const index = new Map(
-    parameterSets.map((each) => [canonicalText(keys.map((key) => valueAt(each, key) ?? null)), each]),
+    parameterSets.map((each) => [
+      canonicalText(keys.map((key) => valueAt(each, key) ?? null)),
+      each,
+    ]),
   );
   if (index.size === parameterSets.length) return index;
   throw new GeneratorError(

@@ -206,7 +206,11 @@ test.each([
     manifestText("Service", "s"),
     manifestText("Secret", "s"),
   ],
-  [{ namespaceResourceWhitelist: [{ group: "*", kind: "Config*" }] }, "", manifestText("Secret", "s")],
+  [
+    { namespaceResourceWhitelist: [{ group: "*", kind: "Config*" }] },
+    "",
+    manifestText("Secret", "s"),
+  ],
   [{ clusterResourceWhitelist: [] }, "", manifestText("Namespace", "shop")],
   [TEAM_NAMESPACES_ONLY, manifestText("Namespace", "team-a"), manifestText("Namespace", "other")],
   [

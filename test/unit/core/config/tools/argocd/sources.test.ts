@@ -125,11 +125,14 @@ describe("a folder", () => {
   test.each([
     [{}, "web/kustomization.yaml"],
     [{ helm: { releaseName: "x" } }, "web/Chart.yaml"],
-  ])("with both a chart and a kustomization, and the source settings %j, builds %s", async (keys, built) => {
-    const files = { ...FILES, "web/Chart.yaml": "", "web/kustomization.yaml": "" };
-    const { values } = await runApplication(specWithGitSource(keys), files);
-    expect(values()).toEqual({ built });
-  });
+  ])(
+    "with both a chart and a kustomization, and the source settings %j, builds %s",
+    async (keys, built) => {
+      const files = { ...FILES, "web/Chart.yaml": "", "web/kustomization.yaml": "" };
+      const { values } = await runApplication(specWithGitSource(keys), files);
+      expect(values()).toEqual({ built });
+    },
+  );
 
   test.each([
     [{}, "web/x.jsonnet", "Jsonnet is not supported"],
