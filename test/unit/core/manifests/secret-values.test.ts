@@ -68,22 +68,25 @@ const VALUES = [
   ".inf",
 ];
 
+/** Matches the marker and the two numbers of `VALUES`, as written and as JavaScript prints them. */
+const SECRET_PATTERN = /MARKER|9{20}|10{20}|\.inf|Infinity/;
+
 describe("no message about a file contains a Secret's value", () => {
   test.each(VALUES)("%j", (value) => {
     for (const field of ["stringData", "data"]) {
-      expect(messagesOf(`${SECRET_HEADER}${field}:\n  k: ${value}\n`)).not.toContain("MARKER");
-      expect(messagesOf(`${SECRET_HEADER}${field}: {k: ${value}}\n`)).not.toContain("MARKER");
+      expect(messagesOf(`${SECRET_HEADER}${field}:\n  k: ${value}\n`)).not.toMatch(SECRET_PATTERN);
+      expect(messagesOf(`${SECRET_HEADER}${field}: {k: ${value}}\n`)).not.toMatch(SECRET_PATTERN);
       expect(
         messagesOf(
           `apiVersion: v1\nkind: List\nitems:\n- ${SECRET_HEADER.trim().replaceAll("\n", "\n  ")}\n  ${field}: {k: ${value}}\n`,
         ),
-      ).not.toContain("MARKER");
+      ).not.toMatch(SECRET_PATTERN);
     }
   });
 
   test("in a JSON file", () => {
     const text = `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"a"},"data":{"k":"\\q${SECRET_TEXT}","k":${SECRET_TEXT}}}`;
-    expect(messagesOf(text)).not.toContain("MARKER");
+    expect(messagesOf(text)).not.toMatch(SECRET_PATTERN);
   });
 
   test.each([

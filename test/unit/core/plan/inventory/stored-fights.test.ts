@@ -61,7 +61,7 @@ describe("fights in the state ConfigMap", () => {
       })).map((edit) => ({ ...edit, atMs: edit.atMs + index }));
       return [
         `ConfigMap/shop/c${index}`,
-        index < 3 ? simulateFight(edits, HOUR_MS).fights : fights,
+        index >= 497 ? simulateFight(edits, HOUR_MS).fights : fights,
       ] as const;
     });
     // `whole` is the fight over the object as a whole. `lastMs` is its last revert.
