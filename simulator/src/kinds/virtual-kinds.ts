@@ -61,11 +61,12 @@ function reviewAccess(object: JsonObject): JsonObject {
 function handleBinding(
   object: JsonObject,
   context: Parameters<VirtualCreateHandler>[1],
+  { isDryRun }: Parameters<VirtualCreateHandler>[2],
 ): JsonObject {
   const location = locationIn(PODS, object);
   const pod = context.store.get(location);
   const nodeName = textAt(object, "target", "name");
-  if (pod !== undefined && nodeName !== undefined) {
+  if (pod !== undefined && nodeName !== undefined && !isDryRun) {
     context.store.put(location, { ...pod, spec: { ...objectAt(pod, "spec"), nodeName } });
   }
   return { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 };

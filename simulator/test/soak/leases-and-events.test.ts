@@ -37,14 +37,16 @@ compareScenarios("leases and events", [
     const metadata = { name: "x", resourceVersion: resourceVersionOf(first) };
     const next = {
       holderIdentity: "a",
-      renewTime: "2024-01-01T00:00:02.5Z",
-      acquireTime: "2024-01-01T00:00:02.123456789Z",
+      renewTime: "2024-01-01T00:00:02.500000Z",
+      acquireTime: "2024-01-01T00:00:02.123456Z",
       leaseTransitions: 1,
     };
     await client.update({ ...lease(next), metadata }, { fieldManager: "a" });
     await client.update({ ...lease(next), metadata }, { fieldManager: "b" });
     await client.update(lease(next), { fieldManager: "b" });
-    await client.patch(lease({}), { merge: { spec: { renewTime: "2024-01-01T00:00:09Z" } } });
+    await client.patch(lease({}), {
+      merge: { spec: { renewTime: "2024-01-01T00:00:09.000000Z" } },
+    });
   }),
   scenario("a PUT creates a missing lease", async (client) => {
     await client.update(lease({ holderIdentity: "a" }), { fieldManager: "a" });
@@ -60,6 +62,7 @@ compareScenarios("leases and events", [
         { leaseDurationSeconds: -1 },
         { leaseTransitions: -1 },
         { renewTime: "yesterday" },
+        { renewTime: "2024-01-01T00:00:02.5Z" },
         { renewTime: 5 },
         { renewTime: "2024-01-01T00:00:00" },
         { holderIdentity: 1 },

@@ -35,7 +35,11 @@ compareScenarios("namespaces, nodes and reviews", [
   }),
   scenario("a namespace is finalized", async (client) => {
     await client.create(NAMESPACE);
-    await client.create({ ...configMap({}), metadata: { name: "in", namespace: "$ns-wide" } });
+    await client.send({
+      method: "POST",
+      path: "/api/v1/namespaces/$ns-wide/configmaps",
+      body: configMap({}),
+    });
     await client.send({
       method: "PUT",
       path: "/api/v1/namespaces/$ns-wide/finalize",

@@ -117,10 +117,7 @@ compareScenarios("reads", [
       client,
       `${CONFIG_MAPS_PATH}?fieldSelector=${encodeURIComponent("metadata.name!=b")}`,
     );
-    await get(
-      client,
-      `${CONFIG_MAPS_PATH}?fieldSelector=${encodeURIComponent("metadata.namespace=$ns")}`,
-    );
+    await get(client, `${CONFIG_MAPS_PATH}?fieldSelector=metadata.namespace%3D$ns`);
     await get(client, `${CONFIG_MAPS_PATH}?fieldSelector=${encodeURIComponent("data.a=1")}`);
     await get(client, `${CONFIG_MAPS_PATH}?fieldSelector=nonsense`);
   }),

@@ -32,7 +32,7 @@ const DESCRIPTORS = new Set([
 const EVERY_PREFIX = "@every ";
 
 /** A Go duration, such as `1h30m`. */
-const DURATION = /^[+-]?(?:0|(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/;
+const DURATION = /^[+-]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+)$/;
 
 /**
  * The real server's error message for an invalid schedule, or `undefined` for a valid one.

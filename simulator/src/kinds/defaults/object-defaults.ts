@@ -270,13 +270,13 @@ function scalingRules(rules: JsonObject, policies: readonly JsonObject[]): JsonO
 }
 
 /**
- * For containers, `default` falls back to `max`, and `defaultRequest` to `min` or else the default
- * limit.
+ * For containers, `default` falls back to `max`, and `defaultRequest` to the default limit or
+ * else `min`.
  */
 export function limitRangeItemDefaults(item: JsonObject): JsonObject {
   if (item["type"] !== "Container") return item;
   const limits = { ...objectAt(item, "max"), ...objectAt(item, "default") };
-  const requests = { ...limits, ...objectAt(item, "min"), ...objectAt(item, "defaultRequest") };
+  const requests = { ...objectAt(item, "min"), ...limits, ...objectAt(item, "defaultRequest") };
   return {
     ...item,
     ...nonEmptyField("default", limits),

@@ -119,7 +119,11 @@ export interface Resource extends ApiResource {
   /** The warning that each request gets, if this version is deprecated. */
   readonly deprecation?: string;
   /** Handles a create for kinds that are never stored, such as `SelfSubjectAccessReview`. */
-  readonly handleVirtualCreate?: (object: JsonObject, context: ClusterContext) => JsonObject;
+  readonly handleVirtualCreate?: (
+    object: JsonObject,
+    context: ClusterContext,
+    options: { readonly isDryRun: boolean },
+  ) => JsonObject;
 }
 
 /**

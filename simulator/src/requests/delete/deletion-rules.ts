@@ -66,9 +66,10 @@ export function markForDeletion(live: JsonObject, deletion: DeletionContext): Js
  * remains.
  */
 export function canBeRemoved(object: JsonObject): boolean {
+  const isNamespace = object["apiVersion"] === "v1" && object["kind"] === "Namespace";
   return (
     listAt(object, "metadata", "finalizers").length === 0 &&
-    listAt(object, "spec", "finalizers").length === 0 &&
+    (!isNamespace || listAt(object, "spec", "finalizers").length === 0) &&
     (numberAt(object, "metadata", "deletionGracePeriodSeconds") ?? 0) === 0
   );
 }
@@ -149,8 +150,8 @@ function setPropagationFinalizer(
   live: JsonObject,
   { resource, options }: DeletionContext,
 ): JsonObject {
-  const propagation = options.propagation ?? defaultPropagation(resource);
   const liveFinalizers = textsAt(live, "metadata", "finalizers");
+  const propagation = options.propagation ?? defaultPropagation(resource, liveFinalizers);
   const otherFinalizers = liveFinalizers.filter(
     (each) => each !== "orphan" && each !== "foregroundDeletion",
   );
@@ -188,7 +189,10 @@ export function returnsDeletedObject(resource: Resource): boolean {
   return KINDS_RETURNING_DELETED_OBJECT.has(groupKind(resource));
 }
 
-function defaultPropagation(resource: Resource): Propagation {
+/** A garbage collector's finalizer that is already on the object overrides the kind's default. */
+function defaultPropagation(resource: Resource, finalizers: readonly string[]): Propagation {
+  if (finalizers.includes("orphan")) return "Orphan";
+  if (finalizers.includes("foregroundDeletion")) return "Foreground";
   return ORPHAN_BY_DEFAULT.has(groupKind(resource)) ? "Orphan" : "Background";
 }
 

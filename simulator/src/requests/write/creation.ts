@@ -38,7 +38,7 @@ function createDecoded(object: JsonObject, request: WriteRequest): CallResult {
   if (resource.handleVirtualCreate !== undefined) {
     return {
       code: 201,
-      body: resource.handleVirtualCreate(objectWithManagedFields, context),
+      body: resource.handleVirtualCreate(objectWithManagedFields, context, request.options),
       warnings: [],
     };
   }

@@ -47,6 +47,12 @@ compareScenarios("deletes", [
     await client.patch(CONFIG_MAP, { merge: { metadata: { finalizers: null } } });
     await client.get(CONFIG_MAP);
   }),
+  scenario("a finalizer sets the default propagation policy", async (client) => {
+    await client.create(configMap({}, { finalizers: ["orphan"] }));
+    await client.delete(CONFIG_MAP);
+    await client.delete(CONFIG_MAP, { propagationPolicy: "Foreground" });
+    await client.delete(CONFIG_MAP);
+  }),
   scenario("an apply of a terminating object", async (client) => {
     await client.apply(configMap({ a: "1" }, { finalizers: ["example.com/a"] }), {
       fieldManager: "alice",

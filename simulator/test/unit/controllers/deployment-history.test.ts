@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { numberAt, textAt } from "../../../../src/core/model/object/json.ts";
-import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
+import { annotationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import {
   type ControllerFixture,
   openControllerFixture,
@@ -185,9 +185,7 @@ test("a new Deployment adopts the pods left by an orphaning delete", () => {
   expect(summarizePods(cluster, "web")).toBe("1 ++");
   cluster.create(workload("Deployment", "web", { replicas: 2 }));
   cluster.timers.advance(3_000);
-  expect(cluster.list(PODS).map((each) => numberAt(each, "metadata", "generation"))).toEqual(
-    before.map((each) => numberAt(each, "metadata", "generation")),
-  );
+  expect(cluster.list(PODS).map(uidOf)).toEqual(before.map(uidOf));
   expect(cluster.list(REPLICA_SETS)).toHaveLength(1);
 });
 

@@ -77,8 +77,7 @@ test.each([
   cluster.create(...objects);
   cluster.timers.advance(2_000);
   const live = cluster.get(CLAIM);
-  const name = textAt(live, "spec", "volumeName")?.replace(/^pvc-.*/, "pvc") ?? "none";
-  const volumeName = phaseAndVolume.startsWith("Pending") ? "none" : name;
+  const volumeName = textAt(live, "spec", "volumeName")?.replace(/^pvc-.*/, "pvc") ?? "none";
   expect(`${textAt(live, "status", "phase")} ${volumeName}`).toBe(phaseAndVolume);
   cluster.remove(CLAIM);
   cluster.timers.advance(2_000);

@@ -147,7 +147,7 @@ describe("defaults by kind", () => {
       "v1 LimitRange",
       { spec: { limits: [{ type: "Container", max: { cpu: "2" }, min: { cpu: "1" } }] } },
       ["spec", "limits", 0, "defaultRequest"],
-      { cpu: "1" },
+      { cpu: "2" },
     ],
     [
       "apiextensions.k8s.io/v1 CustomResourceDefinition",

@@ -47,6 +47,8 @@ test.each([
   ["0 0 1 1 *", undefined],
   ["@every 1h30m", undefined],
   ["@every x", 'failed to parse duration @every x: time: invalid duration "x"'],
+  ["@every 0", undefined],
+  ["@every 1s0", 'failed to parse duration @every 1s0: time: invalid duration "1s0"'],
   ["0 0 0 * *", "beginning of range (0) below minimum (1): 0"],
   ["5-1 * * * *", "beginning of range (5) beyond end of range (1): 5-1"],
   ["* * * * mon-fri", undefined],
@@ -56,4 +58,5 @@ test.each([
 
 test("a very long duration is rejected without backtracking", () => {
   expect(scheduleError(`@every ${"1".repeat(1_000_000)}`)).toContain("invalid duration");
+  expect(scheduleError(`@every ${"00s".repeat(60)}x`)).toContain("invalid duration");
 });
