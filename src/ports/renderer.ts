@@ -21,7 +21,7 @@ export interface Renderer {
   /** Asks a chart's repository for the newest version in its range. */
   readonly resolveVersion?: (chart: PublishedChart) => Promise<string>;
   /** Renders the chart in `chart/` with `values.json`, for Go templates that are not in a chart. */
-  readonly renderChart?: (
+  readonly renderGeneratedChart?: (
     files: ReadonlyMap<string, string>,
     /** Names the templates' location in messages. */
     where: string,

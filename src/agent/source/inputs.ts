@@ -154,6 +154,7 @@ export class StackInputs {
     return dependsOnInputs ? this.idOf(options) : undefined;
   }
 
+  /** The id of the inputs. It ignores the cluster's capabilities and the Helm revision. */
   async idOf(options: InputOptions): Promise<string> {
     const { capabilities: _, release: __, variables, ...settings } = options;
     return this.#history.identify({ ...settings, variables: valueOf(variables) });
@@ -186,6 +187,7 @@ export class StackInputs {
   /** The inputs with this id, with the cluster's current capabilities. `undefined` if they are not stored. */
   async find(id: string | undefined): Promise<InputOptions | undefined> {
     const current = this.#current;
+    // Without an id, the commit alone determined the checkout: no chart version, variables or patches.
     if (id === undefined) return this.#optionsOf({ helm: { ...current.helm, chart: undefined } });
     if (current.variables?.ok !== false && id === (await this.idOf(current))) return current;
     const stored = await this.#history.find(id);
@@ -257,6 +259,8 @@ export class StackInputs {
   async readLastGood(): Promise<InputOptions> {
     if (this.#active !== undefined) return this.#active.options;
     const { substitute, helm, kustomize, commonMetadata, parent } = this.#setup.config;
+    // `partial`: a child with an invalid declaration was restored without its values, variables and
+    // patches, which only the history has.
     const hasInputs =
       parent?.invalid?.restored === "partial" ||
       substitute !== undefined ||
@@ -339,10 +343,10 @@ export class StackInputs {
   }
 
   /**
-   * The Helm revision to store. A new revision is stored when it first writes an object. An upgrade
-   * of a stored revision is stored even without a write, if the stack's mode allows writes. A
-   * revision without `lookups` was installed by an earlier version of Lockstep, and is never
-   * stored.
+   * The Helm revision to store. The first is stored only once a pass has objects to write. Later
+   * ones are stored even without writes, unless the mode is `observe` or `off`. A revision without
+   * `lookups` was installed by an earlier version of Lockstep, and is never stored.
+   * @returns `undefined` without a chart, and `null` for a chart that has not been applied yet.
    */
   #releaseToStore(
     { release, options }: ActiveInputs,

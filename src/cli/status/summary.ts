@@ -2,9 +2,9 @@ import type { ObjectStatus, StackStatus } from "../../core/report/documents/stat
 import { nameChild } from "../../core/report/messages/child-names.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
 import {
-  listChildHolds,
   listIncidentNotes,
   noteText,
+  onHoldCountsSuffix,
 } from "../../core/report/messages/incidents.ts";
 import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { isMissingPermission } from "../../core/report/messages/permissions.ts";
@@ -104,6 +104,7 @@ export function listChildren(
   const names = notInSync.slice(0, CHILD_NAMES_MAX).map(nameChild);
   const moreCount = total - inSync - names.length;
   const moreSuffix = moreCount > 0 ? ` and ${moreCount} more` : "";
+  // For example, "3 of 5 unchanged; see a, b" or "3 of 5 in sync; not a, b".
   const [inSyncLabel, namesPrefix] =
     tense === "planned" ? ["unchanged", "see"] : ["in sync", "not"];
   const suffix = names.length === 0 ? "" : `; ${namesPrefix} ${names.join(", ")}${moreSuffix}`;
@@ -112,7 +113,7 @@ export function listChildren(
     ...warnings.map(({ where, what }) => findingLine("warning", `${where}: ${what}`, "wait")),
     findingLine(
       "children",
-      `${inSync} of ${total} ${inSyncLabel}${listChildHolds(children)}${suffix}`,
+      `${inSync} of ${total} ${inSyncLabel}${onHoldCountsSuffix(children)}${suffix}`,
       suffix === "" ? "good" : "wait",
     ),
   ];

@@ -81,7 +81,7 @@ function resolveQuery(snapshot: Snapshot, query: Query, queryResults: QueryResul
   if ("key" in query) return resolveKeyedQuery(snapshot, query, queryResults);
   const key = objectKey(query.ref.id);
   switch (query.type) {
-    case "listed-object":
+    case "object-via-list":
     case "object":
       return resolveObject(snapshot, query, queryResults);
     case "dependents":
@@ -92,7 +92,7 @@ function resolveQuery(snapshot: Snapshot, query: Query, queryResults: QueryResul
       return resolveRollout(snapshot, query, queryResults);
     case "external":
       return resolveExternal(snapshot, externalKey(query), queryResults);
-    case "source":
+    case "config-source":
       return resolveSource(snapshot, query, queryResults);
     case "stacks":
       return { ...snapshot, stackWaits: [] };

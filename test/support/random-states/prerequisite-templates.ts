@@ -41,7 +41,7 @@ export function customKind(group: string): {
 
 /**
  * An admission policy and its binding. In one namespace, they reject ConfigMaps with `mode: "2"`,
- * which is the value that a state's second commit sets.
+ * which the ConfigMap template in `object-templates.ts` sets in a test's second commit.
  */
 export function admissionPolicy(namespace: string): readonly ObjectTemplate[] {
   const apiVersion = "admissionregistration.k8s.io/v1";

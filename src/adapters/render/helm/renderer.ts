@@ -38,7 +38,7 @@ export function helmRenderer(tools: Tools): Renderer {
   return {
     markers: ["Chart.yaml"],
     prepare: async (file, context) => prepare(file, context, { ...tools, crdApis }),
-    renderChart: async (files, where) => renderGeneratedChart(tools.builder, files, where),
+    renderGeneratedChart: async (files, where) => renderGeneratedChart(tools.builder, files, where),
     resolveVersion: async (chart) => resolveVersion(chart, tools),
   };
 }
@@ -123,9 +123,8 @@ async function prepare(
   return {
     key: sha256Hex(JSON.stringify([chartKey, capabilities.kubeVersion, capabilities.apiVersions])),
     chartKey,
-    // A chart whose Chart.yaml is in `includedPaths` is not rendered on its own. Omit this chart's
-    // Chart.yaml, because two Helm releases may share it through a symlink, and both must be
-    // rendered.
+    // The caller treats a Chart.yaml in `includedPaths` as part of this render, and skips that
+    // chart. Omit our own: another release may link to the same file, and must still be rendered.
     includedPaths: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartYamlPath)),
     // If the chart's version contains the commit, the output depends on the whole repository.
     accessedPaths: context.helm.versionSuffix === "commit" ? new Set(["."]) : tree.accessedPaths,
@@ -172,6 +171,7 @@ async function render(
   settings: HelmSettings,
   tools: Tools & TemplateTools,
 ): Promise<readonly RenderedFile[]> {
+  // The counter is the 4 in `1.2.3+4`, kept from the last release that Flux made.
   if (settings.versionCounter === true) addVersionCounter(build, release.counter ?? 1, settings);
   const crdPolicy = settings.crds?.[release.revision > 1 ? "upgrade" : "install"];
   const args = build.args.filter((each) => each !== "--include-crds" || crdPolicy !== "skip");
@@ -193,7 +193,7 @@ async function render(
   }).render();
   const crdRules = {
     ...(crdPolicy && { crdPolicy }),
-    ...(settings.crds?.skipOtherKinds === true && { skipsOtherKinds: true }),
+    ...(settings.crds?.skipOtherKinds === true && { skipsNonCrds: true }),
   };
   return (await tools.postRender(files, settings, tools.builder)).map((file) =>
     file.isChartCrd === true ? { ...file, ...crdRules } : file,

@@ -39,7 +39,7 @@ import { listPodsAndControllers } from "./pod-users.ts";
  */
 export type QueryResult = { readonly object: ObjectKey } & (
   | { readonly type: "object"; readonly value: Observation; readonly rollout?: RolloutStatus }
-  | { readonly type: "source"; readonly value: ConfigSourceRead }
+  | { readonly type: "config-source"; readonly value: ConfigSourceRead }
   | { readonly type: "dependents"; readonly value: FoundDependents }
   | { readonly type: "other-stacks" }
   | { readonly type: "pods"; readonly key: string; readonly value: ListedPods }
@@ -54,9 +54,9 @@ export type QueryOf<Type extends Query["type"]> = Extract<Query, { readonly type
 
 export type ClusterQuery = QueryOf<
   | "object"
-  | "listed-object"
+  | "object-via-list"
   | "at-version"
-  | "source"
+  | "config-source"
   | "rollout"
   | "pods"
   | "warning"
@@ -87,11 +87,11 @@ export async function queryCluster(
   switch (type) {
     case "object":
       return { type, object, value: await read(ref, cluster) };
-    case "listed-object":
+    case "object-via-list":
       return { type: "object", object, value: await listByName(ref, cluster).catch(asUnreadable) };
     case "rollout":
       return { type: "object", object, ...(await readRollout(ref, ports, scope)) };
-    case "source": {
+    case "config-source": {
       const readResult = await read(ref, cluster);
       const observation =
         readResult.kind === "not-served"

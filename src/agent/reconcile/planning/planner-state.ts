@@ -343,7 +343,7 @@ export class PlannerState {
     const nowMs = this.#setup.ports.clock.now();
     for (const result of queryResults) {
       this.#builder.add(result, nowMs);
-      if (result.type === "source") cache.recordReferenceRead(result.object, result.value);
+      if (result.type === "config-source") cache.recordReferenceRead(result.object, result.value);
       if (result.type === "object" && result.value.kind === "absent") {
         cache.recordAbsence(result.object);
       }

@@ -70,11 +70,11 @@ export class QueryRunner {
     const isBatch = !this.#deps.requests.isEnabled || reads.length > SINGLE_READS_MAX;
     const singleQueries = [
       ...(isBatch ? [] : reads),
-      ...ofType(queries, "listed-object"),
+      ...ofType(queries, "object-via-list"),
       ...ofType(
         queries,
         "at-version",
-        "source",
+        "config-source",
         "rollout",
         "pods",
         "warning",
@@ -279,7 +279,7 @@ function asUnreachable({ type, ref, commit, digest }: QueryOf<"manifest-at">): Q
 
 function isSuccessfulRead(result: QueryResult): boolean {
   if (result.type === "pods") return result.value !== "unreadable";
-  if (result.type === "source") return result.value.observation.kind !== "unreadable";
+  if (result.type === "config-source") return result.value.observation.kind !== "unreadable";
   return result.type === "object" && result.value.kind !== "unreadable";
 }
 

@@ -158,7 +158,7 @@ export class SnapshotBuilder {
       case "pods":
         this.#pods.set(result.key, result.value);
         break;
-      case "source":
+      case "config-source":
         break;
       case "warning":
         return this.#warnings.set(result, nowMs + WARNING_TTL_MS);

@@ -134,12 +134,13 @@ async function runTemplates(
   where: string,
   { cache, renderers }: RenderOptions,
 ): Promise<readonly string[]> {
-  const { renderChart } = renderers.find((each) => each.renderChart !== undefined) ?? {};
-  invariant(renderChart !== undefined, "one renderer runs Helm");
+  const { renderGeneratedChart } =
+    renderers.find((each) => each.renderGeneratedChart !== undefined) ?? {};
+  invariant(renderGeneratedChart !== undefined, "one renderer runs Helm");
   const chart = new TemplateChart(requests);
   const [output] = await cache.renders
     .get(where, JSON.stringify([...chart.files]), async () => [
-      await renderChart(chart.files, where),
+      await renderGeneratedChart(chart.files, where),
     ])
     .catch((error: unknown) => {
       throw error instanceof RenderError && !error.isTransient

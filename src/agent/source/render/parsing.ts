@@ -28,7 +28,7 @@ export async function parseRendered(
       ? firstParse
       : await parseFileAsync({ ...file, text: secondText }, variables);
   const parsed = withRenderingInfo(file, firstParse, secondParse);
-  const filtered = file.skipsOtherKinds === true ? withOnlyCrds(parsed) : parsed;
+  const filtered = file.skipsNonCrds === true ? withOnlyCrds(parsed) : parsed;
   const result = file.isBuilt === true ? withoutEmptyOutput(filtered) : filtered;
   cache.parsed.set(file, { variables, result });
   return result;

@@ -66,15 +66,16 @@ export function parseWindowSchedule(text: string): Checked<WindowSchedule> {
   const values = checkFields(fieldTexts, [5], WINDOW_EXPECTED);
   if (!values.ok) return values;
   const [minutes = [], hours = [], days = [], months = [], weekdays = []] = values.value;
-  const needsDayAndWeekday = [fieldTexts[2], fieldTexts[4]].some((field = "") =>
+  const hasWildcardDayField = [fieldTexts[2], fieldTexts[4]].some((field = "") =>
     field.split(",").some((item) => item === "*" || item === "*/1"),
   );
-  if (needsDayAndWeekday && !doesAnyDateExist(days, months)) return NEVER_RUNS;
+  if (hasWildcardDayField && !doesAnyDateExist(days, months)) return NEVER_RUNS;
   function startsOn(date: Date): boolean {
     if (!months.includes(date.getUTCMonth() + 1)) return false;
     const isDay = days.includes(date.getUTCDate());
     const isWeekday = weekdays.some((weekday) => weekday % 7 === date.getUTCDay());
-    return needsDayAndWeekday ? isDay && isWeekday : isDay || isWeekday;
+    // As in cron, a date needs to match only one of the two fields, unless one is a wildcard.
+    return hasWildcardDayField ? isDay && isWeekday : isDay || isWeekday;
   }
   const starts = hours.flatMap((hour) => minutes.map((minute) => hour * 60 + minute));
   return { ok: true, value: { text: fieldTexts.join(" "), minutes: starts, startsOn } };
@@ -117,7 +118,10 @@ function adviseOnWrappedRange(text: string, field: Field): string | undefined {
   for (const item of text.split(",")) {
     const [from, to] = item.split(/[-/]/, 2).map((end) => numberOf(end, field));
     if (!item.includes("-") || from === undefined || to === undefined || from <= to) continue;
-    return `ranges that ascend, because a range cannot wrap around; write ${from}-${field.max},${field.min}-${to}`;
+    const advice = "ranges that ascend, because a range cannot wrap around";
+    // Two plain ranges would not select the same values as a range with a step.
+    if (item.includes("/")) return advice;
+    return `${advice}; write ${from}-${field.max},${field.min}-${to}`;
   }
   return undefined;
 }

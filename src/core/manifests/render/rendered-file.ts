@@ -21,7 +21,7 @@ export interface RenderedFile extends SourceFile {
   /** With `isChartCrd`: the `helm.crds` policy for this install or upgrade, if one is set. */
   readonly crdPolicy?: CrdPolicy;
   /** With `isChartCrd`: whether the file's objects other than CRDs are left out. */
-  readonly skipsOtherKinds?: boolean;
+  readonly skipsNonCrds?: boolean;
   /** The decrypted and looked-up secret values that went into the render, if there are any. */
   readonly secrets?: readonly string[];
   /** Those of `secrets` that also occur unencrypted in the files. */

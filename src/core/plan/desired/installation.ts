@@ -67,7 +67,10 @@ export function findRemoval(snapshot: Snapshot): Removal {
 }
 
 function queryFor({ id, apiVersion, isGeneratedClaim }: Candidate): Query {
-  return { type: isGeneratedClaim === true ? "listed-object" : "object", ref: { id, apiVersion } };
+  return {
+    type: isGeneratedClaim === true ? "object-via-list" : "object",
+    ref: { id, apiVersion },
+  };
 }
 
 /**

@@ -7,14 +7,15 @@ import { rollbackSchema } from "../../report/documents/incident-status.ts";
  * at its last check. No field reveals a secret.
  */
 const baselineSchema = z.object({
+  /** The id of all inputs, including values from the cluster's ConfigMaps and Secrets. */
   inputs: z.string(),
   /** The id of the inputs that Git and the configuration declare. */
   declared: z.string(),
   /** The highest version of the chart in its Helm or OCI repository. */
   chart: z.string().exactOptional(),
   /**
-   * Digests of the ancestor stacks' state: `declared` covers their commits, charts and configuration, and
-   * `inputs` their inputs.
+   * Digests for the ancestor stacks. `declared` covers their commits, charts and configuration.
+   * `inputs` also changes with values from the cluster.
    */
   above: z.object({ declared: z.string(), inputs: z.string() }).exactOptional(),
 });
@@ -24,7 +25,10 @@ const storedRollbackSchema = rollbackSchema.omit({ inheritedFrom: true }).extend
   /** The ids of the inputs with which the commits `to` and `from` were rolled out. */
   toInputs: z.string().exactOptional(),
   fromInputs: z.string().exactOptional(),
-  /** The newest commit and its inputs when the leader first saw the rollback. They may be newer than `from`. */
+  /**
+   * `commit` and `inputs` were the newest when the leader first saw the rollback, and may be newer
+   * than `from`. Later checks update only `baseline` and `isHeld`.
+   */
   seen: z
     .object({
       commit: z.string(),

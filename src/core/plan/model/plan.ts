@@ -26,7 +26,7 @@ export type Query =
   /** A fresh GET by name. */
   | { readonly type: "object"; readonly ref: ObjectRef }
   /** A fresh LIST by name, for a kind that the agent's generated roles let it list but not get. */
-  | { readonly type: "listed-object"; readonly ref: ObjectRef }
+  | { readonly type: "object-via-list"; readonly ref: ObjectRef }
   /** Whether another stack of the configuration now has the object in Git. */
   | { readonly type: "other-stacks"; readonly ref: ObjectRef }
   /** Whether the stacks of `dependsOn` have rolled out. */
@@ -63,7 +63,7 @@ export type Query =
   /** The version of a target outside the cluster. */
   | ({ readonly type: "external" } & ExternalTarget)
   /** A fresh GET of a Secret or ConfigMap that a workload uses. */
-  | { readonly type: "source"; readonly ref: ObjectRef }
+  | { readonly type: "config-source"; readonly ref: ObjectRef }
   /** The object's manifest at an earlier commit, rendered with the stored inputs that match `digest` if that is set. */
   | {
       readonly type: "manifest-at";

@@ -125,7 +125,7 @@ function stateOfUnlisted(
   // `lists` holds the error of each LIST, which is empty after a success.
   if (sources?.lists.get(listKey(id)) !== "") return withoutQueries({ kind: "unknown" });
   if (rules.restarts.watch === "all") return withoutQueries({ kind: "absent" });
-  const query = { type: "source", ref: { id, apiVersion: "v1" } } as const;
+  const query = { type: "config-source", ref: { id, apiVersion: "v1" } } as const;
   const queries = needsDirectRead(usedSource, consumer, context) ? [query] : [];
   return { value: { kind: "unknown" }, queries };
 }
@@ -205,5 +205,5 @@ export function findSourceQueries(
   if (mode.mode !== "enforce") return [];
   return [...(restart.isDue ? restart.observedSources : []), ...restart.missingSources]
     .filter((id) => context.snapshot.sources?.read.get(objectKey(id))?.isFresh !== true)
-    .map((id) => ({ type: "source", ref: { id, apiVersion: "v1" } }));
+    .map((id) => ({ type: "config-source", ref: { id, apiVersion: "v1" } }));
 }

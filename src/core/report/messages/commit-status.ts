@@ -6,7 +6,7 @@ import type { StackStatus } from "../documents/status-document.ts";
 import { isSettled, isTipRejected } from "../documents/status-predicates.ts";
 import { explainHeld } from "./blockers.ts";
 import { listNames, nameChild } from "./child-names.ts";
-import { explainWindow, listChildHolds } from "./incidents.ts";
+import { explainWindow, onHoldCountsSuffix } from "./incidents.ts";
 import { createObjectNamer, groupByTier } from "./objects.ts";
 import { describeState, type StateSummary } from "./stack-state.ts";
 
@@ -101,7 +101,7 @@ function withChildren(
     return { ...ownVerdict, text: `${ownVerdict.text}; ${inSync} of ${total} children in sync` };
   }
   const names = listNames(notInSync.map(nameChild), total - inSync);
-  const text = `${total - inSync} of ${total} children not in sync${listChildHolds(children)}: ${names}${ownText}`;
+  const text = `${total - inSync} of ${total} children not in sync${onHoldCountsSuffix(children)}: ${names}${ownText}`;
   if (ownVerdict.state !== "success") return { ...ownVerdict, text };
   if (progressing > 0) return { state: "pending", text };
   if (rolledOut < total) {

@@ -249,7 +249,7 @@ const HOLD_TEXTS: Readonly<Record<Hold, string>> = {
 };
 
 /** The end of a parent's count of its children: `, 1 rolled back, 2 waiting for a window`. */
-export function listChildHolds({ onHold }: Pick<ChildrenStatus, "onHold">): string {
+export function onHoldCountsSuffix({ onHold }: Pick<ChildrenStatus, "onHold">): string {
   return HOLDS.map((hold) =>
     onHold?.[hold] === undefined ? "" : `, ${onHold[hold]} ${HOLD_TEXTS[hold]}`,
   ).join("");

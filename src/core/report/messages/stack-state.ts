@@ -10,7 +10,7 @@ import {
   withoutReady,
 } from "../documents/status-predicates.ts";
 import { explainFailedRequests } from "./errors.ts";
-import { countHotfixes, explainRollback, explainWindow, listChildHolds } from "./incidents.ts";
+import { countHotfixes, explainRollback, explainWindow, onHoldCountsSuffix } from "./incidents.ts";
 import { createObjectNamer } from "./objects.ts";
 
 export interface StateSummary {
@@ -242,7 +242,7 @@ function findOnHold(stack: StackStatus): StateSummary | undefined {
   if (findOwnHold(stack) === undefined || findHold(stack) === undefined) return undefined;
   const { children, revision, rollback } = stack;
   if (rollback !== undefined) return { text: explainRollback(rollback, true), tone: "wait" };
-  const childHolds = children === undefined ? "" : listChildHolds(children);
+  const childHolds = children === undefined ? "" : onHoldCountsSuffix(children);
   const suffix = childHolds === "" ? "" : `; children: ${childHolds.slice(", ".length)}`;
   // Say "on hold" only if a window delays a commit. A stack with a hot-fix is shown as "out of sync".
   const state = stack.window === undefined ? "out of sync" : "on hold";
@@ -257,7 +257,7 @@ function findUnsyncedChildren(stack: StackStatus): StateSummary | undefined {
   const state = findHold(stack) === "window" ? "on hold" : "out of sync";
   const text =
     rollback === undefined
-      ? `${state} at ${shortCommit(revision)}, ${inSync} of ${total} children in sync${listChildHolds(children)}`
+      ? `${state} at ${shortCommit(revision)}, ${inSync} of ${total} children in sync${onHoldCountsSuffix(children)}`
       : `${explainRollback(rollback, false)}, ${inSync + onHoldCount} of ${total} children done`;
   return { text, tone: inSync + progressing + onHoldCount === total ? "wait" : "bad" };
 }

@@ -52,9 +52,9 @@ export function evaluateGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): G
 }
 
 /**
- * Whether waiting is pointless: the target is a finished Job, or its downgrade is held until a
- * dependent is downgraded. A range gate still waits for a held downgrade, because it checks the
- * running version. So does a post hook, which would not run again after the downgrade.
+ * Whether to skip the wait: the target is a finished Job, or its downgrade waits for a dependent, so
+ * waiting for it could deadlock. A range gate still waits, because it checks the running version.
+ * A post hook also waits, because it would not run again after the downgrade.
  */
 function canSkipWaiting({ edge, endpoint }: ResolvedEdge): boolean {
   if (endpoint.isFinishedJob === true) return true;
@@ -124,8 +124,8 @@ function rangeGate(
     const have = describeUnobservedGeneration(target.rollout.object);
     return closedGate(edge, target, { reason: "NotObserved", want, have });
   }
-  // A status reports only the lowest version, so higher ones are unknown until the
-  // rollout ends.
+  // A custom resource's status reports only the lowest version among its pods, so higher ones are
+  // unknown until the rollout ends.
   if (
     !hasNoUpperBound(range) &&
     maxVersionOf(target, { paths, trust: edge.trust }).kind === "unbounded"
@@ -151,6 +151,8 @@ function findPartlyInRange(
   versionStrings: readonly string[],
   range: string,
 ): UnknownVersion | undefined {
+  // Versions outside the range were rejected earlier. What is neither inside nor outside is a tag
+  // such as `8`, which stands for all of 8.x.
   const majorOnly = parseVersions(versionStrings).find((each) => !isInRange(each, range));
   return (
     majorOnly && {

@@ -7,7 +7,10 @@ import { indexObjects, type ObjectSet } from "./model/object-set.ts";
 export interface GraphInput {
   /** The manifests of one revision, ids unique, in any order. */
   readonly manifests: readonly Manifest[];
-  /** Configured associations. They replace built-in ones of the same kind and field. */
+  /**
+   * Configured reference fields that create a dependency, such as Kibana's `spec.elasticsearchRef`.
+   * Each replaces the built-in one for the same kind and field.
+   */
   readonly associations: readonly Association[];
   /** Configured version paths. By default, the built-in ones apply. */
   readonly versionPaths?: VersionPaths;

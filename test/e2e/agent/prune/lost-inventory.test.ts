@@ -183,7 +183,8 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     await deleteStateConfigMap(stack);
     await removeFromGit(stack, DROPPED);
     const mark = await auditMark();
-    const asAdminBecause = "the rebuilt inventory would also name each kind that is forbidden";
+    const asAdminBecause =
+      "otherwise the rebuilt inventory would contain every kind that it may not list";
     const restartedStack = await openTestStack({ reuseFrom: stack, asAdminBecause });
     const status = await passUntil(
       restartedStack,
@@ -208,7 +209,7 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
 });
 
 describeReal("Pruning while an aggregated API is down", () => {
-  test("its kinds stay in the inventory, and orphans that their objects might depend on are not pruned", async () => {
+  test("the API's kinds stay in the inventory, and an orphan is kept because objects of those kinds might need it", async () => {
     const stack = await openSyncedStack(DROPPED);
     const { group, api } = await createUnavailableApi(stack.namespace);
     // Records `Boat` in the inventory, as an earlier run would have while the API was up.

@@ -62,12 +62,12 @@ async function render(
   const { files, setProblems } = await renderApplicationSet(source.commit(FILES), stack, {
     source,
     cache: openSourceCache(),
-    renderers: renderers.map(({ renderChart, ...renderer }) => ({
+    renderers: renderers.map(({ renderGeneratedChart, ...renderer }) => ({
       ...renderer,
-      ...(renderChart && {
-        async renderChart(...input: Parameters<typeof renderChart>) {
+      ...(renderGeneratedChart && {
+        async renderGeneratedChart(...input: Parameters<typeof renderGeneratedChart>) {
           helmRunCount += 1;
-          return renderChart(...input);
+          return renderGeneratedChart(...input);
         },
       }),
     })),

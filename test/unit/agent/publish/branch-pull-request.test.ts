@@ -43,7 +43,8 @@ test("opens one pull request, sends nothing while the proposal's key is unchange
   expect(branch.writes).toEqual(["push a.yaml", "create 1: one", "push a.yaml", "update 1: two"]);
 });
 
-test.each(Array.from({ length: 8 }, (_, index) => index + 1))(
+// A run without a crash sends 12 requests.
+test.each(Array.from({ length: 12 }, (_, index) => index + 1))(
   "after a crash at forge request %i, a restarted publisher repeats no write",
   async (failingRequest) => {
     const { branch, forge, startPublisher } = openFixture();
@@ -58,6 +59,7 @@ test.each(Array.from({ length: 8 }, (_, index) => index + 1))(
         publisher.stop();
       }
     }
+    expect(sentRequests).toBeGreaterThanOrEqual(failingRequest);
     expect(new Set(branch.writes).size).toBe(branch.writes.length);
     expect(branch.pulls).toMatchObject([{ state: "closed", body: "> Recovered.\n\nb" }]);
   },

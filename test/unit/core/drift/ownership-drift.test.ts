@@ -100,6 +100,7 @@ describe("findDrift for ownership drift", () => {
           rawEntry("ancient-changes", { "f:data": { "f:b": {} } }),
         ),
         desired,
+        // The setting `ownership.revert`: paths to revert although they are normally preserved.
         preservedPaths: { revert: ["/data/b"], labels: [] },
       },
       expected: [`added /data/b - → "2" by ancient-changes/Update (unknown) !`],

@@ -55,7 +55,7 @@ describe("more drift than fits in one pull request", () => {
     expect([...(fake.forge.branchTip?.files.keys() ?? [])]).toContain("a.yaml");
     const body = fake.forge.pulls[0]?.body ?? "";
     expect(body).toContain("Not included: 150 more differences");
-    expect(body).not.toContain("they are deferred until");
+    expect(body).not.toContain("deferred until");
   });
 
   test("the newest adoptable drift is proposed, and the body mentions the rest", async () => {
@@ -68,12 +68,13 @@ describe("more drift than fits in one pull request", () => {
     // `PROPOSALS_MAX` is 100, so the five oldest drifts, `k0` to `k4`, are left out.
     expect(text).toContain('  k4: "1"\n  k5: "2"\n');
     expect(text).toContain('  k104: "2"\n');
+    // The sixth is the drift of `b`, whose file is skipped once the pull request is full.
     const overflowNote =
       "6 more differences are deferred until some of the changes above are resolved: older ones that do not fit, and those in files that were not read.";
     expect(fake.forge.pulls[0]?.body).toContain(overflowNote);
   });
 
-  test("no more long values are proposed than can be stored, so all are remembered as declined after a restart", async () => {
+  test("only as many long values are proposed as can be stored, so a close declines each, even across a restart", async () => {
     const fake = await openLargeStack(PROPOSALS_MAX);
     const drifts = driftsOf("a", PROPOSALS_MAX).map((each) => ({
       ...each,

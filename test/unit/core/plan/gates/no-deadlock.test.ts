@@ -67,7 +67,8 @@ describe("no deadlock is reported", () => {
       snapshot: deadlockSnapshot({ newConfigMap: { after: `${withElasticGroup(ES)}@>=9.1` } }),
     },
     {
-      title: "if a cycle member's downgrade waits for an object outside the cycle",
+      title:
+        "if the ConfigMap waits for a Deployment outside the stack, instead of for Elasticsearch",
       snapshot: deadlockSnapshot(
         { newConfigMap: { after: "Deployment.apps/shop/outside@9.1 - 9.3" } },
         { live: [...RUNNING, unmanagedDeployment("2.0.0")] },
@@ -106,11 +107,11 @@ describe("no deadlock is reported", () => {
       queryResults: { rejections: { [`query preflight ${KB}`]: "invalid" } },
     },
     {
-      title: "if a deleted cycle member can be restored once another object changes",
+      title: "if a deleted Kibana can be restored once its Elasticsearch has changed version",
       snapshot: deletedMemberSnapshot(),
     },
     {
-      title: "if Git itself still depends on the orphan in the cycle",
+      title: "if Kibana is removed from Git, but a ConfigMap in Git still depends on it",
       snapshot: deadlockSnapshot(
         {},
         {
@@ -160,7 +161,7 @@ describe("no deadlock is reported", () => {
     {
       // The second Kibana can be downgraded now. That may unblock the second Elasticsearch, on which
       // the first Kibana depends.
-      title: "while a cycle member's dependent is downgraded, which may unblock the others",
+      title: "while a second Kibana, outside the cycle, can still be downgraded",
       snapshot: withSecondDowngrade("8.19.0"),
     },
     {
@@ -168,7 +169,7 @@ describe("no deadlock is reported", () => {
       snapshot: deadlockSnapshot({}, { isSuspended: true }),
     },
     {
-      title: "if the gate on a target that waits for its dependents is open",
+      title: "if the ConfigMap needs no particular version of Elasticsearch",
       snapshot: deadlockSnapshot({ newConfigMap: { after: withElasticGroup(ES) } }),
     },
   ])("$title", ({ snapshot, queryResults }) => {

@@ -67,7 +67,7 @@ describe("the prune limit", () => {
     ]);
   });
 
-  test("kept orphans do not count", () => {
+  test("protected orphans, such as PersistentVolumeClaims, do not count towards the limit", () => {
     const claims = Array.from({ length: 11 }, (_, index) =>
       manifest(`PersistentVolumeClaim/shop/c${index + 10}`),
     );
