@@ -98,3 +98,9 @@ test("the error for a range of days that wraps around says what to write", () =>
   expect(JSON.stringify(parseWindowSchedule("0 22 * * fri-mon"))).toContain("write 5-7,0-1");
   expect(parseWindowSchedule("0 22 * * 5-7,0-1").ok).toBe(true);
 });
+
+test("the error for a wrapping range with a step suggests no ranges without that step", () => {
+  const error = JSON.stringify(parseWindowSchedule("0 22-2/2 * * *"));
+  expect(error).toContain("cannot wrap around");
+  expect(error).not.toContain("22-23,0-2");
+});
