@@ -121,6 +121,7 @@ function stateOf(revisionStatus: StackStatus, tone: StateSummary["tone"]): Commi
   if (tone === "wait") return "pending";
   const isApplied =
     revisionStatus.objects.every(isSettled) &&
+    revisionStatus.healthChecks === undefined &&
     revisionStatus.refusals.length === 0 &&
     revisionStatus.problems.length === 0;
   return tone === "good" || isApplied ? "success" : "failure";

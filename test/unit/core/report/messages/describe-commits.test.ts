@@ -68,6 +68,16 @@ describe("commit statuses", () => {
     expect(commitStatusLines({ inSync: false, refusals })[0]).toMatch(/^c0ff failure .* 1 error$/);
   });
 
+  test.each([
+    [true, "pending"],
+    [false, "failure"],
+  ])("an unmet health check with isProgressing %s gives the state %s", (isProgressing, state) => {
+    const healthChecks = [{ target: "stack db", message: "it is not ready", isProgressing }];
+    expect(commitStatusLines({ inSync: false, healthChecks })).toEqual([
+      `c0ff ${state} c0ffee0 waits for the health check of stack db: it is not ready`,
+    ]);
+  });
+
   test("drift and an unreachable report branch do not fail the commit", () => {
     const drift = [driftStatus(ready.id, { action: "observed" })];
     expect(commitStatusLines({ inSync: false, drift })[0]).toMatch(
