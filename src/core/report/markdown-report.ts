@@ -105,11 +105,11 @@ function describeManagers({ entries }: DriftReport): string {
  */
 function describeSyncState(report: DriftReport): string {
   const { drift, entries } = report;
-  if (drift === "none") return "The cluster does not differ from Git.";
   if (entries.some(({ state }) => state === "open")) return "The cluster differs from Git.";
-  return countAll(report, "held") === 0
-    ? "The cluster matches Git again."
-    : "No drift remains, but some objects are held.";
+  if (countAll(report, "held") > 0) return "No drift remains, but some objects are held.";
+  return drift === "none"
+    ? "The cluster does not differ from Git."
+    : "The cluster matches Git again.";
 }
 
 /** A table, or a list if it has no columns. */

@@ -181,6 +181,17 @@ test("a report without drift says so in its first line", () => {
   );
 });
 
+test.each([{ held: [{ id: "A/b", tier: 0, blockers: [] }] }, { held: [], omitted: { held: 1 } }])(
+  "a report without drift says that objects are held: %j",
+  (heldObjects) => {
+    const text = renderReportMarkdown(
+      driftReport({ drift: "none", entries: [], ...heldObjects }),
+      "",
+    );
+    expect(text.split("\n")[2]).toBe("No drift remains, but some objects are held.  ");
+  },
+);
+
 describe("untrusted text is escaped", () => {
   test.each([
     ["a pipe", "a|b", '"a\\u007cb"'],
