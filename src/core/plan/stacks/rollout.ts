@@ -58,9 +58,7 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   if (status.rollback !== undefined) {
     return waitForStack(status.name, "Stalled", "it is rolled back");
   }
-  if (status.window !== undefined) {
-    return waitForStack(status.name, "WaitingForWindow", "");
-  }
+  if (status.window !== undefined) return waitForStack(status.name, ...WINDOW_EXPLANATION);
   const rollout = status.revision === tip ? rolloutOf(status) : undefined;
   if (rollout === "complete" || rollout === "pruning") return undefined;
   if (rollout === undefined) return waitForStack(status.name, ...explainNotStarted(dependency));
@@ -96,6 +94,11 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
 /** A blocker's reason code, and its text for what was observed. */
 type Explanation = readonly [ReasonCode, string];
 
+const WINDOW_EXPLANATION: Explanation = [
+  "WaitingForWindow",
+  "its change waits for a deployment window",
+];
+
 function explainNotStarted({ status, tip, hasAgent }: Dependency): Explanation {
   const commit = shortCommit(tip);
   if (status.tip === tip && status.problems.length > 0) {
@@ -118,7 +121,7 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
     const state = status.suspended.manual === true ? "waits for a manual sync" : "is suspended";
     return ["Stalled", `it ${state}, and has not rolled out ${commit}`];
   }
-  if (findHold(status) === "window") return ["WaitingForWindow", ""];
+  if (findHold(status) === "window") return WINDOW_EXPLANATION;
   const unsettledObjects = status.objects.filter((each) => !isSettled(each));
   if (unsettledObjects.length > 0 && unsettledObjects.every(({ mode }) => mode === "observe")) {
     return ["Stalled", `it only observes, and so does not roll out ${commit}`];

@@ -211,6 +211,17 @@ describe("another stack", () => {
     expect(shop.stackOf("other")?.hasFinished).toBe(true);
   });
 
+  test("that depends on the held stack says why its prune waits", async () => {
+    const shop = await runWithOtherStack({ dependsOn: ["shop"] });
+    await shop.push("2");
+    const { "b.yaml": _, ...remainingFiles } = shop.files;
+    shop.repository("other").commit(remainingFiles);
+    await shop.clock.advance(10_000);
+    expect(shop.statusOf("other")?.orphans.map(({ reason }) => reason)).toEqual([
+      "waits for Stack/shop: its change waits for a deployment window",
+    ]);
+  });
+
   test("does not prune an object that the held commit moves to the held stack, but prunes others", async () => {
     const shop = await runWithOtherStack({});
     await shop.push("1", { "b.yaml": configMapText("b", "1") });
