@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import type { Notification } from "../documents/notification.ts";
 import { listNames } from "../messages/child-names.ts";
 import { limitDetails } from "./details.ts";
@@ -20,19 +19,27 @@ const SUMMARIES: Readonly<Record<Notification["event"], string>> = {
   "revert-proposed": "have failed, and a pull request reverts them",
 };
 
-/** Splits a batch of children's notifications into those that can share a message. */
+/**
+ * Splits a batch of children's notifications into those that can share a message. Each child's
+ * notifications stay in order, so that the last message about a child gives its current state.
+ */
 export function groupNotifications<Entry extends { readonly notification: Notification }>(
   entries: readonly Entry[],
 ): readonly (readonly Entry[])[] {
-  const groups = groupBy(entries, ({ notification: { event, repeats, unchanged, url } }) =>
-    JSON.stringify([event, repeats, unchanged, url]),
-  );
-  // Order the groups by their latest entry, so that the last message about a child gives its current state.
-  const positions = new Map(entries.map((each, index) => [each, index]));
-  function lastPosition(group: readonly Entry[]): number {
-    return group.reduce((last, each) => positions.get(each) ?? last, 0);
+  const groups: Entry[][] = [];
+  const lastIndexByKey = new Map<string, number>();
+  const lastIndexByChild = new Map<string, number>();
+  for (const entry of entries) {
+    const { event, repeats, stack, unchanged, url } = entry.notification;
+    const key = JSON.stringify([event, repeats, unchanged, url]);
+    const matchIndex = lastIndexByKey.get(key) ?? -1;
+    const index = matchIndex >= (lastIndexByChild.get(stack) ?? 0) ? matchIndex : groups.length;
+    if (index === groups.length) groups.push([]);
+    groups[index]?.push(entry);
+    lastIndexByKey.set(key, index);
+    lastIndexByChild.set(stack, index);
   }
-  return [...groups.values()].toSorted((a, b) => lastPosition(a) - lastPosition(b));
+  return groups;
 }
 
 /**

@@ -1,5 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { SourceError } from "../../../../../src/core/model/base/errors.ts";
+import type { NotificationEvent } from "../../../../../src/core/report/documents/notification.ts";
+import { groupNotifications } from "../../../../../src/core/report/notifications/children.ts";
 import { CLAIM, child, PARENT } from "../../../../support/agent/child-removal.ts";
 import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
@@ -139,6 +141,38 @@ describe("a commit", () => {
     expect(agent.forge.statuses.at(-1)).toMatch(/ failure .*the name prod is used/);
     expect(agent.notifications).toMatchObject([{ event: "commit-rejected", stack: "prod" }]);
   });
+});
+
+// Columns: the child and event of each notification, and the groups in the order they are sent.
+test.each<[Record<string, NotificationEvent>[], string[]]>([
+  [
+    [{ a: "suspended" }, { a: "resumed" }, { b: "suspended" }],
+    ["a suspended, b suspended", "a resumed"],
+  ],
+  [
+    [
+      { a: "suspended" },
+      { b: "resumed" },
+      { a: "resumed" },
+      { b: "suspended" },
+      { c: "suspended" },
+    ],
+    ["a suspended", "b resumed, a resumed", "b suspended, c suspended"],
+  ],
+  [
+    [{ a: "drift" }, { b: "stalled" }, { a: "drift" }],
+    ["a drift, a drift", "b stalled"],
+  ],
+])("a batch keeps the notifications of each child in order: %j", (events, expected) => {
+  const entries = events
+    .flatMap((each) => Object.entries(each))
+    .map(([stack, event]) => ({
+      notification: { stack, event, commit: "", summary: `${stack} ${event}`, details: [] },
+    }));
+  const groups = groupNotifications(entries).map((group) =>
+    group.map(({ notification }) => notification.summary).join(", "),
+  );
+  expect(groups).toEqual(expected);
 });
 
 // Columns: title, additional files, and why the promotion is held (`undefined` if it is not).
