@@ -172,6 +172,20 @@ export class MemberKinds {
     });
   }
 
+  /**
+   * Warns about the kinds in a snapshot's `listFailed` that have left Git, and so may have unseen
+   * orphans. Kinds that are not served are left out, because their API may never return.
+   */
+  findUnseenOrphanWarnings(listFailed: Snapshot["listFailed"]): readonly Warning[] {
+    const { unservedKinds } = this.findListFailures();
+    return [...listFailed]
+      .filter(([kind]) => !this.#kindsInGit.includes(kind) && !unservedKinds.has(kind))
+      .map(([kind, reason]) => ({
+        where: kind,
+        what: `orphans are unknown until the kind can be listed: ${reason}`,
+      }));
+  }
+
   #selections(): readonly ObjectSelection[] {
     return this.#watchedKinds.flatMap((kind) =>
       this.#state.applySetIds.map((applySetId) => memberSelection(kind, applySetId)),

@@ -183,6 +183,9 @@ export class StatusTracker {
     this.#lastComparedAt = timeText(nowMs);
     const cacheErrors = cache.findErrors();
     const staleWarnings = cache.kinds.findStaleWatchWarnings();
+    const orphanWarnings = snapshot.rules.prune.isEnabled
+      ? cache.kinds.findUnseenOrphanWarnings(snapshot.listFailed)
+      : [];
     const { status: summarized, ...summary } = this.#summarizer.summarize({
       ...execution,
       isPreview,
@@ -197,6 +200,7 @@ export class StatusTracker {
         ...source.pins.warnings,
         ...this.#configWarnings,
         ...staleWarnings,
+        ...orphanWarnings,
         ...cache.findWarnings(),
       ],
       leftOut: source.active?.skippedInputs ?? [],
@@ -224,7 +228,7 @@ export class StatusTracker {
       markServiceAccountDenial(each, setup.config.serviceAccount),
     );
     const promotion = isPreview ? undefined : this.#deps.promoter.status;
-    const rollout = assessRollout(status);
+    const rollout = assessRolloutWithUnseenOrphans(status, orphanWarnings.length > 0);
     const isFullyObserved =
       staleWarnings.length + cacheErrors.length === 0 &&
       !planning.hasSlowObjects &&
@@ -239,7 +243,10 @@ export class StatusTracker {
       ...source.pins.status,
       ...this.#deps.failures.status,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
-      inSync: status.inSync && staleWarnings.length === 0 && this.#isUpToDate(plan.revision),
+      inSync:
+        status.inSync &&
+        staleWarnings.length + orphanWarnings.length === 0 &&
+        this.#isUpToDate(plan.revision),
     });
     this.#updateWithFamily();
     return summary;
@@ -329,6 +336,15 @@ export class StatusTracker {
 function withoutNeedlessManualSuspension(status: StackStatus): StackStatus {
   const { suspended, ...otherFields } = status;
   return suspended?.manual === true && status.inSync ? otherFields : status;
+}
+
+/** Unseen orphans count like known ones: they delay a promotion, but not dependent stacks. */
+function assessRolloutWithUnseenOrphans(
+  status: StackStatus,
+  mayHaveUnseenOrphans: boolean,
+): ReturnType<typeof assessRollout> {
+  const rollout = assessRollout(status);
+  return rollout === "complete" && mayHaveUnseenOrphans ? "pruning" : rollout;
 }
 
 function withHealthChecks(status: StackStatus, healthChecks: HealthChecks["unmet"]): StackStatus {

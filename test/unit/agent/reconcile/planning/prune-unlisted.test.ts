@@ -4,7 +4,7 @@ import { OtherStacks } from "../../../../../src/agent/stacks/other-stacks.ts";
 import { StackRegistry } from "../../../../../src/agent/stacks/registry.ts";
 import { ClusterError, SourceError } from "../../../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { openFakeStack } from "../../../../support/agent/fake-stack.ts";
+import { type FakeStack, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
   A_AND_C,
   AFTER_A,
@@ -17,6 +17,7 @@ import {
   installStack,
   listDeleteRequests,
   listInventoryKinds,
+  makeBoatApiUnresponsive,
   runPasses,
   SECRET,
   WITH_BOAT,
@@ -70,6 +71,43 @@ describe("a kind that is not served", () => {
     await commitAndRunPasses(fake, C_ONLY);
     expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
     expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
+  });
+});
+
+/** Restarts the agent while `Boat` cannot be listed, with a commit that removes the last one. */
+async function restartWithUnlistableBoats(config: readonly string[] = []): Promise<FakeStack> {
+  const before = await installStack(WITH_BOAT);
+  before.cluster.listErrorCode = "unreachable";
+  before.cluster.unlistableKinds.add("Boat.sea.example");
+  const fake = openFakeStack({ reuseFrom: before, config });
+  await commitAndRunPasses(fake, A_AND_C);
+  return fake;
+}
+
+describe("a kind that has left Git and whose first list fails", () => {
+  test("keeps the stack out of sync, with a warning, until its objects are pruned", async () => {
+    const fake = await restartWithUnlistableBoats();
+    expect(fake.reconciler.status).toMatchObject({
+      inSync: false,
+      rollout: "pruning",
+      lints: [{ where: "Boat.sea.example", what: expect.stringContaining("unreachable") }],
+    });
+    fake.cluster.unlistableKinds.clear();
+    await runPasses(fake, 4);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${BOAT}`]);
+    expect(fake.reconciler.status).toMatchObject({ inSync: true, rollout: "complete", lints: [] });
+  });
+
+  test("leaves the stack in sync if pruning is off", async () => {
+    const fake = await restartWithUnlistableBoats(["prune: { enabled: false }"]);
+    expect(fake.reconciler.status).toMatchObject({ inSync: true, lints: [] });
+  });
+
+  test("leaves the stack in sync once the kind is not served", async () => {
+    const fake = await restartWithUnlistableBoats();
+    makeBoatApiUnresponsive(fake);
+    await runPasses(fake, 1);
+    expect(fake.reconciler.status).toMatchObject({ inSync: true, lints: [] });
   });
 });
 
