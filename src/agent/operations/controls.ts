@@ -21,8 +21,8 @@ export async function suspendStack(
 }
 
 /**
- * Records in the state ConfigMap that the user allows the branch tip, or the commit of a rollback, to
- * exceed the prune limit.
+ * Records in the state ConfigMap that the user allows the branch tip, or the commit that a rollback or
+ * a closed window pins, to exceed the prune limit.
  * @param revision That commit's SHA, or a prefix of it.
  * @returns false if `revision` matches neither commit.
  * @throws {ClusterError}
@@ -34,7 +34,7 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
   const confirmableCommits = [
     stack.source.tip,
     parseRollback(rollback)?.to,
-    storedStatus?.rollback && storedStatus.revision,
+    (storedStatus?.rollback ?? storedStatus?.window) && storedStatus?.revision,
   ];
   const confirmedPrune = confirmableCommits.find((each) => each?.startsWith(revision));
   if (confirmedPrune === undefined) return false;

@@ -108,6 +108,28 @@ describe("the prune limit", () => {
     expect(fake.cluster.objects.has(keyFrom(A))).toBe(false);
   });
 
+  test("the commit that a closed window pins can be confirmed", async () => {
+    const fake = openFakeStack({
+      config: [
+        "prune: { limit: { objects: 1 } }",
+        // The fake clock starts at 00:16:40.
+        'windows: [{ kind: deny, schedule: "20 0 * * *", duration: 1h }]',
+      ],
+    });
+    const firstCommit = fake.source.commit(ALL_FILES);
+    run(fake);
+    await fake.clock.advance(10_000);
+    const pinnedCommit = fake.source.commit({ "c.yaml": configMapText("c", "2") });
+    await fake.clock.advance(300_000);
+    fake.source.commit({ "c.yaml": configMapText("c", "3") });
+    await fake.clock.advance(60_000);
+    expect(fake.reconciler.status.orphans.map(({ confirm }) => confirm)).toContain(pinnedCommit);
+    expect(await confirmPrune(fake.reconciler, firstCommit)).toBe(false);
+    expect(await confirmPrune(fake.reconciler, pinnedCommit)).toBe(true);
+    await fake.clock.advance(60_000);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${B}`, `delete ${A}`]);
+  });
+
   test("a confirmation applies to one commit only", async () => {
     const fake = await install();
     fake.source.commit({ "readme.md": "nothing" });
