@@ -70,14 +70,20 @@ function describeActiveCommit(stack: StackStatus): Verdict {
   if (stack.manualRepairs !== undefined) return { state: "failure", text };
   // A window or rollback holds only later changes, so this commit still counts as rolled out.
   const statusWithWindow = { ...revisionStatus, ...(stack.window && { window: stack.window }) };
+  const isOnHold = findHold(statusWithWindow) !== undefined;
   const ownVerdict: Verdict =
-    findHold(statusWithWindow) === undefined || waitsForOtherWindow(statusWithWindow)
+    !isOnHold || waitsForOtherWindow(statusWithWindow)
       ? {
           state: stateOf(revisionStatus, tone),
           text: [text, ...describeHeldTiers(revisionStatus)].join("; "),
         }
       : { state: "success", text: `rolled out ${shortCommit(revision)}` };
-  return stack.children ? withChildren(ownVerdict, stack.children) : ownVerdict;
+  const verdict = stack.children ? withChildren(ownVerdict, stack.children) : ownVerdict;
+  // A success is final, so it waits for the prunes. A rollback or hot-fix holds orphans on purpose.
+  const isPruning = !isOnHold && stack.orphans.some(({ action }) => action !== "keep");
+  return verdict.state === "success" && isPruning
+    ? { state: "pending", text: `waiting to prune; ${verdict.text}` }
+    : verdict;
 }
 
 interface Verdict {

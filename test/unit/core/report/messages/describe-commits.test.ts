@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
 import { describeCommits } from "../../../../../src/core/report/messages/commit-status.ts";
+import { childStateOf, summarizeChildren } from "../../../../../src/core/report/status/children.ts";
 import {
   blockerStatus,
   driftStatus,
@@ -75,6 +76,25 @@ describe("commit statuses", () => {
     const healthChecks = [{ target: "stack db", message: "it is not ready", isProgressing }];
     expect(commitStatusLines({ inSync: false, healthChecks })).toEqual([
       `c0ff ${state} c0ffee0 waits for the health check of stack db: it is not ready`,
+    ]);
+  });
+
+  test.each([
+    [{ action: "hold", confirm: REVISION }, "pending waiting to prune; out of sync"],
+    [{ action: "hold" }, "pending waiting to prune; out of sync"],
+    [{ action: "prune" }, "pending waiting to prune; out of sync"],
+    [{ action: "keep" }, "success out of sync"],
+  ])("an orphan with %j gives the status: %s", (orphan, expected) => {
+    const orphans = [{ id: "ConfigMap/shop/old", reason: "", ...orphan }];
+    expect(commitStatusLines({ inSync: false, orphans })).toEqual([`c0ff ${expected} at c0ffee0`]);
+  });
+
+  test("a held prune does not hide the failure of a child", () => {
+    const orphans = [{ id: "ConfigMap/shop/old", action: "hold", reason: "" }];
+    const child = childStateOf("db", stackStatus({ inSync: false, rollout: "incomplete" }));
+    const children = summarizeChildren([{ ...child, isProgressing: false }], []);
+    expect(commitStatusLines({ inSync: false, orphans, children })).toEqual([
+      "c0ff failure 1 of 1 children not in sync: db",
     ]);
   });
 
