@@ -3,7 +3,9 @@ import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
 
 const SCALER_HEALTH = {
   ready: "condition(Ready)",
-  progressing: "condition(Paused) || condition(Fallback)",
+  // The Paused condition is not checked, because a pause is a requested state in which KEDA keeps Ready
+  // true. Flagger pauses a canary's ScaledObject between analyses.
+  progressing: "condition(Fallback)",
   // The message is checked because KEDA sets the same `reason` for both an invalid spec and a workload that does
   // not exist yet.
   failed: `!condition(Ready) && status.conditions[type=Ready].message contains "doesn't have correct"`,
