@@ -4,7 +4,12 @@ import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import type { PreviewSource } from "../../arguments/command.ts";
-import { type DeclaredStacks, findDeclaredStacks } from "../../context/children/declared.ts";
+import {
+  type ChildRef,
+  type DeclaredStacks,
+  findDeclaredStacks,
+  type GitSearch,
+} from "../../context/children/declared.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 
 export async function withStacksByRef<Result>(
@@ -27,7 +32,7 @@ export async function withStacksByRef<Result>(
 export class StacksByRef {
   readonly config: AgentConfig;
   readonly #context: CommandContext;
-  readonly #declaredByRef = new Map<string | undefined, Promise<DeclaredStacks>>();
+  readonly #declaredByRef = new Map<string, Promise<DeclaredStacks>>();
 
   constructor(config: AgentConfig, context: CommandContext) {
     this.config = config;
@@ -36,14 +41,18 @@ export class StacksByRef {
 
   /**
    * The stacks that Git declares at a ref.
-   * @param ref `undefined` for the branch tip.
+   * @param ref `undefined` for the branch tip. A string is a ref of the top-level stacks.
    * @throws {ClusterError}
    */
-  async at(ref: string | undefined): Promise<DeclaredStacks> {
-    const search = { previewOf: () => (ref === undefined ? {} : { ref }) };
+  async at(ref: string | ChildRef | undefined): Promise<DeclaredStacks> {
+    const search: GitSearch =
+      typeof ref === "object"
+        ? { childRef: ref }
+        : { previewOf: () => (ref === undefined ? {} : { ref }) };
+    const key = JSON.stringify(ref ?? null);
     const declared =
-      this.#declaredByRef.get(ref) ?? findDeclaredStacks(this.config, search, this.#context);
-    this.#declaredByRef.set(ref, declared);
+      this.#declaredByRef.get(key) ?? findDeclaredStacks(this.config, search, this.#context);
+    this.#declaredByRef.set(key, declared);
     return declared;
   }
 
@@ -53,13 +62,13 @@ export class StacksByRef {
    */
   async find(
     requestedStack: StackConfig,
-    ref: string | undefined,
+    ref: string | ChildRef | undefined,
   ): Promise<Parsed<{ readonly stack: StackConfig; readonly preview: PreviewSource }>> {
     const { name, parent } = requestedStack;
     if (parent === undefined && !declaresChildren(requestedStack)) {
       return {
         ok: true,
-        value: { stack: requestedStack, preview: ref === undefined ? {} : { ref } },
+        value: { stack: requestedStack, preview: typeof ref === "string" ? { ref } : {} },
       };
     }
     const { tree, failures, previews } = await this.at(ref);

@@ -22,6 +22,7 @@ import { parseRollback } from "../../../core/plan/inventory/stored-rollback.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
+import type { ChildRef } from "../../context/children/declared.ts";
 import { findChildrenFromState, listChildStates } from "../../context/children/recorded.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { StacksByRef } from "./commits.ts";
@@ -106,18 +107,33 @@ export async function readRollbackContents(
   const states = await Promise.all(
     stacks.map(async ({ name }) => readState(name, config, context)),
   );
-  const stacksToRender: { readonly stack: StackConfig; readonly commit: string }[] = [];
+  const stacksToRender: { readonly stack: StackConfig; readonly ref: string | ChildRef }[] = [];
   for (const [index, stack] of stacks.entries()) {
     const commit = findRollbackCommit(states[index]);
     if (commit === undefined) continue;
-    const declared = declaresChildren(stack) ? (await stacksByRef.at(commit)).tree.stacks : [];
+    const child = findChildWithOwnSource(stack, stacks);
+    const ref = child === undefined ? commit : { child, ref: commit };
+    const declared = declaresChildren(stack) ? (await stacksByRef.at(ref)).tree.stacks : [];
     const descendants = declared.filter(({ parent }) => parent?.lineage.includes(stack.name));
-    stacksToRender.push(...[stack, ...descendants].map((each) => ({ stack: each, commit })));
+    stacksToRender.push(...[stack, ...descendants].map((each) => ({ stack: each, ref })));
   }
-  const reads = uniqueBy(stacksToRender, ({ stack, commit }) => `${stack.name} ${commit}`).map(
-    async ({ stack, commit }) => readContentIfPresent(stack, stacksByRef, context, commit),
+  const reads = uniqueBy(stacksToRender, ({ stack, ref }) => JSON.stringify([stack.name, ref])).map(
+    async ({ stack, ref }) => readContentIfPresent(stack, stacksByRef, context, ref),
   );
   return (await Promise.all(reads)).flatMap((each) => (each?.ok === true ? each.value : []));
+}
+
+/**
+ * The name of the child whose repository and ref the stack reads: itself or an ancestor. `undefined` if
+ * it reads those of its top-level stack.
+ */
+function findChildWithOwnSource(
+  { name, parent }: StackConfig,
+  stacks: readonly StackConfig[],
+): string | undefined {
+  return [...(parent?.lineage ?? []), name].findLast(
+    (each) => stacks.find((stack) => stack.name === each)?.parent?.sharesCommit === false,
+  );
 }
 
 function findRollbackCommit(state: StoredState | undefined): string | undefined {
@@ -193,7 +209,7 @@ async function readStackContent(
   requestedStack: StackConfig,
   stacksByRef: StacksByRef,
   context: CommandContext,
-  ref?: string,
+  ref?: string | ChildRef,
 ): Promise<Parsed<CommitContent>> {
   const { config } = stacksByRef;
   const { cluster } = await context.inspect(config);

@@ -24,12 +24,20 @@ export interface DeclaredStacks {
   readonly close: () => Promise<void>;
 }
 
+/** A branch or commit in the source of a child that has its own repository or ref. */
+export interface ChildRef {
+  readonly child: string;
+  readonly ref: string;
+}
+
 export interface GitSearch {
   /** Whether to render without the cluster's variables, APIs and objects. */
   readonly isOffline?: boolean;
   readonly apiVersions?: readonly string[];
   /** What to read instead of a configured stack's tip. */
   readonly previewOf?: (configured: StackConfig) => PreviewSource;
+  /** What to read instead of one child's tip. */
+  readonly childRef?: ChildRef;
 }
 
 const CONCURRENT_PARENTS_MAX = 8;
@@ -40,7 +48,7 @@ const CONCURRENT_PARENTS_MAX = 8;
  */
 export async function findDeclaredStacks(
   config: AgentConfig,
-  { isOffline, apiVersions, previewOf }: GitSearch,
+  { isOffline, apiVersions, previewOf, childRef }: GitSearch,
   context: CommandContext,
 ): Promise<DeclaredStacks> {
   const previews = new Map<string, PreviewSource>();
@@ -51,6 +59,7 @@ export async function findDeclaredStacks(
   }
   function previewInheritedBy(stack: StackConfig): PreviewSource {
     if (stack.parent === undefined) return previewOf?.(stack) ?? {};
+    if (stack.name === childRef?.child) return { ref: childRef.ref };
     return (stack.parent.sharesCommit ? previews.get(stack.parent.name) : undefined) ?? {};
   }
   async function render(

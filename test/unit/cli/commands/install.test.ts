@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
@@ -31,3 +32,45 @@ test("if an invalid child has run, install fails, unless --ref names a commit wh
   expect(stderr).toMatch(/stack db .* would lose its rights; expected a fix .* --ref/);
   expect((await runFakeCommand(fake, `install --ref ${validCommit}`, { config })).code).toBe(0);
 });
+
+test.each([
+  { rolledBack: "team", folder: "team" },
+  { rolledBack: "team", folder: "apps/db" },
+  { rolledBack: "db", folder: "apps/db" },
+])(
+  "if a child has its own repository, the roles cover $folder at the rollback target of $rolledBack",
+  async ({ rolledBack, folder }) => {
+    const fake = openFakeStack();
+    const url = "https://git.example/team/other";
+    const files = {
+      "team/a.yaml": configMapText("a", "1"),
+      "apps/db/b.yaml": configMapText("b", "1"),
+    };
+    // One fake serves both repositories. Only the tip has the top-level stack's files.
+    const to = fake.source.commit({
+      ...files,
+      [`${folder}/web.yaml`]:
+        "{ apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: { name: web } }",
+    });
+    const from = fake.source.commit({
+      ...files,
+      "team.yaml": stackDocument("team", {
+        source: { url, path: "team" },
+        children: { folders: ["/apps/*"] },
+      }),
+      ".lockstepignore": "/team/\n/apps/\n",
+    });
+    const options = {
+      config: [`children: { from: [lockstep], allow: { repositories: ["${url}"] } }`],
+    };
+    expect((await runFakeCommand(fake, "install", options)).stdout).not.toContain("ingresses");
+
+    const rollback = JSON.stringify({ to, from, since: "", reason: "" });
+    fake.cluster.put(
+      configMapManifest(`lockstep-${rolledBack}`, { rollback }, { namespace: "agents" }),
+    );
+    const { code, stdout } = await runFakeCommand(fake, "install", options);
+    expect(code).toBe(0);
+    expect(stdout).toContain("ingresses");
+  },
+);
