@@ -130,7 +130,7 @@ export function renderSuspension(
   const rollbackNote =
     rollback === undefined
       ? ""
-      : `; ${explainRollback(rollback, stack)
+      : `; ${explainRollback(rollback, stack, inherited !== undefined)
           .map((line) => printable(line))
           .join("\n  ")}`;
   if (suspensionInEffect === undefined) return `${stack}: resumed${rollbackNote}\n`;
@@ -150,6 +150,7 @@ function explainRollback(
     closedWindow,
   }: NonNullable<SuspensionResult["rollback"]>,
   stack: string,
+  isStillSuspended: boolean,
 ): readonly string[] {
   const [target, origin] = [shortCommit(to), shortCommit(from)];
   if (isEnded) {
@@ -163,8 +164,12 @@ function explainRollback(
       ...(failure === undefined ? [] : [warning]),
     ];
   }
+  // The reason of an inherited suspension, which is printed just before this, names its stack.
+  const firstStep = isStillSuspended ? "resume that stack first, then " : "";
   return inheritedFrom === undefined
-    ? [`it stays rolled back to ${target} (to end that too, run "lockstep resume ${stack}" again)`]
+    ? [
+        `it stays rolled back to ${target} (to end that too, ${firstStep}run "lockstep resume ${stack}" again)`,
+      ]
     : [
         `it stays rolled back with stack ${inheritedFrom} (to end that: lockstep resume ${inheritedFrom})`,
       ];

@@ -25,3 +25,15 @@ test("`resume` says so if the suspension of an ancestor still applies", () => {
   const document: unknown = JSON.parse(renderSuspension(result, "json"));
   expect(document).toEqual({ name: "shop", suspended: inherited });
 });
+
+test("`resume` says that an inherited suspension must end before the stack's rollback can", () => {
+  const inherited = { reason: "stack prod above it is suspended", until: "" };
+  const rollback = { to: "aaaaaaa", from: "bbbbbbb", isEnded: false };
+  const result = { stack: "shop", suspension: undefined, rollback };
+  expect(renderSuspension({ ...result, inherited }, "text")).toBe(
+    'shop: still suspended: stack prod above it is suspended; it stays rolled back to aaaaaaa (to end that too, resume that stack first, then run "lockstep resume shop" again)\n',
+  );
+  expect(renderSuspension(result, "text")).toBe(
+    'shop: resumed; it stays rolled back to aaaaaaa (to end that too, run "lockstep resume shop" again)\n',
+  );
+});
