@@ -170,7 +170,7 @@ export interface ClusterPort {
   readCapabilities(
     isFresh: boolean,
   ): Promise<Capabilities & { readonly unavailableGroups: readonly string[] }>;
-  /** One fresh GET by name. */
+  /** One fresh GET by name. A forbidden object is `unreadable`, and any other API error is thrown. */
   read(ref: ObjectRef): Promise<Observation>;
   /**
    * Fresh reads by name, with bounded concurrency. An API error becomes `unreadable`. For many

@@ -131,7 +131,8 @@ export class InputHistory {
           ? earlierStateIds
           : [stateConfigMapId(formerName, stateId.namespace)];
       const refs = ids.map((each) => ({ id: inputsSecretId(each), apiVersion: "v1" }));
-      for (const earlierSecret of (await ports.agentCluster.readMany(refs)).values()) {
+      const reads = refs.map(async (ref) => ports.agentCluster.read(ref));
+      for (const earlierSecret of await Promise.all(reads)) {
         if (earlierSecret.kind === "present" && isInputsSecret(earlierSecret.object)) {
           this.#load(earlierSecret.object);
         }

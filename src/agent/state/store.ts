@@ -333,10 +333,10 @@ export class StateStore {
 
   async #readEarlierStates(): Promise<readonly JsonObject[]> {
     const { earlierStateIds, ports, rules } = this.#setup;
-    const observations = await ports.agentCluster.readMany(
-      earlierStateIds.map((id) => ({ id, apiVersion: "v1" })),
+    const observations = await Promise.all(
+      earlierStateIds.map(async (id) => ports.agentCluster.read({ id, apiVersion: "v1" })),
     );
-    return [...observations.values()].flatMap((each) =>
+    return observations.flatMap((each) =>
       each.kind === "present" && isStateConfigMapOf(each.object, rules.earlierApplySetIds)
         ? [each.object]
         : [],

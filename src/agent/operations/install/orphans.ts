@@ -54,8 +54,10 @@ export async function findOrphans(
   const stateIds = [stack.name, ...stack.renamedFrom].map((name) =>
     stateConfigMapId(name, agent.namespace),
   );
-  const observations = await cluster.readMany(stateIds.map((id) => ({ id, apiVersion: "v1" })));
-  const states = [...observations.values()].flatMap((each) =>
+  const observations = await Promise.all(
+    stateIds.map(async (id) => cluster.read({ id, apiVersion: "v1" })),
+  );
+  const states = observations.flatMap((each) =>
     each.kind === "present" ? [readStoredState(each.object)] : [],
   );
   const statusObjects = states

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { openSyncedStack, runFakeCommand } from "../../../support/cli/fake-command.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const FILES = { "a.yaml": configMapText("a", "1") };
 
@@ -55,4 +56,19 @@ test("an object that the user may not read is reported as forbidden, not as miss
   const denied = { kind: "unreadable", reason: "cannot get configmaps" };
   fake.cluster.readMany = async () => new Map([["ConfigMap/shop/a", denied]]);
   await expect(runFakeCommand(fake, "hotfix cm/a")).rejects.toMatchObject({ code: "forbidden" });
+});
+
+test.each([
+  ["timed out", true],
+  ['cannot get resource "configmaps" in API group "" in the namespace "bank"', false],
+])("if a read in another namespace fails with %j, hotfix fails: %s", async (reason, fails) => {
+  const fake = await openSyncedStack(FILES);
+  const readMany = fake.cluster.readMany.bind(fake.cluster);
+  fake.cluster.readMany = async (refs) =>
+    new Map([
+      ...(await readMany(refs)),
+      [keyFrom("ConfigMap/bank/a"), { kind: "unreadable", reason }],
+    ]);
+  const [{ status }] = await Promise.allSettled([runFakeCommand(fake, "hotfix cm/a")]);
+  expect(status).toBe(fails ? "rejected" : "fulfilled");
 });

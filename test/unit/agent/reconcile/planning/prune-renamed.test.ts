@@ -1,4 +1,8 @@
 import { describe, expect, test } from "vitest";
+import { suspendStack } from "../../../../../src/agent/operations/controls.ts";
+import { findOrphans } from "../../../../../src/agent/operations/install/orphans.ts";
+import { InputHistory } from "../../../../../src/agent/source/input-history.ts";
+import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 import {
   configMapText,
   type FakeStack,
@@ -107,5 +111,39 @@ describe("a stack that is renamed", () => {
     expect(shop.reconciler.status.orphans[0]?.reason).toContain(
       "prune limit exceeded (12 objects of 13)",
     );
+  });
+});
+
+describe("a transient error in reading what a renamed stack stored under its old name", () => {
+  function failOnce({ cluster }: FakeStack, id: string): void {
+    cluster.onRequest = (line) => {
+      if (line !== `read ${id}`) return;
+      cluster.onRequest = () => undefined;
+      throw new ClusterError("throttled", "busy");
+    };
+  }
+
+  test("does not lose the suspension", async () => {
+    const store = await installStore(C_ONLY);
+    await suspendStack(store.reconciler, { reason: "look", until: "" });
+    failOnce(store, OLD_STATE);
+    const shop = await runRenamed(store);
+    expect(shop.reconciler.state.suspension).toMatchObject({ reason: "look" });
+  });
+
+  test("is not taken for an empty history of inputs", async () => {
+    const shop = openFakeStack({ config: ["renamedFrom: [store]"] });
+    failOnce(shop, "Secret/agents/lockstep-store-inputs");
+    const history = new InputHistory(shop.reconciler.setup);
+    await expect(history.read()).rejects.toMatchObject({ code: "throttled" });
+  });
+
+  test("fails the search for orphans, so that generated roles do not omit them", async () => {
+    const shop = openFakeStack({ config: ["renamedFrom: [store]"] });
+    failOnce(shop, OLD_STATE);
+    const agent = { name: "lockstep", namespace: "agents", renamedFrom: [] };
+    const options = { agent, cluster: shop.cluster, sha256: (text: string) => text };
+    const search = findOrphans(shop.reconciler.setup.config, { manifests: [] }, options);
+    await expect(search).rejects.toMatchObject({ code: "throttled" });
   });
 });
