@@ -10,7 +10,13 @@ import {
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { type ChangedStacks, type CommitWithInputs, type Comparer, isSame } from "./comparer.ts";
+import {
+  type ChangedStacks,
+  type CommitWithInputs,
+  type CompareOptions,
+  type Comparer,
+  isSame,
+} from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 
 interface Deps {
@@ -69,21 +75,42 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
   if (verdict.kind !== "closed") {
     return candidate.areAncestorWindowsOverridden ? { kind: "overridden" } : verdict;
   }
-  // For a stack without children, compare with the digest in the rollout's record, which saves rendering
-  // that commit.
-  if (!declaresChildren(config) && newestRollout?.content === candidate.contentDigest()) {
-    return { kind: "unchanged" };
-  }
-  const begunRollout = await findBegunRollout(newestRollout, deps);
-  const difference = begunRollout
-    ? await deps.comparer.compare(begunRollout, candidate)
-    : new Set([config.name]);
+  const { begunRollout, difference } = await compareWithBegunRollout(
+    candidate,
+    newestRollout,
+    deps,
+  );
   if (isSame(difference)) return { kind: "unchanged" };
   const status = {
     ...statusOf(verdict, wasSkipped),
     ...findIgnoredOverride(message, difference, config),
   };
   return { kind: "held", begunRollout, difference, status };
+}
+
+async function compareWithBegunRollout(
+  candidate: Candidate,
+  newest: RolloutRecord | undefined,
+  deps: Deps,
+): Promise<{
+  readonly begunRollout: CommitWithInputs | undefined;
+  readonly difference: ChangedStacks;
+}> {
+  const { config } = deps.setup;
+  const { revision } = (await deps.state.read()).content;
+  // For a stack without children, compare with the digest in the rollout's record, which saves rendering
+  // that commit. The digest omits the mode of a manifest that depends on inputs, so it cannot show that a
+  // new commit with inputs is unchanged.
+  const hasSameDigest = !declaresChildren(config) && newest?.content === candidate.contentDigest();
+  if (hasSameDigest && (candidate.inputs === undefined || candidate.commit === revision)) {
+    return { begunRollout: newest, difference: new Set() };
+  }
+  // A change of such a mode gets no rollout record, so the recorded commit has the modes that are in effect.
+  const begunRollout = await findBegunRollout(newest, deps, { ignoresMode: hasSameDigest });
+  const difference = begunRollout
+    ? await deps.comparer.compare(begunRollout, candidate)
+    : new Set([config.name]);
+  return { begunRollout, difference };
 }
 
 /**
@@ -170,6 +197,7 @@ function isStillPendingFor(
 async function findBegunRollout(
   newest: RolloutRecord | undefined,
   { state, inputs, comparer }: Deps,
+  options: CompareOptions,
 ): Promise<CommitWithInputs | undefined> {
   const { revision } = (await state.read()).content;
   if (newest === undefined) {
@@ -184,7 +212,7 @@ async function findBegunRollout(
   }
   if (revision === "" || newest.trigger === "rollback") return newest;
   const recorded = { commit: revision, inputs: newest.inputs };
-  const difference = await comparer.compare(newest, recorded);
+  const difference = await comparer.compare(newest, recorded, options);
   // The comparison fails if a force-push removed the commit of an old rollout. The recorded commit
   // is then used, if it has rolled out completely.
   const succeededButIsIncomparable = difference === "unknown" && newest.outcome === "succeeded";

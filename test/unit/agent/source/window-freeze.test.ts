@@ -19,15 +19,18 @@ const FREEZE = {
 const OPENS_AT = "2026-10-25T03:00:00.000Z";
 
 /** Runs a stack of the ConfigMaps `a` and `b`, in sync at value 1, just before the freeze. */
-async function startBeforeFreeze() {
-  const config = [`windows: [${JSON.stringify(FREEZE)}]`];
+async function startBeforeFreeze(settings: readonly string[] = []) {
+  const config = [`windows: [${JSON.stringify(FREEZE)}]`, ...settings];
   let fake = openFakeStack({ config });
   const { clock, cluster, source } = fake;
   async function advanceTo(time: string): Promise<void> {
     await clock.advance(Date.parse(time) - clock.now());
   }
-  async function push(value: string, message?: string): Promise<string> {
-    const files = { "a.yaml": configMapText("a", value), "b.yaml": configMapText("b", value) };
+  async function push(value: string, message?: string, annotationsOfA?: string): Promise<string> {
+    const files = {
+      "a.yaml": configMapText("a", value, annotationsOfA),
+      "b.yaml": configMapText("b", value),
+    };
     const commit = source.commit(files, message);
     await clock.advance(5000);
     return commit;
@@ -119,4 +122,32 @@ test("a freeze allows an override and a rollback, but a resume applies the tip o
   expect(agent.values()).toBe("1 1");
   await agent.advanceTo("2026-10-25T03:00:01Z");
   expect(agent.values()).toBe("3 3");
+});
+
+const RENDERED = ["commonMetadata: { labels: { team: shop } }"];
+const OBSERVE = "{ lockstep.dev/mode: observe }";
+
+test.each([
+  ["plain", []],
+  ["rendered", RENDERED],
+])("a freeze holds a commit that changes only the mode of a %s manifest", async (_, settings) => {
+  const agent = await startBeforeFreeze(settings);
+  await agent.push("2", "Observe a", OBSERVE);
+  await agent.advanceTo("2026-10-24T23:00:00Z");
+  await agent.push("2", "Enforce a");
+  await agent.restart();
+  expect([agent.values(), agent.stack().status.window?.opensAt]).toEqual(["1 2", OPENS_AT]);
+  await agent.advanceTo("2026-10-25T03:00:01Z");
+  expect(agent.values()).toBe("2 2");
+});
+
+test("the mode that a rendered manifest got before a freeze stays in effect, although it began no rollout", async () => {
+  const agent = await startBeforeFreeze(RENDERED);
+  await agent.push("1", "Observe a", OBSERVE);
+  await agent.editA();
+  await agent.advanceTo("2026-10-24T23:00:00Z");
+  await agent.push("1", "Change nothing", OBSERVE);
+  expect([agent.values(), agent.stack().status.window]).toEqual(["edited 1", undefined]);
+  await agent.push("1", "Enforce a");
+  expect([agent.values(), agent.stack().status.window?.opensAt]).toEqual(["edited 1", OPENS_AT]);
 });
