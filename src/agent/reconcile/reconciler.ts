@@ -467,11 +467,11 @@ export class Reconciler {
 
     errors.clear("cluster");
     planning.updateHistory({ ...planned, plan }, execution.results);
-    await this.#secretCollector.collect(execution, planned);
+    const reported = await this.#secretCollector.collect(execution, planned);
     await this.#healthChecks.update(planned, isSinglePass || isPreview);
     await this.hotfixes.update(plan, () => mayWrite && isLeader());
     const previous = this.status;
-    const summary = this.#status.summarize(planned.snapshot, execution, isPreview);
+    const summary = this.#status.summarize(planned.snapshot, reported, isPreview);
     if (mayWrite) {
       await this.rollouts.observe(planned.snapshot, execution, this.ownStatus);
       await this.recorder.record({ ...summary, plan, index: planned.index, previous }, isLeader);
@@ -488,7 +488,7 @@ export class Reconciler {
     return {
       steps: execution.steps,
       planned: isPreview ? planned : undefined,
-      drifts: plan.active.flatMap(({ drifts }) => drifts),
+      drifts: reported.plan.active.flatMap(({ drifts }) => drifts),
       needsRequeue: needsRequeue || hasManualSyncEnded,
       requeueAtMs: this.#nextRequeueAtMs(plan.requeueAtMs, planned.snapshot.nowMs),
       waits: findWaits(plan, planned.snapshot, this.#dependencies.awaitedStacks),

@@ -1,3 +1,5 @@
+import type { PlannedDrift } from "../../core/plan/model/plan.ts";
+import { withoutSetItem } from "../../core/report/documents/redaction.ts";
 import type { Execution } from "../apply/executor.ts";
 import { UnwatchedSecrets } from "../cache/unwatched-secrets.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -32,15 +34,20 @@ export class PassSecretCollector {
     this.#hasRestoredDrift = hasDrift;
   }
 
-  async collect({ plan, steps }: Execution, { snapshot, index }: PlannedPass): Promise<void> {
+  /** @returns the execution to report. It withholds the edits that a failed read left unchecked. */
+  async collect(execution: Execution, { snapshot, index }: PlannedPass): Promise<Execution> {
+    const { plan, steps } = execution;
     const { otherStacks, registry } = this.#deps;
     const hasRestoredDrift = this.#hasRestoredDrift;
     this.#hasRestoredDrift = false;
+    let reported = execution;
     if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {
       await otherStacks.readSecrets();
-      for (const secret of await this.#unwatchedSecrets.read(plan, snapshot, index)) {
+      const { secrets, uncheckedEdits } = await this.#unwatchedSecrets.read(plan, snapshot, index);
+      for (const secret of secrets) {
         registry.secrets.knownSecrets.addSecret(snapshot.rules.name, secret);
       }
+      if (uncheckedEdits.size > 0) reported = withholdEdits(execution, uncheckedEdits);
     } else if (
       steps.some(({ kind }) => kind === "refused") ||
       plan.active.some(({ cause, error, pending }) => (cause ?? error ?? pending) !== undefined)
@@ -49,5 +56,17 @@ export class PassSecretCollector {
     }
     // The restored drift may be from a version of Lockstep that masked fewer values.
     if (hasRestoredDrift) this.#status.maskDrift();
+    return reported;
   }
+}
+
+function withholdEdits(execution: Execution, edits: ReadonlySet<PlannedDrift>): Execution {
+  function withhold(planned: PlannedDrift): PlannedDrift {
+    if (!edits.has(planned)) return planned;
+    const path = withoutSetItem(planned.drift.path);
+    return { ...planned, drift: { ...planned.drift, path, isSensitive: true } };
+  }
+  const { plan } = execution;
+  const active = plan.active.map((each) => ({ ...each, drifts: each.drifts.map(withhold) }));
+  return { ...execution, plan: { ...plan, active } };
 }
