@@ -327,7 +327,8 @@ async function isSetByStackSettings(
   const settings = { ...overlay.settings, patches: [], images: [] };
   const objects = await draft.render([{ ...build, overlay: { ...overlay, settings } }]);
   const fieldWithoutSettings = objects && findRenderedField(objects, drift);
-  if (typeof fieldWithoutSettings !== "object") return false;
+  // `git-moved` means here that only the settings give the field its value, or add its list item.
+  if (typeof fieldWithoutSettings !== "object") return fieldWithoutSettings === "git-moved";
   return !isJsonEqual(
     valueAt(fieldWithoutSettings.object.body, ...fieldWithoutSettings.change.steps),
     valueAt(object.body, ...change.steps),

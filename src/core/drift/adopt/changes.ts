@@ -106,6 +106,7 @@ function changeMissing(
 ): TextChange | UnadoptedReason {
   const { live } = edit;
   if (live === undefined) return "not-in-file";
+  if (isItemGone(unresolved, edit)) return "git-moved";
   const [element, ...remainingPath] = unresolved;
   if (element === undefined) return "unclear-path";
   const collection = wrapInPath(unresolved, live);
@@ -119,6 +120,18 @@ function changeMissing(
   return element.kind !== "field" || member === undefined
     ? "unclear-path"
     : { kind: "set", steps: [...steps, element.name], value: member };
+}
+
+/**
+ * Whether Git lacks a list item that existed before the drift, such as a container that a commit has
+ * removed. An injected item looks the same, and one field is not enough to declare it either. A
+ * missing map key shows nothing, because `desired` may be a server default.
+ */
+function isItemGone(unresolved: FieldPath, { desired, isAddition }: FieldEdit): boolean {
+  if (!isAddition && desired === undefined) return false;
+  // An addition is reported at the highest path that was added, so only its last element is new.
+  const existingPath = isAddition ? unresolved.slice(0, -1) : unresolved;
+  return existingPath.some(({ kind }) => kind === "key");
 }
 
 /** Wraps a value in the maps and lists of its path: `/a/b` gives `{a: {b: value}}`. */

@@ -118,6 +118,50 @@ describe("list items", () => {
   });
 });
 
+describe("a path that the file lacks", () => {
+  const text = `${MANIFEST_HEADER}l:\n- name: a\n`;
+  const manifests = manifestsOf(text);
+  const id = manifests[0]?.id ?? { group: "", kind: "", namespace: "", name: "" };
+
+  test.each<readonly [string, string, Omit<AdoptableDrift, "id">]>([
+    [
+      "a change in a removed item",
+      "git-moved",
+      { class: "changed", path: "/l/[name=b]/image", desired: "old", live: "new" },
+    ],
+    [
+      "a change in a removed list",
+      "git-moved",
+      { class: "changed", path: "/l/[name=a]/env/[name=X]/value", desired: "old", live: "new" },
+    ],
+    [
+      "a change of a whole removed item",
+      "git-moved",
+      { class: "changed", path: "/l/[name=b]", desired: { name: "b" }, live: { name: "b", v: 1 } },
+    ],
+    [
+      "an addition to a removed item",
+      "git-moved",
+      { class: "added", path: "/l/[name=b]/env/[name=X]", desired: undefined, live: { name: "X" } },
+    ],
+    [
+      "an added item",
+      "edited",
+      { class: "added", path: "/l/[name=a]/env/[name=X]", desired: undefined, live: { name: "X" } },
+    ],
+    [
+      "a change of a server default",
+      "edited",
+      { class: "changed", path: "/l/[name=a]/policy", desired: "Always", live: "Never" },
+    ],
+  ])("%s has the outcome %s", (_, outcome, drift) => {
+    const files = new Map([[FILE, text]]);
+    const plan = planAdoption({ manifests, files, drifts: [{ id, ...drift }] });
+    expect(plan.unadopted[0]?.reason ?? "edited").toBe(outcome);
+    expect(plan.files.has(FILE)).toBe(outcome === "edited");
+  });
+});
+
 describe("anchors and merges", () => {
   const BASE = "base: &base {a: 1, b: 2}\n";
   test.each<readonly [string, Change, string]>([
