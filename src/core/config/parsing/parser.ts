@@ -195,23 +195,27 @@ function normalisePreviews(stack: ConfigFileStack, cluster: string): StackConfig
   return forge && { ...forge, commitStatus: stack.previews.commitStatus };
 }
 
-/**
- * The forge settings of `reports.pullRequest`, or else those of enabled previews. What neither sets
- * is inferred from the source.
- */
 function normaliseForge(stack: ConfigFileStack, cluster: string): PullRequestConfig | undefined {
+  return normalisePullRequest(withForgeSection(stack), cluster);
+}
+
+/**
+ * Fills in a missing `reports.pullRequest` with the forge settings of enabled previews. What neither
+ * sets is inferred from the source.
+ */
+function withForgeSection(stack: ConfigFileStack): ConfigFileStack {
   const { enabled, commitStatus: _, ...previewForgeKeys } = stack.previews ?? {};
   const pullRequest = stack.reports.pullRequest ?? {
     ...(enabled === true && previewForgeKeys),
     labels: [],
     includeRights: false,
   };
-  return normalisePullRequest({ ...stack, reports: { ...stack.reports, pullRequest } }, cluster);
+  return { ...stack, reports: { ...stack.reports, pullRequest } };
 }
 
 function normaliseGitHubApp(stack: ConfigFileStack): GitHubAppConfig | undefined {
   const { githubApp } = stack.source;
-  return githubApp && { ...githubApp, ...resolveForgeAddress(stack) };
+  return githubApp && { ...githubApp, ...resolveForgeAddress(withForgeSection(stack)) };
 }
 
 function resolveForgeAddress({

@@ -67,3 +67,20 @@ test.each([
 ])("the source %j with the settings %j is an error: %s", (source, settings, expected) => {
   expect(pullRequestSettingsOf(source, settings)).toEqual([expect.stringContaining(expected)]);
 });
+
+const api = "https://ghe.example/api/v3";
+
+test.each([
+  ["git@ghe.example:a/b.git", { enabled: true, api }, api],
+  ["https://git.example/a/b", { enabled: true, api }, api],
+  ["https://git.example/a/b", { enabled: false, api }, "https://git.example/api/v3"],
+])("the GitHub App of %s with the previews %j uses the API %s", (address, previews, expected) => {
+  const stacks = [{ name: "shop", source: { url: address, githubApp }, previews }];
+  const parsed = readConfig(
+    JSON.stringify({ cluster: { name: "demo", connect: "embedded" }, stacks }),
+  );
+  expect(parsed.ok && parsed.value.config.stacks[0].source.githubApp).toMatchObject({
+    api: expected,
+    repository: "a/b",
+  });
+});
