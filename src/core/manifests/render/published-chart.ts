@@ -58,13 +58,19 @@ export function parseVersionRange(range: string): string | undefined {
 /**
  * The applied version, if the configured range still includes it, or if it is a digest of the
  * configured tag. As in Helm, pre-releases count only if the range names one.
+ *
+ * A digest or commit is kept only for the same repository. A version in the range outlasts a move, so
+ * that a mirror that lags causes no downgrade.
  */
 export function findVersionToKeep(
-  { name, version: range }: PublishedChart,
+  { repository, name, version: range }: PublishedChart,
   applied: PublishedChart | undefined,
 ): string | undefined {
   if (applied?.name !== name) return undefined;
-  if (applied.version.startsWith(`${range}@`)) return applied.version;
+  const isSameRepository = applied.repository === repository;
+  if (isSameRepository && applied.version.startsWith(`${range}@`)) return applied.version;
+  // A branch or tag in Git is not a range, even if it is named like one.
+  if (gitUrlOf(repository) !== undefined) return undefined;
   const options = { includePrerelease: /\d-/.test(range) };
   const isInRange = semver.satisfies(applied.version, range.replaceAll(",", " "), options);
   return isInRange ? applied.version : undefined;

@@ -5,6 +5,7 @@ import { PreviewPlanner } from "../../../../src/agent/previews/planning/planner.
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { StackCheckout } from "../../../../src/agent/stacks/stack-checkout.ts";
 import { RenderError } from "../../../../src/core/manifests/render/error.ts";
+import { findVersionToKeep } from "../../../../src/core/manifests/render/published-chart.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
@@ -173,6 +174,28 @@ test("an older matching version is reported and not applied, even after a restar
   await agent.checkWithNewest("1.0.0");
   expect([await agent.readLive(), agent.reconciler.status.inSync]).toEqual(["1.1.0", false]);
 });
+
+const AT_COMMIT = `main@${"a".repeat(40)}`;
+const AT_DIGEST = `latest@sha256:${"a".repeat(64)}`;
+
+// A row is the configured repository and version, the applied ones, and whether the version is kept.
+test.each([
+  ["git+https://a.example/c", "main", "git+https://a.example/c", AT_COMMIT, true],
+  ["git+https://b.example/c", "main", "git+https://a.example/c", AT_COMMIT, false],
+  ["oci://a.example", "latest", "oci://a.example", AT_DIGEST, true],
+  ["oci://b.example", "latest", "oci://a.example", AT_DIGEST, false],
+  ["git+https://b.example/c", "1.x", "oci://a.example", "1.1.0", false],
+  // A mirror that lags must not cause a downgrade.
+  ["oci://b.example", "1.x", "oci://a.example", "1.1.0", true],
+])(
+  "whether %s at %s keeps the version of %s at %s is %s",
+  (repository, version, appliedRepository, appliedVersion, isKept) => {
+    const applied = { repository: appliedRepository, name: "web", version: appliedVersion };
+    expect(findVersionToKeep({ repository, name: "web", version }, applied)).toBe(
+      isKept ? appliedVersion : undefined,
+    );
+  },
+);
 
 test("a range that excludes the applied version downgrades", async () => {
   const agent = await restartWithNewest(new FakeRegistry(), "1.0.0", ">=1.0.0, <1.1.0");
