@@ -474,7 +474,7 @@ export class Reconciler {
     const summary = this.#status.summarize(planned.snapshot, reported, isPreview);
     if (mayWrite) {
       await this.rollouts.observe(planned.snapshot, execution, this.ownStatus);
-      await this.recorder.record({ ...summary, plan, index: planned.index, previous }, isLeader);
+      await this.recorder.record({ ...summary, ...planned, plan, previous }, isLeader);
       await planning.family.onRecorded(planned, stacks, isLeader);
     }
     if (!isPreview) await this.failures.respond(planned.snapshot, this.ownStatus, isLeader);

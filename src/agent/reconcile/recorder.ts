@@ -47,7 +47,7 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elect
   readonly notifier: Notifier;
 }
 
-interface RecordedPass extends Omit<PassSummary, "status">, Pick<PlannedPass, "plan" | "index"> {
+interface RecordedPass extends Omit<PassSummary, "status">, PlannedPass {
   readonly previous: StackStatus;
 }
 
@@ -206,10 +206,10 @@ export class Recorder {
 
   /**
    * Computes the inventory: the kinds and namespaces of Git and of the orphans, plus recorded kinds
-   * that may still have members.
+   * and namespaces that may still have members.
    */
   async #computeScope(
-    { plan, index }: RecordedPass,
+    { plan, index, snapshot }: RecordedPass,
     recordedScope: ApplySetScope,
   ): Promise<ApplySetScope> {
     const { executor, setup } = this.#deps;
@@ -228,7 +228,8 @@ export class Recorder {
         kinds.push(kind);
       }
     }
-    return kinds.length === 0
+    // A failed list may hide orphans in any recorded namespace, even if its kind is still in Git.
+    return kinds.length === 0 && snapshot.listFailed.size === 0
       ? currentScope
       : unionScopes(currentScope, { kinds, namespaces: recordedScope.namespaces });
   }

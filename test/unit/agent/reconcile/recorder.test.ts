@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
@@ -52,6 +53,44 @@ describe("the kinds in the inventory", () => {
     await pass(fake);
     expect(fake.reconciler.state.current?.content.scope.kinds).toEqual(["Secret"]);
   });
+});
+
+test("a namespace stays in the inventory while a list fails, so its objects are pruned later", async () => {
+  const before = openFakeStack();
+  const { cluster, source } = before;
+  const keptFiles = { "a.yaml": configMapText("a", "1") };
+  const bankText = "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: b, namespace: bank }\n";
+  cluster.namespaces.add("bank");
+  source.commit({ ...keptFiles, "b.yaml": bankText });
+  await pass(before);
+  await before.reconciler.close();
+  source.commit(keptFiles);
+
+  // ConfigMaps may be listed only by namespace, and the list fails in `bank`.
+  const [forbidding, failing] = [new FakeCluster(), new FakeCluster()];
+  for (const each of [forbidding, failing]) each.unlistableKinds.add("ConfigMap");
+  failing.listErrorCode = "unreachable";
+  const servers = new Map([
+    ["", forbidding],
+    ["bank", failing],
+  ]);
+  const watch = cluster.watch.bind(cluster);
+  cluster.watch = (selection, onChange) =>
+    servers.get(selection.namespace)?.watch(selection, onChange) ?? watch(selection, onChange);
+  const duringFailure = openFakeStack({ reuseFrom: before });
+  await pass(duringFailure);
+  expect(duringFailure.reconciler.state.current?.content.scope.namespaces).toEqual([
+    "bank",
+    "shop",
+  ]);
+  await duringFailure.reconciler.close();
+
+  servers.delete("bank");
+  const fake = openFakeStack({ reuseFrom: before });
+  await pass(fake);
+  await pass(fake);
+  expect(cluster.writes()).toContain("delete ConfigMap/bank/b");
+  expect(fake.reconciler.state.current?.content.scope.namespaces).toEqual(["shop"]);
 });
 
 describe("a stack that another process leads", () => {
