@@ -180,19 +180,30 @@ function findEarlierWaveEdges(
     ({ gate }) => gate.kind !== "exists" && gate.kind !== "ready",
   );
   const awaitedKeys = new Set(directEdges.map(({ target }) => objectKey(target)));
-  const earlierWaveTargets = [...awaitedKeys].filter(
-    (target) => (waves.byObject.get(target) ?? objectWave) < objectWave,
+  const earlierWaveEdges = directEdges.filter(
+    ({ target }) => (waves.byObject.get(objectKey(target)) ?? objectWave) < objectWave,
   );
-  // No extra edges are needed if all targets in earlier waves have pending changes: they hold this object, and
-  // themselves wait for the waves before them.
-  if (earlierWaveTargets.every((target) => context.states.get(target)?.isPending)) {
-    return [];
-  }
+  if (earlierWaveEdges.length === 0 || isHeldByPendingTargets(earlierWaveEdges, context)) return [];
   return context
     .findPlans(waveIfUnsettled, objectWave)
     .filter(({ ref }) => !awaitedKeys.has(objectKey(ref.id)))
     .map(({ ref }) => waveEdge(manifest.id, ref.id))
     .filter((edge) => !waves.overridden.has(edgeKey(edge)));
+}
+
+/**
+ * Whether all targets have pending changes and one of them holds the dependent, which then needs no extra
+ * edges. A pending target can have an open gate, as when it is only observed and already matches Git.
+ */
+function isHeldByPendingTargets(edges: readonly Edge[], context: PlanContext): boolean {
+  const { versionPaths } = context.snapshot.rules;
+  return (
+    edges.every(({ target }) => context.states.get(objectKey(target))?.isPending) &&
+    edges.some(
+      (edge) =>
+        evaluateGate(resolveEdge(context, edge, edge.target), versionPaths).blockers.length > 0,
+    )
+  );
 }
 
 /** The object's sync wave if it is not ready or is about to be written; otherwise `false`. */

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
+import { applyObject } from "../../../../support/agent/server-side-apply.ts";
 import { historyAfterPass, planPass } from "../../../../support/plan/full-pass.ts";
-import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { type ManifestOptions, manifest } from "../../../../support/plan/graph-builders.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
@@ -98,6 +99,51 @@ describe("only a fresh read opens a gate", () => {
       "keep Elasticsearch/shop/es [ApplyingChanges]",
       "hold Kibana/shop/kb: Elasticsearch/shop/es VersionBehind 8.19.2<9.1.0 [DelayingChanges]",
     ]);
+  });
+});
+
+describe("a change waits for an earlier sync wave, although the wave between has a pending object", () => {
+  function inWave(wave: number, id: string, options: ManifestOptions): Manifest {
+    const annotations = { ...options.annotations, "argocd.argoproj.io/sync-wave": String(wave) };
+    return manifest(id, { ...options, annotations });
+  }
+
+  function settings(wave: number, value: number, options: ManifestOptions = {}): Manifest {
+    const extraFields = `data: { value: "${value}" }`;
+    return inWave(wave, `ConfigMap/shop/wave-${wave}`, { extraFields, ...options });
+  }
+
+  const HELD_BY_FIRST_WAVE = /^hold ConfigMap\/shop\/wave-2: ConfigMap\/shop\/wave-0 RollingOut/;
+
+  test.each([
+    ["observed", { annotations: { "lockstep.dev/mode": "observe" } }],
+    ["skipped", { labels: { "lockstep.dev/skip-reconciliation": "true" } }],
+  ])("that is %s and already matches Git", (_, options) => {
+    const between = settings(1, 1, options);
+    const snapshot = snapshotOf({
+      git: [settings(0, 2), between, settings(2, 2)],
+      before: [settings(0, 1), between, settings(2, 1)],
+      live: [
+        appliedAt(settings(0, 1)),
+        applyObject(undefined, between.body, "admin"),
+        appliedAt(settings(2, 1)),
+      ],
+    });
+    expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(HELD_BY_FIRST_WAVE);
+  });
+
+  test("that runs a version in the required range", () => {
+    function stackAt(value: number): readonly [Manifest, Manifest, Manifest] {
+      return [
+        settings(0, value),
+        inWave(1, "Elasticsearch/shop/es", { spec: `{ version: 9.1.0, count: ${value} }` }),
+        settings(2, value, { after: "Elasticsearch.elasticsearch.k8s.elastic.co/es@>=9.1" }),
+      ];
+    }
+    const [first, between, last] = stackAt(1);
+    const live = [appliedAt(first), runningAt(between, OLD_COMMIT, "9.1.0"), appliedAt(last)];
+    const snapshot = snapshotOf({ git: stackAt(2), before: stackAt(1), live });
+    expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(HELD_BY_FIRST_WAVE);
   });
 });
 
