@@ -9,13 +9,13 @@ import { belongsToRun, findDeadlineMs, statusOf } from "../../manifests/hooks/ta
 import { setField } from "../../manifests/inputs/generated/generated-fields.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import type { Digest } from "../../model/base/digest.ts";
 import type { Memos } from "../../model/base/memoize.ts";
-import { canonicalText, type JsonObject } from "../../model/object/json.ts";
+import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, idOf, uidOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey } from "../../model/object/object-id.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
+import { digestsOf, serializeManifest, shortDigest } from "./content-digests.ts";
 import { mayHaveOutlivedRemoval } from "./installation.ts";
 import { isDesiredApplied, isStoredAs, isSyncedExternally } from "./live-match.ts";
 import type { ObjectState } from "./object-state.ts";
@@ -118,6 +118,8 @@ function findOperation(
   states: ObjectStates,
   recordedState: HookState | undefined,
 ): HookOperation | undefined {
+  // Recording the new content now would keep it from starting a reinstall. See `staysDeleted`.
+  if (states.reinstall.kind === "unknown" && snapshot.rules.selfHeals === false) return undefined;
   const runs = [...(recordedState?.runs.values() ?? [])];
   const isInstalled =
     recordedState?.operation === "upgrade" ||
@@ -325,35 +327,4 @@ function contentDigestOf(manifest: Manifest, snapshot: Snapshot): string {
   const nonTaskDigest =
     manifest.hook?.operations.includes("upgrade") === true ? digestsOf(snapshot).nonTask : "";
   return shortDigest(snapshot, nonTaskDigest + serializeManifest(manifest));
-}
-
-interface Digests {
-  /** The digest of the manifests in Git except hook Jobs and Pods. */
-  readonly nonTask: string;
-  readonly all: string;
-}
-
-function digestsOf({ desired, digest, memos }: Snapshot): Digests {
-  return memos.call(digestManifests, desired.manifests, digest, memos);
-}
-
-function digestManifests(manifests: readonly Manifest[], digest: Digest, memos: Memos): Digests {
-  const nonTasks = manifests.filter(
-    ({ hook, isImplicit }) => hook?.isTask !== true && isImplicit !== true,
-  );
-  const tasks = manifests.filter(({ hook }) => hook?.isTask === true);
-  const nonTask = digest(nonTasks.map((each) => memos.call(digestManifest, each, digest)).join());
-  return { nonTask, all: shortDigest({ digest }, nonTask + tasks.map(serializeManifest).join()) };
-}
-
-function digestManifest(manifest: Manifest, digest: Digest): string {
-  return digest(serializeManifest(manifest));
-}
-
-function serializeManifest(manifest: Manifest): string {
-  return manifest.digest ?? canonicalText(manifest.body);
-}
-
-function shortDigest({ digest }: Pick<Snapshot, "digest">, text: string): string {
-  return digest(text).slice(0, 16);
 }

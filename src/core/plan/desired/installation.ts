@@ -15,6 +15,7 @@ import {
 import { modeOf } from "../model/mode.ts";
 import type { Query } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
+import { digestsOf } from "./content-digests.ts";
 
 /** Whether everything that the stack had installed is gone. */
 export type Removal =
@@ -26,6 +27,8 @@ export type Removal =
   | { readonly kind: "unconfirmed"; readonly queries: readonly Query[] }
   /** Nothing that can be read is left. `subject` is an object or kind that cannot be read. */
   | { readonly kind: "unknown"; readonly subject: string }
+  /** Nothing is left, and `apply.selfHeal: false` leaves it so until Git changes the stack. */
+  | { readonly kind: "stays-deleted" }
   | { readonly kind: "certain" };
 
 const NO_REMOVAL: Removal = { kind: "none" };
@@ -62,8 +65,16 @@ export function findRemoval(snapshot: Snapshot): Removal {
   const [subject] = unreadableRef === undefined ? listFailed.keys() : [objectKey(unreadableRef.id)];
   if (subject !== undefined) return { kind: "unknown", subject };
   const unreadRefs = refs.filter((_, index) => presences[index] === "unread");
-  if (unreadRefs.length === 0) return { kind: "certain" };
+  if (unreadRefs.length === 0)
+    return { kind: staysDeleted(snapshot) ? "stays-deleted" : "certain" };
   return { kind: "unconfirmed", queries: unreadRefs.map(queryFor) };
+}
+
+/** Whether self-healing is off, and Git still has the content that the hook state was recorded for. */
+function staysDeleted(snapshot: Snapshot): boolean {
+  if (snapshot.rules.selfHeals !== false) return false;
+  const state = parseHookState(snapshot.hooks?.state ?? "");
+  return state !== undefined && state.contentDigest === digestsOf(snapshot).all;
 }
 
 function queryFor({ id, apiVersion, isGeneratedClaim }: Candidate): Query {

@@ -22,7 +22,7 @@ import {
 import type { Observation } from "../../model/object/observation.ts";
 import { findSharedCrd, type SharedCrd } from "../crds/sharing.ts";
 import { isMember, isOwnPath, metadataPath } from "../inventory/membership.ts";
-import { type ChosenMode, modeOf, NO_SELF_HEAL } from "../model/mode.ts";
+import { type ChosenMode, LEFT_DELETED, modeOf } from "../model/mode.ts";
 import type { Query } from "../model/plan.ts";
 import { findSkip, type SkipFinding } from "../model/skip.ts";
 import {
@@ -267,7 +267,7 @@ function modeUnderSelfHeal(
   if (chosen.mode === "off" || (object.manifest.hook ?? object.jobOutcome) !== undefined) {
     return chosen;
   }
-  return { mode: "observe", origin: "object", mark: NO_SELF_HEAL };
+  return LEFT_DELETED;
 }
 
 type AppliedManifest =

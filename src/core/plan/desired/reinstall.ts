@@ -1,5 +1,6 @@
 import { parseHookState } from "../../manifests/hooks/state.ts";
 import { objectKey } from "../../model/object/object-id.ts";
+import { LEFT_DELETED } from "../model/mode.ts";
 import { NO_HISTORY, type Snapshot } from "../model/snapshot.ts";
 import {
   findRemoval,
@@ -38,6 +39,10 @@ export function findReinstall(snapshot: Snapshot): Reinstall {
     return { kind: hasStaleHistory(snapshot) ? "resetting" : "none" };
   }
   if (removal.kind !== "certain") return removal;
+  // A revision without hooks records no content digest, so each object waits for its own change in Git.
+  if (snapshot.rules.selfHeals === false && snapshot.desired.graph.hooks === undefined) {
+    return { kind: "none" };
+  }
   const recentReinstalls =
     state?.reinstallTimesMs.filter((atMs) => atMs > snapshot.nowMs - WINDOW_MS) ?? [];
   return { kind: recentReinstalls.length < REINSTALLS_MAX ? "starting" : "none" };
@@ -63,6 +68,8 @@ export function withReinstall(
 ): ObjectState {
   if (reinstall.kind === "none" || reinstall.kind === "unconfirmed") return item;
   if (item.live !== undefined || !isCreatable(item.manifest, snapshot)) return item;
+  // This covers hooks and pending changes too, because creating any object would skip the install hooks.
+  if (reinstall.kind === "stays-deleted") return { ...item, mode: LEFT_DELETED };
   if (reinstall.kind === "unknown") {
     // Restoring one object would make the stack look installed, and skip its install hooks.
     const reason = `cannot tell drift from a removed stack while ${reinstall.subject} is unreadable`;

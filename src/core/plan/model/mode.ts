@@ -59,6 +59,9 @@ export function modeOf(
 /** The name of the self-heal setting in messages. */
 export const NO_SELF_HEAL = "apply.selfHeal: false";
 
+/** The mode of a deleted object that `apply.selfHeal: false` does not restore. */
+export const LEFT_DELETED: ChosenMode = { mode: "observe", origin: "object", mark: NO_SELF_HEAL };
+
 /** Like `modeOf`, for when only the object's annotation is known. */
 export function chooseMode(
   id: ObjectId,

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { wasRemoved } from "../../../../src/core/plan/desired/installation.ts";
@@ -176,4 +176,58 @@ test("a stack whose only object is deleted counts as uninstalled if an earlier r
   expect(await isDetectedAsRemoved(stack)).toBe(true);
   stack.commit(SETUP, app(2));
   expect(await stack.sync()).toEqual(["+jobs/setup", "+configmaps/app"]);
+});
+
+describe("with apply.selfHeal: false, a stack whose objects were all deleted", () => {
+  async function installAndEmpty(...commits: readonly JsonObject[][]): Promise<FakeHookStack> {
+    const stack = new FakeHookStack(["apply: { selfHeal: false }"]);
+    for (const objects of commits) {
+      stack.commit(...objects);
+      await stack.sync();
+    }
+    stack.emptyNamespace();
+    return stack;
+  }
+
+  test.each([
+    ["an object", [...HOOKS, app(2)]],
+    ["a hook", [SETUP, SEED, app(1)]],
+  ])("stays deleted, also after a restart, until a commit changes %s", async (_, objects) => {
+    const stack = await installAndEmpty([...HOOKS, app(1)]);
+    expect(await stack.sync({ inSync: false })).toEqual([]);
+    // Otherwise a Helm chart would be rendered as an install, which may change its objects.
+    expect(await isDetectedAsRemoved(stack)).toBe(false);
+    stack.restart();
+    stack.commit(...HOOKS, app(1));
+    expect(await stack.sync({ inSync: false })).toEqual([]);
+    stack.commit(...objects);
+    expect(await stack.sync()).toEqual(INSTALL_WRITES);
+  });
+
+  test("stays deleted if only an earlier revision had hooks", async () => {
+    const stack = await installAndEmpty([SETUP, app(1)], [app(2)]);
+    expect(await stack.sync({ inSync: false })).toEqual([]);
+    stack.commit(SETUP, app(2));
+    expect(await stack.sync()).toEqual(["+jobs/setup", "+configmaps/app"]);
+  });
+
+  test("stays deleted if a rollout was under way", async () => {
+    const stack = new FakeHookStack(["apply: { selfHeal: false }"]);
+    stack.commit(...HOOKS, app(1));
+    await stack.sync();
+    stack.commit(...HOOKS, app(2));
+    await stack.passes(1);
+    stack.writes();
+    stack.emptyNamespace();
+    expect(await stack.sync({ inSync: false })).toEqual([]);
+  });
+
+  test("is reinstalled for a commit that arrived while an object was unreadable", async () => {
+    const stack = await installAndEmpty([...HOOKS, app(1), LOGIN_SECRET]);
+    stack.cluster.unlistableKinds.add("Secret");
+    stack.commit(...HOOKS, app(2), LOGIN_SECRET);
+    expect(await stack.sync({ inSync: false })).toEqual([]);
+    stack.cluster.unlistableKinds.delete("Secret");
+    expect(await stack.sync()).toEqual(INSTALL_WRITES.toSpliced(2, 0, "+secrets/login"));
+  });
 });

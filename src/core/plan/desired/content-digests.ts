@@ -1,0 +1,36 @@
+import type { Manifest } from "../../manifests/manifest.ts";
+import type { Digest } from "../../model/base/digest.ts";
+import type { Memos } from "../../model/base/memoize.ts";
+import { canonicalText } from "../../model/object/json.ts";
+import type { Snapshot } from "../model/snapshot.ts";
+
+interface Digests {
+  /** The digest of the manifests in Git except hook Jobs and Pods. */
+  readonly nonTask: string;
+  readonly all: string;
+}
+
+export function digestsOf({ desired, digest, memos }: Snapshot): Digests {
+  return memos.call(digestManifests, desired.manifests, digest, memos);
+}
+
+function digestManifests(manifests: readonly Manifest[], digest: Digest, memos: Memos): Digests {
+  const nonTasks = manifests.filter(
+    ({ hook, isImplicit }) => hook?.isTask !== true && isImplicit !== true,
+  );
+  const tasks = manifests.filter(({ hook }) => hook?.isTask === true);
+  const nonTask = digest(nonTasks.map((each) => memos.call(digestManifest, each, digest)).join());
+  return { nonTask, all: shortDigest({ digest }, nonTask + tasks.map(serializeManifest).join()) };
+}
+
+function digestManifest(manifest: Manifest, digest: Digest): string {
+  return digest(serializeManifest(manifest));
+}
+
+export function serializeManifest(manifest: Manifest): string {
+  return manifest.digest ?? canonicalText(manifest.body);
+}
+
+export function shortDigest({ digest }: Pick<Snapshot, "digest">, text: string): string {
+  return digest(text).slice(0, 16);
+}
