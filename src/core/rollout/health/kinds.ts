@@ -9,6 +9,7 @@ import {
 } from "../../model/object/json.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
+import { parseQuantity } from "../../model/object/quantity.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import {
   conditionOf,
@@ -85,7 +86,7 @@ const VOLUME_CHANGE_CONDITIONS: readonly string[] = [
 ];
 
 /**
- * A PersistentVolumeClaim is ready when it is bound and has the requested size. It has failed if
+ * A PersistentVolumeClaim is ready when it is bound and has finished any resize. It has failed if
  * its volume is lost.
  *
  * @see
@@ -104,7 +105,20 @@ function assessClaim(rollout: RolloutStatus): Verdict {
     changeConditionType === undefined
       ? OK
       : waiting("RollingOut", formatCondition(object, changeConditionType));
-  return firstNotOk([assessResize(object), changeVerdict]);
+  return firstNotOk([assessResize(object), changeVerdict, assessCapacity(object)]);
+}
+
+/**
+ * Waits until a claim has grown, also before a resizer has set a condition. A claim without a StorageClass
+ * cannot grow, and may have been bound by hand to a volume with a smaller nominal size.
+ */
+function assessCapacity(claim: JsonObject): Verdict {
+  const capacity = textAt(claim, "status", "capacity", "storage");
+  const request = textAt(claim, "spec", "resources", "requests", "storage");
+  const isTooSmall = (parseQuantity(capacity) ?? Infinity) < (parseQuantity(request) ?? 0);
+  return isTooSmall && (textAt(claim, "spec", "storageClassName") ?? "") !== ""
+    ? waiting("RollingOut", `it has ${capacity} of the requested ${request}`)
+    : OK;
 }
 
 /** Fails a claim whose resize is infeasible, such as `NodeResizeInfeasible`. */
