@@ -16,8 +16,8 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import { idOf } from "../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
-import type { Snapshot } from "../../../src/core/plan/model/snapshot.ts";
-import { appliedAt, digest, NEW_COMMIT, snapshotOf } from "../plan/snapshot-builder.ts";
+import { manifestAtKey, type Snapshot } from "../../../src/core/plan/model/snapshot.ts";
+import { appliedAt, digest, NEW_COMMIT, OLD_COMMIT, snapshotOf } from "../plan/snapshot-builder.ts";
 
 /** The decoded data of each Secret, by name. */
 type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -51,6 +51,8 @@ export const UNCHANGED: SyncResult = { written: [], held: {} };
  */
 export class GeneratedRelease {
   readonly #live = new Map<string, JsonObject>();
+  /** The manifest that each Secret was last written from. */
+  readonly #applied = new Map<string, Manifest>();
   readonly #cryptography = createCryptography();
 
   read(name: string, key: string): string {
@@ -90,10 +92,14 @@ export class GeneratedRelease {
       toManifest(name, [firstRender, secondRender], options),
     );
     const generatedValues = new GeneratedValues(this.#cryptography);
+    const before = [...this.#applied.values()];
+    for (const each of before) {
+      generatedValues.addEarlierManifest(manifestAtKey(objectKey(each.id), OLD_COMMIT), each);
+    }
     const written: string[] = [];
     for (;;) {
       const { desired } = await generatedValues.withLiveValues(
-        this.#observe(gitManifests, options),
+        this.#observe(gitManifests, before, options),
         new Set(),
       );
       // `refused` has the objects that are held because of a problem.
@@ -108,6 +114,10 @@ export class GeneratedRelease {
         return { written, held: Object.fromEntries(held) };
       }
       this.#live.set(nextManifest.id.name, appliedAt(nextManifest, NEW_COMMIT));
+      this.#applied.set(
+        nextManifest.id.name,
+        toManifest(nextManifest.id.name, [firstRender, secondRender], options),
+      );
       written.push(nextManifest.id.name);
     }
   }
@@ -121,9 +131,15 @@ export class GeneratedRelease {
 
   #observe(
     gitManifests: readonly Manifest[],
+    before: readonly Manifest[],
     { nowMs = Date.now(), unreadable }: SyncOptions,
   ): Snapshot {
-    const snapshot = snapshotOf({ git: gitManifests, live: [...this.#live.values()], nowMs });
+    const snapshot = snapshotOf({
+      git: gitManifests,
+      before,
+      live: [...this.#live.values()],
+      nowMs,
+    });
     const observations = new Map(snapshot.observations);
     for (const { id } of gitManifests.filter((each) => each.id.name === unreadable)) {
       observations.set(objectKey(id), { kind: "unreadable", reason: "timed out" });

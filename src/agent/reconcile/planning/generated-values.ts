@@ -153,6 +153,7 @@ export class GeneratedValues {
       digest,
       nowMs,
       fixedTexts,
+      earlierManifests: [...this.#earlierManifests.values()],
       writerOf: ({ object, path }) => findWriter(object, path, snapshot),
     });
   }

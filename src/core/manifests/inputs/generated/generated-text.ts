@@ -129,6 +129,31 @@ function extractValue(
     : undefined;
 }
 
+/**
+ * Whether `pattern` takes text of the live string as part of a generated value, although that text
+ * is fixed in `appliedPattern`, from which the string was written.
+ */
+export function keepsRemovedText(
+  pattern: TextPattern,
+  appliedPattern: TextPattern,
+  live: string,
+): boolean {
+  const values = findLiveValues(pattern, live) ?? [];
+  const appliedValues = findLiveValues(appliedPattern, live) ?? [];
+  return pattern
+    .filter((line) => typeof line !== "string")
+    .some(({ between = [] }, index) => {
+      const value = values[index] ?? "";
+      // With `between`, `extractValue` has already matched each live word to a rendered one.
+      return (
+        between.length === 0 &&
+        live.includes(value) &&
+        !appliedValues.includes(value) &&
+        appliedValues.some((appliedValue) => value.includes(appliedValue))
+      );
+    });
+}
+
 /** The string with these values in place of the generated ones; a missing value is left empty. */
 export function fillPattern(pattern: TextPattern, values: readonly string[]): string {
   const remaining = [...values];

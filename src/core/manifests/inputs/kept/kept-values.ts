@@ -8,12 +8,15 @@ import { pathText } from "../../../model/base/text.ts";
 import { type JsonObject, type PathSegment, textAt } from "../../../model/object/json.ts";
 import { annotationOf } from "../../../model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
+import type { Manifest } from "../../manifest.ts";
 import {
   findLiveField,
   type GeneratedObject,
   keepLiveValues,
   setField,
 } from "../generated/generated-fields.ts";
+import { keepsRemovedText } from "../generated/generated-text.ts";
+import { appliedDigestOf } from "../render-digest.ts";
 import { keepCertificates } from "./certificates.ts";
 import {
   listKeptValues,
@@ -38,6 +41,8 @@ interface Context {
   readonly nowMs: number;
   readonly fixedTexts: FixedTextsOf;
   readonly writerOf: WriterOf;
+  /** The last applied manifests of changed objects. The planner reads them before any write. */
+  readonly earlierManifests: readonly Manifest[];
 }
 
 export interface KeptObject {
@@ -65,7 +70,9 @@ export async function keepValues(
   const withListItems = [...withLiveValues]
     .flatMap(([object, result]) => toTexts(object, result))
     .map((text) =>
-      containsPemOrHash(text.rendered) ? text : keepListItems(text, context.fixedTexts),
+      containsPemOrHash(text.rendered)
+        ? text
+        : keepListItems(holdForRemovedText(text, context.earlierManifests), context.fixedTexts),
     );
   const withSharedValues = propagateKeptValues(
     propagatePasswordEdits(withListItems, context.writerOf),
@@ -109,6 +116,29 @@ function toTexts(
     const holdReason = conflicts.includes(field) ? "mixed-text" : undefined;
     return { object, path, field, rendered, other, live, text, holdReason };
   });
+}
+
+/**
+ * Holds a field whose generated value would keep fixed text that Git has removed. Only the last
+ * applied manifest can tell such text from a part of a longer password.
+ */
+function holdForRemovedText(
+  text: GeneratedText,
+  earlierManifests: readonly Manifest[],
+): GeneratedText {
+  const { object, field, live } = text;
+  const appliedDigest = appliedDigestOf(object.live[0]);
+  if (object.access !== "writable" || live === undefined || appliedDigest === undefined)
+    return text;
+  const manifest = earlierManifests.find(({ digest }) => digest === appliedDigest);
+  if (manifest === undefined) return text;
+  const applied = toGenerated({ manifest, live: object.live });
+  // List items may have moved, so the field is found by its live value instead of its path.
+  const liveField = findLiveField(toGenerated(object), field);
+  const appliedField = applied.fields.find((each) => findLiveField(applied, each) === liveField);
+  return keepsRemovedText(field.pattern ?? [], appliedField?.pattern ?? [], live)
+    ? { ...text, holdReason: "mixed-text" }
+    : text;
 }
 
 function toKeptObject(withLiveValues: JsonObject, texts: readonly GeneratedText[]): KeptObject {

@@ -190,3 +190,61 @@ test("after a copy of a password is edited, the Secret with the original is held
     held: { db: expect.stringContaining("data.password shares a generated value") },
   });
 });
+
+/** A chart that renders this text, with a random password in place of each `%`. */
+function chartWithText(text: string): Chart {
+  return () => ({ app: { config: text.replaceAll("%", randomPassword) } });
+}
+
+describe.each(["0123456789ab", "short", "longer than the rendered one, x=y!"])(
+  "with the live password %j",
+  (password) => {
+    test.each([
+      ["host=db password=% sslmode=disable", "host=db password=%"],
+      ["level=info\npassword=%;ssl=off\n", "level=info\npassword=%\n"],
+      ["password=%\nssl=off", "password=%"],
+      ["%@database", "%"],
+      ["host=db password=%", "password=%"],
+      ["auth: Bearer %", "auth: %"],
+      ["password=%", "%"],
+    ])("changing %j to %j is held until the live field has the new form", async (before, after) => {
+      const release = new GeneratedRelease();
+      await release.sync(chartWithText(before));
+      release.edit("app", "config", before.replace("%", password));
+      expect(await release.sync(chartWithText(before))).toEqual(UNCHANGED);
+      expect(await release.sync(chartWithText(after))).toEqual({
+        written: [],
+        held: { app: expect.stringContaining("mixes a generated value with text that changed") },
+      });
+      release.edit("app", "config", after.replace("%", password));
+      expect(await release.sync(chartWithText(after))).toEqual({ written: ["app"], held: {} });
+      expect(release.read("app", "config")).toBe(after.replace("%", password));
+    });
+  },
+);
+
+test.each(["0123456789ab horse battery", "0123456789ab sslmode=disable", "0123456789ab@&;,!"])(
+  "the password %j, whose end looks like removed text, is kept and not held",
+  async (password) => {
+    const release = new GeneratedRelease();
+    await release.sync(chartWithText("level=info\npassword=%"));
+    release.edit("app", "config", `level=info\npassword=${password}`);
+    expect(await release.sync(chartWithText("level=info\npassword=%"))).toEqual(UNCHANGED);
+    expect((await release.sync(chartWithText("level=debug\npassword=%"))).held).toEqual({});
+    expect(release.read("app", "config")).toBe(`level=debug\npassword=${password}`);
+  },
+);
+
+test("fixed text that becomes a second generated value of its line is kept and not held", async () => {
+  const release = new GeneratedRelease();
+  await release.sync(chartWithText("password=% token=explicit"));
+  const live = release.read("app", "config");
+  expect((await release.sync(chartWithText("password=% token=%"))).held).toEqual({});
+  expect(release.read("app", "config")).toBe(live);
+});
+
+test("a Secret that is never updated is not held for removed text", async () => {
+  const release = new GeneratedRelease();
+  await release.sync(chartWithText("password=% sslmode=disable"));
+  expect(await release.sync(chartWithText("password=%"), { createOnly: "app" })).toEqual(UNCHANGED);
+});
