@@ -132,6 +132,24 @@ describe("The branch of a pull request", () => {
     expect(await other.rebuild(sameRequest)).toEqual({ kind: "same", commit });
   });
 
+  test("does not count as a user's when the fetch of its tip fails", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    const base = await commitFiles(folder, { files: FILES });
+    const commit = await rebuild(fixture.openProposalBranch(url), { base, files: EDIT });
+    const restarted = fixture.openProposalBranch(url);
+    // The first fetch is for the source branch. Only a listing of refs has `git-protocol`.
+    let fetchCount = 0;
+    fixture.server.intercept = ({ method, headers }, response) => {
+      if (method !== "POST" || headers["git-protocol"] !== undefined) return false;
+      fetchCount += 1;
+      if (fetchCount === 2) response.writeHead(502).end();
+      return fetchCount === 2;
+    };
+    await expect(restarted.findTip()).rejects.toMatchObject({ code: "unreachable" });
+    fixture.server.intercept = () => false;
+    expect(await restarted.findTip()).toEqual({ commit, isOurs: true });
+  });
+
   test("uploads only the objects of the new commit", async () => {
     const { folder, url } = await fixture.makeRepository();
     const manyFiles = Object.fromEntries(

@@ -102,8 +102,12 @@ class RemoteProposalBranch implements ProposalBranchPort {
     const { clone, branch } = this.#options;
     const commit = await clone.findTipOfBranch(branch);
     if (commit === undefined) return undefined;
-    // Called for its side effect: it creates the clone that `#readCommit` fetches into.
+    // Called for its side effect: it creates the clone that `tryFetch` fetches into.
     await clone.findTip();
+    // A server serves every tip that it lists, so this is an outage, or the branch has just moved.
+    if (!(await clone.tryFetch(commit))) {
+      throw new SourceError("unreachable", `the tip of branch ${branch} could not be fetched`);
+    }
     return { commit, isOurs: (await this.#readCommit(commit))?.isOurs ?? false };
   }
 

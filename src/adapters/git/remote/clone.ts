@@ -166,7 +166,7 @@ export class RemoteClone {
     );
   }
 
-  /** Fetches a commit by its id. Returns false if the server does not serve it. */
+  /** Fetches a commit by its id. Returns false if the server refuses, or is unreachable. */
   async tryFetch(commit: string): Promise<boolean> {
     return await this.#exclusively(async () => {
       if (!(await this.#hasCommit(commit))) await this.#tryFetchById(commit);
