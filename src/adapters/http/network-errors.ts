@@ -60,10 +60,22 @@ export function translateNetworkError(
     );
   }
   // `HPE_` codes come from the HTTP parser.
-  if (UNREACHABLE_CODES.has(code) || code.startsWith("HPE_")) {
+  if (UNREACHABLE_CODES.has(code) || code.startsWith("HPE_") || isConnectError(error)) {
     return new SourceError("unreachable", `${where}: cannot be reached (${code})`, error);
   }
   return undefined;
+}
+
+/**
+ * Whether the `connect` system call failed, so that no request was sent. The code alone cannot tell:
+ * with Cilium, a Service without backends may give EPERM, as a file does.
+ *
+ * @see https://github.com/cilium/cilium/issues/45184
+ */
+export function isConnectError(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.some(isConnectError);
+  if (!(error instanceof Error)) return false;
+  return ("syscall" in error && error.syscall === "connect") || isConnectError(error.cause);
 }
 
 /**

@@ -2,6 +2,7 @@ import { createSecureContext } from "node:tls";
 import type { Dispatcher } from "undici";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { isJsonObject, type JsonObject, parseJson } from "../../../core/model/object/json.ts";
+import { isConnectError } from "../../http/network-errors.ts";
 import { openPool } from "../../http/proxy.ts";
 import type { Credentials } from "../credentials/credentials.ts";
 
@@ -261,19 +262,16 @@ function translateConnectionError(error: unknown, server: string): ClusterError 
   if (error instanceof ClusterError) return error;
   if (!(error instanceof Error)) return undefined;
   const code = codeOf(error);
-  if (code === undefined || !NETWORK_CODE.test(code)) return undefined;
+  if (code === undefined || !(NETWORK_CODE.test(code) || isConnectError(error))) return undefined;
   const reason = error.message === "" ? code : `${error.message} (${code})`;
   return new ClusterError("unreachable", `${server}: the API server cannot be reached: ${reason}`, {
     cause: error,
   });
 }
 
+/** Whether no connection was made. The error code for a stopped server depends on the network. */
 export function isConnectionRefused(error: unknown): boolean {
-  return (
-    error instanceof ClusterError &&
-    error.cause instanceof Error &&
-    codeOf(error.cause) === "ECONNREFUSED"
-  );
+  return error instanceof ClusterError && isConnectError(error.cause);
 }
 
 function codeOf(error: Error): string | undefined {

@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { ServerResponse } from "node:http";
+import { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
@@ -63,6 +64,22 @@ describe("ApiClient", () => {
       expect(await statusOf(api.client)).toBe(403);
     },
   );
+
+  test("a connection that fails with EPERM counts as an outage, and so does the next 403", async () => {
+    const api = await startScriptedApi((_, response) =>
+      sendJson(response, { status: 403, body: {} }),
+    );
+    const error = Object.assign(new Error("connect EPERM"), { code: "EPERM", syscall: "connect" });
+    function failToConnect(this: Socket): Socket {
+      process.nextTick(() => this.destroy(error));
+      return this;
+    }
+    const connect = vi.spyOn(Socket.prototype, "connect").mockImplementation(failToConnect);
+    onTestFinished(() => connect.mockRestore());
+    await expect(api.client.send(WRITE)).rejects.toMatchObject({ code: "unreachable" });
+    connect.mockRestore();
+    await expect(api.client.send(GET)).rejects.toThrow("has just restarted");
+  });
 
   test("concurrent requests share one load of the credentials", async () => {
     const api = await startScriptedApi((_, response) => sendJson(response, { body: {} }));
