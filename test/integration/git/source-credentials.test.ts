@@ -85,4 +85,21 @@ describe("a source over HTTPS that requires credentials", () => {
     expect(authorizationHeaders).toEqual([undefined]);
     await otherFixture.close();
   });
+
+  test("returns to the configured URL once that no longer redirects", async () => {
+    const [renamed, created] = [await fixture.makeRepository(), await fixture.makeRepository()];
+    const oldCommit = await commitFiles(renamed.folder, { files: { a: "old" } });
+    const newCommit = await commitFiles(created.folder, { files: { a: "new" } });
+    const prefix = new URL(created.url).pathname;
+    // Only GET is redirected, so the fetch succeeds only if its POST goes straight to the new URL.
+    fixture.server.intercept = ({ method, url = "" }, response) => {
+      if (method !== "GET" || !url.startsWith(prefix)) return false;
+      response.writeHead(301, { location: url.replace(prefix, renamed.url) }).end();
+      return true;
+    };
+    const source = fixture.openSource(created.url, { token: TOKEN });
+    expect(await source.findTip()).toBe(oldCommit);
+    fixture.server.intercept = () => false;
+    expect(await source.findTip()).toBe(newCommit);
+  });
 });

@@ -50,7 +50,10 @@ export class HttpTransport implements GitTransport {
   #http: HttpClient;
   #certificates: Certificates | undefined;
   #isClosed = false;
-  /** The repository's URL after a redirect. Later requests go there, as with Git itself. */
+  /**
+   * The repository's URL if the last `GET /info/refs` was redirected. As with Git itself, the POST
+   * requests that follow go there, and the next GET starts from the configured URL again.
+   */
   #redirectedUrl: string | undefined;
   /** The credentials that were last sent, which `mask` removes from messages. */
   #valuesToMask: readonly string[] = [];
@@ -85,8 +88,9 @@ export class HttpTransport implements GitTransport {
   }
 
   async #request(request: GitHttpRequest, requestLimits: RequestLimits): Promise<GitHttpResponse> {
-    const url = new URL(this.#applyRedirect(request.url));
     const method = request.method === "POST" ? "POST" : "GET";
+    if (method === "GET") this.#redirectedUrl = undefined;
+    const url = new URL(this.#applyRedirect(request.url));
     const body = request.body === undefined ? undefined : await bytesOf(request.body);
     await this.#updateCertificates();
     try {
