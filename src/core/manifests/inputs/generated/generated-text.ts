@@ -123,10 +123,18 @@ function extractValue(
     );
     if (liveWords.join() !== renderedWords.join()) return undefined;
   }
-  if (afterPrefix[value.length] === after.charAt(0)) return afterPrefix.slice(0, value.length);
-  return afterPrefix.endsWith(after)
+  const beforeSuffix = afterPrefix.endsWith(after)
     ? afterPrefix.slice(0, afterPrefix.length - after.length)
     : undefined;
+  if (afterPrefix[value.length] !== after.charAt(0)) return beforeSuffix;
+  // A value of the rendered length can be located even if Git has changed the text after it. If the
+  // suffix is intact, extra text before it is part of a longer password, unless it is a `key=value`.
+  const hasRemovedOption = /[A-Za-z_]{2}\w*["']?\s?[:=]/.test(
+    beforeSuffix?.slice(value.length) ?? "",
+  );
+  return beforeSuffix === undefined || hasRemovedOption
+    ? afterPrefix.slice(0, value.length)
+    : beforeSuffix;
 }
 
 /**

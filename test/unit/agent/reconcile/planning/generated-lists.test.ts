@@ -248,3 +248,21 @@ test("a Secret that is never updated is not held for removed text", async () => 
   await release.sync(chartWithText("password=% sslmode=disable"));
   expect(await release.sync(chartWithText("password=%"), { createOnly: "app" })).toEqual(UNCHANGED);
 });
+
+test("a longer password is not cut at a separator where the rendered one ends", async () => {
+  const release = new GeneratedRelease();
+  const chart = chartWithText("password=% ssl=on");
+  await release.sync(chart);
+  const edited = release.read("app", "config").replace(" ", " horse ");
+  release.edit("app", "config", edited);
+  expect(await release.sync(chart)).toEqual(UNCHANGED);
+  expect(release.read("app", "config")).toBe(edited);
+});
+
+test("an option that Git removes between a password and other text is removed", async () => {
+  const release = new GeneratedRelease();
+  await release.sync(chartWithText("password=%;encrypt=true;timeout=30"));
+  const live = release.read("app", "config");
+  await release.sync(chartWithText("password=%;timeout=30"));
+  expect(release.read("app", "config")).toBe(live.replace(";encrypt=true", ""));
+});
