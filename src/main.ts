@@ -12,7 +12,7 @@ import { createExternalClient } from "./adapters/external/client.ts";
 import { createConfigFile, readConfigFile, watchConfigFile } from "./adapters/files/config-file.ts";
 import {
   openFolder,
-  openFolderRevision,
+  openFolderAsCommit,
   WorkingTreeCache,
   withoutLostCommitWarnings,
 } from "./adapters/files/folder-source.ts";
@@ -31,11 +31,14 @@ import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
 import { NO_REPORT_BRANCH, openReportBranch } from "./adapters/git/branches/report-branch.ts";
 import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
-import { chooseCommitter } from "./adapters/git/signing/commit-signer.ts";
+import { chooseAuthorship } from "./adapters/git/signing/commit-signer.ts";
 import { resolveSourceOptions, type SourceOptions, seedExample } from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
-import { ClusterPins, chooseCredentials } from "./adapters/kubernetes/credentials/credentials.ts";
+import {
+  chooseCredentials,
+  PinnedKubeContexts,
+} from "./adapters/kubernetes/credentials/credentials.ts";
 import { createLog, createLogSink } from "./adapters/log/log.ts";
 import { createMetrics } from "./adapters/metrics/metrics.ts";
 import { Receiver } from "./adapters/notifications/receiver.ts";
@@ -109,7 +112,7 @@ let connection:
   | (ReturnType<typeof connectKubernetes> & { readonly openLeasePort: () => LeasePort })
   | undefined;
 /** Remembers the cluster's address, so that a changed kubeconfig cannot switch to another cluster. */
-const pinnedClusters = new ClusterPins();
+const pinnedClusters = new PinnedKubeContexts();
 const sources = openSourcePool();
 const outputPool = new OutputPool(clock);
 const pullRequestPool = new PullRequestPool();
@@ -333,7 +336,7 @@ function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSo
   if (stack.parent?.isRemoved === true) return sources.openForRemoval(source, options);
   const { adHoc } = preview.byStack?.get(stack.name) ?? preview;
   return adHoc === "working-tree" && source.artifact === undefined
-    ? openFolderRevision(source.url, source.path, workingTreeCache)
+    ? openFolderAsCommit(source.url, source.path, workingTreeCache)
     : openPinned(stack, preview, (overrides) => sources.openForPreview(source, options, overrides));
 }
 
@@ -367,7 +370,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       // through its top-level stack.
       proposals:
         stack.parent === undefined
-          ? openProposalPorts(stack, chooseCommitter(config, stack, configFolder), {
+          ? openProposalPorts(stack, chooseAuthorship(config, stack, configFolder), {
               ...options,
               forgeToken: tokenOf(stack.reports.pullRequest),
             })
@@ -453,8 +456,8 @@ function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefin
   const { config, configFolder, preview } = request;
   const root = topLevelStackOf(request);
   if (preview.adHoc !== undefined || root.parent !== undefined) return undefined;
-  return pullRequestPool.join(root, () => ({
-    authorship: chooseCommitter(config, root, configFolder),
+  return pullRequestPool.openSharedPorts(root, () => ({
+    authorship: chooseAuthorship(config, root, configFolder),
     options: { ...sourceOptionsOf(config, root, configFolder), forgeToken: tokenOf(forgeOf(root)) },
   }));
 }
@@ -472,7 +475,7 @@ function openOutputs(request: OpenStackOptions): ReportOutputs {
   return outputPool.join(stack, root, () => ({
     reportBranch: openReportBranch(
       root.source,
-      { branch: root.reports.branch, ...chooseCommitter(config, root, configFolder) },
+      { branch: root.reports.branch, ...chooseAuthorship(config, root, configFolder) },
       sourceOptionsOf(config, root, configFolder),
     ),
     receivers: openReceivers({ ...request, stack: root }),
@@ -520,7 +523,7 @@ function connect(
     }),
     // A real cluster must keep the server address that it started with. An embedded cluster need
     // not, because another process may restart it on another port.
-    pins: kubeconfig === undefined ? pinnedClusters : undefined,
+    pinnedContexts: kubeconfig === undefined ? pinnedClusters : undefined,
     manager,
     namespace,
     holder: `${hostname()}_${process.pid}_${randomBytes(4).toString("hex")}`,

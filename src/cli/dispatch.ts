@@ -20,8 +20,8 @@ import { waitForStacks } from "./commands/wait.ts";
 import { loadAdHocConfig, printAdHocCluster } from "./context/ad-hoc-stack.ts";
 import {
   type ChildSearch,
-  withChildrenOf,
   withSelectedStacks,
+  withSelectedStacksOf,
 } from "./context/children/selection.ts";
 import { loadToolRepository } from "./context/children/survey.ts";
 import type { CommandContext } from "./context/command-context.ts";
@@ -120,7 +120,7 @@ async function planToolRepository(
   await printAdHocCluster(loaded.value, context);
   const search = { git: {}, readsState: true, preview: loaded.value.preview ?? {} };
   const options = { ...command, namespace: undefined };
-  return withChildrenOf(loaded.value, { options, search, context }, async (selected) =>
+  return withSelectedStacksOf(loaded.value, { options, search, context }, async (selected) =>
     showPlan(command, selected, context),
   );
 }

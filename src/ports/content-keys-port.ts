@@ -1,5 +1,5 @@
 import type { JsonObject } from "../core/model/object/json.ts";
-import type { ContentKeys } from "../core/rollout/restart/source-view.ts";
+import type { ContentDigester } from "../core/rollout/restart/source-view.ts";
 
 /**
  * Keyed digests of the contents of Secrets and ConfigMaps, which detect changes without revealing
@@ -7,7 +7,7 @@ import type { ContentKeys } from "../core/rollout/restart/source-view.ts";
  */
 export interface ContentKeysPort {
   /** The keys in that Secret, or `undefined` if it has no usable key. */
-  open(secret: JsonObject): ContentKeys | undefined;
+  open(secret: JsonObject): ContentDigester | undefined;
   /** The `data` for a new Secret, with one new key. */
   generate(): JsonObject;
 }

@@ -8,7 +8,7 @@ import { renderGraph } from "../../src/core/rollout/graph/diagram.ts";
 import { describeGraph } from "../../src/core/rollout/graph/document.ts";
 import { buildGraph } from "../../src/core/rollout/graph/graph.ts";
 import type { Edge, Graph } from "../../src/core/rollout/graph/model/edge.ts";
-import { findComponents } from "../../src/core/rollout/graph/order/components.ts";
+import { findStronglyConnectedComponents } from "../../src/core/rollout/graph/order/components.ts";
 import { graphOf, idFrom, manifest } from "../support/plan/graph-builders.ts";
 import { propertyRuns } from "../support/runner/property-runs.ts";
 import { suiteSize } from "../support/runner/soak.ts";
@@ -198,11 +198,11 @@ describe("unusual and large input", () => {
 
   test("a chain and a cycle of 30,000 nodes do not overflow the call stack", () => {
     const chain = new Map(Array.from({ length: 30_000 }, (_, index) => [index, [index + 1]]));
-    expect(findComponents(chain)).toHaveLength(30_000);
+    expect(findStronglyConnectedComponents(chain)).toHaveLength(30_000);
     const ring = new Map(
       Array.from({ length: 30_000 }, (_, index) => [index, [(index + 1) % 30_000]]),
     );
-    expect(findComponents(ring)).toHaveLength(1);
+    expect(findStronglyConnectedComponents(ring)).toHaveLength(1);
   });
 
   test("builds the graph of thousands of objects with PodDisruptionBudgets, references and annotations", () => {

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { locateRepository } from "../../src/adapters/git/remote/location.ts";
+import { parseRepositoryUrl } from "../../src/adapters/git/remote/location.ts";
 import { maskCredentials } from "../../src/adapters/http/credential-mask.ts";
 
 /**
@@ -71,7 +71,7 @@ test("the error for an invalid URL never shows its credentials", () => {
   fc.assert(
     fc.property(fc.constantFrom("https", "http", "ssh", "git", "ftp"), token, (scheme, secret) => {
       const url = `${scheme}://bot:${secret}@host.example/shop.git`;
-      expect(thrownMessageOf(() => locateRepository(url, "/"))).not.toContain(secret);
+      expect(thrownMessageOf(() => parseRepositoryUrl(url, "/"))).not.toContain(secret);
     }),
   );
 });

@@ -7,7 +7,7 @@ import type {
 } from "../../../src/core/report/documents/status-document.ts";
 import { isSettled } from "../../../src/core/report/documents/status-predicates.ts";
 import { explainBlocker } from "../../../src/core/report/messages/blockers.ts";
-import { explainAction, explainChange } from "../../../src/core/report/messages/drift.ts";
+import { explainAction, explainDriftWithValues } from "../../../src/core/report/messages/drift.ts";
 import {
   createObjectNamer,
   groupByTier,
@@ -137,7 +137,7 @@ function driftEvents({ previous, next, displayName }: StatusChange): readonly De
   return findNew(next.drift, previous?.drift, driftKey).map((each) => ({
     label: "drift",
     tone: "bad",
-    text: `${displayName(each.id)}: ${explainChange(each)}: ${explainAction(each)}`,
+    text: `${displayName(each.id)}: ${explainDriftWithValues(each)}: ${explainAction(each)}`,
   }));
 }
 

@@ -1,7 +1,7 @@
 import { createHmac, hash, randomBytes, timingSafeEqual } from "node:crypto";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
-import type { ContentKeys } from "../../core/rollout/restart/source-view.ts";
+import type { ContentDigester } from "../../core/rollout/restart/source-view.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
 
 /** The size of a new key. An existing key may be as short as `KEY_BYTES_MIN`. */
@@ -61,7 +61,7 @@ function fingerprint(bytes: Buffer): string {
     .toString("hex");
 }
 
-class KeyRing implements ContentKeys {
+class KeyRing implements ContentDigester {
   readonly #newestKey: Key;
   readonly #olderKeys: readonly Key[];
   /** Caches each object's digest under the newest key, since contents rarely change. */

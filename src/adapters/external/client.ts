@@ -6,7 +6,7 @@ import { parseJson } from "../../core/model/object/json.ts";
 import {
   type ExternalErrorCode,
   type ExternalResult,
-  findEndpoint,
+  findVersionEndpoint,
   readExternalVersion,
 } from "../../core/rollout/versions/external.ts";
 import type { ExternalPort, ExternalQuery } from "../../ports/external-port.ts";
@@ -14,7 +14,7 @@ import { HttpClient } from "../http/client.ts";
 import type { PinnedAddress } from "../http/connections.ts";
 import type { HttpResponse } from "../http/response.ts";
 import { hostOf, includesAddress, isAllowedHost, isForbiddenAddress } from "./addresses.ts";
-import { readTargetSecret, type TargetAccess } from "./target-secret.ts";
+import { type ExternalTargetAccess, parseExternalTargetSecret } from "./target-secret.ts";
 
 export interface ExternalOptions {
   /**
@@ -62,9 +62,9 @@ async function queryTarget(
   { kind, secret, allow, endpoints }: ExternalQuery,
   options: QueryOptions,
 ): Promise<ExternalResult> {
-  const parsedSecret = readTargetSecret(secret);
+  const parsedSecret = parseExternalTargetSecret(secret);
   if (!parsedSecret.ok) return { kind: "unreachable", error: parsedSecret.error };
-  const endpoint = findEndpoint(kind, endpoints);
+  const endpoint = findVersionEndpoint(kind, endpoints);
   if (endpoint === undefined) return { kind: "unreachable", error: "unknown-kind" };
   const { access } = parsedSecret;
   if (!isAllowedHost(access.url, allow)) return { kind: "unreachable", error: "not-allowed" };
@@ -79,7 +79,7 @@ async function queryTarget(
  * third party.
  */
 async function findAddresses(
-  { url }: TargetAccess,
+  { url }: ExternalTargetAccess,
   options: QueryOptions,
 ): Promise<readonly PinnedAddress[] | undefined> {
   const host = hostOf(url);
@@ -122,7 +122,7 @@ const ERROR_CODE_BY_STATUS: Readonly<Record<number, ExternalErrorCode>> = {
  * Throws undici's errors.
  */
 export async function fetchVersion(
-  access: TargetAccess,
+  access: ExternalTargetAccess,
   endpoint: EndpointEntry,
   addresses: readonly PinnedAddress[],
   signal: AbortSignal,

@@ -7,7 +7,7 @@ import { errorCode } from "../files/errors.ts";
  * The URL and credentials of a dependency outside the cluster, such as a hosted Elasticsearch. Never
  * log them or put them in a result.
  */
-export interface TargetAccess {
+export interface ExternalTargetAccess {
   readonly url: URL;
   readonly authorization: string;
   /** The CA certificate as PEM. If unset, Node's root certificates are used. */
@@ -15,7 +15,7 @@ export interface TargetAccess {
 }
 
 type ParsedAccess =
-  | { readonly ok: true; readonly access: TargetAccess }
+  | { readonly ok: true; readonly access: ExternalTargetAccess }
   | { readonly ok: false; readonly error: ExternalErrorCode };
 
 const URL_LENGTH_MAX = 2_048;
@@ -29,7 +29,7 @@ const HEADER_VALUE = /^[\x21-\x7e]{1,4096}$/;
  *
  * @see https://www.elastic.co/docs/deploy-manage/deploy/cloud-on-k8s/connect-to-external-elastic-resources
  */
-export function readTargetSecret(secret: JsonObject): ParsedAccess {
+export function parseExternalTargetSecret(secret: JsonObject): ParsedAccess {
   const url = secretValue(secret, "url")?.trim();
   const authorization = authorizationOf(secret);
   if (url === undefined || authorization === undefined) {

@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { configFileError } from "../../core/config/parsing/parser.ts";
 import { decodeText } from "../../core/manifests/files/text-encoding.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
-import { explainUnreadable } from "../../core/report/messages/errors.ts";
+import { explainFileError } from "../../core/report/messages/errors.ts";
 import { errorCode } from "./errors.ts";
 
 /** Writes a new configuration file. An existing file is reported, not overwritten. */
@@ -28,7 +28,7 @@ export async function readConfigFile(path: string): Promise<Parsed<string | unde
   } catch (error) {
     const code = errorCode(error);
     if (code === "ENOENT" || code === "ENOTDIR") return { ok: true, value: undefined };
-    const what = explainUnreadable(code, "file");
+    const what = explainFileError(code, "file");
     if (what === undefined) throw error;
     return { ok: false, problems: [configFileError(path, what)] };
   }

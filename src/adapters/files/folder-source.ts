@@ -13,7 +13,7 @@ import type { Parsed } from "../../core/model/base/problem.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { CommitRelation, LocalPath, SourcePort } from "../../ports/source-port.ts";
 import { sha256Hex } from "../digest/digests.ts";
-import { findFolder } from "./paths.ts";
+import { resolveExistingFolder } from "./paths.ts";
 
 const CONCURRENT_READS_MAX = 16;
 const SKIPPED_FOLDERS: ReadonlySet<string> = new Set([".git", "node_modules"]);
@@ -214,11 +214,11 @@ export function decodeEditableText(bytes: Uint8Array): string {
 /** Opens a folder or file from the command line as a source. */
 export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
   const isFile = existsSync(argument) && (await stat(argument)).isFile();
-  const found = await findFolder(isFile ? dirname(argument) : argument);
+  const found = await resolveExistingFolder(isFile ? dirname(argument) : argument);
   if (!found.ok) return found;
   const resolved = await realpath(argument);
   const folder = isFile ? dirname(resolved) : resolved;
-  const root = findWorkTree(folder) ?? folder;
+  const root = findGitRoot(folder) ?? folder;
   const argumentPath = normalizeFolder(relative(root, resolved).replaceAll(sep, "/"));
   const cache = new WorkingTreeCache();
   function open(stackPath: string | undefined): ReturnType<LocalPath["open"]> {
@@ -241,9 +241,9 @@ export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
  * The root of the Git working tree that contains the folder. A source is opened at this root,
  * because symlinks and kustomize bases may point anywhere in the working tree.
  */
-export function findWorkTree(folder: string): string | undefined {
+export function findGitRoot(folder: string): string | undefined {
   if (existsSync(join(folder, ".git"))) return folder;
-  return dirname(folder) === folder ? undefined : findWorkTree(dirname(folder));
+  return dirname(folder) === folder ? undefined : findGitRoot(dirname(folder));
 }
 
 /**
@@ -287,7 +287,7 @@ const KUSTOMIZATION_OR_CHART = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization|Ch
  * objects record that id, so a later edit of a file is rolled out as a new revision instead of
  * being treated as drift.
  */
-export function openFolderRevision(
+export function openFolderAsCommit(
   root: string,
   path: string,
   cache?: WorkingTreeCache,

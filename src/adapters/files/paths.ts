@@ -1,18 +1,18 @@
 import { stat } from "node:fs/promises";
 import { dirname, isAbsolute, relative, resolve } from "node:path";
 import type { Parsed } from "../../core/model/base/problem.ts";
-import { explainUnreadable } from "../../core/report/messages/errors.ts";
+import { explainFileError } from "../../core/report/messages/errors.ts";
 import { errorCode } from "./errors.ts";
 
 /**
  * Resolves a folder from the command line against the working directory, and checks that it exists.
  */
-export async function findFolder(argument: string): Promise<Parsed<string>> {
+export async function resolveExistingFolder(argument: string): Promise<Parsed<string>> {
   const path = resolve(argument);
   try {
     if ((await stat(path)).isDirectory()) return { ok: true, value: path };
   } catch (error) {
-    const what = explainUnreadable(errorCode(error), "folder");
+    const what = explainFileError(errorCode(error), "folder");
     if (what === undefined) throw error;
     return {
       ok: false,

@@ -5,7 +5,7 @@ import type { Parsed } from "../../core/model/base/problem.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import { errorCode } from "./errors.ts";
 import { FolderSource } from "./folder-source.ts";
-import { displayPath, findFolder } from "./paths.ts";
+import { displayPath, resolveExistingFolder } from "./paths.ts";
 
 /**
  * Chooses the working tree: the folder on the command line, else the first source that is a local
@@ -19,7 +19,7 @@ export async function chooseWorkTree(
 ): Promise<Parsed<WorkTreePort>> {
   const checkouts = stacks.map(async ({ source }) => findCheckout(source.url, configFolder));
   const localCheckout = (await Promise.all(checkouts)).find((each) => each !== undefined);
-  const found = await findFolder(argument ?? localCheckout ?? ".");
+  const found = await resolveExistingFolder(argument ?? localCheckout ?? ".");
   return found.ok
     ? { ok: true, value: openWorkTree(found.value, displayPath(found.value, workingFolder)) }
     : found;

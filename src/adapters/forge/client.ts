@@ -55,7 +55,7 @@ export interface ForgeResponse extends ResponseSummary {
    * Whether the forge returned 304, so that this is the cached response. Its headers may be
    * outdated.
    */
-  readonly isUnchanged: boolean;
+  readonly isNotModified: boolean;
 }
 
 /** A response that is cached for conditional requests. */
@@ -96,7 +96,7 @@ export class ForgeClient {
   }
 
   /** Sends the request and returns the JSON of a 2xx response. Throws for any other. */
-  async request(request: ForgeRequest): Promise<Json> {
+  async requestJson(request: ForgeRequest): Promise<Json> {
     return this.jsonOrThrow(await this.send(request), request);
   }
 
@@ -149,16 +149,16 @@ export class ForgeClient {
         },
       });
       const received = { headers: response.joinedHeaders(), text: await this.#readText(response) };
-      const isUnchanged = response.status === 304 && cachedResponse !== undefined;
-      const { headers, text } = isUnchanged ? cachedResponse : received;
+      const isNotModified = response.status === 304 && cachedResponse !== undefined;
+      const { headers, text } = isNotModified ? cachedResponse : received;
       if (isConditional && response.status === 200 && headers["etag"] !== undefined) {
         this.#cachedResponses.set(path, received);
       }
       const json = text.trim() === "" ? null : parseJson(text);
       return {
-        status: isUnchanged ? 200 : response.status,
+        status: isNotModified ? 200 : response.status,
         headers,
-        isUnchanged,
+        isNotModified,
         json,
         detail: forgeErrorText(json, [token]),
       };

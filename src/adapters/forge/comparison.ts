@@ -4,7 +4,7 @@ import type { CommitComparison, CommitPair } from "../../ports/preview-forge.ts"
 import { type ForgeClient, ResponseTooLargeError } from "./client.ts";
 
 /** A full commit id. */
-export const COMMIT = /^[0-9a-f]{40}$/;
+export const COMMIT_SHA_PATTERN = /^[0-9a-f]{40}$/;
 
 /** The largest page size of GitHub and GitLab. */
 const COMMITS_MAX = 100;
@@ -25,7 +25,7 @@ export async function compareAtGitHub(
   { base, head }: CommitPair,
 ): Promise<CommitComparison> {
   async function read(range: string): Promise<Json> {
-    return await http.request({
+    return await http.requestJson({
       method: "GET",
       path: `${repositoryPath}/compare/${range}`,
       action: ACTION,
@@ -66,7 +66,7 @@ export async function compareAtGitLab(
       path: `${repositoryPath}/repository/${path}`,
       action: ACTION,
     } as const;
-    return await http.request(request);
+    return await http.requestJson(request);
   }
   const mergeBase = textAt(await read(`merge_base?refs[]=${base}&refs[]=${head}`), "id");
   const listPath = `commits?ref_name=${base}..${head}&per_page=${COMMITS_MAX}`;
@@ -84,7 +84,7 @@ function ignoreTooLarge(error: unknown): undefined {
 }
 
 function checkMergeBase(mergeBase: string | undefined, head: string): string {
-  if (mergeBase !== undefined && COMMIT.test(mergeBase)) return mergeBase;
+  if (mergeBase !== undefined && COMMIT_SHA_PATTERN.test(mergeBase)) return mergeBase;
   throw missingMergeBaseError(head);
 }
 

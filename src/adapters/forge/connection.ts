@@ -12,7 +12,7 @@ import type { ProposalPorts } from "../../ports/proposal-ports.ts";
 import { TokenFile } from "../files/secrets.ts";
 import { openProposalBranch } from "../git/branches/proposal-branch.ts";
 import type { Authorship } from "../git/signing/commit-signer.ts";
-import { sharedSettingsOf } from "../git/source-pool.ts";
+import { cloneSettingsOf } from "../git/source-pool.ts";
 import type { NetworkSettings } from "../http/connections.ts";
 import { type ForgeAccess, ForgeClient, type ForgeClientLimits } from "./client.ts";
 import { createGiteaForge, giteaHeaders } from "./gitea.ts";
@@ -71,7 +71,7 @@ export function openForge(
 export function previewSharingKey(source: SourceConfig, config: PullRequestConfig): string {
   const { forge, api, repository, tokenFile, tokenEnv, githubApp, caFile } = config;
   return JSON.stringify([
-    sharedSettingsOf({ ...source, verify: undefined }),
+    cloneSettingsOf({ ...source, verify: undefined }),
     { forge, api, repository, tokenFile, tokenEnv, githubApp, caFile },
   ]);
 }

@@ -133,7 +133,7 @@ async function createLabel(
   http: ForgeClient,
   { root, name, action }: { readonly root: string; readonly name: string; readonly action: string },
 ): Promise<number> {
-  const created = await http.request({
+  const created = await http.requestJson({
     method: "POST",
     path: `${root}/labels`,
     body: { name, color: LABEL_COLOR },

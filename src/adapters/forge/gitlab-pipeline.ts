@@ -24,7 +24,7 @@ export async function findHeadPipeline(
   const action = `find the pipeline of merge request ${number}`;
   const request = { method: "GET", action, isConditional: true } as const;
   const json = objectAt(
-    await http.request({ ...request, path: `${projectPath}/merge_requests/${number}` }),
+    await http.requestJson({ ...request, path: `${projectPath}/merge_requests/${number}` }),
     "head_pipeline",
   );
   const [id, commit, ref] = [numberAt(json, "id"), textAt(json, "sha"), textAt(json, "ref")];
@@ -34,6 +34,6 @@ export async function findHeadPipeline(
   // into the path of the next request.
   if (ref !== `refs/merge-requests/${number}/merge` || !/^[\w-]+$/.test(commit)) return undefined;
   const path = `${projectPath}/repository/commits/${commit}`;
-  const parents = textsAt(await http.request({ ...request, path }), "parent_ids");
+  const parents = textsAt(await http.requestJson({ ...request, path }), "parent_ids");
   return parents.includes(headCommit) ? { id, commit, ref } : undefined;
 }

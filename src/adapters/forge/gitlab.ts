@@ -67,7 +67,7 @@ export function createGitLabForge(
     createPullRequest: async (request) => await createMergeRequest(project, request),
     async updatePullRequest(number, { title, body }) {
       checkTextLimits({ title, body }, LIMITS, target.api);
-      await http.request({
+      await http.requestJson({
         method: "PUT",
         path: `${root}/merge_requests/${number}`,
         body: { title, description: escapeQuickActions(body) },
@@ -75,7 +75,7 @@ export function createGitLabForge(
       });
     },
     async addLabels(number, labels) {
-      await http.request({
+      await http.requestJson({
         method: "PUT",
         path: `${root}/merge_requests/${number}`,
         // GitLab creates missing labels.
@@ -85,7 +85,7 @@ export function createGitLabForge(
     },
     async comment(number, body) {
       checkTextLimits({ body }, LIMITS, target.api);
-      await http.request({
+      await http.requestJson({
         method: "POST",
         path: `${root}/merge_requests/${number}/notes`,
         body: { body: escapeQuickActions(body) },
@@ -135,10 +135,10 @@ async function createMergeRequest(
 async function closePullRequest({ http, api, root }: Project, number: number): Promise<void> {
   const path = `${root}/merge_requests/${number}`;
   const action = `close merge request ${number}`;
-  const current = await http.request({ method: "GET", path, action });
+  const current = await http.requestJson({ method: "GET", path, action });
   // Check the state first: the response to closing a merged request varies by GitLab version.
   if (readPullRequest(current, parseMergeRequest, api).state !== "open") return;
-  await http.request({ method: "PUT", path, body: { state_event: "close" }, action });
+  await http.requestJson({ method: "PUT", path, body: { state_event: "close" }, action });
 }
 
 async function findMergeRequest(

@@ -89,13 +89,13 @@ function nextSmallerDivisor(size: number): number {
  * may be outdated. After a full page from the cache, the next page is therefore always requested.
  */
 function hasMore(
-  { headers, isUnchanged }: ForgeResponse,
+  { headers, isNotModified }: ForgeResponse,
   { offset, size, count }: Readonly<Record<"offset" | "size" | "count", number>>,
 ): boolean {
   return (
     /;\s*rel="?next"?/i.test(headers["link"] ?? "") ||
     Number(headers["x-total-count"] ?? "0") > offset + count ||
-    (isUnchanged && count === size)
+    (isNotModified && count === size)
   );
 }
 
@@ -122,7 +122,7 @@ export function createFileUrlFinder({
   let webUrl: string | undefined;
   return async ({ branch, path }) => {
     const request = { method: "GET", path: root, action: "read the repository" } as const;
-    webUrl ??= textAt(await http.request(request), webUrlField) ?? "";
+    webUrl ??= textAt(await http.requestJson(request), webUrlField) ?? "";
     if (!/^https?:/i.test(webUrl) || !URL.canParse(webUrl)) return undefined;
     const { origin, pathname } = new URL(webUrl);
     const segments = [filePathPrefix, branch, path].flatMap((each) => each.split("/"));

@@ -11,7 +11,12 @@ import type {
   PreviewForge,
 } from "../../ports/preview-forge.ts";
 import type { ForgeClient } from "./client.ts";
-import { COMMIT, compareAtGitHub, compareAtGitLab, missingMergeBaseError } from "./comparison.ts";
+import {
+  COMMIT_SHA_PATTERN,
+  compareAtGitHub,
+  compareAtGitLab,
+  missingMergeBaseError,
+} from "./comparison.ts";
 import { escapeQuickActions } from "./gitlab.ts";
 import { findHeadPipeline } from "./gitlab-pipeline.ts";
 import { readPages } from "./pagination.ts";
@@ -70,7 +75,7 @@ export class PreviewApi implements PreviewForge {
     // without a branch: with Gitea's AGit flow, anyone who can read the repository can open one.
     return uniqueBy(pages.flat(), ({ number }) => String(number)).filter(
       ({ headCommit, branch }) =>
-        COMMIT.test(headCommit) && branch !== "" && !branch.startsWith("refs/"),
+        COMMIT_SHA_PATTERN.test(headCommit) && branch !== "" && !branch.startsWith("refs/"),
     );
   }
 
@@ -135,7 +140,7 @@ export class PreviewApi implements PreviewForge {
 
   async editComment(number: number, { id, body }: ForgeComment): Promise<void> {
     const action = `edit a comment on pull request ${number}`;
-    await this.#http.request(
+    await this.#http.requestJson(
       this.#forge === "gitlab"
         ? {
             method: "PUT",
@@ -166,7 +171,7 @@ export class PreviewApi implements PreviewForge {
     }
     try {
       const request = { method: "GET", path: "/user", action: "read its own user" } as const;
-      this.#tokenUser ??= { id: numberAt(await this.#http.request(request), "id") };
+      this.#tokenUser ??= { id: numberAt(await this.#http.requestJson(request), "id") };
     } catch (error) {
       if (!(error instanceof ForgeError) || error.code !== "forbidden") throw error;
       this.#tokenUser = { id: undefined };
@@ -188,7 +193,7 @@ function parsePullRequest(json: Json, base: string): OpenPullRequest | undefined
     url: textAt(json, "html_url") ?? "",
     branch: textAt(json, "head", "ref") ?? "",
     headCommit: textAt(json, "head", "sha") ?? "",
-    mergeBase: COMMIT.exec(textAt(json, "merge_base") ?? "")?.[0],
+    mergeBase: COMMIT_SHA_PATTERN.exec(textAt(json, "merge_base") ?? "")?.[0],
   };
 }
 

@@ -16,7 +16,7 @@ interface SharedPorts {
   /** The settings that the ports were opened with, as JSON. Changed settings need new ports. */
   readonly settings: string;
   readonly ports: PullRequestPorts;
-  /** How many results of `join` have not been closed yet. */
+  /** How many results of `openSharedPorts` have not been closed yet. */
   openCount: number;
 }
 
@@ -32,7 +32,7 @@ export class PullRequestPool {
    * Sends no request. The client and clone are closed once every caller has closed the
    * returned ports.
    */
-  join(root: StackConfig, readSettings: ReadSettings): PullRequestPorts | undefined {
+  openSharedPorts(root: StackConfig, readSettings: ReadSettings): PullRequestPorts | undefined {
     const forgeConfig = forgeOf(root);
     if (forgeConfig === undefined) return undefined;
     const settings = JSON.stringify([root.source, root.reports, forgeConfig]);

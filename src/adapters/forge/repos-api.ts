@@ -59,7 +59,7 @@ export function createGitHubStyleForge(dialect: ReposDialect): ForgePort {
     createPullRequest: async (request) => await createPullRequest(dialect, request),
     async updatePullRequest(number, { title, body }) {
       checkTextLimits({ title, body }, limits, api);
-      await http.request({
+      await http.requestJson({
         method: "PATCH",
         path: `${root}/pulls/${number}`,
         body: { title, body },
@@ -69,11 +69,16 @@ export function createGitHubStyleForge(dialect: ReposDialect): ForgePort {
     async addLabels(number, names) {
       const action = `label pull request ${number}`;
       const body = { labels: await dialect.resolveLabels(names, action) };
-      await http.request({ method: "POST", path: `${root}/issues/${number}/labels`, body, action });
+      await http.requestJson({
+        method: "POST",
+        path: `${root}/issues/${number}/labels`,
+        body,
+        action,
+      });
     },
     async comment(number, body) {
       checkTextLimits({ body }, limits, api);
-      await http.request({
+      await http.requestJson({
         method: "POST",
         path: `${root}/issues/${number}/comments`,
         body: { body },
@@ -84,7 +89,7 @@ export function createGitHubStyleForge(dialect: ReposDialect): ForgePort {
     findFileUrl: createFileUrlFinder({ ...dialect, webUrlField: "html_url" }),
     async setCommitStatus(commit, { context, state, description, url }) {
       checkTextLimits({ description }, limits, api);
-      await http.request({
+      await http.requestJson({
         method: "POST",
         path: `${root}/statuses/${encodeURIComponent(commit)}`,
         body: {
@@ -150,7 +155,7 @@ async function closePullRequest({ http, api, root }: ReposDialect, number: numbe
   const request = { method: "PATCH", path, body: { state: "closed" }, action } as const;
   const response = await http.send(request);
   if (NOT_OPEN_STATUSES.has(response.status)) {
-    const current = await http.request({ method: "GET", path, action });
+    const current = await http.requestJson({ method: "GET", path, action });
     if (readPullRequest(current, parsePullRequest, api).state !== "open") return;
   }
   http.jsonOrThrow(response, request);

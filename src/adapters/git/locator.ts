@@ -6,14 +6,14 @@ import type { SourceConfig } from "../../core/config/agent-config.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { LocatedSource, SourceArgument } from "../../ports/source-locator.ts";
-import { findWorkTree } from "../files/folder-source.ts";
+import { findGitRoot } from "../files/folder-source.ts";
 import { findGitdir, resolveDotGit } from "./local/gitdir.ts";
 import { listLocalRefs } from "./local/ref-files.ts";
 import type { RepositoryOptions } from "./remote/clone-settings.ts";
 import { openTransport } from "./remote/clone-settings.ts";
 import { translateGitError } from "./remote/errors.ts";
 import { DEFAULT_GIT_LIMITS } from "./remote/limits.ts";
-import { locateRepository } from "./remote/location.ts";
+import { parseRepositoryUrl } from "./remote/location.ts";
 import { atomicFs } from "./store/atomic-fs.ts";
 import { findRef, type GitRef, HEADS, missingRefError, TAGS } from "./store/refs.ts";
 import { isomorphicGitUrl } from "./transport/transport.ts";
@@ -30,7 +30,7 @@ export async function locateSource(
   folderMode: "working-tree" | "committed",
   options: RepositoryOptions,
 ): Promise<LocatedSource> {
-  const location = locateRepository(argument.location, options.configFolder);
+  const location = parseRepositoryUrl(argument.location, options.configFolder);
   if (location.kind === "folder") {
     return locateLocal(location.path, argument, folderMode === "working-tree");
   }
@@ -64,7 +64,7 @@ export async function checkPushAccess(
   source: SourceConfig,
   options: RepositoryOptions,
 ): Promise<void> {
-  const location = locateRepository(source.url, options.configFolder);
+  const location = parseRepositoryUrl(source.url, options.configFolder);
   if (location.kind === "remote") {
     await listAdvertisedRefs({ ...source, url: location.url }, options, "push");
   }
@@ -80,7 +80,7 @@ async function locateLocal(
   });
   const folder = (await stat(realPath)).isFile() ? dirname(realPath) : realPath;
   const isBare = ["HEAD", "objects", "refs"].every((name) => existsSync(join(folder, name)));
-  const url = isBare ? folder : (findWorkTree(folder) ?? folder);
+  const url = isBare ? folder : (findGitRoot(folder) ?? folder);
   const path = normalizeFolder(
     relative(url, join(realPath, argument.path ?? "")).replaceAll(sep, "/"),
   );

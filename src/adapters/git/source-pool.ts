@@ -19,7 +19,7 @@ type RepositoryOpener = (config: SourceConfig, options: SourceOptions) => Reposi
  * The settings that must be equal for stacks to share a clone. Only settings that do not affect the
  * clone are cleared here. All others count, so a stack never fetches with another's credentials.
  */
-export function sharedSettingsOf(config: SourceConfig): object {
+export function cloneSettingsOf(config: SourceConfig): object {
   return {
     ...config,
     path: undefined,
@@ -45,7 +45,7 @@ export class SourcePool {
 
   open(config: SourceConfig, options: SourceOptions): SourcePort {
     const key = JSON.stringify([
-      sharedSettingsOf(config),
+      cloneSettingsOf(config),
       { ...options, workDir: undefined, clock: undefined },
     ]);
     const shared = this.#repositories.get(key) ?? this.#openShared(key, config, options);

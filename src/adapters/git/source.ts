@@ -5,7 +5,7 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import { seedRepository } from "./example/repository.ts";
 import { LocalRepository } from "./local/repository.ts";
 import { openRemoteClone, type RepositoryOptions } from "./remote/clone-settings.ts";
-import { locateRepository } from "./remote/location.ts";
+import { parseRepositoryUrl } from "./remote/location.ts";
 import { RemoteRepository } from "./remote/repository.ts";
 import { CommitVerifier } from "./signing/commit-verifier.ts";
 
@@ -34,7 +34,7 @@ export function openSource(
   const verifier =
     verify &&
     new CommitVerifier({ keysFile: resolve(configFolder, verify.keysFile), workDir, searchPath });
-  const location = locateRepository(config.url, configFolder);
+  const location = parseRepositoryUrl(config.url, configFolder);
   const isCommit = /^[0-9a-f]{40}$/i.test(config.revision ?? "") && config.commit === undefined;
   const ref = isCommit ? { branch: config.branch, commit: config.revision?.toLowerCase() } : config;
   if (location.kind === "folder") {
@@ -95,7 +95,7 @@ function locateExample(
   stack: StackConfig,
   configFolder: string,
 ): { readonly repository: string; readonly manifests: string } | undefined {
-  const location = locateRepository(stack.source.url, configFolder);
+  const location = parseRepositoryUrl(stack.source.url, configFolder);
   const workDir = resolve(configFolder, config.agent.workDir);
   if (location.kind !== "folder" || dirname(location.path) !== workDir) return undefined;
   return { repository: location.path, manifests: join(configFolder, "manifests-example") };

@@ -7,7 +7,7 @@ import {
   type ObjectKey,
   type ObjectRef,
   objectKey,
-  versionOf,
+  versionOfApiVersion,
 } from "../../core/model/object/object-id.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
 import type {
@@ -33,8 +33,8 @@ import { EventRecorder } from "./event-recorder.ts";
 import { translateApiError } from "./http/api-errors.ts";
 import type { ApiClient, ApiRequest, ApiResponse } from "./http/client.ts";
 import { readMany } from "./resources/bulk-read.ts";
-import { KindSearch, METADATA_ONLY } from "./resources/kind-search.ts";
-import { listPages } from "./resources/list.ts";
+import { KindSearch, METADATA_ONLY_ACCEPT } from "./resources/kind-search.ts";
+import { listAllObjects } from "./resources/list.ts";
 import {
   describeSelection,
   kindQueryOf,
@@ -174,7 +174,7 @@ export class KubernetesCluster implements ClusterPort {
         `${describeSelection(selection)}: the cluster does not serve this kind`,
       );
     }
-    const { items } = await listPages(this.#client, {
+    const { items } = await listAllObjects(this.#client, {
       path: resourcePath(found, { namespace: selection.namespace }),
       query: selectionQuery(selection),
       what: describeSelection(selection),
@@ -268,13 +268,17 @@ export class KubernetesCluster implements ClusterPort {
 
   watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch {
     const { apiVersion, kind } = selection;
-    const watchedKind = { group: groupOf(apiVersion), version: versionOf(apiVersion), kind };
+    const watchedKind = {
+      group: groupOf(apiVersion),
+      version: versionOfApiVersion(apiVersion),
+      kind,
+    };
     const affectsDiscovery = changesDiscovery(watchedKind);
     return this.#informers.watch(selection, (key) => {
       if (affectsDiscovery) this.#invalidateDiscovery();
       // A call without a key reports a new list or a change of the watch's state. Permissions may
       // have changed, so retry reading the kind's CRD if an earlier read was forbidden.
-      if (key === undefined) this.#kindFacts.retryForbidden(watchedKind);
+      if (key === undefined) this.#kindFacts.forgetForbidden(watchedKind);
       onChange(key);
     });
   }
@@ -294,11 +298,11 @@ export class KubernetesCluster implements ClusterPort {
 
   /** The names of all objects with the kind and namespace of `sample`. */
   async #listNames(sample: ObjectRef): Promise<ReadonlySet<string>> {
-    const { items } = await listPages(this.#client, {
+    const { items } = await listAllObjects(this.#client, {
       path: resourcePath(await this.#kindOf(sample), { namespace: sample.id.namespace }),
       query: {},
       what: `list of ${sample.id.kind} names`,
-      accept: METADATA_ONLY,
+      accept: METADATA_ONLY_ACCEPT,
       timeoutMs: NAMES_TIMEOUT_MS,
       transform: (item) => ({ name: idOf(item).name }),
     });

@@ -8,9 +8,9 @@ import type { LogPort } from "../../ports/log-port.ts";
 import { KubernetesCluster } from "./cluster.ts";
 import { CredentialCache } from "./credentials/cache.ts";
 import {
-  type ClusterPins,
   type CredentialSource,
   loadCredentials,
+  type PinnedKubeContexts,
 } from "./credentials/credentials.ts";
 import type { HostProcess } from "./credentials/exec-plugin.ts";
 import { Discovery } from "./discovery/discovery.ts";
@@ -25,7 +25,7 @@ export interface ConnectOptions {
    * Remembers which context and API server each kubeconfig first selected. It outlives the
    * connection, so that a configuration reload stays on the same cluster.
    */
-  readonly pins?: ClusterPins | undefined;
+  readonly pinnedContexts?: PinnedKubeContexts | undefined;
   /** Field manager (`agent.name`). */
   readonly manager: string;
   /** The agent's own namespace, where its Leases are. */
@@ -59,11 +59,11 @@ export function connectKubernetes(options: ConnectOptions): {
   readonly findServer: () => Promise<string>;
 } {
   const { manager, namespace, holder, userAgent, concurrency, log, clock } = options;
-  const { pins, countNamespaces, credentials: source } = options;
+  const { pinnedContexts, countNamespaces, credentials: source } = options;
   let hasLoggedServer = false;
   const credentials = new CredentialCache(async (signal) => {
     const pluginOptions = { log, signal, host: options.host };
-    const loaded = await (pins?.load(source, pluginOptions) ??
+    const loaded = await (pinnedContexts?.load(source, pluginOptions) ??
       loadCredentials(source, pluginOptions));
     // Logged once, because a kubeconfig may select a cluster that the user does not expect.
     const { server, context } = loaded;

@@ -19,7 +19,7 @@ import { postRender } from "./kustomize/post-render.ts";
 import { kustomizeRenderer } from "./kustomize/renderer.ts";
 import { plainRenderer } from "./plain/renderer.ts";
 import type { EnvironmentVariables, Host } from "./process/program.ts";
-import { describeServer, type HostResolver, RemoteAccess } from "./remote/access.ts";
+import { type HostResolver, RemoteAccess, serverSettingsOf } from "./remote/access.ts";
 import { DownloadCache } from "./remote/cache.ts";
 import { ChartPuller } from "./remote/chart-puller.ts";
 import { Downloader } from "./remote/downloader.ts";
@@ -72,7 +72,7 @@ export function openRenderers(
     remotes: RemoteSettings,
     chart?: PublishedChart,
   ): { access: RemoteAccess; downloads: Downloads } {
-    const server = chart && describeServer("helm.chart", chart.repository, chart, options);
+    const server = chart && serverSettingsOf("helm.chart", chart.repository, chart, options);
     const access = new RemoteAccess(
       { ...remotes, server },
       configFolder,

@@ -9,9 +9,9 @@ import {
 } from "../../core/drift/adopt/built/declared-values.ts";
 import { compareRenders } from "../../core/drift/adopt/built/render-comparison.ts";
 import type { SourceEdit, SourceText } from "../../core/drift/adopt/built/source-edit.ts";
-import { type TextChange, withChange } from "../../core/drift/adopt/text/text-change.ts";
+import { type ValueChange, withChange } from "../../core/drift/adopt/text/text-change.ts";
 import {
-  isManifest,
+  hasManifestExtension,
   KUSTOMIZATION_FILE,
   type SelectedFile,
 } from "../../core/manifests/files/selection.ts";
@@ -107,7 +107,7 @@ export class DeclarationEditor {
   /** The settings to render the chart with, after a change of the values. @throws {ClusterError} */
   async helmSettingsWith(
     appliedSettings: HelmSettings,
-    change?: TextChange,
+    change?: ValueChange,
   ): Promise<HelmSettings> {
     const { config, ports } = this.#request.setup;
     const changedValues = change === undefined ? this.values : withChange(this.values, change);
@@ -121,7 +121,7 @@ export class DeclarationEditor {
    * the draft commit. Returns the reason `rendered` if the value comes from a variable, and
    * `declaration` if no edit works.
    */
-  async edit(change: TextChange): Promise<SourceEdit | UnadoptedReason> {
+  async edit(change: ValueChange): Promise<SourceEdit | UnadoptedReason> {
     const before = this.#rendered;
     if (overlapsVariable(before, change)) return "rendered";
     const { file, options } = this.#parentBuild;
@@ -151,12 +151,12 @@ export class DeclarationEditor {
     const sharedFiles = await SharedFiles.read(
       entries,
       source,
-      setup.stacksOnBranch(),
+      setup.otherStacksOnBranch(),
       setup.config,
     );
     const { kind } = this.#rendered.object.id;
     const files: SourceText[] = [];
-    for (const path of paths.filter((each) => !sharedFiles.isInputShared(each, paths))) {
+    for (const path of paths.filter((each) => !sharedFiles.isSharedTransitively(each, paths))) {
       const mayHoldValues =
         KUSTOMIZATION_FILE.test(path) || (await this.#read(path)).includes(kind);
       const file = mayHoldValues ? await this.#draft.open(path) : undefined;
@@ -172,7 +172,7 @@ export class DeclarationEditor {
     const folder = normalizeFolder(source.path);
     let count = 0;
     for (const { path } of [...this.#draft.entries.values()]
-      .filter(isManifest)
+      .filter(hasManifestExtension)
       .slice(0, FILES_MAX)) {
       const text = await this.#read(path);
       if (!text.includes(folder)) continue;
@@ -235,7 +235,7 @@ function findRenderedValues(
 function changesOnlyValues(
   before: RenderedDeclaration,
   after: RenderedDeclaration,
-  change: TextChange,
+  change: ValueChange,
 ): boolean {
   function withoutValues({
     objects,

@@ -24,7 +24,7 @@ import {
   type SourceText,
 } from "../../core/drift/adopt/built/source-edit.ts";
 import { findUnadoptableReason, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
-import type { TextChange } from "../../core/drift/adopt/text/text-change.ts";
+import type { ValueChange } from "../../core/drift/adopt/text/text-change.ts";
 import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/files/selection.ts";
 import { folderOf, isWithin } from "../../core/manifests/files/source-tree.ts";
@@ -88,7 +88,12 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   const { builds } = await selectSource(revision, { ...options, markers });
   const entries = await source.readRepositoryTree(revision);
   const draft = new DraftCommit(entries, options);
-  const sharedFiles = await SharedFiles.read(entries, source, setup.stacksOnBranch(), setup.config);
+  const sharedFiles = await SharedFiles.read(
+    entries,
+    source,
+    setup.otherStacksOnBranch(),
+    setup.config,
+  );
   const deadlineMs = options.now() + SEARCH_MS_MAX;
   const hasChart = drifts.some(({ file }) => !KUSTOMIZATION_FILE.test(file));
   const declaration = hasChart ? await DeclarationEditor.open(request, draft) : undefined;
@@ -231,7 +236,7 @@ class EditSearch<D extends AdoptableDrift> {
     return (await this.#tryEdits(drift, changes, unit)) ?? "no-value";
   }
 
-  async #prepareTrial(candidate: SourceEdit | TextChange): Promise<Trial> {
+  async #prepareTrial(candidate: SourceEdit | ValueChange): Promise<Trial> {
     const { draft, declaration } = this.#context;
     if ("text" in candidate) {
       return {
@@ -254,7 +259,7 @@ class EditSearch<D extends AdoptableDrift> {
    */
   async #tryEdits(
     drift: D,
-    candidates: Iterable<SourceEdit | TextChange>,
+    candidates: Iterable<SourceEdit | ValueChange>,
     unit: RenderUnit<D>,
   ): Promise<SourceEdit | UnadoptedReason | undefined> {
     const { draft } = this.#context;
@@ -289,7 +294,7 @@ class EditSearch<D extends AdoptableDrift> {
   }
 }
 
-function textOf(candidate: SourceEdit | TextChange): string {
+function textOf(candidate: SourceEdit | ValueChange): string {
   return "text" in candidate ? candidate.text : JSON.stringify(candidate);
 }
 

@@ -100,7 +100,7 @@ export class SharedFiles {
    *
    * @param inputs All files that the build reads.
    */
-  isInputShared(path: string, inputs: readonly string[]): boolean {
+  isSharedTransitively(path: string, inputs: readonly string[]): boolean {
     const fileAndReferrers = new Set([path]);
     for (const file of fileAndReferrers) {
       if (

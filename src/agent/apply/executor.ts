@@ -157,7 +157,7 @@ export class Executor {
     const steps = plan.active.flatMap((each) =>
       onlyReverts && !isRevert(each) ? [] : (each.step ?? []),
     );
-    await source.inputs.record(steps.length > 0);
+    await source.inputs.storeActive(steps.length > 0);
     const plannedScope = scopeOf(
       [...steps.filter((step) => step.isOnlyIfAbsent !== true), ...plan.orphans].map(
         ({ ref }) => ref.id,

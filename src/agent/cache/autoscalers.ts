@@ -13,7 +13,7 @@ import {
   groupOf,
   kindKey,
   parseKind,
-  versionOf,
+  versionOfApiVersion,
 } from "../../core/model/object/object-id.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { KindFacts } from "../../core/rollout/rollout-status.ts";
@@ -122,7 +122,7 @@ export async function listAutoscalers(
 ): Promise<Snapshot["autoscalers"]> {
   const id = idOf(object);
   const { namespace } = id;
-  const version = versionOf(textAt(object, "apiVersion") ?? "");
+  const version = versionOfApiVersion(textAt(object, "apiVersion") ?? "");
   const replicasPath = (await cluster.findKind({ group: id.group, kind: id.kind, version }))?.facts
     .replicasPath;
   const live: JsonObject[] = [];

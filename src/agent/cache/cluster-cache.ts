@@ -32,10 +32,10 @@ import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
 import {
   isMemberSelection,
+  kindAndNamespaceOf,
   kindKeyOf,
   memberLabelSelector,
   namedSelection,
-  scopeOfKey,
 } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -164,7 +164,7 @@ export class ClusterCache {
   }
 
   /** The objects that may refer to objects of other stacks. */
-  get referringKeys(): ReadonlySet<ObjectKey> {
+  get crossStackReferrerKeys(): ReadonlySet<ObjectKey> {
     return this.#referringKeys;
   }
 
@@ -191,7 +191,7 @@ export class ClusterCache {
     else if (stateWatch !== undefined) this.#state.onWatchAbsence(stateWatch);
     await this.kinds.detectRemovedKinds();
     const digestKeys =
-      index.references.length === 0
+      index.configSources.length === 0
         ? undefined
         : await this.#digestKeys.read(this.#agentWatches, options.mayWrite);
     // There is no `await` after the last refresh, so the result is consistent.
@@ -269,7 +269,7 @@ export class ClusterCache {
    * The other objects that are needed to assess an object's rollout, under the last observed
    * revision.
    */
-  relatedOf(key: ObjectKey, object: JsonObject): RelatedReads | undefined {
+  relatedReadsOf(key: ObjectKey, object: JsonObject): RelatedReads | undefined {
     return findRelatedReads(
       object,
       this.#setup.rules.versionPaths,
@@ -334,7 +334,7 @@ export class ClusterCache {
     if (memberWatches.length === 0 || hasUnsyncedWatch) return true;
     if (
       [...this.#members, ...this.#responses.writtenObjects.keys()].some(
-        (key) => scopeOfKey(key).kind === kind,
+        (key) => kindAndNamespaceOf(key).kind === kind,
       )
     ) {
       return true;
@@ -428,7 +428,7 @@ export class ClusterCache {
     ]);
     this.#agentWatches.set([
       namedSelection(this.#state.ref),
-      ...(index.references.length === 0 ? [] : [this.#digestKeys.selection]),
+      ...(index.configSources.length === 0 ? [] : [this.#digestKeys.selection]),
     ]);
     await Promise.all([
       this.watches.waitForInitialLists(),
@@ -525,7 +525,7 @@ export class ClusterCache {
   }
 
   #findMember(key: ObjectKey, memberWatches: readonly ResourceWatch[]): JsonObject | undefined {
-    if (this.kinds.removedKinds.has(scopeOfKey(key).kind)) return undefined;
+    if (this.kinds.removedKinds.has(kindAndNamespaceOf(key).kind)) return undefined;
     const object = this.#responses.findNewest(key, memberWatches);
     return object !== undefined && this.#isMember(object) ? object : undefined;
   }
@@ -542,7 +542,7 @@ export class ClusterCache {
   #refreshRolloutStatus(key: ObjectKey): boolean {
     const object = this.#findLive(key);
     const { pods, replicaSets } = this.#podIndex.track(key, object, this.#setup.rules.versionPaths);
-    const related = this.#relatedObjects.track(key, object && this.relatedOf(key, object));
+    const related = this.#relatedObjects.track(key, object && this.relatedReadsOf(key, object));
     const resource = object && { object, namespaces: this.#namespacesOf(object) };
     const owned = this.#ownedObjects.track(key, resource, this.#findLive);
     setMembership(

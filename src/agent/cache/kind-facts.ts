@@ -1,6 +1,6 @@
 import { setOrDelete } from "../../core/model/base/collections.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
-import { groupOf, versionOf } from "../../core/model/object/object-id.ts";
+import { groupOf, versionOfApiVersion } from "../../core/model/object/object-id.ts";
 import type { KindFacts } from "../../core/rollout/rollout-status.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
@@ -38,7 +38,11 @@ export class KindFactsCache {
     for (const { apiVersion, kind } of kinds) {
       const key = `${apiVersion}/${kind}`;
       const group = groupOf(apiVersion);
-      const served = await this.#cluster.findKind({ group, kind, version: versionOf(apiVersion) });
+      const served = await this.#cluster.findKind({
+        group,
+        kind,
+        version: versionOfApiVersion(apiVersion),
+      });
       const facts = reuseIfEqual(this.#facts.get(key), served?.facts ?? NO_FACTS);
       if (setOrDelete(this.#facts, key, facts)) onChange();
     }

@@ -54,7 +54,7 @@ export class OwnedLists {
     const templateKey = findTemplateWorkload(object);
     const template =
       templateKey && (index.get(templateKey) ?? cachedStatus?.owned?.templateWorkload);
-    return describeOwned(index.findDescendants(uidOf(object)), failures, template);
+    return toOwnedResources(index.findDescendants(uidOf(object)), failures, template);
   }
 
   async #list(selections: readonly ObjectSelection[]): Promise<ListResult> {
@@ -81,7 +81,7 @@ export class OwnedLists {
  * Summarizes what a custom resource owns. Returns `undefined` if it is known to own no workloads,
  * which is the usual case.
  */
-export function describeOwned(
+export function toOwnedResources(
   descendants: readonly JsonObject[],
   failures: readonly ListFailure[],
   templateWorkload: JsonObject | undefined,

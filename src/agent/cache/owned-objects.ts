@@ -14,7 +14,7 @@ import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { isNewer, kindKeyOf, selectionKey } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import { describeOwned, type ListFailure } from "./owned-lists.ts";
+import { type ListFailure, toOwnedResources } from "./owned-lists.ts";
 import { Watches } from "./watches.ts";
 
 /** A warning names at most this many namespaces. */
@@ -138,7 +138,7 @@ export class OwnedObjects {
     const { uid, namespaces, templateWorkload: templateKey } = root;
     const failures = namespaces.flatMap((each) => this.#failures.get(each) ?? []);
     const template = templateKey && newerOf(this.#index.get(templateKey), findLive(templateKey));
-    return describeOwned(this.#index.findDescendants(uid), failures, template);
+    return toOwnedResources(this.#index.findDescendants(uid), failures, template);
   }
 
   /**

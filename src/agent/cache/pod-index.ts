@@ -1,14 +1,14 @@
 import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { compareText } from "../../core/model/base/text.ts";
 import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
-import { isSelected } from "../../core/model/object/label-index.ts";
+import { matchesLabelSelector } from "../../core/model/object/label-index.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { VersionPaths } from "../../core/rollout/graph/declared-version.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
 import type { ObjectSelection } from "../../ports/cluster-port.ts";
-import { podSelection, scopeOfKey } from "../runtime/selections.ts";
+import { kindAndNamespaceOf, podSelection } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
 type Pods = Pick<RolloutStatus, "pods" | "replicaSets">;
@@ -47,7 +47,7 @@ export class PodIndex {
   update(key: ObjectKey, watches: Watches): readonly ObjectKey[] {
     const isPod = key.startsWith("Pod/");
     if (!isPod && !key.startsWith("ReplicaSet.apps/")) return [];
-    const { namespace } = scopeOfKey(key);
+    const { namespace } = kindAndNamespaceOf(key);
     const object = watches
       .stateOf(podSelection(isPod ? "Pod" : "ReplicaSet", namespace))
       ?.objects.get(key);
@@ -60,7 +60,7 @@ export class PodIndex {
         if (version === previous) this.#objectsByLabel.delete(label, key);
         else this.#objectsByLabel.add(label, key);
         for (const workload of this.#workloadsByLabel.get(label)) {
-          if (isSelected(labels, this.#workloads.get(workload)?.selector ?? null)) {
+          if (matchesLabelSelector(labels, this.#workloads.get(workload)?.selector ?? null)) {
             affectedWorkloads.push(workload);
           }
         }
@@ -80,15 +80,21 @@ export class PodIndex {
     const selection = workload && podSelectionOf(workload, paths);
     if (selection === undefined) return NO_PODS;
     const { selector, hasReplicaSets } = selection;
-    const label = indexKeys(scopeOfKey(key).namespace, objectAt(selector, "matchLabels")).reduce(
-      (rarest, each) => (this.#countWithLabel(each) < this.#countWithLabel(rarest) ? each : rarest),
+    const label = indexKeys(
+      kindAndNamespaceOf(key).namespace,
+      objectAt(selector, "matchLabels"),
+    ).reduce((rarest, each) =>
+      this.#countWithLabel(each) < this.#countWithLabel(rarest) ? each : rarest,
     );
     this.#workloads.set(key, { label, selector });
     this.#workloadsByLabel.add(label, key);
     const selectedObjects: Record<keyof Pods, JsonObject[]> = { pods: [], replicaSets: [] };
     for (const each of [...this.#objectsByLabel.get(label)].toSorted(compareText)) {
       const object = this.#objects.get(each);
-      if (object === undefined || !isSelected(objectAt(object, "metadata", "labels"), selector)) {
+      if (
+        object === undefined ||
+        !matchesLabelSelector(objectAt(object, "metadata", "labels"), selector)
+      ) {
         continue;
       }
       if (each.startsWith("Pod/")) selectedObjects.pods.push(object);

@@ -10,7 +10,7 @@ import {
 } from "../../core/rollout/restart/source-view.ts";
 import { explainWatchLimit } from "../../core/rollout/restart/warnings.ts";
 import type { ObjectSelection } from "../../ports/cluster-port.ts";
-import { isNewer, namedSelection, scopeOfKey } from "../runtime/selections.ts";
+import { isNewer, kindAndNamespaceOf, namedSelection } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { SLOW_REASON } from "../runtime/slow-requests.ts";
 import type { RevisionIndex } from "./revision-index.ts";
@@ -56,19 +56,19 @@ export class ReferencedObjects {
     return this.#retryAtMs.keys();
   }
 
-  select({ references }: RevisionIndex): void {
+  select({ configSources }: RevisionIndex): void {
     const { config, ports, rules } = this.#setup;
     const watchesAll = rules.restarts.watch === "all";
     const labelSelector = watchesAll ? "" : `${CONTROL_KEYS.watchedBy}=${rules.manager}`;
-    this.#referencedKeys = new Set(references.map(({ id }) => objectKey(id)));
+    this.#referencedKeys = new Set(configSources.map(({ id }) => objectKey(id)));
     this.#listSelections = new Map(
-      references.map(({ id }) => [
+      configSources.map(({ id }) => [
         listKey(id),
         { apiVersion: "v1", kind: id.kind, namespace: id.namespace, labelSelector, name: "" },
       ]),
     );
     const optedInSelections = new Map(
-      references
+      configSources
         .filter(({ isOptedIn }) => isOptedIn && !watchesAll)
         .map(({ id }) => [objectKey(id), namedSelection({ id, apiVersion: "v1" })]),
     );
@@ -87,7 +87,7 @@ export class ReferencedObjects {
   update(key: ObjectKey, writtenObject: JsonObject | undefined): boolean {
     const [namedState, listState] = [
       this.#namedSelections.get(key),
-      this.#listSelections.get(listKey(scopeOfKey(key))),
+      this.#listSelections.get(listKey(kindAndNamespaceOf(key))),
     ].map((each) => each && this.#watches.stateOf(each));
     const watchedObject = namedState?.objects.get(key) ?? listState?.objects.get(key);
     const object =

@@ -4,7 +4,7 @@ import type { JsonObject } from "../../core/model/object/json.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { RelatedReads } from "../../core/rollout/pods/related-reads.ts";
 import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
-import { kindKeyOf, scopeOfKey } from "../runtime/selections.ts";
+import { kindAndNamespaceOf, kindKeyOf } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
 /**
@@ -34,7 +34,7 @@ export class RelatedObjects {
   /** The objects whose rollout status may depend on the given object. */
   dependentsOf(key: ObjectKey): Iterable<ObjectKey> {
     if (this.#selections.size === 0) return [];
-    const { kind, namespace } = scopeOfKey(key);
+    const { kind, namespace } = kindAndNamespaceOf(key);
     return this.#dependents.get(`${kind} ${namespace}`);
   }
 

@@ -14,7 +14,7 @@ import {
   type AssociationIndex,
   indexAssociations,
 } from "../../core/rollout/graph/associations/association-index.ts";
-import { findVersionGated } from "../../core/rollout/graph/unversioned.ts";
+import { findVersionCheckedKeys } from "../../core/rollout/graph/unversioned.ts";
 import { namespacesOf } from "../../core/rollout/owned/scope.ts";
 import { podTemplatePathOf, restartSettingOf } from "../../core/rollout/restart/rules.ts";
 import { configSourceId } from "../../core/rollout/restart/source-view.ts";
@@ -36,7 +36,7 @@ export interface RevisionIndex {
   readonly podSelections: readonly ObjectSelection[];
   /** The kinds of autoscaler that could scale an object, in each namespace. */
   readonly autoscalers: readonly Omit<ObjectId, "name">[];
-  readonly references: readonly Reference[];
+  readonly configSources: readonly Reference[];
   /**
    * Dependency targets that are not in Git. They can hold writes, but are never written themselves.
    */
@@ -59,7 +59,7 @@ export function indexRevision({ manifests, graph }: DesiredState, setup: Setup):
   const targets = graph.edges.filter((edge) => !edge.informational).map(({ target }) => target);
   return {
     ...index,
-    versionGatedKeys: findVersionGated(graph.edges),
+    versionGatedKeys: findVersionCheckedKeys(graph.edges),
     unmanagedTargets: uniqueBy(targets, objectKey).filter((id) => !index.refs.has(objectKey(id))),
   };
 }
@@ -101,7 +101,7 @@ function indexManifests(
       ),
       ({ kind, namespace }) => `${kind}/${namespace}`,
     ),
-    references: manifests.flatMap((each) => findReferences(each, rules, associations)),
+    configSources: manifests.flatMap((each) => findReferences(each, rules, associations)),
   };
 }
 

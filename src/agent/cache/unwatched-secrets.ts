@@ -39,8 +39,12 @@ export class UnwatchedSecrets {
    * Returns the Secrets if the plan has a live edit that is new since the last complete read, and
    * otherwise none.
    */
-  async read(plan: Plan, snapshot: Snapshot, { references }: RevisionIndex): Promise<SecretReads> {
-    const ids = references
+  async read(
+    plan: Plan,
+    snapshot: Snapshot,
+    { configSources }: RevisionIndex,
+  ): Promise<SecretReads> {
+    const ids = configSources
       .map(({ id }) => id)
       .filter((id) => id.kind === "Secret" && !snapshot.members.has(objectKey(id)))
       .filter((id) => snapshot.sources?.watched.has(objectKey(id)) !== true)

@@ -7,7 +7,7 @@ import type {
   ResourceWatch,
   WatchState,
 } from "../../ports/cluster-port.ts";
-import { kindKeyOf, scopeOfKey, selectionKey } from "../runtime/selections.ts";
+import { kindAndNamespaceOf, kindKeyOf, selectionKey } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
@@ -61,7 +61,7 @@ export class Watches {
 
   /** The watches that could contain an object, at any API version. */
   covering(key: ObjectKey): readonly ResourceWatch[] {
-    const { kind, namespace } = scopeOfKey(key);
+    const { kind, namespace } = kindAndNamespaceOf(key);
     const inNamespace = namespace === "" ? [] : this.#byScope.get(`${kind} ${namespace}`);
     return [...this.#byScope.get(`${kind} `), ...inNamespace, ...this.#byScope.get(key)];
   }

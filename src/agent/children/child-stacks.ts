@@ -75,7 +75,7 @@ export class ChildStacks {
       tree: () => this.#tree,
       index: () => this.#memos.call(indexTree, this.#tree),
       relayOf: (name) => this.#relays.get(name),
-      stateOf: (name) => this.#stateWatch?.stateOf(name),
+      stateConfigMapOf: (name) => this.#stateWatch?.stateConfigMapOf(name),
       endedJobs: () => this.#stateWatch?.endedJobs,
     };
     this.#pruneTotals = new PruneTotals(this.#lookup);
@@ -118,7 +118,7 @@ export class ChildStacks {
   }
 
   /** The semaphore that limits how many children render and plan a new commit at once. */
-  slotsOf(clock: ClockPort): Slots {
+  sharedPassSlots(clock: ClockPort): Slots {
     this.#passSlots ??= new Slots(PASS_LIMITS, (...timer) => clock.after(...timer));
     return this.#passSlots;
   }
@@ -233,7 +233,7 @@ export class ChildStacks {
   }
 
   /** Connects a stack's source to its parent's, and to those of its children. */
-  linkOf(
+  createSourceLink(
     { agentNamespace, config, ports }: Pick<StackSetup, "agentNamespace" | "config" | "ports">,
     stack: RunningStack,
   ): SourceLink {
@@ -276,7 +276,7 @@ export class ChildStacks {
           );
           await this.#stateWatch.initialList;
         }
-        await this.relayOf(config.name).follow(stack, ports.source);
+        await this.relayOf(config.name).forwardToChildren(stack, ports.source);
         this.#delayedCommits.onActivated(config.name);
       },
     };
@@ -310,7 +310,7 @@ export class ChildStacks {
    * The children that are included in a parent's rollouts. For a child that another replica leads,
    * `newest` is the rollout that the other replica stored.
    */
-  listRollouts(parent: StackConfig): readonly ChildRollout[] {
+  listRolloutChildren(parent: StackConfig): readonly ChildRollout[] {
     const { stacks = [] } = this.#tree.children.get(parent.name) ?? {};
     return stacks
       .filter((each) => !["observe", "off"].includes(each.mode))

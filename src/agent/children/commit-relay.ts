@@ -131,7 +131,7 @@ export class CommitRelay {
    * Passes the parent's declarations, commit and pin on to its children. Call it whenever the parent may
    * have activated or rejected a commit. Calls must not overlap.
    */
-  async follow(parent: RunningStack, source: SourcePort): Promise<void> {
+  async forwardToChildren(parent: RunningStack, source: SourcePort): Promise<void> {
     const { active, wantedCommit: tip } = parent.source;
     const isTipValid = isTipActive(parent);
     const isNewTip = tip !== "" && tip !== this.#parentCommit && tip !== this.#rejectedTip;
@@ -179,7 +179,7 @@ export class CommitRelay {
    * @throws {SourceError} while the parent has no valid tip.
    */
   async findTip(child: string): Promise<string> {
-    await this.refresh();
+    await this.refreshParent();
     if (!this.isAtTip) {
       this.#heldChildren.add(child);
       throw this.#explainHold();
@@ -196,7 +196,7 @@ export class CommitRelay {
    * Makes the parent fetch and activate its tip. Concurrent callers share one queued fetch, but never one
    * that has already begun, which could miss a newer commit.
    */
-  async refresh(): Promise<void> {
+  async refreshParent(): Promise<void> {
     this.#queuedRefresh ??= this.#oneRefreshAtATime(async () => {
       this.#queuedRefresh = undefined;
       const parent = this.#deps.running(this.#parentName);

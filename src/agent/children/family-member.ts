@@ -39,7 +39,7 @@ export class FamilyMember {
    * The prunes of the rest of the family, which count toward a shared prune limit. `undefined`
    * unless the stack has a family, and has orphans or is being removed.
    */
-  describePrunes(hasOrphans: boolean): FamilyPrunes | undefined {
+  familyPrunes(hasOrphans: boolean): FamilyPrunes | undefined {
     const { config, previewedPrunes } = this.#deps.setup;
     const { keptSecrets = [] } = this.#deps.stack.state.current?.content ?? {};
     if (previewedPrunes !== undefined) return { ...previewedPrunes, keptSecrets };
@@ -70,14 +70,14 @@ export class FamilyMember {
    * checked even if it has, because a suspended stack records a revision before it takes over any
    * object.
    */
-  findEarlierHooks({ graph, manifests }: DesiredState, isNew: boolean): string {
+  findInheritedHookState({ graph, manifests }: DesiredState, isNew: boolean): string {
     const { lookup, setup } = this.#deps;
     if (setup.config.parent === undefined || graph.hooks === undefined) return "";
     if (!isNew && setup.config.parent.formerName === undefined) return "";
     const hookKeys = manifests.flatMap(({ id, hook }) => (hook === undefined ? [] : objectKey(id)));
     const hookStateTexts = (lookup.index().byRoot.get(rootNameOf(setup.config)) ?? [])
       .filter(({ parent }) => (parent?.isRemoved ?? parent?.invalid) !== undefined)
-      .map(({ name }) => readStoredState(lookup.stateOf(name) ?? {}).hooks);
+      .map(({ name }) => readStoredState(lookup.stateConfigMapOf(name) ?? {}).hooks);
     return (
       hookStateTexts.find((text) => hookKeys.some((key) => parseHookState(text)?.runs.has(key))) ??
       ""
@@ -85,7 +85,7 @@ export class FamilyMember {
   }
 
   /** The outcomes that other stacks have recorded for this stack's Jobs, by object key. */
-  findMovedJobs({ manifests }: DesiredState): ReadonlyMap<string, JobResult> {
+  findMovedJobResults({ manifests }: DesiredState): ReadonlyMap<string, JobResult> {
     const { lookup, setup } = this.#deps;
     const endedJobs = lookup.endedJobs();
     const outcomes = new Map<string, JobResult>();

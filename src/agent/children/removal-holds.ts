@@ -21,7 +21,7 @@ export interface StackLookup {
   readonly isInTransition: (name: string) => boolean;
   readonly relayOf: (name: string) => CommitRelay | undefined;
   /** A stack's state ConfigMap, as last watched. */
-  readonly stateOf: (name: string) => JsonObject | undefined;
+  readonly stateConfigMapOf: (name: string) => JsonObject | undefined;
   readonly endedJobs: () => EndedJobs | undefined;
 }
 

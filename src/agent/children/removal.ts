@@ -114,7 +114,11 @@ function removeReport(
   { reports }: RunningStack,
   mayWrite: () => boolean,
 ): boolean {
-  return orphans.every(({ action }) => action === "keep") && mayWrite() && reports.remove();
+  return (
+    orphans.every(({ action }) => action === "keep") &&
+    mayWrite() &&
+    reports.removeReportInBackground()
+  );
 }
 
 function mayDeleteState({ config }: StackSetup, { state }: RunningStack): boolean {

@@ -31,8 +31,8 @@ export interface RunningStack {
     "allowsWrites" | "awaitsSync" | "current" | "read" | "write"
   >;
   readonly cache: Pick<ClusterCache, "orphans">;
-  /** `remove` deletes the stack's drift report, and returns whether that has finished. */
-  readonly reports: { remove(): boolean };
+  /** The method deletes the stack's drift report, and returns whether that has finished. */
+  readonly reports: { removeReportInBackground(): boolean };
   readonly rollouts: {
     readonly records: readonly RolloutRecord[];
     recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void>;

@@ -72,7 +72,7 @@ export class StateWatch {
     };
   }
 
-  stateOf(name: string): JsonObject | undefined {
+  stateConfigMapOf(name: string): JsonObject | undefined {
     return this.#watch.state().objects.get(objectKey(stateConfigMapId(name, this.#namespace)));
   }
 
@@ -90,7 +90,7 @@ export class StateWatch {
 
   /** @returns whether the owner has changed. If not, the map keeps the same object. */
   #updateOwner(name: string): boolean {
-    const state = this.stateOf(name);
+    const state = this.stateConfigMapOf(name);
     this.endedJobs.update(name, state);
     const owner =
       state === undefined || isTerminating(state)

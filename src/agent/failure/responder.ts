@@ -2,13 +2,13 @@ import { dequal } from "dequal";
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import { formatTime } from "../../core/model/base/time.ts";
 import {
-  decideResponse,
+  decideFailureResponse,
   type FailedRollout,
   findHistoryObstacle,
 } from "../../core/plan/failure/response.ts";
 import {
   advanceStallClock,
-  DEFAULT_AFTER_MS,
+  DEFAULT_ON_FAILURE_AFTER_MS,
   restoreStallClock,
   type StallClock,
 } from "../../core/plan/failure/stall-clock.ts";
@@ -183,7 +183,7 @@ export class FailureResponder {
       // During a rollback, this obstacle is stored in advance. The status shows it only after the
       // rollback has ended.
       const obstacle = isRolledBack ? "its rollback was ended" : this.#findRollbackObstacle(status);
-      const response = decideResponse(
+      const response = decideFailureResponse(
         {
           ...failedRollout,
           stack: name,
@@ -260,7 +260,7 @@ export class FailureResponder {
     const stalled = unready.filter(({ phase }) => phase === "Stalled");
     const ids = stalled.map(({ id }) => id);
     const previousClock = previous?.clock ?? restoreStallClock(newest, ids);
-    const afterMs = setup.config.onFailure?.after ?? DEFAULT_AFTER_MS;
+    const afterMs = setup.config.onFailure?.after ?? DEFAULT_ON_FAILURE_AFTER_MS;
     const clock = advanceStallClock(previousClock, unready, { nowMs, afterMs });
     if (stalled.length === 0) return previous && { ...previous, clock };
     return { records: [newest, ...earlier], stalled, clock };

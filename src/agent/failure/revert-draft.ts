@@ -6,7 +6,7 @@ import {
 } from "../../core/config/children/declaring-objects.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { compareDocuments } from "../../core/manifests/files/document-merge.ts";
-import { entriesOf, TreeChanges } from "../../core/manifests/files/footprint.ts";
+import { entriesInFootprint, TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
@@ -73,9 +73,9 @@ export class RevertDraft {
    * The running stacks that read a restored file. Parents are left out, because they only read declarations
    * from it.
    */
-  findReaders(): readonly string[] {
+  findAffectedStacks(): readonly string[] {
     const changes = new TreeChanges([...this.#tip.tree.values()], [...this.#tree.values()]);
-    return [this.#root.config, ...this.#root.stacksOnBranch()].flatMap((config) => {
+    return [this.#root.config, ...this.#root.otherStacksOnBranch()].flatMap((config) => {
       const { footprint = [] } = this.#stacks.get(config.name)?.source.active ?? {};
       // The footprint is the paths that a stack reads. `.` is the whole repository, which would always match.
       const specificPaths = footprint.filter((each) => each !== ".");
@@ -246,13 +246,13 @@ export class RevertDraft {
   #pathsIn(footprint: readonly string[], config: StackConfig, good: Commit): readonly string[] {
     const ownPath = normalizeFolder(config.source.path);
     const nestedStackPaths = this.#root
-      .stacksOnBranch()
+      .otherStacksOnBranch()
       .flatMap(({ source, parent, applicationSet }) => {
         const path = normalizeFolder(source.path);
         const hasFolder = parent?.isChartOnly !== true && applicationSet === undefined;
         return hasFolder && path !== ownPath && isWithin(path, ownPath) ? [path] : [];
       });
-    const entries = entriesOf(
+    const entries = entriesInFootprint(
       [...new Set(footprint)],
       [...good.tree.values(), ...this.#tree.values()],
     );

@@ -10,7 +10,7 @@ import {
 } from "../../core/plan/inventory/stored-failure.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import {
-  describeRevert,
+  describeRevertPullRequest,
   RECOVERY_COMMENT,
   type RevertedStack,
 } from "../../core/report/messages/revert.ts";
@@ -241,10 +241,10 @@ export class RevertPublisher {
     this.#noFilesReason = first === undefined ? omitted[0]?.reason : undefined;
     if (first === undefined) return undefined;
     const otherStacksReadingRestoredFiles = draft
-      .findReaders()
+      .findAffectedStacks()
       .filter((name) => !failedStacks.some(({ stack }) => stack === name));
     const cluster = setup.clusterName;
-    const texts = describeRevert({
+    const texts = describeRevertPullRequest({
       cluster,
       stacks: [first, ...others],
       omitted,

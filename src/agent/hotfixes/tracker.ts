@@ -13,8 +13,8 @@ import {
   withExpiry,
 } from "../../core/plan/hotfixes/lifecycle.ts";
 import {
-  applyAnnotation,
-  findActive,
+  applyHotfixAnnotation,
+  findActiveHotfix,
   HOTFIXES_MAX,
   type HotfixRecord,
   parseHotfixes,
@@ -80,7 +80,7 @@ export class HotfixTracker {
     if (request === undefined) return;
     const stored = this.#currentHotfixes();
     if (!isNewRequest(request, stored.requests)) {
-      if (request.end === undefined || findActive(stored, request.id) !== undefined) return;
+      if (request.end === undefined || findActiveHotfix(stored, request.id) !== undefined) return;
       const message = `its annotation ${CONTROL_KEYS.hotfix} starts no hot-fix: this value was used before, or the stack already has ${HOTFIXES_MAX} hot-fixes; run lockstep hotfix`;
       this.#deps.setup.ports.log.warn(message, { id: request.id });
     } else if (!this.#isPending(request) && this.#addPending(request)) {
@@ -171,7 +171,7 @@ export class HotfixTracker {
     const { allowSkip } = this.#deps.setup.rules;
     const records = stored.records.map((each) => withExpiry(each, clock, allowSkip));
     return [...this.#pendingRequests.values()].reduce<StoredHotfixes>(
-      (before, { request }) => applyAnnotation(before, request, clock.nowMs),
+      (before, { request }) => applyHotfixAnnotation(before, request, clock.nowMs),
       { ...stored, records },
     );
   }

@@ -1,4 +1,4 @@
-import { hasVersionRange } from "../../core/manifests/render/published-chart.ts";
+import { hasFloatingVersion } from "../../core/manifests/render/published-chart.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { Slots } from "../../core/model/base/slots.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -67,10 +67,11 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
    * Helm lookups.
    */
   function startScheduleIfNeeded(): void {
-    const needsSchedule = hasVersionRange(setup.config.helm.chart) || source.looksUpForeignObjects;
+    const needsSchedule =
+      hasFloatingVersion(setup.config.helm.chart) || source.looksUpForeignObjects;
     if (signal.aborted || (stack.followsParent && !needsSchedule)) return;
     stopSchedule ??= options.schedule.repeat(setup.config.schedule, () => {
-      source.chart.check();
+      source.chart.startVersionCheck();
       if (stack.followsParent) source.recheckLookups();
       else wake();
     });
@@ -83,7 +84,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     if (lease !== undefined) await stack.watchdog.guard("lease", async () => elector.renew(lease));
   }
   startScheduleIfNeeded();
-  requests.enable();
+  requests.enableBackground();
   try {
     if (lease !== undefined) await renewLease();
     // Fetch before the first pass, so that an older revision is not applied.
@@ -105,7 +106,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     options.signal.removeEventListener("abort", stopRun);
     stopWatching?.();
     stopSchedule?.();
-    await requests.disable();
+    await requests.disableBackgroundAndDrain();
     await stack.notifier.settle();
     if (elector.isLeader) await flushStatus(stack);
     if (lease !== undefined && options.keepsLease !== true) await elector.release(lease);

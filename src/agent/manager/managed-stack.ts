@@ -151,7 +151,7 @@ export class ManagedStack {
         signal,
         schedule,
         lease: undefined,
-        slots: this.config.parent && registry.children.slotsOf(clock),
+        slots: this.config.parent && registry.children.sharedPassSlots(clock),
         onStatus(status, outcome) {
           onStatus(stack, status, outcome);
           // Tell the parent mid-pass, so that it stops reporting "in sync" when its child does.

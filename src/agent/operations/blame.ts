@@ -52,7 +52,7 @@ export async function blameObject(stack: Reconciler, requestedId: ObjectId): Pro
   await stack.source.activate();
   const manifest = findManifest(stack.source.desired?.manifests ?? [], requestedId);
   const ref = await findRef(stack, requestedId, manifest);
-  if (ref === undefined) return unknownResult(stack);
+  if (ref === undefined) return unknownResultWithGitErrors(stack);
   const id = objectKey(ref.id);
   const observation = await stack.setup.ports.cluster.read(ref);
   if (observation.kind === "present") return blameLive(stack, ref.id, observation.object, manifest);
@@ -60,7 +60,7 @@ export async function blameObject(stack: Reconciler, requestedId: ObjectId): Pro
     return { kind: "unreadable", id, reason: observation.reason };
   }
   return manifest === undefined
-    ? unknownResult(stack)
+    ? unknownResultWithGitErrors(stack)
     : { kind: "missing", id, stack: stack.setup.config.name };
 }
 
@@ -186,7 +186,7 @@ async function findRef(
   return { id: { ...requestedId, namespace }, apiVersion };
 }
 
-export function unknownResult(stack: Reconciler): UnknownResult {
+export function unknownResultWithGitErrors(stack: Reconciler): UnknownResult {
   const problems = stack.source.desired === undefined ? stack.source.problems : [];
   return { kind: "unknown", problems, error: stack.errors.get("source") };
 }

@@ -3,7 +3,7 @@ import { modeOf } from "../../core/plan/model/mode.ts";
 import type { StackConsumers } from "../../core/report/documents/consumers.ts";
 import { describeConsumers } from "../../core/rollout/restart/consumers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
-import { type UnknownResult, unknownResult } from "./blame.ts";
+import { type UnknownResult, unknownResultWithGitErrors } from "./blame.ts";
 
 /** The consumers of a Secret or ConfigMap in one stack, or the reason why Git cannot be read. */
 export type ConsumersResult =
@@ -24,7 +24,7 @@ export async function findConsumers(
   await stack.source.fetch();
   await stack.source.activate();
   const { desired } = stack.source;
-  if (desired === undefined) return unknownResult(stack);
+  if (desired === undefined) return unknownResultWithGitErrors(stack);
   const { config, ports, rules } = stack.setup;
   const id = {
     ...requestedId,

@@ -1,7 +1,7 @@
 import { formatTime } from "../../core/model/base/time.ts";
 import {
-  applyRequest,
-  findActive,
+  applyHotfixRequest,
+  findActiveHotfix,
   type HotfixRecord,
   parseHotfixes,
   serializeHotfixes,
@@ -28,12 +28,12 @@ export async function requestHotfix(
   state.invalidate();
   await state.write(({ hotfixes }) => {
     const stored = parseHotfixes(hotfixes);
-    const next = applyRequest(stored, request, setup.ports.clock.now());
+    const next = applyHotfixRequest(stored, request, setup.ports.clock.now());
     if ("refusal" in next) {
       change = { kind: "refused", ...next };
       return {};
     }
-    change = changeOf(findActive(stored, request.id), findActive(next, request.id));
+    change = changeOf(findActiveHotfix(stored, request.id), findActiveHotfix(next, request.id));
     return next === stored ? {} : { hotfixes: serializeHotfixes(next) };
   });
   return change;

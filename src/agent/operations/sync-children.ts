@@ -33,7 +33,7 @@ interface Progress {
 }
 
 /** Runs stacks with their children as an agent does, until none can make more progress. */
-export class ManagedSync {
+export class SyncWithChildren {
   readonly #options: Options;
   readonly #manager: StackManager;
   readonly #abortController = new AbortController();

@@ -55,7 +55,7 @@ export async function syncStack(
  * Like `syncStack`, but only waits for a running agent.
  * @returns `undefined` if this process has acquired the Lease. The caller must then release it.
  */
-export async function waitForAgent(
+export async function acquireLeaseOrWaitForAgent(
   stack: Reconciler,
   options: SyncOptions,
 ): Promise<StackStatus | undefined> {

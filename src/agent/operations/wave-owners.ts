@@ -5,9 +5,9 @@ import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { StackDisown } from "../../core/report/documents/disown-document.ts";
 import {
   findWaveOwners,
-  planOwnerRemoval,
   WAVE_FINALIZER,
   type WaveOwner,
+  waveOwnerRemovalPatch,
 } from "../../core/rollout/restart/wave-owners.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { liveOrThrow, retryConflicts } from "../runtime/errors.ts";
@@ -51,7 +51,7 @@ async function removeWaveOwnersOnce(
   }
   const removedUids = new Set(stackOwners.map(({ uid }) => uid));
   if (removedUids.size > 0 && !isDryRun) {
-    await cluster.patchMetadata({ ref, patch: planOwnerRemoval(configSource, removedUids) });
+    await cluster.patchMetadata({ ref, patch: waveOwnerRemovalPatch(configSource, removedUids) });
   }
   return {
     ...baseResult,

@@ -21,7 +21,7 @@ import {
   hasDescendantBehindTip,
   RunningFamily,
 } from "./planning/running-family.ts";
-import { mergeSource, readChanges } from "./repository/merged-source.ts";
+import { openMergedSources, readChanges } from "./repository/merged-source.ts";
 import type {
   PreviewRepositories,
   PreviewRepository,
@@ -308,8 +308,8 @@ export class PreviewPublisher {
     const changes = await this.#repository.changes.get(`${mergeBase} ${head}`, async () =>
       readChanges(this.#source, commits),
     );
-    const merge = { head, sourceAt: await mergeSource(this.#source, commits, changes) };
-    const impact = await family.assess(merge);
+    const merge = { head, sourceAt: await openMergedSources(this.#source, commits, changes) };
+    const impact = await family.assessImpact(merge);
     const { inputKey } = impact;
     const fingerprintOf = async ({ footprint = [] }: Pick<Marker, "footprint">): Promise<string> =>
       this.#fingerprintOf(

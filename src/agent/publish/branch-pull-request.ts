@@ -11,7 +11,7 @@ import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";
-import { takenBranchError, updateContent } from "./pull-request-content.ts";
+import { takenBranchError, updateTitleAndBody } from "./pull-request-content.ts";
 
 const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 120_000 };
 
@@ -207,7 +207,7 @@ export class BranchPullRequest {
       this.#recordPullRequest(
         await forge.createPullRequest({ head: this.branch, base: base.branch, ...content }),
       );
-    } else await updateContent(forge, openPullRequest, content);
+    } else await updateTitleAndBody(forge, openPullRequest, content);
   }
 
   /**

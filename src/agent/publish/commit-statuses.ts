@@ -1,7 +1,7 @@
 import { LRUCache } from "lru-cache";
 import { ForgeError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import { describeCommits } from "../../core/report/messages/commit-status.ts";
+import { describeCommitStatuses } from "../../core/report/messages/commit-status.ts";
 import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
@@ -117,7 +117,7 @@ export class CommitStatusPublisher {
 
   #findUpdates(forge: ForgePort): readonly Update[] {
     const status = this.#context.currentStatus();
-    const currentStatuses = describeCommits(status, forge.limits.description);
+    const currentStatuses = describeCommitStatuses(status, forge.limits.description);
     for (const { commit } of currentStatuses) this.#track(commit);
     const supersededStatus: PostedStatus | undefined =
       status.revision === ""

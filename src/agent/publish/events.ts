@@ -11,10 +11,10 @@ import type {
   StackStatus,
 } from "../../core/report/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
-import { explainEdit, explainFight } from "../../core/report/messages/drift.ts";
+import { explainDriftWithoutValues, explainFight } from "../../core/report/messages/drift.ts";
 import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainRestart, explainSkip } from "../../core/report/messages/outcomes.ts";
-import type { PassResult, PassSummary } from "../../core/report/status/summary.ts";
+import type { PassSummary, PassSummaryInput } from "../../core/report/status/summary.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { findIncidentEvents, type ObjectEvent } from "./incident-events.ts";
@@ -37,7 +37,7 @@ export async function recordEvents(
     previous,
     drift,
     positions,
-  }: Pick<PassSummary, "positions" | "drift"> & Pick<PassResult, "plan" | "previous">,
+  }: Pick<PassSummary, "positions" | "drift"> & Pick<PassSummaryInput, "plan" | "previous">,
   mayWrite: () => boolean,
 ): Promise<void> {
   if (status === previous && drift.length === 0) return;
@@ -173,7 +173,7 @@ function skipEvents({ object, before }: ObjectChange): readonly EventContent[] {
 function driftEvents({ drift }: ObjectChange): readonly EventContent[] {
   const revertedDrift = drift.filter((each) => each.action === "reverted");
   if (revertedDrift.length === 0) return [];
-  const parts = revertedDrift.slice(0, ITEMS_MAX).map(explainEdit);
+  const parts = revertedDrift.slice(0, ITEMS_MAX).map(explainDriftWithoutValues);
   const suffix =
     revertedDrift.length > ITEMS_MAX ? `; and ${revertedDrift.length - ITEMS_MAX} more` : "";
   const note = `${parts.join("; ")}${suffix}: reverted`;

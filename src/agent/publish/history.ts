@@ -3,7 +3,7 @@ import { hideInRollout, PrivateValues } from "../../core/drift/proposals/private
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import {
   countUnreported,
-  markReported,
+  reportedRolloutsMarkerOf,
   UNREPORTED_MAX,
 } from "../../core/plan/inventory/rollout-history.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
@@ -111,7 +111,7 @@ export class HistoryPublisher {
         this.#committedAtMs = ports.clock.now();
         ports.log.debug("rollout history committed", { stack: config.name, commit });
       }
-      const reportedRollouts = markReported(records);
+      const reportedRollouts = reportedRolloutsMarkerOf(records);
       await state.write(() => (elector.isLeader ? { reportedRollouts } : {}));
       errors.clear("history");
     } catch (error) {
@@ -132,8 +132,11 @@ export class HistoryPublisher {
     const { inputs } = source;
     if (!setup.config.reports.values) return records.map((each) => hideInRollout(each));
     const hasVariables = setup.config.substitute !== undefined;
-    const values = [inputs.applied, ...(hasVariables ? await inputs.readHistory() : [])].flatMap(
-      ({ variables }) => Object.values((variables?.ok === true && variables.value?.values) || {}),
+    const values = [
+      inputs.activeOptions,
+      ...(hasVariables ? await inputs.readHistory() : []),
+    ].flatMap(({ variables }) =>
+      Object.values((variables?.ok === true && variables.value?.values) || {}),
     );
     const privateValues = new PrivateValues([], inputs.secrets, values);
     return records.map((each) => privateValues.hideInRollout(each));

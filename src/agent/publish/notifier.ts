@@ -72,7 +72,7 @@ export class Notifier {
    * The state keys to write together with the status. Empty until `notified` has been read in this
    * leadership term, so that the previous leader's value is not overwritten.
    */
-  get storedFields(): Pick<StoredState, "notified"> {
+  get fieldsToStore(): Pick<StoredState, "notified"> {
     if (!this.#hasReceivers) return { notified: "" };
     if (this.#restoredTerm !== this.#deps.elector.term) return {};
     const { notified } = this.#stateChanges;
@@ -136,7 +136,7 @@ export class Notifier {
     const view = this.#view(
       elector.isLeader || hasClusterError ? status : { ...status, refusals: [noLease] },
     );
-    const changes = this.#stateChanges.nextOutage(view);
+    const changes = this.#stateChanges.trackOutage(view);
     this.#hasUnstoredOutage ||= changes.length > 0;
     this.#send(changes);
     if (hasClusterError) this.#storeInBackground();
@@ -236,11 +236,11 @@ export class Notifier {
 
   async #write(): Promise<void> {
     const { elector, state } = this.#deps;
-    const { notified = this.#lastAttemptedText } = this.storedFields;
+    const { notified = this.#lastAttemptedText } = this.fieldsToStore;
     if (!elector.isLeader || notified === this.#lastAttemptedText) return;
     this.#lastAttemptedText = notified;
     try {
-      await state.write(() => (elector.isLeader ? this.storedFields : {}));
+      await state.write(() => (elector.isLeader ? this.fieldsToStore : {}));
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
     }

@@ -6,7 +6,7 @@ import { maskCredentials } from "../../core/model/base/masking.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { formatTime } from "../../core/model/base/time.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
-import { haveSameCommits, type StackSet } from "../../core/plan/stacks/stack-set.ts";
+import { followSameRef, type StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { PromotionStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff, withoutReady } from "../../core/report/documents/status-predicates.ts";
 import {
@@ -176,7 +176,7 @@ export class Promoter {
         const { status } = await otherStacks.readStatus(stack);
         // Do not expect a child at this commit: it stays at the last commit that touched it. Its parent's
         // `rollout` shows whether it is up to date.
-        const mustBeAtCommit = stack.parent === undefined && haveSameCommits(stack, setup.config);
+        const mustBeAtCommit = stack.parent === undefined && followSameRef(stack, setup.config);
         return { status, expectedCommit: mustBeAtCommit ? commit : status.revision };
       }),
     );

@@ -9,7 +9,7 @@ import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
 const DRAFT = /^\s*(?:\[(?:draft|wip)\]|\(draft\)|(?:draft|wip):)\s*/i;
 
 /** Sets the title and body of an open pull request. @returns whether they changed. @throws {ForgeError} */
-export async function updateContent(
+export async function updateTitleAndBody(
   forge: ForgePort,
   current: PullRequest,
   { title, body }: { readonly title: string; readonly body: string },

@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { hideBlockers, hideValues } from "../../core/drift/proposals/private-values.ts";
+import { hideBlockerDetails, hideValues } from "../../core/drift/proposals/private-values.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { parseJson, valueAt } from "../../core/model/object/json.ts";
@@ -12,7 +12,7 @@ import { removedReportMessage } from "../../core/report/messages/report-commits.
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
 import {
   EMPTY_QUEUE,
-  readQueue,
+  parseQueue,
   removeCommitted,
   serializeQueue,
 } from "../../core/report/queue.ts";
@@ -53,7 +53,7 @@ export class ReportPublisher {
   readonly #timer: Timer;
   readonly #history: HistoryPublisher;
   readonly #location: Parameters<typeof reportPaths>[0];
-  readonly #hideBlockers = memoize(hideBlockers);
+  readonly #hideBlockers = memoize(hideBlockerDetails);
   #queue = EMPTY_QUEUE;
   /** The report at the tip of the branch. `undefined` until the branch is read. */
   #branchContent: { readonly report: DriftReport | undefined } | undefined;
@@ -102,7 +102,7 @@ export class ReportPublisher {
   }
 
   /** The queue as stored in the state ConfigMap. */
-  get storedText(): string {
+  get queueToStore(): string {
     const text = this.#hasUnsentEntries ? serializeQueue(this.#queue) : "";
     return text === "" && this.#isChild && this.#branchMayReportDrift ? DRIFT_FOUND_MARK : text;
   }
@@ -113,7 +113,7 @@ export class ReportPublisher {
 
   /** Continues with the queue of the previous leader. */
   restore(text: string): void {
-    this.#queue = readQueue(text);
+    this.#queue = parseQueue(text);
     this.#mustMaskRestoredQueue = true;
     this.#branchMayReportDrift = !this.#isChild || text !== "";
     this.#hasUnsentEntries = this.#queue !== EMPTY_QUEUE;
@@ -167,7 +167,7 @@ export class ReportPublisher {
    *
    * @returns whether the removal has ended. A pass is requested when it ends.
    */
-  remove(): boolean {
+  removeReportInBackground(): boolean {
     if (this.#removal !== undefined) return this.#removal === "ended";
     this.#removal = "running";
     this.#delivery = this.#deleteFiles(this.#delivery).finally(() => {

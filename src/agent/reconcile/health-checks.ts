@@ -1,5 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { listCheckedObjects } from "../../core/config/health-checks.ts";
+import { listHealthCheckRefs } from "../../core/config/health-checks.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import {
   apiVersionOf,
@@ -18,7 +18,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { digestContent } from "../source/revision-content.ts";
 import type { StackDependencies } from "../stacks/dependencies.ts";
-import { readRollout } from "./planning/cluster-queries.ts";
+import { readWithRolloutStatus } from "./planning/cluster-queries.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 
 /** How often unmet checks are repeated, before and after the progress deadline. */
@@ -29,8 +29,8 @@ const FINAL_PHASES: ReadonlySet<string> = new Set(["Ready", "Done", "Skipped"]);
 
 interface Deps {
   readonly setup: StackSetup;
-  readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
-  readonly dependencies: Pick<StackDependencies, "check">;
+  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned">;
+  readonly dependencies: Pick<StackDependencies, "findWaitFor">;
   readonly requests: SlowRequests;
 }
 
@@ -91,7 +91,7 @@ export class HealthChecks {
     const { config, ports } = this.#deps.setup;
     const lists = new OwnedLists(ports.cluster);
     const results = await Promise.all([
-      ...listCheckedObjects(config).map(async (ref) => this.#checkObject(ref, desired, lists)),
+      ...listHealthCheckRefs(config).map(async (ref) => this.#checkObject(ref, desired, lists)),
       ...(config.gates.healthChecks ?? []).flatMap(({ stack }) =>
         stack === undefined ? [] : [this.#checkStack(stack, desired, isSinglePass)],
       ),
@@ -119,7 +119,7 @@ export class HealthChecks {
     // Like Flux, read the preferred API version, because the configured one may not be served.
     const apiVersion = servedKind ? apiVersionOf(servedKind) : configuredRef.apiVersion;
     const scope = { paths: rules.versionPaths, cache, lists, managers: [] };
-    const { value, rollout } = await readRollout({ id, apiVersion }, ports, scope);
+    const { value, rollout } = await readWithRolloutStatus({ id, apiVersion }, ports, scope);
     if (value.kind === "unreadable") {
       const message = `it cannot be read: ${value.reason}`;
       return { target, message, isProgressing: value.isPolicyDenial !== true };
@@ -150,7 +150,8 @@ export class HealthChecks {
       const message = "it depends on this stack; remove the check or its dependsOn";
       return { target, message, isProgressing: false };
     }
-    const { blocker } = (await this.#deps.dependencies.check(awaited, desired, isSinglePass)) ?? {};
+    const { blocker } =
+      (await this.#deps.dependencies.findWaitFor(awaited, desired, isSinglePass)) ?? {};
     const isProgressing = blocker !== undefined && reasonInfo(blocker.reason).endsBy === "progress";
     return blocker && { target, message: blocker.have, isProgressing };
   }

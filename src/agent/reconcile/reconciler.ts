@@ -455,7 +455,11 @@ export class Reconciler {
     }
     const rawExecution = await executor.execute(
       planned.plan,
-      { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
+      {
+        scope: planned.index.scope,
+        stacks,
+        rollouts: async () => this.rollouts.prepareHistoryToStore(planned),
+      },
       () =>
         mayWrite &&
         isLeader() &&
@@ -473,7 +477,7 @@ export class Reconciler {
     const previous = this.status;
     const summary = this.#status.summarize(planned.snapshot, reported, isPreview);
     if (mayWrite) {
-      await this.rollouts.observe(planned.snapshot, execution, this.ownStatus);
+      await this.rollouts.recordOutcome(planned.snapshot, execution, this.ownStatus);
       await this.recorder.record({ ...summary, ...planned, plan, previous }, isLeader);
       await planning.family.onRecorded(planned, stacks, isLeader);
     }

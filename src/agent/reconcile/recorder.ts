@@ -96,7 +96,7 @@ export class Recorder {
   async flush(): Promise<void> {
     const { elector, planning, state } = this.#deps;
     if (state.current === undefined) return;
-    const storedFights = planning.history.storedFights;
+    const storedFights = planning.history.fightsToStore;
     await state.write((newest) =>
       elector.isLeader
         ? this.#keepStoredCommit(newest, { ...storedFights, ...this.#deferrableFields(newest) })
@@ -128,7 +128,7 @@ export class Recorder {
       scope: await this.#computeScope(pass, content.scope),
       endedJobs: history.endedJobs,
     };
-    const fights = pass && history.storedFights;
+    const fights = pass && history.fightsToStore;
     // The executor also writes the state, before a plan's steps (the write-ahead). For a child,
     // that write counts towards the rate limit too, because there may be many children.
     if (setup.config.parent !== undefined && state.writeAheadCount !== this.#lastWriteAheadCount) {
@@ -197,9 +197,9 @@ export class Recorder {
     return {
       status: this.#serializedStatus.text,
       receipts: this.#deps.planning.receipts.text,
-      offers: pullRequests.storedText,
-      queue: reports.storedText,
-      ...this.#deps.notifier.storedFields,
+      offers: pullRequests.proposalsToStore,
+      queue: reports.queueToStore,
+      ...this.#deps.notifier.fieldsToStore,
       rollouts: this.#deps.rollouts.historyToStore(stored),
     };
   }

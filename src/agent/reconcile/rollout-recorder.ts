@@ -32,11 +32,11 @@ import {
 import {
   addChanges,
   beginRollout,
-  endRollout,
-  findFirstFailure,
+  endRolloutIfDoneOrFailed,
+  findFirstFailedCommit,
   hasMoved,
   hasSameContent,
-  isAt,
+  isRolloutOf,
   type RolloutOrigin,
 } from "../../core/report/history/transitions.ts";
 import type { Execution } from "../apply/executor.ts";
@@ -55,7 +55,7 @@ interface Deps {
   readonly source: SourceTracker;
   readonly state: Pick<StateStore, "allowsWrites" | "current" | "suspension" | "write">;
   readonly elector: Pick<LeaderElector, "isLeader">;
-  readonly children: Pick<ChildStacks, "listRollouts" | "recordAncestorRollouts">;
+  readonly children: Pick<ChildStacks, "listRolloutChildren" | "recordAncestorRollouts">;
 }
 
 /**
@@ -95,9 +95,9 @@ export class RolloutRecorder {
   }
 
   /** The history to store before the plan's steps, or `undefined` if the stored one needs no change. */
-  async prepare({ plan, snapshot }: PlannedPass): Promise<string | undefined> {
+  async prepareHistoryToStore({ plan, snapshot }: PlannedPass): Promise<string | undefined> {
     const { records } = this;
-    const children = this.#deps.children.listRollouts(this.#deps.setup.config);
+    const children = this.#deps.children.listRolloutChildren(this.#deps.setup.config);
     const ownChanges = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
     const mayBeginWithoutWrites =
       snapshot.isRollback === true ||
@@ -164,7 +164,11 @@ export class RolloutRecorder {
    * Ends the newest rollout if a pass of the leader shows that it succeeded or failed.
    * @param status The stack's own status, without its children.
    */
-  async observe(snapshot: Snapshot, execution: Execution, status: StackStatus): Promise<void> {
+  async recordOutcome(
+    snapshot: Snapshot,
+    execution: Execution,
+    status: StackStatus,
+  ): Promise<void> {
     const { children, setup, source, state } = this.#deps;
     if (state.current === undefined || state.suspension !== undefined) return;
     if (status.otherAgent !== undefined || !source.isCurrent(status.revision)) return;
@@ -176,13 +180,17 @@ export class RolloutRecorder {
     }
     const progress = withChildProgress(
       this.#withFirstFailure(assessProgress(status, execution.results), records),
-      children.listRollouts(setup.config),
+      children.listRolloutChildren(setup.config),
       records,
     );
     const currentRecords = await this.#findRecordsToEnd(records, snapshot, progress);
     if (currentRecords === undefined) return;
     if (progress.isDone) this.#rolledOutCommit = status.revision;
-    const next = endRollout(currentRecords, { ...progress, now: this.#now }, this.#mask);
+    const next = endRolloutIfDoneOrFailed(
+      currentRecords,
+      { ...progress, now: this.#now },
+      this.#mask,
+    );
     if (next !== records) this.#unstored = { base, text: this.#serialize(next) };
   }
 
@@ -192,7 +200,7 @@ export class RolloutRecorder {
    */
   #withFirstFailure(progress: RolloutProgress, records: Records): RolloutProgress {
     if (progress.cause === undefined) return progress;
-    const first = findFirstFailure(records, declaresChildren(this.#deps.setup.config));
+    const first = findFirstFailedCommit(records, declaresChildren(this.#deps.setup.config));
     if (first === undefined) return progress;
     const cause = `the change of ${shortCommit(first)} failed again: ${progress.cause}`;
     return { ...progress, cause };
@@ -215,8 +223,8 @@ export class RolloutRecorder {
     // A commit that repairs a child leaves the parent's content unchanged, so compare commits instead of
     // content.
     const mayBeRepair =
-      newest?.outcome === "failed" && children.listRollouts(setup.config).length > 0;
-    if (mayBeRepair ? isAt(newest, origin) : hasSameContent(newest, origin)) return records;
+      newest?.outcome === "failed" && children.listRolloutChildren(setup.config).length > 0;
+    if (mayBeRepair ? isRolloutOf(newest, origin) : hasSameContent(newest, origin)) return records;
     if (!isDone || ["observe", "off"].includes(setup.config.mode)) return undefined;
     // The trigger `found` means that the cluster already matched Git when the history began.
     return this.#begin(records, newest === undefined ? { ...origin, trigger: "found" } : origin);
@@ -230,7 +238,7 @@ export class RolloutRecorder {
       active?.declarations && this.#memos.call(digestDeclarations, active.declarations, digest);
     const revision: Omit<RolloutOrigin, "trigger"> = {
       commit: desired.revision,
-      ...(inputs.id !== undefined && { inputs: inputs.id }),
+      ...(inputs.activeId !== undefined && { inputs: inputs.activeId }),
       location: this.#location,
       ...(pins.overrodeWindow && { overrodeWindow: true }),
       content: this.#memos.call(digestContent, desired.manifests, digest),
@@ -252,7 +260,7 @@ export class RolloutRecorder {
     const { setup, source } = this.#deps;
     const [newest] = this.records;
     if (this.#rollbackNeedsRecord(origin)) return true;
-    if (isAt(newest, origin)) return false;
+    if (isRolloutOf(newest, origin)) return false;
     if (findChildRollouts(childRollouts, origin, newest).length > 0) return true;
     if (newest === undefined || ["observe", "off"].includes(setup.config.mode)) return false;
     // A change of the stack's namespace or path gets a record, because a rollback cannot cross it.
@@ -274,7 +282,7 @@ export class RolloutRecorder {
   #rollbackNeedsRecord(origin: RolloutOrigin): boolean {
     const [newest] = this.records;
     if (origin.trigger !== "rollback") return false;
-    if (newest?.trigger === "rollback" && isAt(newest, origin)) return false;
+    if (newest?.trigger === "rollback" && isRolloutOf(newest, origin)) return false;
     return parseRollback(this.#deps.state.current?.content.rollback)?.to === origin.commit;
   }
 

@@ -1,5 +1,5 @@
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
-import { withoutSetItem } from "../../core/report/documents/redaction.ts";
+import { maskSetItem } from "../../core/report/documents/redaction.ts";
 import type { Execution } from "../apply/executor.ts";
 import { UnwatchedSecrets } from "../cache/unwatched-secrets.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -63,7 +63,7 @@ export class PassSecretCollector {
 function withholdEdits(execution: Execution, edits: ReadonlySet<PlannedDrift>): Execution {
   function withhold(planned: PlannedDrift): PlannedDrift {
     if (!edits.has(planned)) return planned;
-    const path = withoutSetItem(planned.drift.path);
+    const path = maskSetItem(planned.drift.path);
     return { ...planned, drift: { ...planned.drift, path, isSensitive: true } };
   }
   const { plan } = execution;

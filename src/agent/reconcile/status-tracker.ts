@@ -1,7 +1,7 @@
 import { describeDeclined } from "../../core/drift/proposals/tracking.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { withHotfixes } from "../../core/plan/hotfixes/lifecycle.ts";
-import { lastWriteOf } from "../../core/plan/inventory/agent-liveness.ts";
+import { lastWriteTimeOf } from "../../core/plan/inventory/agent-liveness.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { assessRollout } from "../../core/plan/stacks/rollout.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -125,7 +125,7 @@ export class StatusTracker {
     const { rollout: _, children: __, parent: ___, removed: ____, ...storedFields } = status;
     const { setup, state } = this.#deps;
     this.#lastComparedAt =
-      status.notEnforcing?.lastSeenAt ?? lastWriteOf(state.current?.live, setup.rules.manager);
+      status.notEnforcing?.lastSeenAt ?? lastWriteTimeOf(state.current?.live, setup.rules.manager);
     // `refusals` is the public name for API errors, and `problems` for validation errors.
     this.#own = { ...storedFields, inSync: false, writes: 0, refusals: [], problems: [] };
   }
@@ -313,7 +313,7 @@ export class StatusTracker {
     isFullyObserved: boolean,
   ): Pick<StackStatus, "rollout" | "reconciling" | "chart" | "helmRevision"> {
     const { source } = this.#deps;
-    const chart = source.chart.describe(source.inputs.applied.helm.chart);
+    const chart = source.chart.describe(source.inputs.activeOptions.helm.chart);
     const { release } = source.inputs;
     const fields = { ...(chart && { chart }), ...(release && { helmRevision: release.revision }) };
     const awaitsRevision = source.isRendering || source.awaitsParentCommit;

@@ -1,6 +1,10 @@
 import type { HealthConfig } from "../../core/config/agent-config.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
-import { type HealthRule, type HealthRules, indexByKind } from "../../core/rollout/health-rule.ts";
+import {
+  type HealthRule,
+  type HealthRules,
+  indexHealthRules,
+} from "../../core/rollout/health-rule.ts";
 
 /** A stack's health rules. A CEL rule reports no object as ready until `load` has compiled it. */
 export class LazyHealthRules implements HealthRules {
@@ -10,7 +14,7 @@ export class LazyHealthRules implements HealthRules {
 
   constructor(entries: readonly HealthConfig[]) {
     this.#entries = entries;
-    this.#rules = indexByKind(entries);
+    this.#rules = indexHealthRules(entries);
     this.#isLoaded = entries.every(({ cel }) => cel === undefined);
   }
 
@@ -25,7 +29,7 @@ export class LazyHealthRules implements HealthRules {
   async load(): Promise<void> {
     if (this.#isLoaded) return;
     const { compileCelRule } = await import("../../core/rollout/health/cel.ts");
-    this.#rules = indexByKind(
+    this.#rules = indexHealthRules(
       this.#entries.map((each) => ({ ...each, assessCel: each.cel && compileCelRule(each.cel) })),
     );
     this.#isLoaded = true;

@@ -62,7 +62,10 @@ export function kindKeyOf({ apiVersion, kind }: KindAtVersion): string {
 }
 
 /** The kind key and namespace of an object key. */
-export function scopeOfKey(key: ObjectKey): { readonly kind: string; readonly namespace: string } {
+export function kindAndNamespaceOf(key: ObjectKey): {
+  readonly kind: string;
+  readonly namespace: string;
+} {
   const [kind = "", namespace = "", name] = key.split("/");
   return { kind, namespace: name === undefined ? "" : namespace };
 }

@@ -6,7 +6,7 @@ import {
   type StackConfig,
 } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
-import { compilePattern } from "../../core/drift/ownership/rules/field-managers.ts";
+import { compileManagerPattern } from "../../core/drift/ownership/rules/field-managers.ts";
 import type { ProposalRules } from "../../core/drift/proposals/tracking.ts";
 import type { IgnoreRule } from "../../core/drift/unmanaged/unmanaged-path.ts";
 import type { Cryptography } from "../../core/model/base/cryptography.ts";
@@ -19,7 +19,7 @@ import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import { modeRulesOf } from "../../core/plan/model/mode.ts";
 import type { DesiredState, StackRules } from "../../core/plan/model/snapshot.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
-import { compileTemplates, type RestartRules } from "../../core/rollout/restart/rules.ts";
+import { indexPodTemplatePaths, type RestartRules } from "../../core/rollout/restart/rules.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
@@ -89,9 +89,9 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly applySetIdOf: (stack: string) => string;
   readonly idsOf: (stack: StackConfig) => StackIds;
   /** The other stacks whose namespaces may overlap with this one's. */
-  readonly otherStacks: () => readonly StackConfig[];
+  readonly overlappingStacks: () => readonly StackConfig[];
   /** The other stacks that follow the same branch, including those of other tenants. */
-  readonly stacksOnBranch: () => readonly StackConfig[];
+  readonly otherStacksOnBranch: () => readonly StackConfig[];
   /** All stacks of the configuration. */
   readonly stacks: ConfiguredStacks;
   /** The setup for planning another stack without publishing anything. */
@@ -109,7 +109,7 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   /** In a preview: what the other stacks under the same top-level stack would prune. */
   readonly previewedPrunes?: FamilyPrunes | undefined;
   /** In a preview: another stack's content after the merge, if it is known without a render. */
-  readonly checkoutOf?: (
+  readonly mergedCheckoutOf?: (
     stack: StackConfig,
   ) => { readonly desired: DesiredState; readonly declarations?: Declarations } | undefined;
 }
@@ -146,13 +146,13 @@ function compileIgnoreRule({
     ...rule,
     path: path ?? pointer ?? "",
     ...(pointer !== undefined && { isPointer: true }),
-    manager: manager === undefined ? undefined : compilePattern(manager),
+    manager: manager === undefined ? undefined : compileManagerPattern(manager),
     untilMs: until === undefined ? undefined : Date.parse(until),
   };
 }
 
 function compileRestarts({ templates, ...settings }: StackConfig["secrets"]): RestartRules {
-  return { ...settings, templates: compileTemplates({ templates }) };
+  return { ...settings, templates: indexPodTemplatePaths({ templates }) };
 }
 
 /** Builds a stack's setup from the configuration. */
@@ -190,14 +190,14 @@ export function createSetup(
     clusterFor,
     rules: compileRules(stack, config.agent, ids),
     idsOf,
-    otherStacks: () =>
+    overlappingStacks: () =>
       stacks.current.all.filter((each) => each.name !== stack.name && mayOverlap(stack, each)),
     stacks,
     readOnlySetupOf: (other, overrides) =>
       createReadOnlySetup(config, other, { ...options, ...overrides }),
     openOtherSource: options.openOtherSource,
     openRenderers: options.openRenderers,
-    stacksOnBranch: () =>
+    otherStacksOnBranch: () =>
       stacks.current.all.filter(
         ({ name, source }) =>
           name !== stack.name &&
@@ -205,7 +205,7 @@ export function createSetup(
           source.branch === stack.source.branch,
       ),
     proposalRules: {
-      people: stack.reports.people.map(compilePattern),
+      people: stack.reports.people.map(compileManagerPattern),
       proposalMs: stack.reports.proposalMs,
     },
     clusterName: config.cluster.name,
@@ -243,7 +243,7 @@ function compileRules(
     allow: [...stack.ownership.allow.map(compileAllowRule), ...installerAllowRules(stack)],
     isStrict: stack.ownership.isStrict === true,
     // Additional field managers whose edits count as a person's.
-    people: stack.reports.people.map(compilePattern),
+    people: stack.reports.people.map(compileManagerPattern),
     revertPaths: stack.ownership.revert,
     ignore: stack.ignore.map(compileIgnoreRule),
     associations: stack.associations,

@@ -44,7 +44,7 @@ export class SlowRequests {
    * Whether slow requests move to the background. True while the reconcile loop runs, because only the loop
    * can use a late result. A one-off pass waits for every request.
    */
-  get isEnabled(): boolean {
+  get movesToBackground(): boolean {
     return this.#isEnabled;
   }
 
@@ -57,7 +57,7 @@ export class SlowRequests {
     return [...this.#backgroundRequests.values()].flat();
   }
 
-  enable(): void {
+  enableBackground(): void {
     this.#isEnabled = true;
   }
 
@@ -65,7 +65,7 @@ export class SlowRequests {
    * Stops moving requests to the background, and waits for those that are running. Each has its own
    * time-out.
    */
-  async disable(): Promise<void> {
+  async disableBackgroundAndDrain(): Promise<void> {
     this.#isEnabled = false;
     this.#wasDisabled = true;
     await Promise.all(this.#backgroundRequests.keys());

@@ -1,6 +1,6 @@
-import { AGENTS, HELM_RELEASE } from "../../core/catalogue/delivery/agents.ts";
+import { GITOPS_TOOL_FACTS, HELM_RELEASE } from "../../core/catalogue/delivery/agents.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { belongsToTool, toolsOf } from "../../core/config/children/tools.ts";
+import { belongsToTool, ownAndInheritedTools } from "../../core/config/children/tools.ts";
 import { describeToolObject, NO_PRUNE_REASONS } from "../../core/config/tools/tool.ts";
 import type { AllowRule } from "../../core/drift/ownership/rules/allow-rules.ts";
 import { textAt } from "../../core/model/object/json.ts";
@@ -13,8 +13,8 @@ import type { StackRules } from "../../core/plan/model/snapshot.ts";
  * created.
  */
 export function installerAllowRules(stack: StackConfig): readonly AllowRule[] {
-  return toolsOf(stack)
-    .flatMap(({ name }) => AGENTS[name].installer ?? [])
+  return ownAndInheritedTools(stack)
+    .flatMap(({ name }) => GITOPS_TOOL_FACTS[name].installer ?? [])
     .map((text) => ({
       manager: { kind: "exact", text },
       operation: "Apply",
@@ -32,7 +32,7 @@ export function installerAllowRules(stack: StackConfig): readonly AllowRule[] {
 export function compileToolRules(
   stack: StackConfig,
 ): Pick<StackRules, "tools" | "suspendedInGit" | "pruneBan"> {
-  const tools = toolsOf(stack);
+  const tools = ownAndInheritedTools(stack);
   if (tools.length === 0) return {};
   const toolObjectId = stack.parent?.tool?.id;
   const isHelmRelease = toolObjectId !== undefined && kindKey(toolObjectId) === HELM_RELEASE;
@@ -41,7 +41,7 @@ export function compileToolRules(
     pruneBan: explainPruneBan(stack),
     tools: {
       names: tools.map(({ name }) => name),
-      toolTrackingPaths: tools.flatMap(({ name }) => AGENTS[name].trackingPaths),
+      toolTrackingPaths: tools.flatMap(({ name }) => GITOPS_TOOL_FACTS[name].trackingPaths),
       ...(isHelmRelease && {
         helmRelease: { name: stack.helm.releaseName, namespace: stack.namespace },
       }),

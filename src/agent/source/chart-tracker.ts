@@ -2,7 +2,7 @@ import semver from "semver";
 import { RenderError } from "../../core/manifests/render/error.ts";
 import {
   findVersionToKeep,
-  hasVersionRange,
+  hasFloatingVersion,
   PUBLISHED_CHART_FOLDER,
 } from "../../core/manifests/render/published-chart.ts";
 import type { HelmSettings, PublishedChart } from "../../core/manifests/render/settings.ts";
@@ -29,7 +29,7 @@ const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 300_000 };
 interface Deps {
   readonly errors: Pick<StackErrors, "set" | "clear">;
   readonly queue: Pick<WorkQueue, "requestPass">;
-  readonly requests: Pick<SlowRequests, "isEnabled">;
+  readonly requests: Pick<SlowRequests, "movesToBackground">;
 }
 
 interface FailedCheck {
@@ -60,7 +60,7 @@ export class ChartTracker {
     const { helm } = setup.config;
     this.#setup = setup;
     this.#deps = deps;
-    this.#rangedChart = hasVersionRange(helm.chart) ? helm.chart : undefined;
+    this.#rangedChart = hasFloatingVersion(helm.chart) ? helm.chart : undefined;
     this.#chosen = { helm, isChecked: this.#rangedChart === undefined };
   }
 
@@ -71,7 +71,7 @@ export class ChartTracker {
 
   /** Whether no version is known, so that the stack's new inputs cannot be rendered. */
   get isUnresolved(): boolean {
-    return hasVersionRange(this.#chosen.helm.chart);
+    return hasFloatingVersion(this.#chosen.helm.chart);
   }
 
   /** The validation error that explains why no version is known. Empty during an outage of the repository. */
@@ -84,7 +84,7 @@ export class ChartTracker {
   }
 
   /** Looks for the newest match of the range, and requests a pass if the result is new. */
-  check(): void {
+  startVersionCheck(): void {
     const chart = this.#rangedChart;
     if (chart === undefined) return;
     this.#runningCheck ??= this.#check(chart).finally(() => {
@@ -156,13 +156,13 @@ export class ChartTracker {
    */
   async #checkIfDue(): Promise<void> {
     const { clock } = this.#setup.ports;
-    if (!this.#hasResult || clock.now() >= (this.retryAtMs ?? Infinity)) this.check();
+    if (!this.#hasResult || clock.now() >= (this.retryAtMs ?? Infinity)) this.startVersionCheck();
     if (this.#hasAwaitedFirstCheck) return;
     this.#hasAwaitedFirstCheck = true;
     const timer = new Timer(clock);
     await new Promise<void>((resolve, reject) => {
       Promise.resolve(this.#runningCheck).then(resolve, reject);
-      if (this.#deps.requests.isEnabled) timer.set(FIRST_CHECK_WAIT_MS, resolve);
+      if (this.#deps.requests.movesToBackground) timer.set(FIRST_CHECK_WAIT_MS, resolve);
     });
     timer.stop();
   }

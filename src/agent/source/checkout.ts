@@ -4,7 +4,10 @@ import type { Declarations } from "../../core/config/children/declarations.ts";
 import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { Digests } from "../../core/manifests/inputs/render-digest.ts";
-import { describeGenerated, withoutKindsAndNames } from "../../core/manifests/inputs/rendering.ts";
+import {
+  warnOfGeneratedFields,
+  withoutKindsAndNames,
+} from "../../core/manifests/inputs/rendering.ts";
 import { SecretValues } from "../../core/manifests/inputs/secret-values.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
 import type {
@@ -20,7 +23,7 @@ import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/model/o
 import type { DesiredState } from "../../core/plan/model/snapshot.ts";
 import type { Graph } from "../../core/rollout/graph/model/edge.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
-import { compileTemplates } from "../../core/rollout/restart/rules.ts";
+import { indexPodTemplatePaths } from "../../core/rollout/restart/rules.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { findCelProblems } from "../runtime/health-rules.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
@@ -32,7 +35,7 @@ import {
   readContent,
 } from "./render/content.ts";
 import {
-  checkDeclarations,
+  findProjectViolations,
   findUnreadableInputs,
   rejectMisspelledKinds,
 } from "./render/declarations.ts";
@@ -115,7 +118,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     assembly.ok && options.policy !== undefined
       ? [
           ...options.policy.checkManifests(assembly.value.manifests),
-          ...checkDeclarations(content.children, options),
+          ...findProjectViolations(content.children, options),
         ]
       : [];
   const typos = rejectMisspelledKinds(content.children, oneObjectPerKind, options);
@@ -132,7 +135,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const { skipped } = assembly.value;
   const manifests = await addDigests(assembly.value.manifests, options);
   const warnings = mergeRepeatedWarnings([
-    ...builder.findRendered(manifests).flatMap(describeGenerated),
+    ...builder.findRendered(manifests).flatMap(warnOfGeneratedFields),
     ...content.warnings,
     ...assembly.value.warnings,
     ...graph.warnings,
@@ -287,7 +290,7 @@ export function checkOutSettingsOf(
     defaultNamespace: config.namespace,
     associations: config.associations,
     versionPaths: compileHealth(config.health).versionPaths,
-    templates: compileTemplates(config.secrets),
+    templates: indexPodTemplatePaths(config.secrets),
   };
 }
 

@@ -7,7 +7,7 @@ import type { ReleaseRenderer } from "./release-renderer.ts";
 import { findChildrenWithChangedDeclaration, haveSameContent } from "./revision-content.ts";
 
 /** How long to wait before a failed comparison is repeated. */
-export const RETRY_MS = 30_000;
+export const COMPARISON_RETRY_MS = 30_000;
 
 /** How many results are cached. Checking a rollback or a window needs up to four each. */
 const RESULTS_MAX = 8;
@@ -82,7 +82,7 @@ export class Comparer {
       [after.commit, await inputs.find(after.inputs)],
       options,
     );
-    const untilMs = difference === "unknown" ? clock.now() + RETRY_MS : Infinity;
+    const untilMs = difference === "unknown" ? clock.now() + COMPARISON_RETRY_MS : Infinity;
     if (difference !== "pending") this.#results.set(key, { difference, untilMs });
     return difference;
   }
@@ -149,10 +149,10 @@ export class Comparer {
 
 type RenderRequest = readonly [commit: string, inputs: InputOptions | undefined];
 
-export function isSame(difference: ChangedStacks): boolean {
+export function isKnownUnchanged(difference: ChangedStacks): boolean {
   return typeof difference !== "string" && difference.size === 0;
 }
 
-export function isChange(difference: ChangedStacks): boolean {
+export function isKnownChanged(difference: ChangedStacks): boolean {
   return typeof difference !== "string" && difference.size > 0;
 }

@@ -42,7 +42,7 @@ export async function readEarlierManifests(
   try {
     await setup.ports.source.readTree(commit);
     isInGit = true;
-    await search(reader.inputs.applied);
+    await search(reader.inputs.activeOptions);
     const mayNeedEarlierInputs =
       setup.config.substitute !== undefined ||
       [...wantedDigests.values()].some((digest) => digest !== undefined);

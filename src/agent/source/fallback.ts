@@ -1,9 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import {
-  describeAppliedSettings,
-  hasPlaceholderSettings,
-} from "../../core/config/children/record.ts";
-import { hasVersionRange } from "../../core/manifests/render/published-chart.ts";
+import { appliedSettingsKey, hasPlaceholderSettings } from "../../core/config/children/record.ts";
+import { hasFloatingVersion } from "../../core/manifests/render/published-chart.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 
@@ -20,11 +17,10 @@ export async function findFallbackInputs(
 ): Promise<InputOptions | undefined> {
   const { invalid } = config.parent ?? {};
   const hasSameSettings =
-    appliedSettings === undefined ||
-    ["", appliedSettings].includes(describeAppliedSettings(config));
+    appliedSettings === undefined || ["", appliedSettings].includes(appliedSettingsKey(config));
   if (revision === "" || hasPlaceholderSettings(config) || !hasSameSettings) return undefined;
   const lastGood = await inputs.readLastGood();
-  if (hasVersionRange(lastGood.helm.chart)) return undefined;
+  if (hasFloatingVersion(lastGood.helm.chart)) return undefined;
   if (lastGood !== inputs.current) return lastGood;
   // A child with an invalid declaration may have restored its settings from its state ConfigMap.
   // After a `partial` restore, the current inputs lack the child's values and variables.

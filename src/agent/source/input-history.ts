@@ -158,7 +158,7 @@ export class InputHistory {
    * Like `keyedDigest`, but reuses the Secret from the last read if there was one, and does not
    * throw if the Secret is inaccessible.
    */
-  async lastKeyedDigest(): Promise<Digest> {
+  async cachedKeyedDigest(): Promise<Digest> {
     if (this.#secret === undefined) await this.read();
     return this.#openKeyedDigest();
   }

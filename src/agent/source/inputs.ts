@@ -1,5 +1,5 @@
 import { helmRenderKeys } from "../../core/config/schema/render.ts";
-import { isSensitive } from "../../core/manifests/inputs/render-digest.ts";
+import { isAnyDigestSensitive } from "../../core/manifests/inputs/render-digest.ts";
 import { SecretValues, type StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
@@ -20,7 +20,7 @@ import {
 import { InputSources, resolveOffline } from "./input-sources.ts";
 import { LookupReader } from "./release/lookup-reader.ts";
 import { type ReleaseRevision, releaseIdOf, toStoredRelease } from "./release/release.ts";
-import { Revisions } from "./release/revisions.ts";
+import { HelmRevisions } from "./release/revisions.ts";
 
 /** The maximum number of secret values that stay masked. The oldest are forgotten first. */
 const SECRETS_MAX = 20_000;
@@ -42,7 +42,7 @@ export type InputOptions = Pick<
 
 /** A valid checkout, and what it was rendered with. */
 export interface RenderedInputs {
-  readonly revision: Checkout;
+  readonly checkout: Checkout;
   readonly inputs: InputOptions;
   /** See `StackInputs.identify`. */
   readonly inputsId: string | undefined;
@@ -75,7 +75,7 @@ interface Connections extends WriteGuard {
 
 /** Tracks what the desired state of a stack depends on besides the commit. Async methods throw `ClusterError`. */
 export class StackInputs {
-  readonly revisions: Revisions;
+  readonly revisions: HelmRevisions;
   readonly #setup: InputsSetup;
   readonly #sources: InputSources;
   readonly #history: InputHistory;
@@ -104,7 +104,7 @@ export class StackInputs {
     this.#sources = new InputSources(setup.config, setup.ports.cluster, onChange);
     this.#history = new InputHistory(setup, currentState, mayWrite);
     const reader = new LookupReader(setup.config, setup.ports.cluster);
-    this.revisions = new Revisions(setup.config, reader);
+    this.revisions = new HelmRevisions(setup.config, reader);
     const { helm, kustomize, commonMetadata } = setup.config;
     this.#current = this.#optionsOf({ helm, kustomize, commonMetadata });
   }
@@ -114,7 +114,7 @@ export class StackInputs {
   }
 
   /** The inputs that the active revision was rendered with. */
-  get applied(): InputOptions {
+  get activeOptions(): InputOptions {
     return this.#active?.optionsAtRelease ?? this.#current;
   }
 
@@ -138,7 +138,7 @@ export class StackInputs {
   }
 
   /** The id of the active revision's inputs, if it depends on any. */
-  get id(): string | undefined {
+  get activeId(): string | undefined {
     return this.#active?.id;
   }
 
@@ -146,7 +146,7 @@ export class StackInputs {
    * The id of a checkout's inputs, which reveals no secret. `undefined` if the commit alone determines the
    * checkout.
    */
-  async identify(options: InputOptions, checkout: Checkout): Promise<string | undefined> {
+  async idIfUsedBy(options: InputOptions, checkout: Checkout): Promise<string | undefined> {
     const { children = [], toolObjects = [] } = checkout.declarations ?? {};
     const dependsOnInputs =
       this.#digestsOf(checkout.desired.manifests).length > 0 ||
@@ -164,7 +164,7 @@ export class StackInputs {
    * An id for the inputs that Git and the configuration declare. It ignores the values in the
    * cluster's ConfigMaps and Secrets.
    */
-  async identifyDeclared(): Promise<string> {
+  async idOfDeclared(): Promise<string> {
     const { config, ports } = this.#setup;
     const { kustomize, commonMetadata } = config;
     const id = await this.idOf({
@@ -243,7 +243,7 @@ export class StackInputs {
   }
 
   /** The inputs that the stack was last applied with. */
-  async readNewest(): Promise<
+  async readLastApplied(): Promise<
     (Pick<Inputs, "release"> & { readonly options: InputOptions }) | undefined
   > {
     const [newest] = await this.#history.read();
@@ -272,9 +272,9 @@ export class StackInputs {
     return (hasInputs ? (await this.readHistory())[0] : undefined) ?? this.#current;
   }
 
-  activate({ revision, inputs: options, inputsId: id, release }: RenderedInputs): void {
-    const digests = this.#digestsOf(revision.desired.manifests);
-    const keyFingerprint = digests.some((digest) => isSensitive(digest))
+  activate({ checkout, inputs: options, inputsId: id, release }: RenderedInputs): void {
+    const digests = this.#digestsOf(checkout.desired.manifests);
+    const keyFingerprint = digests.some((digest) => isAnyDigestSensitive(digest))
       ? this.#keyFingerprint
       : undefined;
     this.#storedRelease = undefined;
@@ -299,7 +299,7 @@ export class StackInputs {
    * Stores the active inputs before a pass writes. A change of the cluster's APIs is stored only if
    * the pass has objects to write.
    */
-  async record(hasWrites: boolean): Promise<void> {
+  async storeActive(hasWrites: boolean): Promise<void> {
     const active = this.#active;
     const requiredLevel = hasWrites ? "all" : "settings";
     if (active?.id === undefined || [requiredLevel, "all"].includes(active.recordedLevel)) {
@@ -379,11 +379,13 @@ export class StackInputs {
 
   /**
    * Whether another process has stored a different digest key than the one that the active revision
-   * was rendered with. `record` detects this for the leader, but a standby replica never calls it.
+   * was rendered with. `storeActive` detects this for the leader, but a standby replica never calls it.
    */
   async isDigestKeyOutdated(): Promise<boolean> {
     const fingerprint = this.#active?.keyFingerprint;
-    return fingerprint !== undefined && (await this.#history.lastKeyedDigest())("") !== fingerprint;
+    return (
+      fingerprint !== undefined && (await this.#history.cachedKeyedDigest())("") !== fingerprint
+    );
   }
 
   async #checkDigestKeyUnchanged({ keyFingerprint }: ActiveInputs): Promise<void> {

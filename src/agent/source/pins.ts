@@ -15,9 +15,14 @@ import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { Checkout } from "./checkout.ts";
-import { type CommitWithInputs, type CompareChildren, Comparer, RETRY_MS } from "./comparer.ts";
+import {
+  COMPARISON_RETRY_MS,
+  type CommitWithInputs,
+  type CompareChildren,
+  Comparer,
+} from "./comparer.ts";
 import type { InputOptions, RenderedInputs, StackInputs } from "./inputs.ts";
-import type { ReleaseRenderer, Rendered } from "./release-renderer.ts";
+import type { ReleaseRenderer, RenderedCheckout } from "./release-renderer.ts";
 import { digestContent } from "./revision-content.ts";
 import { type DeclarationsOrigin, originOf, RollbackReview } from "./rollback-review.ts";
 import { decideWindow, type WindowDecision } from "./window-hold.ts";
@@ -29,7 +34,7 @@ const LOAD_RETRY_MS = 10_000;
 export interface LoadedRevision extends RenderedInputs {
   readonly commit: string;
   /** With the commit message, which may confirm deletes above the prune limit. */
-  readonly revision: Checkout & { readonly message: string };
+  readonly checkout: Checkout & { readonly message: string };
 }
 
 /**
@@ -67,7 +72,7 @@ interface Loader {
   readonly load: (
     commit: string,
     inputs: InputOptions,
-    rendered: Rendered,
+    rendered: RenderedCheckout,
   ) => Promise<LoadedRevision | undefined>;
 }
 
@@ -192,7 +197,7 @@ export class Pins {
   /** When the choice may change without an event. */
   get retryAtMs(): number | undefined {
     const { window, rollback } = this.#choice;
-    const comparisonRetryAtMs = this.#setup.ports.clock.now() + RETRY_MS;
+    const comparisonRetryAtMs = this.#setup.ports.clock.now() + COMPARISON_RETRY_MS;
     if (window?.kind !== "held") {
       return rollback && this.#rollbackReview.hasComparisonFailed ? comparisonRetryAtMs : undefined;
     }
@@ -204,14 +209,14 @@ export class Pins {
 
   /**
    * Starts a pass. A preview pass ignores the stored pins, and plans the tip or the rollback that was given
-   * to `preview`.
+   * to `setPreviewRollback`.
    */
   beginPass(isPreview: boolean): void {
     this.#isPreview = isPreview;
   }
 
   /** Makes preview passes plan this rollback, which need not be stored. */
-  preview(rollback: StoredRollback | undefined): void {
+  setPreviewRollback(rollback: StoredRollback | undefined): void {
     this.#previewedRollback = rollback;
   }
 
@@ -276,7 +281,7 @@ export class Pins {
    * @returns whether to call `choose` again: the rollback has ended, or a window holds (or held) the commit
    * that would end it.
    */
-  async review(
+  async endRollbackIfSuperseded(
     tip: string,
     rendered: LoadedRevision | undefined,
     isLeader: () => boolean,
@@ -326,13 +331,13 @@ export class Pins {
     if (newest === undefined || this.#isPreview || (config.windows?.length ?? 0) === 0) {
       return undefined;
     }
-    const { commit, inputsId: inputs, revision } = newest;
+    const { commit, inputsId: inputs, checkout } = newest;
     if (config.parent?.isRemoved === true || this.#inheritRollback(commit)) return undefined;
     const contentDigest = (): string =>
-      this.#digestContent(revision.desired.manifests, ports.digest);
+      this.#digestContent(checkout.desired.manifests, ports.digest);
     const areAncestorWindowsOverridden = this.#deps.parentPin()?.overrodeWindow === true;
     return decideWindow(
-      { commit, inputs, message: revision.message, areAncestorWindowsOverridden, contentDigest },
+      { commit, inputs, message: checkout.message, areAncestorWindowsOverridden, contentDigest },
       { ...this.#deps, ...this.#loader, setup: this.#setup, comparer: this.comparer },
     );
   }

@@ -14,21 +14,21 @@ import {
   warnOfDenials,
 } from "./release/release.ts";
 import {
+  type HelmRevisions,
   isBaseline,
-  isUntracked,
+  predatesRevisionTracking,
   type ReleaseBaseline,
-  type Revisions,
 } from "./release/revisions.ts";
 
 interface Deps {
-  readonly inputs: Pick<StackInputs, "readNewest" | "isHistoryAccessible" | "revisions">;
+  readonly inputs: Pick<StackInputs, "readLastApplied" | "isHistoryAccessible" | "revisions">;
   readonly readState: () => Promise<Pick<StoredState, "revision" | "release">>;
   readonly checkOut: (commit: string, inputs: InputOptions) => Promise<CheckOutResult>;
   readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
 }
 
 /** A checkout, with the revision of its Helm release if it has charts. */
-export interface Rendered {
+export interface RenderedCheckout {
   readonly result: CheckOutResult;
   readonly release: ReleaseRevision | undefined;
 }
@@ -41,7 +41,7 @@ export interface Rendered {
 export class ReleaseRenderer {
   readonly #setup: Pick<StackSetup, "config" | "ports">;
   readonly #deps: Deps;
-  readonly #revisions: Revisions;
+  readonly #revisions: HelmRevisions;
   /** The last known Helm revision, from which the next is numbered. */
   #baseline: ReleaseBaseline = { kind: "inherited", revision: 0 };
   /** The result of `#readUntrackedInstall`, once it has run. */
@@ -71,16 +71,16 @@ export class ReleaseRenderer {
   }
 
   /** Checks out a commit with the current state of the objects that it looks up. */
-  async checkOutTip(commit: string, inputs: InputOptions): Promise<Rendered> {
+  async checkOutTip(commit: string, inputs: InputOptions): Promise<RenderedCheckout> {
     const rendered = await this.#checkOut(commit, inputs, async (key) => {
       const baseline = await this.#readBaseline(key, inputs);
       this.#baseline = baseline;
-      return this.#openWithFreshLookups(baseline, key, this.#revisions.current(baseline, key));
+      return this.#openWithFreshLookups(baseline, key, this.#revisions.numberFor(baseline, key));
     });
     const { result, release } = rendered;
     if (release === undefined) return rendered;
     const baseline = this.#baseline;
-    const next = this.#revisions.next(baseline);
+    const next = this.#revisions.nextNumber(baseline);
     // Render the next revision if the output of the applied one has changed. Also do so if revision
     // 1 of an existing release failed, because a chart may refuse to render as an install over it.
     const mustAdvance = result.ok
@@ -96,11 +96,11 @@ export class ReleaseRenderer {
   }
 
   /** Checks out the last good commit, with the lookups that it was applied with. */
-  async checkOutApplied(commit: string, inputs: InputOptions): Promise<Rendered> {
+  async checkOutApplied(commit: string, inputs: InputOptions): Promise<RenderedCheckout> {
     const rendered = await this.#checkOut(commit, inputs, async (key) => {
       const baseline = await this.#readBaseline(key, inputs);
       this.#baseline = baseline;
-      return this.#revisions.open(baseline, key, this.#revisions.current(baseline, key));
+      return this.#revisions.open(baseline, key, this.#revisions.numberFor(baseline, key));
     });
     return rendered.release?.outputDigest === undefined ? this.#recordOutput(rendered) : rendered;
   }
@@ -112,7 +112,7 @@ export class ReleaseRenderer {
   async checkOutToCompare(commit: string, inputs: InputOptions): Promise<CheckOutResult> {
     const { result } = await this.#checkOut(commit, inputs, async (key) => {
       const baseline = await this.#readBaseline(key, inputs);
-      const release = this.#revisions.open(baseline, key, this.#revisions.next(baseline));
+      const release = this.#revisions.open(baseline, key, this.#revisions.nextNumber(baseline));
       const lookups = await release.lookups?.refresh(isBaseline(baseline, release));
       return { ...release, lookups };
     });
@@ -134,7 +134,7 @@ export class ReleaseRenderer {
     if (stored !== undefined) {
       this.#baseline = { kind: "applied", ...stored, lookups: stored.lookups?.responses };
     }
-    if (isUntracked(this.#baseline) && snapshot.members.size === 0) {
+    if (predatesRevisionTracking(this.#baseline) && snapshot.members.size === 0) {
       // Lockstep seemed to have installed the release, but no live object has the stack's labels.
       // The stack has therefore only observed a release that another tool installed.
       this.#untrackedInstall = { baseline: undefined };
@@ -156,7 +156,7 @@ export class ReleaseRenderer {
     release: ReleaseRevision,
     inputs: InputOptions,
     snapshot: Snapshot,
-  ): Promise<Rendered | undefined> {
+  ): Promise<RenderedCheckout | undefined> {
     const lookups = release.lookups?.with(
       release.lookups.responses.map((each) => withLiveEdits(each, snapshot)),
     );
@@ -183,7 +183,7 @@ export class ReleaseRenderer {
     commit: string,
     inputs: InputOptions,
     choose: (key: string) => Promise<ReleaseRevision>,
-  ): Promise<Rendered> {
+  ): Promise<RenderedCheckout> {
     let release: ReleaseRevision | undefined;
     const result = await this.#deps.checkOut(commit, {
       ...inputs,
@@ -216,7 +216,10 @@ export class ReleaseRenderer {
    * Records the digest of a valid checkout's output. Adds warnings about denied lookups, and about
    * objects that Helm installed but the chart does not render.
    */
-  #recordOutput({ result, release }: Rendered, probedRelease?: ReleaseRevision): Rendered {
+  #recordOutput(
+    { result, release }: RenderedCheckout,
+    probedRelease?: ReleaseRevision,
+  ): RenderedCheckout {
     if (!result.ok || release === undefined) return { result, release };
     const { desired, warnings } = result.value;
     const outputDigest = digestOutput(desired.manifests, this.#setup.ports.digest);
@@ -242,7 +245,7 @@ export class ReleaseRenderer {
   async #probeLookups(
     commit: string,
     inputs: InputOptions,
-    { result, release }: Rendered,
+    { result, release }: RenderedCheckout,
   ): Promise<ReleaseRevision | undefined> {
     if (!result.ok || release === undefined || release.lookups !== undefined) return undefined;
     const nextRelease = this.#revisions.open(this.#baseline, release.key, release.revision + 1);
@@ -257,7 +260,7 @@ export class ReleaseRenderer {
 
   async #readBaseline(key: string, inputs: InputOptions): Promise<ReleaseBaseline> {
     const { config } = this.#setup;
-    const { release, options = inputs } = (await this.#deps.inputs.readNewest()) ?? {};
+    const { release, options = inputs } = (await this.#deps.inputs.readLastApplied()) ?? {};
     if (release) {
       const id = releaseIdOf(config.namespace, inputs.helm);
       return (release.id ?? id) === id ? { kind: "applied", ...release } : this.#readFromHelm();

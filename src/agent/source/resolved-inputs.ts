@@ -4,7 +4,11 @@ import {
   type DataObjectId,
   isSameDataObject,
 } from "../../core/manifests/inputs/data-objects.ts";
-import { hideSecrets, hideValue, isPlaceholder } from "../../core/manifests/inputs/placeholders.ts";
+import {
+  hideSecrets,
+  isPlaceholder,
+  placeholderForSecret,
+} from "../../core/manifests/inputs/placeholders.ts";
 import { holdsSecret } from "../../core/manifests/inputs/secret-fields.ts";
 import {
   mergeReferencedValues,
@@ -152,7 +156,7 @@ function readText(
   // Skip a text that is encrypted as a whole and was not decrypted, because it cannot be parsed as values.
   if (isPlaceholder(text) && targetPath === undefined) return undefined;
   function onValue(value: string | number): string | number {
-    const effectiveValue = preview === undefined ? value : hideValue(value);
+    const effectiveValue = preview === undefined ? value : placeholderForSecret(value);
     secrets.add(String(effectiveValue));
     return effectiveValue;
   }

@@ -12,8 +12,8 @@ import {
   type ChangedStacks,
   type CommitWithInputs,
   type Comparer,
-  isChange,
-  isSame,
+  isKnownChanged,
+  isKnownUnchanged,
 } from "./comparer.ts";
 import type { RenderedInputs, StackInputs } from "./inputs.ts";
 
@@ -36,7 +36,7 @@ type Verdict = "ends" | "held" | "continues" | "undecided";
 
 interface Deps {
   readonly state: Pick<StateStore, "read">;
-  readonly inputs: Pick<StackInputs, "current" | "idOf" | "identifyDeclared" | "storeUnapplied">;
+  readonly inputs: Pick<StackInputs, "current" | "idOf" | "idOfDeclared" | "storeUnapplied">;
   readonly comparer: Comparer;
   readonly ancestorPins: () =>
     | readonly { readonly origin?: DeclarationsOrigin | undefined }[]
@@ -132,7 +132,7 @@ export class RollbackReview {
   async #readBaseline(current: Revision["inputs"]): Promise<InputsBaseline | undefined> {
     const { ancestorPins, inputs } = this.#deps;
     const { config, ports } = this.#setup;
-    const ids = { inputs: await inputs.idOf(current), declared: await inputs.identifyDeclared() };
+    const ids = { inputs: await inputs.idOf(current), declared: await inputs.idOfDeclared() };
     const origins = config.parent && ancestorPins()?.map(({ origin }) => origin);
     if (config.parent !== undefined && origins === undefined) return undefined;
     function digestOf(key: keyof DeclarationsOrigin): string {
@@ -166,8 +166,8 @@ export class RollbackReview {
       { commit: rollback.from, inputs: tip.inputs },
       tip,
     );
-    if (!isChange(changeSinceBadCommit)) {
-      return isSame(changeSinceBadCommit) ? "continues" : "undecided";
+    if (!isKnownChanged(changeSinceBadCommit)) {
+      return isKnownUnchanged(changeSinceBadCommit) ? "continues" : "undecided";
     }
     if (await isHeldByWindow()) return "held";
     return recordedTip.isHeld === true ? "ends" : "continues";
@@ -189,7 +189,7 @@ export class RollbackReview {
     };
     const changeSinceBadCommit = await this.#compare(from, tip);
     this.#hasComparisonFailed = changeSinceBadCommit === "unknown";
-    if (isSame(changeSinceBadCommit)) return "continues";
+    if (isKnownUnchanged(changeSinceBadCommit)) return "continues";
     if (changeSinceBadCommit === "pending" || (await this.#mayMirrorLag(tip.commit, from.commit))) {
       return "undecided";
     }
@@ -197,13 +197,13 @@ export class RollbackReview {
       commit: recordedTip.commit,
       inputs: isDeclaredChange ? recordedTip.baseline.inputs : tip.inputs,
     };
-    const changeSinceRecordedTip = isChange(changeSinceBadCommit)
+    const changeSinceRecordedTip = isKnownChanged(changeSinceBadCommit)
       ? await this.#compare(before, tip)
       : "pending";
     // The comparison is `unknown` if the recorded tip was invalid, because its inputs were then not stored.
     // In that case, a change of the declared inputs is enough to end the rollback.
     if (
-      isChange(changeSinceRecordedTip) ||
+      isKnownChanged(changeSinceRecordedTip) ||
       (changeSinceRecordedTip === "unknown" && isDeclaredChange)
     ) {
       return "ends";
@@ -214,7 +214,7 @@ export class RollbackReview {
     ) {
       return "ends";
     }
-    return isSame(changeSinceRecordedTip) ? "continues" : "undecided";
+    return isKnownUnchanged(changeSinceRecordedTip) ? "continues" : "undecided";
   }
 
   /** Whether the tip has the same content as the commit that the stack was rolled back to. */
@@ -226,7 +226,7 @@ export class RollbackReview {
     // rollout.
     const [newest] = parseRollouts((await this.#deps.state.read()).content.rollouts);
     if (newest !== undefined && newest.trigger !== "rollback") return false;
-    return isSame(await this.#compare({ commit: to, inputs: toInputs }, tip));
+    return isKnownUnchanged(await this.#compare({ commit: to, inputs: toInputs }, tip));
   }
 
   async #compare(before: CommitWithInputs, after: CommitWithInputs): Promise<ChangedStacks> {

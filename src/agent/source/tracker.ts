@@ -23,7 +23,7 @@ import { findFallbackInputs } from "./fallback.ts";
 import { HistoryCheck } from "./history-check.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
 import { type LoadedRevision, type PinDeps, Pins } from "./pins.ts";
-import { ReleaseRenderer, type Rendered } from "./release-renderer.ts";
+import { ReleaseRenderer, type RenderedCheckout } from "./release-renderer.ts";
 import { openSourceCache } from "./render/source-cache.ts";
 
 /**
@@ -43,7 +43,7 @@ export interface SourceLink
 }
 
 interface Deps extends PinDeps, SourceLink {
-  readonly requests: Pick<SlowRequests, "run" | "isEnabled">;
+  readonly requests: Pick<SlowRequests, "run" | "movesToBackground">;
   readonly queue: WorkQueue;
   readonly isLeader: () => boolean;
   readonly secrets: StackSecrets;
@@ -51,7 +51,7 @@ interface Deps extends PinDeps, SourceLink {
   readonly readManifests: typeof readManifests;
 }
 
-export type ActiveRevision = LoadedRevision["revision"];
+export type ActiveRevision = LoadedRevision["checkout"];
 
 interface RejectedTip {
   readonly commit: string;
@@ -64,7 +64,7 @@ interface RejectedTip {
 interface TipRender {
   readonly commit: string;
   readonly inputs: InputOptions;
-  readonly rendered: Promise<Rendered>;
+  readonly rendered: Promise<RenderedCheckout>;
   readonly epoch: number;
   readonly isSettled: boolean;
 }
@@ -150,12 +150,12 @@ export class SourceTracker {
   }
 
   get active(): ActiveRevision | undefined {
-    return this.#active?.revision;
+    return this.#active?.checkout;
   }
 
   /** The valid checkout of the tip with the current inputs, even while another revision is pinned. */
   get tipRevision(): ActiveRevision | undefined {
-    return this.#isTipRendered() ? this.#newestValid?.revision : undefined;
+    return this.#isTipRendered() ? this.#newestValid?.checkout : undefined;
   }
 
   get desired(): DesiredState | undefined {
@@ -164,8 +164,8 @@ export class SourceTracker {
 
   /** The values in the active revision that must not be published. */
   get privateValues(): PrivateValues {
-    const { secrets, applied } = this.inputs;
-    return this.#collectPrivateValues(this.desired?.manifests ?? [], secrets, applied);
+    const { secrets, activeOptions } = this.inputs;
+    return this.#collectPrivateValues(this.desired?.manifests ?? [], secrets, activeOptions);
   }
 
   get problems(): readonly Problem[] {
@@ -312,7 +312,7 @@ export class SourceTracker {
     const isTipReliable =
       !this.chart.isProvisional && !errors.has("chart") && !errors.has("source");
     const rendered = isTipReliable && this.#isTipRendered() ? this.#newestValid : undefined;
-    return this.pins.review(this.#tip, rendered, isLeader);
+    return this.pins.endRollbackIfSuperseded(this.#tip, rendered, isLeader);
   }
 
   /**
@@ -324,7 +324,7 @@ export class SourceTracker {
     const { release, storedRelease } = this.inputs;
     const active = this.#active;
     if (release === undefined || active === undefined) return true;
-    if (snapshot.desired !== active.revision.desired) return false;
+    if (snapshot.desired !== active.checkout.desired) return false;
     const verdict = this.#renderer.review(release, storedRelease, snapshot);
     if (verdict === "wrong-revision") {
       this.#deactivate();
@@ -343,7 +343,7 @@ export class SourceTracker {
       });
     if (renderWithEdits?.result.ok !== true) return true;
     if (this.#active === active) {
-      const revision = { ...active.revision, ...renderWithEdits.result.value };
+      const revision = { ...active.checkout, ...renderWithEdits.result.value };
       const loaded = { ...active, revision, release: renderWithEdits.release };
       if (this.#newestValid === active) this.#newestValid = loaded;
       this.#setActive(loaded);
@@ -486,7 +486,7 @@ export class SourceTracker {
     const { requests } = this.#deps;
     const previous = this.#backgroundRender;
     if (previous?.commit === commit && previous.inputs === inputs) {
-      if (previous.isSettled || !requests.isEnabled) await this.#finishTipRender(previous);
+      if (previous.isSettled || !requests.movesToBackground) await this.#finishTipRender(previous);
       return;
     }
     this.#backgroundRender = undefined;
@@ -528,7 +528,7 @@ export class SourceTracker {
   async #tryLoad(
     commit: string,
     inputs: InputOptions,
-    rendered: Promise<Rendered>,
+    rendered: Promise<RenderedCheckout>,
     isTip: boolean,
   ): Promise<void> {
     const epoch = this.#epoch;
@@ -553,14 +553,14 @@ export class SourceTracker {
   async #toLoadedRevision(
     commit: string,
     inputs: InputOptions,
-    { result, release }: Rendered,
+    { result, release }: RenderedCheckout,
   ): Promise<LoadedRevision | undefined> {
     if (!result.ok) return undefined;
     const { config, ports } = this.#setup;
     // A removed child is at its parent's commit, which its own repository may not have.
     const message = config.parent?.isRemoved ? "" : (await ports.source.readCommit(commit)).message;
-    const inputsId = await this.inputs.identify(inputs, result.value);
-    return { commit, revision: { ...result.value, message }, inputs, inputsId, release };
+    const inputsId = await this.inputs.idIfUsedBy(inputs, result.value);
+    return { commit, checkout: { ...result.value, message }, inputs, inputsId, release };
   }
 
   #setActive(loaded: LoadedRevision | undefined): void {

@@ -15,7 +15,7 @@ import {
   type CommitWithInputs,
   type CompareOptions,
   type Comparer,
-  isSame,
+  isKnownUnchanged,
 } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 
@@ -25,7 +25,7 @@ interface Deps {
     InheritingStateStore,
     "read" | "readStatus" | "ancestorRollouts" | "suspension"
   >;
-  readonly inputs: Pick<StackInputs, "readNewest" | "idOf">;
+  readonly inputs: Pick<StackInputs, "readLastApplied" | "idOf">;
   readonly comparer: Comparer;
   readonly calendar: WindowCalendar;
 }
@@ -80,7 +80,7 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
     newestRollout,
     deps,
   );
-  if (isSame(difference)) return { kind: "unchanged" };
+  if (isKnownUnchanged(difference)) return { kind: "unchanged" };
   const status = {
     ...statusOf(verdict, wasSkipped),
     ...findIgnoredOverride(message, difference, config),
@@ -207,7 +207,7 @@ async function findBegunRollout(
     const hasAppliedNothing =
       objects.length > 0 && objects.every((each) => each.appliedRevision === "");
     if (revision === "" || hasAppliedNothing) return undefined;
-    const applied = await inputs.readNewest();
+    const applied = await inputs.readLastApplied();
     return { commit: revision, inputs: applied && (await inputs.idOf(applied.options)) };
   }
   if (revision === "" || newest.trigger === "rollback") return newest;
@@ -216,7 +216,7 @@ async function findBegunRollout(
   // The comparison fails if a force-push removed the commit of an old rollout. The recorded commit
   // is then used, if it has rolled out completely.
   const succeededButIsIncomparable = difference === "unknown" && newest.outcome === "succeeded";
-  return isSame(difference) ||
+  return isKnownUnchanged(difference) ||
     (succeededButIsIncomparable && (await state.readStatus())?.rollout === "complete")
     ? recorded
     : newest;

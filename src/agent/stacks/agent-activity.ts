@@ -1,14 +1,14 @@
 import { dequal } from "dequal";
-import { AGENTS, type Controller } from "../../core/catalogue/delivery/agents.ts";
+import { type Controller, GITOPS_TOOL_FACTS } from "../../core/catalogue/delivery/agents.ts";
 import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
 import { apiVersionOf, parseKind } from "../../core/model/object/object-id.ts";
 import {
-  isRunningWorkload,
   type KindActivity,
   leaseExpiryOf,
   readToolObject,
+  runsController,
 } from "../../core/plan/stacks/other-agent.ts";
 import type { ObjectSelection, ResourceWatch, WatchState } from "../../ports/cluster-port.ts";
 import type { StackPorts } from "../runtime/setup.ts";
@@ -30,7 +30,7 @@ const STOPPED: KindActivity = { state: "stopped" };
  * account. The tool's objects are watched only while their controller runs.
  */
 export class AgentActivity {
-  readonly #tool: (typeof AGENTS)[ToolName];
+  readonly #tool: (typeof GITOPS_TOOL_FACTS)[ToolName];
   readonly #ports: Pick<StackPorts, "agentCluster" | "clock">;
   readonly #listeners = new Set<() => void>();
   readonly #loadWaiters = new Set<() => void>();
@@ -46,7 +46,7 @@ export class AgentActivity {
   #updateAtMs = Infinity;
 
   constructor(tool: ToolName, ports: Pick<StackPorts, "agentCluster" | "clock">) {
-    this.#tool = AGENTS[tool];
+    this.#tool = GITOPS_TOOL_FACTS[tool];
     this.#ports = ports;
     this.#timer = new Timer(ports.clock);
   }
@@ -223,7 +223,7 @@ const LOOKING_UP: DiscoveryResult = { failure: "its API is being looked up", ret
 function findWorkload(states: readonly WatchState[], controller: Controller): string | undefined {
   const workload = states
     .flatMap(({ objects }) => [...objects.values()])
-    .find((each) => isRunningWorkload(each, controller));
+    .find((each) => runsController(each, controller));
   const id = workload && idOf(workload);
   return id && `${id.kind} ${id.namespace}/${id.name}`;
 }

@@ -4,7 +4,11 @@ import { rootNameOf } from "../../core/config/children/tree.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import type { DesiredState, StackWait } from "../../core/plan/model/snapshot.ts";
-import { checkDependency, type Dependency, waitForStack } from "../../core/plan/stacks/rollout.ts";
+import {
+  checkDependency,
+  createStackWait,
+  type Dependency,
+} from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom, type StackSet } from "../../core/plan/stacks/stack-set.ts";
 import { limitWaveWait } from "../../core/plan/stacks/sync-wave.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -95,7 +99,7 @@ export class StackDependencies {
     // A rollback must not wait for a dependency that has failed, or that is rolled back too.
     if (isRollback) {
       const rollback = this.#deps.registry.get(config.name)?.source.pins.rollback;
-      this.#waits = this.#rollbackOrder.check(rollback, this.#deps.currentStatus());
+      this.#waits = this.#rollbackOrder.findDependentWaits(rollback, this.#deps.currentStatus());
       return this.#waits;
     }
     // Include indirect dependencies. A direct one that the commit does not change counts as rolled
@@ -124,7 +128,7 @@ export class StackDependencies {
     if (setup.ports.clock.now() >= this.#startedAtMs + PROJECT_WAIT_MS) return [];
     const name = registry.children.findParentThatMayDeclareDefaultProject(setup.config);
     const detail = "it is starting, and may declare the AppProject default";
-    return name === undefined ? [] : [waitForStack(name, "NotObserved", detail)];
+    return name === undefined ? [] : [createStackWait(name, "NotObserved", detail)];
   }
 
   /**
@@ -143,7 +147,7 @@ export class StackDependencies {
     this.#waits =
       waits ??
       this.#dependencies.map(({ name }) =>
-        waitForStack(name, "NotObserved", "its state is being read"),
+        createStackWait(name, "NotObserved", "its state is being read"),
       );
     return this.#waits;
   }
@@ -154,7 +158,7 @@ export class StackDependencies {
     const progressKey = this.#deps.otherStacks.progressKey(stacks);
     this.#isReading = true;
     const results = await Promise.all(
-      stacks.map(async (each) => this.check(each, desired, isSinglePass)),
+      stacks.map(async (each) => this.findWaitFor(each, desired, isSinglePass)),
     ).finally(() => {
       this.#isReading = false;
     });
@@ -167,7 +171,7 @@ export class StackDependencies {
   }
 
   /** Why a stack does not count as rolled out; `undefined` if it does. */
-  async check(
+  async findWaitFor(
     stack: StackConfig,
     desired: DesiredState,
     isSinglePass: boolean,
@@ -191,7 +195,7 @@ export class StackDependencies {
       return limitWaveWait(wait, dependency, this.#deps.currentStatus());
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
-      return waitForStack(
+      return createStackWait(
         stack.name,
         "Unreadable",
         `its state or repository cannot be read (${error.code})`,
@@ -240,12 +244,12 @@ function findInvalidWaits(
   const entryInCycle = allStacks.isInCycle(stack) ? findEntryInCycle(stack, allStacks) : undefined;
   if (entryInCycle !== undefined) {
     const detail = "dependsOn forms a cycle; remove one of its entries";
-    return [waitForStack(entryInCycle, "Cycle", detail)];
+    return [createStackWait(entryInCycle, "Cycle", detail)];
   }
   const names = new Set([stack, ...dependencies].flatMap(({ dependsOn = [] }) => dependsOn));
   return [...names]
     .filter((name) => allStacks.get(name) === undefined)
-    .map((name) => waitForStack(name, "TargetNotFound", "no stack has this name"));
+    .map((name) => createStackWait(name, "TargetNotFound", "no stack has this name"));
 }
 
 /** The first entry of the stack's `dependsOn` that leads back to the stack. */

@@ -28,7 +28,7 @@ export interface LoadFailure {
  * that may be moving to it. A broken parent or top-level stack blocks all pruning.
  */
 export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFailure | undefined {
-  const view = reader.read(stack);
+  const view = reader.cachedViewOf(stack);
   const reason = stack.parent?.invalid === undefined ? view.fault : "whose declaration is invalid";
   if (reason === undefined) {
     return view.isAtTip ? findUnreadParts(stack, view, reader) : undefined;
@@ -44,7 +44,7 @@ function describeSearch(stack: StackConfig, reader: StackReader): LoadFailure["s
   const parent = reader.parentOf(stack);
   if (stack.parent === undefined || parent === undefined) return undefined;
   const { invalid, isChartOnly, sharesCommit } = stack.parent;
-  const [view, parentView] = [reader.read(stack), reader.read(parent)];
+  const [view, parentView] = [reader.cachedViewOf(stack), reader.cachedViewOf(parent)];
   const declarationInput = searchInputOf(
     parentView.checkout?.declarations?.children.filter(({ name }) => name === stack.name) ?? [],
   );

@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { toolsOf } from "../../core/config/children/tools.ts";
+import { ownAndInheritedTools } from "../../core/config/children/tools.ts";
 import type { StackTree } from "../../core/config/children/tree.ts";
 import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
@@ -53,7 +53,9 @@ export class OtherAgent {
   async beginPass(): Promise<StackRules> {
     const { config, rules } = this.#setup;
     this.#listeners ??=
-      config.mode === "off" ? [] : toolsOf(config).map(({ name }) => this.#listen(name));
+      config.mode === "off"
+        ? []
+        : ownAndInheritedTools(config).map(({ name }) => this.#listen(name));
     for (const { activity } of this.#listeners) await activity.waitUntilLoaded();
     const status = this.#computeStatus();
     if (!dequal(status, this.#status)) {

@@ -10,7 +10,7 @@ import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { isQuiescent } from "../../core/report/status/quiescence.ts";
-import { scopeOfKey } from "../runtime/selections.ts";
+import { kindAndNamespaceOf } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
@@ -217,7 +217,7 @@ export class OtherStacks {
   #findOwnLoadProblem(): LoadProblem | undefined {
     const { config } = this.#setup;
     if (!declaresChildren(config)) return undefined;
-    const { isAtTip } = this.#reader.read(config);
+    const { isAtTip } = this.#reader.cachedViewOf(config);
     return this.#findLoadProblem(config) ?? (isAtTip ? undefined : { reason: UNKNOWN_CHILDREN });
   }
 
@@ -245,7 +245,7 @@ export class OtherStacks {
     const { name, associations } = stack;
     const { applySetId, earlierApplySetIds } = this.#setup.idsOf(stack);
     const localStack = this.#reader.localOf(stack);
-    const { checkout, upcoming, isAtTip } = this.#reader.read(stack);
+    const { checkout, tipCheckout, isAtTip } = this.#reader.cachedViewOf(stack);
     const areKeysKnown = checkout !== undefined && isAtTip && !hasGuessedKeys(checkout, orphans);
     // For a stack that this one may not see, use only the object keys, so that an object which
     // moves there is not pruned.
@@ -259,7 +259,7 @@ export class OtherStacks {
       associations,
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
       ...(areKeysKnown
-        ? this.#registry.memos.call(describeKeys, checkout.desired.manifests, upcoming)
+        ? this.#registry.memos.call(describeKeys, checkout.desired.manifests, tipCheckout)
         : { keys: undefined }),
       loadProblem: this.#findLoadProblem(stack),
       rollouts,
@@ -272,7 +272,7 @@ export class OtherStacks {
     return {
       // `undefined` makes the planner wait, so it is used only if this process leads the stack.
       rollouts: cache.rollouts ?? (elector.isLeader ? undefined : EMPTY_MAP),
-      referring: cache.referringKeys,
+      referring: cache.crossStackReferrerKeys,
       // A suspended stack prunes nothing, so it has no blockers. For any other stack, the plan in this
       // process has the same blockers as its leader's, even if another replica leads it.
       pruneBlockersByOrphan: state.allowsWrites
@@ -284,9 +284,9 @@ export class OtherStacks {
 
 function describeKeys(
   active: OtherStack["manifests"],
-  upcoming: Checkout | undefined,
+  tipCheckout: Checkout | undefined,
 ): Pick<OtherStack, "keys" | "implicitKey"> {
-  const manifests = [...active, ...(upcoming?.desired.manifests ?? [])];
+  const manifests = [...active, ...(tipCheckout?.desired.manifests ?? [])];
   const implicitNamespace = manifests.find(({ isImplicit }) => isImplicit === true);
   return {
     keys: keysOf(manifests.filter((each) => each.isImplicit !== true)),
@@ -300,6 +300,6 @@ function describeKeys(
  */
 function hasGuessedKeys({ unknownKinds }: Checkout, orphans: ReadonlySet<ObjectKey>): boolean {
   return unknownKinds.some((kind) =>
-    [...orphans].some((key) => scopeOfKey(key).kind === kindKey(kind)),
+    [...orphans].some((key) => kindAndNamespaceOf(key).kind === kindKey(kind)),
   );
 }

@@ -44,7 +44,7 @@ export interface RegisteredStack extends Pick<RunningStack, "health" | "reports"
   >;
   readonly cache: Pick<
     ClusterCache,
-    "orphans" | "rollouts" | "referringKeys" | "version" | "watches"
+    "orphans" | "rollouts" | "crossStackReferrerKeys" | "version" | "watches"
   >;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasLoopStopped">;
@@ -151,8 +151,8 @@ export class StackRegistry {
    * the start of every pass, and marks the stack as possibly having new secrets and references.
    * Only marked stacks are scanned for them, so idle stacks cost nothing.
    */
-  linkOf(setup: StackSetup, stack: RegisteredStack): ReturnType<ChildStacks["linkOf"]> {
-    const link = this.children.linkOf(setup, stack);
+  linkOf(setup: StackSetup, stack: RegisteredStack): ReturnType<ChildStacks["createSourceLink"]> {
+    const link = this.children.createSourceLink(setup, stack);
     const { name } = setup.config;
     return {
       ...link,
@@ -205,7 +205,7 @@ export class StackRegistry {
     this.#setWaits(name, currentWaits);
     const stack = this.#stacks.get(name);
     stack?.pullRequests.exchange.onPassEnded();
-    if (stack?.cache.referringKeys.size === 0) this.#referringStacks.delete(name);
+    if (stack?.cache.crossStackReferrerKeys.size === 0) this.#referringStacks.delete(name);
     const waiters = this.#waiters.get(name);
     if (stack === undefined || waiters.size === 0) return;
     const { source, status, cache } = stack;

@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { StackWait } from "../../core/plan/model/snapshot.ts";
-import { rolloutOf, waitForStack } from "../../core/plan/stacks/rollout.ts";
+import { createStackWait, rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { RollbackStatus } from "../../core/report/documents/incident-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -35,7 +35,10 @@ export class RollbackOrder {
    * Waits for a dependent that is still rolling back, for at most the progress deadline. A stalled stack
    * does not wait, because its dependents may be unable to become ready until it has rolled back.
    */
-  check(rollback: RollbackStatus | undefined, ownStatus: StackStatus): readonly StackWait[] {
+  findDependentWaits(
+    rollback: RollbackStatus | undefined,
+    ownStatus: StackStatus,
+  ): readonly StackWait[] {
     const { ports, rules } = this.#setup;
     if (rollback?.inheritedFrom === undefined) return [];
     const { inheritedFrom, since } = rollback;
@@ -57,7 +60,7 @@ export class RollbackOrder {
     });
     this.#wait.isOver = unfinishedDependent === undefined;
     return unfinishedDependent
-      ? [waitForStack(unfinishedDependent.name, "DependentFirst", "it is not back yet")]
+      ? [createStackWait(unfinishedDependent.name, "DependentFirst", "it is not back yet")]
       : [];
   }
 

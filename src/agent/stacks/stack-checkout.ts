@@ -1,6 +1,9 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
-import { findVersionToKeep, hasVersionRange } from "../../core/manifests/render/published-chart.ts";
+import {
+  findVersionToKeep,
+  hasFloatingVersion,
+} from "../../core/manifests/render/published-chart.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
@@ -74,7 +77,7 @@ export class StackCheckout {
   async refresh(openSource: () => SourcePort): Promise<void> {
     const previous = this.#checkout;
     this.invalidate();
-    const previewContent = this.#setup.checkoutOf?.(this.#stack);
+    const previewContent = this.#setup.mergedCheckoutOf?.(this.#stack);
     if (previewContent !== undefined) {
       this.#checkout = { warnings: [], skippedInputs: [], unknownKinds: [], ...previewContent };
       this.#tip = previewContent.desired.revision;
@@ -88,7 +91,7 @@ export class StackCheckout {
         previous?.desired.revision === tip &&
         previous.unknownKinds.length === 0 &&
         clusterSourcesOf(this.#stack).length === 0 &&
-        !hasVersionRange(this.#stack.helm.chart);
+        !hasFloatingVersion(this.#stack.helm.chart);
       this.#checkout = isReusable ? previous : await this.#read(source, tip);
       this.#fault = this.#checkout === undefined ? NO_CHECKOUT_REASONS.invalid : undefined;
     } catch (error) {
@@ -144,7 +147,7 @@ export class StackCheckout {
     this.#inputs ??= new StackInputs(setup);
     const { chart } = baseOptions.helm;
     const version =
-      chart && hasVersionRange(chart)
+      chart && hasFloatingVersion(chart)
         ? findVersionToKeep(chart, await this.#inputs.readAppliedChart())
         : undefined;
     const options =

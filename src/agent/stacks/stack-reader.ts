@@ -22,7 +22,7 @@ export interface SourceView {
    * The tip's checkout, while a rollback or window pins `checkout` at an earlier commit. Other
    * stacks must not prune the objects of either.
    */
-  readonly upcoming?: Checkout | undefined;
+  readonly tipCheckout?: Checkout | undefined;
   /** Whether `checkout` is that of the commit that the stack should be at: its tip, or its pinned commit. */
   readonly isAtTip: boolean;
   /** Why the tip has no checkout; `undefined` if it has one, or is still loading. */
@@ -61,7 +61,7 @@ export class StackReader {
 
   /** The other stacks whose namespaces may overlap with this one's. */
   list(): readonly StackConfig[] {
-    const configured = this.#setup.otherStacks();
+    const configured = this.#setup.overlappingStacks();
     const discovered = this.#discovery?.stacks;
     if (discovered === undefined) return configured;
     return [
@@ -95,7 +95,7 @@ export class StackReader {
     return isCurrent ? this.#discovery?.children.get(name) : undefined;
   }
 
-  read(stack: StackConfig): SourceView {
+  cachedViewOf(stack: StackConfig): SourceView {
     const localStack = this.localOf(stack);
     if (localStack === undefined) {
       const stackCheckout = this.#checkouts.get(stack);
@@ -137,7 +137,7 @@ export class StackReader {
     if (isParent) return { tip, checkout, isAtTip: false, fault: NO_CHECKOUT_REASONS.pinned };
     const isTipKnown = tipRevision !== undefined && !errors.has("source");
     const fault = isTipKnown ? undefined : faultOf(localStack, false);
-    return { tip, checkout, upcoming: tipRevision, isAtTip: isTipKnown, fault };
+    return { tip, checkout, tipCheckout: tipRevision, isAtTip: isTipKnown, fault };
   }
 
   /** Fetches and checks out the stacks for which `isWanted` holds, and their parents. */
@@ -165,7 +165,7 @@ export class StackReader {
       const ancestor = stacks.current.get(name);
       if (ancestor === undefined) continue;
       await this.#refresh(ancestor);
-      const { checkout, isAtTip: isCurrent } = this.read(ancestor);
+      const { checkout, isAtTip: isCurrent } = this.cachedViewOf(ancestor);
       if (checkout !== undefined && isCurrent) checkouts.push(checkout);
     }
     return checkouts;
@@ -217,13 +217,13 @@ export class StackReader {
   }
 
   #declarationsOf(parent: StackConfig): Declarations | undefined {
-    const view = this.read(parent);
+    const view = this.cachedViewOf(parent);
     return view.isAtTip ? view.checkout?.declarations : undefined;
   }
 
   async #discover(refresh: Refresh): Promise<void> {
     const { agentNamespace, config, stacks } = this.#setup;
-    const parents = [config, ...this.#setup.otherStacks()].filter(declaresChildren);
+    const parents = [config, ...this.#setup.overlappingStacks()].filter(declaresChildren);
     if (parents.every((each) => this.#areChildrenManaged(each))) {
       this.#discovery = undefined;
       return;
@@ -302,7 +302,7 @@ export class StackReader {
       if (!this.#hasParentCommit(stack, localStack)) await source.fetch();
       else if (isAtTip(localStack) && !declaresChildren(stack)) return;
     } else if (declaresChildren(stack)) {
-      await children.relayOf(stack.name).refresh();
+      await children.relayOf(stack.name).refreshParent();
       return;
     } else await source.fetch();
     // A stack that has stopped meanwhile must not open watches again.

@@ -1,5 +1,5 @@
 import { describeSourcePath } from "../../core/config/agent-config.ts";
-import { chooseRecord, describeAppliedSettings } from "../../core/config/children/record.ts";
+import { appliedSettingsKey, chooseRecord } from "../../core/config/children/record.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
@@ -133,7 +133,7 @@ export class StateStore {
       const appliedSettings =
         changes.revision === undefined
           ? current.content.target
-          : describeAppliedSettings(this.#setup.config) || undefined;
+          : appliedSettingsKey(this.#setup.config) || undefined;
       const firstPath = current.content.firstPath ?? describeSourcePath(this.#setup.config);
       const content = { ...current.content, ...changes, child, target: appliedSettings, firstPath };
       if (current.live !== undefined && isSameStoredState(content, current.content)) return false;

@@ -16,7 +16,7 @@ import {
   sourceOf,
   stackArgumentOf,
   stringOption,
-  timeoutOf,
+  timeoutMsOf,
   toolOf,
 } from "./values.ts";
 
@@ -227,7 +227,7 @@ function validateLogFormat(values: OptionValues): readonly Problem[] {
 
 function validateTimeout(values: OptionValues): readonly Problem[] {
   const argument = stringOption(values, "timeout");
-  if (argument === undefined || timeoutOf(values) > 0) return [];
+  if (argument === undefined || timeoutMsOf(values) > 0) return [];
   const expected = "a positive duration of up to 24 days, such as 30s, 10m or 1h30m";
   return [{ where: "--timeout", what: `invalid duration ${JSON.stringify(argument)}`, expected }];
 }

@@ -6,7 +6,7 @@ export function invalid(where: string, what: string, expected: string): Parsed<n
 }
 
 /** The error for an option that cannot apply to several stacks at once. */
-export function needsOneStack(where: string, count: number, purpose: string): Problem {
+export function oneStackRequiredProblem(where: string, count: number, purpose: string): Problem {
   const what = `applies to one stack, but ${count} are configured`;
   return { where, what, expected: `--stack <name> to select the stack ${purpose}` };
 }

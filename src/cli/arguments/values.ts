@@ -46,7 +46,7 @@ export function commandOf(command: Program, values: OptionValues): Command {
     case "resume":
       return { ...options, name, stack: command.args[0] };
     case "release":
-      return { ...options, name, target: argument, isDryRun, timeoutMs: timeoutOf(values) };
+      return { ...options, name, target: argument, isDryRun, timeoutMs: timeoutMsOf(values) };
     case "init":
       return {
         ...options,
@@ -125,7 +125,7 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         isOnePass: values["onePass"] === true,
         confirmedPrune: stringOption(values, "confirmPrune"),
         confirmedReset: stringOption(values, "confirmReset"),
-        timeoutMs: timeoutOf(values),
+        timeoutMs: timeoutMsOf(values),
       };
     case "graph":
       return {
@@ -145,7 +145,7 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         ...options,
         name,
         commit: String(values["commit"]).toLowerCase(),
-        timeoutMs: timeoutOf(values),
+        timeoutMs: timeoutMsOf(values),
       };
     case "history":
       return { ...options, name, limit: Number(values["limit"]) };
@@ -189,7 +189,7 @@ function incidentOrRunCommandOf(command: Program, values: OptionValues): Command
         id: command.args[0] ?? "",
         durationMs: values["end"] === true ? undefined : parseDuration(String(values["for"])),
         reason: String(values["reason"]),
-        timeoutMs: timeoutOf(values),
+        timeoutMs: timeoutMsOf(values),
       };
     case "rollback":
       return {
@@ -198,7 +198,7 @@ function incidentOrRunCommandOf(command: Program, values: OptionValues): Command
         to: stringOption(values, "to"),
         reason: stringOption(values, "reason") ?? "",
         isDryRun: values["dryRun"] === true,
-        timeoutMs: timeoutOf(values),
+        timeoutMs: timeoutMsOf(values),
       };
     default:
       return { ...options, name: "run" };
@@ -265,7 +265,7 @@ function optionsOf(values: OptionValues): CommandOptions {
  * The value of `--timeout` in milliseconds, or 0 if it is missing or invalid. `validateTimeout`
  * reports an invalid value.
  */
-export function timeoutOf(values: OptionValues): number {
+export function timeoutMsOf(values: OptionValues): number {
   const timeoutMs = parseDuration(stringOption(values, "timeout") ?? "") ?? 0;
   // Node.js fires a timer of 2^31 ms or more immediately, so such a value counts as invalid.
   return timeoutMs < 2 ** 31 ? timeoutMs : 0;

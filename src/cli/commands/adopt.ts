@@ -9,7 +9,7 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
-import { haveSameCommits } from "../../core/plan/stacks/stack-set.ts";
+import { followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import type {
   AdoptionDocument,
   StackAdoption,
@@ -45,7 +45,7 @@ export async function adoptDrift(
   // The working tree does not have the files of a child from another repository or ref.
   const topmost = topmostStacks(selection.stacks);
   const stacksInWorkTree = selection.stacks.filter((each) =>
-    topmost.some((top) => haveSameCommits(top, each)),
+    topmost.some((top) => followSameRef(top, each)),
   );
   const loaded = { ...selection, stacks: stacksInWorkTree };
   const problems = findIdProblems(command.ids);
@@ -99,7 +99,7 @@ async function adoptInStack(
     unadopted,
   } = classifyDrifts(selectedDrifts, manifests, {
     includesRights,
-    findPrivateReason: (drift) => privateValues.find(drift),
+    findPrivateReason: (drift) => privateValues.findPrivateReason(drift),
   });
   const renderedAdoption = await adoptInRenderedObjects(stack, renderedDrifts, workTree);
   const files = await readFiles(
@@ -132,7 +132,7 @@ async function adoptInRenderedObjects(
   try {
     return await adoptRenderedDrift({
       setup,
-      inputs: inputs.applied,
+      inputs: inputs.activeOptions,
       source,
       revision: await source.findTip(),
       drifts,

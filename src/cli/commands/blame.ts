@@ -14,12 +14,12 @@ import type { CommandOf } from "../arguments/command.ts";
 import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { withStacks } from "../context/stacks.ts";
+import { withEachStack } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showApiError, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { ageText } from "../status/descriptions.ts";
-import { padText, widestText } from "../terminal/fit.ts";
+import { maxTextWidth, padText } from "../terminal/fit.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 
@@ -39,7 +39,7 @@ export async function showBlame(
   }
   const id = parseObjectId(command.id);
   if (id === undefined) return showIdError("invalid object ID", ID_FORMAT);
-  const results = await withStacks(loaded, context, async ({ stack }) => blameObject(stack, id));
+  const results = await withEachStack(loaded, context, async ({ stack }) => blameObject(stack, id));
   const [result] = results.toSorted((a, b) => rankOf(a) - rankOf(b));
   const expectedObject = `an object managed by ${topmostStacks(loaded.stacks)
     .map(({ name }) => name)
@@ -109,8 +109,11 @@ export function renderBlame(blame: Blame, { nowMs, palette }: View): string {
     ...(blame.unowned ?? []).map(rowOfUnowned),
     ...blame.subresources.map((each) => rowOfSubresource(each, nowMs)),
   ];
-  const managerColumns = Math.min(MANAGER_COLUMNS_MAX, widestText(rows.map((row) => row.manager)));
-  const ageColumns = widestText(rows.map((row) => row.age));
+  const managerColumns = Math.min(
+    MANAGER_COLUMNS_MAX,
+    maxTextWidth(rows.map((row) => row.manager)),
+  );
+  const ageColumns = maxTextWidth(rows.map((row) => row.age));
   const strippedNotice =
     "  managedFields is empty (reset or stripped), so the field owners are unknown";
   const table = rows.map(

@@ -14,7 +14,7 @@ import {
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { parseSecretOrConfigMapId } from "../context/object-ids.ts";
-import { withStacks } from "../context/stacks.ts";
+import { withEachStack } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import {
   renderApiError,
@@ -35,7 +35,9 @@ export async function showConsumers(
   const parsed = parseSecretOrConfigMapId(command.id);
   if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
   const id = parsed.value;
-  const results = await withStacks(loaded, context, async ({ stack }) => findConsumers(stack, id));
+  const results = await withEachStack(loaded, context, async ({ stack }) =>
+    findConsumers(stack, id),
+  );
   // Only a failure of a top-level stack stops the command. For a failed child, the consumers in the
   // other stacks are still printed.
   const topmost = new Set(topmostStacks(loaded.stacks));

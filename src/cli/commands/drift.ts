@@ -13,7 +13,7 @@ import type { CommandOptions } from "../arguments/command.ts";
 import { withoutQuietChildren } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { withStacks } from "../context/stacks.ts";
+import { withEachStack } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { EXIT_CODES, hasStackError } from "../output/exit-code.ts";
 import { driftAgeSuffix } from "../status/descriptions.ts";
@@ -35,7 +35,7 @@ export async function showDrift(
   const { installed } = loaded.config;
   const stacks =
     installed === undefined
-      ? await withStacks(loaded, context, async ({ stack }) => findDifferences(stack))
+      ? await withEachStack(loaded, context, async ({ stack }) => findDifferences(stack))
       : (await readStatuses(loaded, context)).map(describeStoredDifferences);
   const shown = withoutQuietChildren(
     stacks,

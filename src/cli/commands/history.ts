@@ -3,7 +3,7 @@ import type { CommandOf } from "../arguments/command.ts";
 import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { withStacks } from "../context/stacks.ts";
+import { withEachStack } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderHistory } from "../status/history.ts";
@@ -19,7 +19,7 @@ export async function showHistory(
 ): Promise<number> {
   const request = { limit: command.limit, mayReadGit: loaded.config.installed === undefined };
   const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
-  const stacks = await withStacks(topmostSelection, context, async ({ stack }) =>
+  const stacks = await withEachStack(topmostSelection, context, async ({ stack }) =>
     readHistory(stack, request),
   );
   showDocument(command, { stacks }, context, renderHistory);

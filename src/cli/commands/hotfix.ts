@@ -13,7 +13,7 @@ import { invalid } from "../arguments/problems.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { printKubeContext } from "../context/kube-context.ts";
-import { withStacks } from "../context/stacks.ts";
+import { withEachStack } from "../context/stacks.ts";
 import { renderJson } from "../output/document.ts";
 import { showApiError, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
@@ -41,8 +41,10 @@ export async function runHotfix(
     const expected = "a commit with the fix, or lockstep rollback";
     return showValidationErrors(command, [{ where: id, what, expected }], context);
   }
-  const [exitCode] = await withStacks({ ...loaded, stacks: [owner] }, context, async ({ stack }) =>
-    changeHotfix({ ...command, id }, stack, context),
+  const [exitCode] = await withEachStack(
+    { ...loaded, stacks: [owner] },
+    context,
+    async ({ stack }) => changeHotfix({ ...command, id }, stack, context),
   );
   return exitCode ?? EXIT_CODES.internalError;
 }

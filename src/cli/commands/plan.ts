@@ -16,10 +16,10 @@ import {
   withChildren,
 } from "../../core/report/status/children.ts";
 import type { CommandOf, PreviewSource } from "../arguments/command.ts";
-import { needsOneStack } from "../arguments/problems.ts";
+import { oneStackRequiredProblem } from "../arguments/problems.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { withStacks } from "../context/stacks.ts";
+import { withEachStack } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showValidationErrors } from "../output/errors.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
@@ -36,7 +36,7 @@ export async function showPlan(
   if (problems.length > 0) return showValidationErrors(command, problems, context);
   await (await context.inspect(loaded.config)).requireSupportedVersion();
   const calendar = new WindowCalendar();
-  const plans = await withStacks(loaded, context, async ({ stack }) => ({
+  const plans = await withEachStack(loaded, context, async ({ stack }) => ({
     ...(await previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true })),
     ...findClosedWindow(stack.setup, calendar, stack.source.active?.message),
   }));
@@ -136,7 +136,7 @@ async function findPathProblems(
 ): Promise<readonly Problem[]> {
   if (folder === undefined) return [];
   const count = new Set(stacks.map(rootNameOf)).size;
-  if (count > 1) return [needsOneStack("--path", count, "that the folder belongs to")];
+  if (count > 1) return [oneStackRequiredProblem("--path", count, "that the folder belongs to")];
   const folderResult = await openFolder(folder);
   if (!folderResult.ok) return folderResult.problems;
   const expected = "the root folder of the repository";

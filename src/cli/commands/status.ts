@@ -10,10 +10,10 @@ import type { CommandOptions } from "../arguments/command.ts";
 import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { withStacks } from "../context/stacks.ts";
+import { withEachStack } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
-import { renderClusterStatus } from "../status/overview.ts";
+import { renderStatusOrOverview } from "../status/overview.ts";
 
 const NO_STATUS_HINT =
   "no agent has stored a status yet: start one with lockstep install or lockstep run, or check its pod and log\n";
@@ -42,7 +42,7 @@ export async function showStatus(
     command,
     { stacks },
     context,
-    (document, view) => renderClusterStatus(document, view, command.stack) + hint,
+    (document, view) => renderStatusOrOverview(document, view, command.stack) + hint,
   );
   return chooseExitCode({ stacks });
 }
@@ -54,14 +54,18 @@ export async function readStatuses(
 ): Promise<readonly StackStatus[]> {
   const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
   const calendar = new WindowCalendar();
-  const statusesPerTopmostStack = await withStacks(topmostSelection, context, async ({ stack }) => {
-    const status = (await readStatusWithLiveness(stack)) ?? (await statusBeforeFirstSync(stack));
-    const children = loaded.stacks.flatMap((config) => {
-      const live = loaded.childStates?.get(config.name)?.live;
-      return live !== undefined && descendsFrom(config, status.name) ? [{ config, live }] : [];
-    });
-    const windowFields = findClosedWindow(stack.setup, calendar);
-    return [{ ...status, ...windowFields }, ...(await readChildStatuses(stack, children))];
-  });
+  const statusesPerTopmostStack = await withEachStack(
+    topmostSelection,
+    context,
+    async ({ stack }) => {
+      const status = (await readStatusWithLiveness(stack)) ?? (await statusBeforeFirstSync(stack));
+      const children = loaded.stacks.flatMap((config) => {
+        const live = loaded.childStates?.get(config.name)?.live;
+        return live !== undefined && descendsFrom(config, status.name) ? [{ config, live }] : [];
+      });
+      const windowFields = findClosedWindow(stack.setup, calendar);
+      return [{ ...status, ...windowFields }, ...(await readChildStatuses(stack, children))];
+    },
+  );
   return withLaggingChildren(statusesPerTopmostStack.flat());
 }

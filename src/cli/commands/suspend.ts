@@ -17,7 +17,7 @@ import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { printKubeContext } from "../context/kube-context.ts";
-import { withStacks } from "../context/stacks.ts";
+import { withEachStack } from "../context/stacks.ts";
 import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
@@ -39,7 +39,7 @@ export async function suspendOrResumeStack(
   // Only the named stack is changed. Its children inherit its suspension, and a child's own suspension
   // remains when the parent is resumed.
   const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
-  const [outcome] = await withStacks(topmostSelection, context, async ({ stack }) => {
+  const [outcome] = await withEachStack(topmostSelection, context, async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
     if (suspension === undefined) return resume(stack);
     await suspendStack(stack, suspension);

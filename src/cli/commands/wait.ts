@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { countText, durationText, shortCommit } from "../../core/model/base/text.ts";
-import { haveSameCommits } from "../../core/plan/stacks/stack-set.ts";
+import { followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import { findHold } from "../../core/report/documents/holds.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
@@ -17,7 +17,7 @@ import type { CommandOf } from "../arguments/command.ts";
 import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { withStacks } from "../context/stacks.ts";
+import { withEachStack } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
@@ -37,7 +37,7 @@ export async function waitForStacks(
   // children are.
   const loaded = { ...selection, stacks: topmostStacks(selection.stacks) };
   const [first] = loaded.stacks;
-  const mismatchedStack = first && loaded.stacks.find((each) => !haveSameCommits(first, each));
+  const mismatchedStack = first && loaded.stacks.find((each) => !followSameRef(first, each));
   if (first !== undefined && mismatchedStack !== undefined) {
     const what = `the stacks ${first.name} and ${mismatchedStack.name} follow different repositories or refs`;
     const expected = "--stack <name> to select the stack to wait for";
@@ -48,7 +48,7 @@ export async function waitForStacks(
   const timer = setTimeout(() => abortController.abort(), command.timeoutMs);
   const signal = AbortSignal.any([context.signal, abortController.signal]);
   const aborted = once(signal, "abort");
-  const results = await withStacks(loaded, context, async ({ stack: { setup } }) => {
+  const results = await withEachStack(loaded, context, async ({ stack: { setup } }) => {
     let lastProgress: WaitProgress = {
       status: emptyStatus(setup.config.name),
       hasCommit: false,

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
-import { stackNameOf } from "../../core/config/init/draft.ts";
+import { deriveStackName } from "../../core/config/init/draft.ts";
 import { parseConfig } from "../../core/config/parsing/parser.ts";
 import { withoutUnset } from "../../core/config/values/settings.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
@@ -10,7 +10,7 @@ import type { LocatedSource, SourceArgument } from "../../ports/source-locator.t
 import type { CommandOptions } from "../arguments/command.ts";
 import { paintLines } from "../terminal/line.ts";
 import type { CommandContext } from "./command-context.ts";
-import { type LoadedConfig, withConnection } from "./config.ts";
+import { type LoadedConfig, withKubeconfigFlags } from "./config.ts";
 
 /**
  * Builds a configuration without a file, for the cluster that kubectl would use. Clones go to a
@@ -29,7 +29,7 @@ export async function buildAdHocConfig(
   };
   // In error messages, the last argument replaces the prefix `stacks[0].` of a key.
   const parsed = parseConfig(JSON.stringify(rawConfig), "", "the stack's ");
-  if (parsed.ok) return { ok: true, value: withConnection(parsed.value.config, options) };
+  if (parsed.ok) return { ok: true, value: withKubeconfigFlags(parsed.value.config, options) };
   const problems = parsed.problems.map((problem) => ({
     ...problem,
     where: "arguments",
@@ -137,7 +137,7 @@ async function readAdHocStack(
   const located = await commandContext.locateSource(options.source, folderMode);
   const { url, path, ref } = located;
   const settings = {
-    name: options.stack ?? stackNameOf(url, path),
+    name: options.stack ?? deriveStackName(url, path),
     source: withoutUnset({ url, ...ref, path, ...credentials }),
     namespace: options.namespace ?? (kubeContext?.namespace || "default"),
   };

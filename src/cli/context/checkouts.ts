@@ -1,4 +1,4 @@
-import { checkOutAllRevisions } from "../../agent/operations/install/charts.ts";
+import { checkOutAsInstallAndUpgrade } from "../../agent/operations/install/charts.ts";
 import { ScopedCluster } from "../../agent/runtime/access/scoped-cluster.ts";
 import {
   type CheckOutOptions,
@@ -40,7 +40,7 @@ export async function checkOutAllOffline(
     stacks.map(async (stack) => {
       // Do not warn here for children declared by Flux or Argo CD objects. Nearly all of them may
       // have the same warning, so `validate` prints one merged warning instead.
-      const warnings = stack.parent?.tool === undefined ? describeUnreadSources(stack) : [];
+      const warnings = stack.parent?.tool === undefined ? describeUnreadClusterInputs(stack) : [];
       for (const warning of warnings) context.log.warn(warning, { stack: stack.name });
       return checkOutOffline(stack, config, context, options);
     }),
@@ -48,7 +48,7 @@ export async function checkOutAllOffline(
 }
 
 /** Warnings that variables and Helm values from the cluster are missing in an offline render. */
-export function describeUnreadSources(stack: StackConfig): readonly string[] {
+export function describeUnreadClusterInputs(stack: StackConfig): readonly string[] {
   const variableSources = clusterSourcesOf({ ...stack, helm: { ...stack.helm, valuesFrom: [] } });
   const valueSources = clusterSourcesOf({ ...stack, substitute: undefined });
   const notRead = "is not read without a cluster; run lockstep plan";
@@ -110,7 +110,7 @@ export async function checkOutForCluster(
   config: AgentConfig,
   context: CommandContext,
   preview: PreviewSource,
-): ReturnType<typeof checkOutAllRevisions> {
+): ReturnType<typeof checkOutAsInstallAndUpgrade> {
   const problems = stack.parent?.invalid?.problems;
   if (problems !== undefined) return { ok: false, problems };
   const inspector = await context.inspect(config);
@@ -126,7 +126,7 @@ export async function checkOutForCluster(
   });
   const cluster = new ScopedCluster(inspector.cluster, new AccessPolicy(config, stack), []);
   return withTip(options.source, async (tip) =>
-    checkOutAllRevisions(stack, cluster, async (release) =>
+    checkOutAsInstallAndUpgrade(stack, cluster, async (release) =>
       withSourceErrorsAsProblems(stack, async () => checkOut(tip, { ...options, release })),
     ),
   );

@@ -62,7 +62,7 @@ async function loadInstalled(
   // A placeholder configuration, used to connect to the cluster and look for the agent.
   const defaultConfig = parseConfig(DEFAULT_CONFIG_TEXT.replace("embedded", "kubeconfig"), "");
   if (!defaultConfig.ok) return defaultConfig;
-  const localConfig = withConnection(defaultConfig.value.config, options);
+  const localConfig = withKubeconfigFlags(defaultConfig.value.config, options);
   const config = await loadInstalledConfig(options, localConfig, context);
   if (!config.ok) return config;
   const stacks = selectConfigured(config.value.stacks, options);
@@ -89,7 +89,7 @@ export function parseConfigFile(
     const what = "uses the embedded cluster, so --context and --kubeconfig do not apply";
     return invalid(options.config, what, "connect: kubeconfig");
   }
-  const config = withConnection(parsed.value.config, options);
+  const config = withKubeconfigFlags(parsed.value.config, options);
   for (const warning of warnings) context.log.warn(`${warning.where}: ${warning.what}`);
   if (fileResult.value === undefined) logDefaults(options.config, config, context);
   const stacks = selectConfigured(config.stacks, options);
@@ -102,7 +102,7 @@ export function parseConfigFile(
 }
 
 /** Applies `--context` and `--kubeconfig`. They also let a workstation use a configuration that is written for the pod. */
-export function withConnection(
+export function withKubeconfigFlags(
   config: AgentConfig,
   { context, kubeconfig }: CommandOptions,
 ): AgentConfig {

@@ -6,7 +6,7 @@ import type { CommandContext, OpenedStack, OpenStackOptions } from "./command-co
 import type { LoadedConfig } from "./config.ts";
 
 /** Opens the command's stacks concurrently, calls `use` for each, and always closes them. */
-export async function withStacks<Result>(
+export async function withEachStack<Result>(
   loaded: LoadedConfig,
   context: CommandContext,
   use: (opened: OpenedStack) => Promise<Result>,
@@ -14,7 +14,7 @@ export async function withStacks<Result>(
   return withAllStacks(loaded, context, async (opened) => Promise.all(opened.map(use)));
 }
 
-/** Like `withStacks`, but calls `use` once with all of them. */
+/** Like `withEachStack`, but calls `use` once with all of them. */
 export async function withAllStacks<Result>(
   { config, stacks, preview = {} }: LoadedConfig,
   context: CommandContext,

@@ -2,7 +2,7 @@ import type { PassStep } from "../../agent/apply/executor.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { findChangedObjects } from "../../core/report/documents/status-predicates.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
-import { explainEdit } from "../../core/report/messages/drift.ts";
+import { explainDriftWithoutValues } from "../../core/report/messages/drift.ts";
 import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
 import { listIncidentNotes, noteText } from "../../core/report/messages/incidents.ts";
 import { explainDataLoss } from "../../core/report/messages/outcomes.ts";
@@ -38,7 +38,7 @@ export function logPass(
   const logFields = { stack: next.name, commit: next.revision };
   for (const drift of findNewDrift(previous, next, times)) {
     const { id: object, action, path, manager } = drift;
-    log[action === "ignored" ? "info" : "warn"](`drift: ${explainEdit(drift)}`, {
+    log[action === "ignored" ? "info" : "warn"](`drift: ${explainDriftWithoutValues(drift)}`, {
       ...logFields,
       object,
       action,

@@ -9,7 +9,7 @@ import type {
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import {
   explainAction,
-  explainChange,
+  explainDriftWithValues,
   explainUnmanagedPaths,
 } from "../../core/report/messages/drift.ts";
 import type { ObjectNamer } from "../../core/report/messages/objects.ts";
@@ -55,7 +55,7 @@ export function describeDrift(
   { name, nowMs, tense }: DriftTextOptions,
 ): string {
   const planned = tense === "planned" ? PLANNED_ACTIONS.get(drift.action) : undefined;
-  return `${name(drift.id)}: ${explainChange(drift)}${driftAgeSuffix(drift, nowMs)}: ${planned ?? explainAction(drift)}`;
+  return `${name(drift.id)}: ${explainDriftWithValues(drift)}${driftAgeSuffix(drift, nowMs)}: ${planned ?? explainAction(drift)}`;
 }
 
 /**
@@ -94,7 +94,7 @@ export function describeNotes(object: ObjectStatus, nowMs: number): readonly str
 }
 
 /** The blockers and notes of an object, as lines below its row. */
-export function listDetails(object: ObjectStatus, view: TextOptions): readonly Line[] {
+export function blockerAndNoteLines(object: ObjectStatus, view: TextOptions): readonly Line[] {
   const blockers = object.blockers.map((each) => describeBlocker(each, view));
   return [...blockers, ...describeNotes(object, view.nowMs)].map((text) => [`      ${text}`]);
 }

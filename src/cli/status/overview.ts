@@ -15,7 +15,7 @@ import {
   STACK_GROUPS,
   type StackGroup,
 } from "../../core/report/messages/overview.ts";
-import { padText, widestText } from "../terminal/fit.ts";
+import { maxTextWidth, padText } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 import { overflowNotice } from "./findings.ts";
@@ -42,7 +42,7 @@ const NAMES_MAX = 5;
  *
  * @param selected The stack that the user named. It is always rendered in full.
  */
-export function renderClusterStatus(
+export function renderStatusOrOverview(
   document: StatusDocument,
   view: View,
   selected?: string,
@@ -137,7 +137,7 @@ function listGroup(
 ): readonly Line[] {
   const { tone, rowsMax } = GROUPS[group];
   const listed = stacks.slice(0, rowsMax);
-  const columns = widestText(listed.map(({ name }) => name));
+  const columns = maxTextWidth(listed.map(({ name }) => name));
   return [
     [{ text: GROUP_NAMES[group], tone }],
     ...listed.map(

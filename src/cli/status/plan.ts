@@ -15,11 +15,11 @@ import {
 } from "../../core/report/messages/objects.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
-import { describeBlocker, listDetails, type TextOptions } from "./descriptions.ts";
+import { blockerAndNoteLines, describeBlocker, type TextOptions } from "./descriptions.ts";
 import { listFindings } from "./findings.ts";
 import {
+  childSummaryLines,
   findingLine,
-  listChildren,
   listErrorsAndCycles,
   withoutRepeatedErrors,
 } from "./summary.ts";
@@ -130,7 +130,7 @@ function listPlan(
     ...(closedWindow
       ? [findingLine("window", explainClosedWindow(closedWindow, nowMs), "wait")]
       : []),
-    ...listChildren(stack, "planned"),
+    ...childSummaryLines(stack, "planned"),
     ...(takenOverObjects.length === 0 ? [] : [["  currently owned by other field managers"]]),
     ...takenOverObjects.flatMap((object) => listObject(object, view)),
     ...groupByTier(otherObjects).flatMap(([tier, objects]) => [
@@ -262,7 +262,7 @@ function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {
       isSuppressedByObserveMode(object) ? ": observed, not written" : "",
       isOneLine ? firstBlockerText(object, view) : "",
     ],
-    ...listDetails(isOneLine ? { ...object, blockers: [] } : object, view),
+    ...blockerAndNoteLines(isOneLine ? { ...object, blockers: [] } : object, view),
     ...(hidesContent ? [] : listDiff(object)),
   ];
 }

@@ -12,14 +12,14 @@ import {
   groupByTier,
   PHASE_NAMES,
 } from "../../core/report/messages/objects.ts";
-import { padText, widestText } from "../terminal/fit.ts";
+import { maxTextWidth, padText } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
-import { ageText, listDetails, type TextOptions } from "./descriptions.ts";
+import { ageText, blockerAndNoteLines, type TextOptions } from "./descriptions.ts";
 import { listFindings } from "./findings.ts";
 import {
+  childSummaryLines,
   findingLine,
-  listChildren,
   listErrorsAndCycles,
   listIncidents,
   summarizeStack,
@@ -38,7 +38,7 @@ export function renderStatus({ stacks }: StatusDocument, { nowMs, palette }: Vie
       ...listUnwatchedWarning(stack),
       ...listErrorsAndCycles(stack),
       ...listIncidents(stack, nowMs),
-      ...listChildren(stack, "done"),
+      ...childSummaryLines(stack, "done"),
       ...listTiers(stack, nowMs),
       ...listFindings(stack, { nowMs, tense: "done" }),
     ]);
@@ -101,7 +101,7 @@ function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
   function isListed(object: ObjectStatus): boolean {
     return !hidesSettledObjects || !hasNothingToReport(object);
   }
-  const columns = widestText(stack.objects.filter(isListed).map(({ id }) => name(id)));
+  const columns = maxTextWidth(stack.objects.filter(isListed).map(({ id }) => name(id)));
   const view = {
     name,
     nowMs,
@@ -153,6 +153,6 @@ function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
       `${" ".repeat(PHASE_COLUMNS - describePhase(object).length)}  `,
       describeVersion(object, view.isRollback),
     ],
-    ...listDetails(object, view),
+    ...blockerAndNoteLines(object, view),
   ];
 }

@@ -92,7 +92,7 @@ export function listIncidents(stack: StackStatus, nowMs?: number): readonly Line
 const CHILD_NAMES_MAX = 5;
 
 /** A parent's count of its children, and the declarations that it rejects. */
-export function listChildren(
+export function childSummaryLines(
   { children, parent }: StackStatus,
   tense: "planned" | "done",
 ): readonly Line[] {

@@ -47,7 +47,7 @@ export function padText(text: string, columns: number): string {
 }
 
 /** The columns that `padText` needs to align these texts. */
-export function widestText(texts: readonly string[]): number {
+export function maxTextWidth(texts: readonly string[]): number {
   return texts.reduce((maxWidth, text) => Math.max(maxWidth, textWidth(printable(text))), 0);
 }
 

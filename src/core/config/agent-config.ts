@@ -3,7 +3,7 @@
 
 import type { FightRules } from "../drift/fights/fight.ts";
 import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
-import { compilePattern } from "../drift/ownership/rules/field-managers.ts";
+import { compileManagerPattern } from "../drift/ownership/rules/field-managers.ts";
 import type { ToolName } from "../manifests/files/conventions.ts";
 import type { DataObject } from "../manifests/inputs/data-objects.ts";
 import type {
@@ -215,7 +215,7 @@ export type ChildDefaults = Pick<
 >;
 
 /** The settings that this stack's Flux or Argo CD children start from. See `ChildDefaults`. */
-export function defaultsOf(stack: StackConfig): ChildDefaults {
+export function toolChildDefaultsOf(stack: StackConfig): ChildDefaults {
   const { allow, apply, decryption, gates, health, ignore, namespace, prune, source } = stack;
   return (
     stack.parent?.defaults ?? {
@@ -306,5 +306,5 @@ export type IgnoreRuleConfig = StackConfig["ignore"][number];
 
 /** Compiles an entry of `ownership.allow`. Validation has already checked its `manager` pattern. */
 export function compileAllowRule(entry: StackConfig["ownership"]["allow"][number]): AllowRule {
-  return { ...entry, operation: entry.operation, manager: compilePattern(entry.manager) };
+  return { ...entry, operation: entry.operation, manager: compileManagerPattern(entry.manager) };
 }

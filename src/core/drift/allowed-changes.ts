@@ -17,7 +17,7 @@ import {
 } from "./ownership/rules/allow-rules.ts";
 import {
   findControllerRole,
-  isEmpty,
+  isDeeplyEmpty,
   type LiveAndManifest,
 } from "./ownership/rules/controller-fields.ts";
 
@@ -130,7 +130,7 @@ function isReserialized(entry: ManagerEntry, mismatch: Mismatch, object: LiveAnd
 }
 
 function isGoZeroValue(value: Json): boolean {
-  return value === 0 || value === false || isEmpty(value);
+  return value === 0 || value === false || isDeeplyEmpty(value);
 }
 
 /**

@@ -7,7 +7,7 @@ import { type ManagerEntry, readManagerEntries } from "./ownership/fields/manage
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import {
   inferAllowance,
-  isAllowed,
+  isAllowedByRule,
   managerRoleOf,
   type OwnershipRules,
 } from "./ownership/rules/allow-rules.ts";
@@ -146,7 +146,7 @@ export function isAllowedOwner(
   const { id, live, rules } = analysis.input;
   const { git = {} } = analysis;
   return (
-    isAllowed(entry, { id, path: formatPath(path), git }, rules) ||
+    isAllowedByRule(entry, { id, path: formatPath(path), git }, rules) ||
     inferAllowance(entry, path, { object: { live, git }, rules }) !== undefined
   );
 }

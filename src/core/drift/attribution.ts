@@ -3,7 +3,7 @@ import type { FoundDrift } from "./analysis.ts";
 import type { Drift } from "./drift.ts";
 import { isEmptySet } from "./ownership/fields/field-set.ts";
 import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
-import { isAtOrBelow } from "./ownership/fields/pattern.ts";
+import { isPathPrefixOf } from "./ownership/fields/pattern.ts";
 import { isAttributable } from "./ownership/rules/field-managers.ts";
 
 type Attribution = Pick<Drift, "manager" | "operation" | "at" | "attribution" | "sharedWith">;
@@ -105,6 +105,6 @@ export function attributeTransferred(
   const isOnlyOwnedByLockstep =
     transfers.length === 0 && isEmptySet(unownedPaths) && drift.manager === "";
   if (drift.class !== "added" || !isOnlyOwnedByLockstep) return drift;
-  const addition = transferred.find(({ path }) => isAtOrBelow(path, drift.path));
+  const addition = transferred.find(({ path }) => isPathPrefixOf(path, drift.path));
   return addition === undefined ? drift : { ...drift, ...addition, path: drift.path };
 }

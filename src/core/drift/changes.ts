@@ -17,7 +17,7 @@ import type { Mismatch } from "./ownership/fields/atomic-values.ts";
 import { diffJson, type FieldDifference, itemsByKey } from "./ownership/fields/diff.ts";
 import { EMPTY_SET, leavesOf, ownsPath } from "./ownership/fields/field-set.ts";
 import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
-import { type MergeShape, shapeBelow, shapeOf } from "./ownership/fields/merge-shape.ts";
+import { type MergeShape, shapeAt, shapeOf } from "./ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import { setsPath, valueIn } from "./ownership/fields/resolution.ts";
 
@@ -140,7 +140,7 @@ function isRelevantDifference(
   { desired, shape }: DesiredWithShape,
 ): boolean {
   if (difference.kind !== "order") return true;
-  const listShape = shapeBelow(shape, difference.path);
+  const listShape = shapeAt(shape, difference.path);
   const inGit = orderOf(valueIn(desired, difference.path), listShape);
   const [before, after] = [difference.before, difference.after].map((value) =>
     orderOf(value, listShape).filter((item) => inGit.includes(item)),

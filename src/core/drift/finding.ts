@@ -4,7 +4,7 @@ import { type AllowedChange, findChangedValues } from "./changes.ts";
 import type { Drift } from "./drift.ts";
 import { findIgnoredDrift } from "./ignored.ts";
 import { compareDrifts } from "./order.ts";
-import { isAtOrBelow } from "./ownership/fields/pattern.ts";
+import { isPathPrefixOf } from "./ownership/fields/pattern.ts";
 import { findOwnershipDrift, findUnownedAdditions, isOwnEntryLost } from "./ownership-drift.ts";
 
 /** The result of checking one live object for drift. */
@@ -32,7 +32,7 @@ export function findDrift(input: DriftInput): DriftFinding {
   const additions = [...findAdditions(analysis), ...findUnownedAdditions(analysis)];
   const changedValues = findChangedValues(analysis);
   const changesOutsideAdditions = changedValues.drifts.filter(
-    ({ drift }) => !additions.some((addition) => isAtOrBelow(addition.drift.path, drift.path)),
+    ({ drift }) => !additions.some((addition) => isPathPrefixOf(addition.drift.path, drift.path)),
   );
   const ownershipDrift = findOwnershipDrift(analysis);
   const mayIncludeServerDefaults =

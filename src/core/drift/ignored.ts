@@ -5,7 +5,7 @@ import { isEmptyValue } from "./changes.ts";
 import type { Drift } from "./drift.ts";
 import { diffJson } from "./ownership/fields/diff.ts";
 import { leavesOf } from "./ownership/fields/field-set.ts";
-import { type MergeShape, shapeBelow, shapeOf } from "./ownership/fields/merge-shape.ts";
+import { type MergeShape, shapeAt, shapeOf } from "./ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import { resolvePath, setsPath } from "./ownership/fields/resolution.ts";
 import { managerRoleOf } from "./ownership/rules/allow-rules.ts";
@@ -68,7 +68,7 @@ function describeDifferences(
   comparison: { readonly path: FieldPath; readonly live: Json; readonly desired: Json },
   shape: MergeShape,
 ): readonly Drift[] {
-  return diffJson(comparison.live, comparison.desired, shapeBelow(shape, comparison.path))
+  return diffJson(comparison.live, comparison.desired, shapeAt(shape, comparison.path))
     .filter(({ kind, after }) => kind === "value" && after !== undefined && !isEmptyValue(after))
     .map(({ path, before, after }) =>
       describeIgnored(analysis, [...comparison.path, ...path], {

@@ -20,7 +20,7 @@ import {
 } from "./ownership/fields/manager-entry.ts";
 import { shapeOf } from "./ownership/fields/merge-shape.ts";
 import { fieldPath, formatPath } from "./ownership/fields/path.ts";
-import { isAtOrBelow } from "./ownership/fields/pattern.ts";
+import { isPathPrefixOf } from "./ownership/fields/pattern.ts";
 import { isAttributable } from "./ownership/rules/field-managers.ts";
 
 /** A write that the watch saw, kept to attribute drift whose writer `managedFields` does not show. */
@@ -167,7 +167,7 @@ function comparedPart(object: JsonObject): JsonObject {
 
 /** Whether two paths are equal, or one contains the other. */
 function pathsOverlap(a: string, b: string): boolean {
-  return isAtOrBelow(a, b) || isAtOrBelow(b, a);
+  return isPathPrefixOf(a, b) || isPathPrefixOf(b, a);
 }
 
 /**

@@ -86,10 +86,10 @@ export function isSkipHook(body: JsonObject): boolean {
 /** Why a test, delete, rollback or failure hook is left out; `undefined` for any other object. */
 export function explainExcludedHook(body: JsonObject): string | undefined {
   const hasNonSyncEvent = hookEventsOf(body).some((event) => NON_SYNC_EVENT.test(event));
-  return hasNonSyncEvent && readHooks(body).length === 0 ? describeExclusion(body) : undefined;
+  return hasNonSyncEvent && readHooks(body).length === 0 ? describeUnappliedHook(body) : undefined;
 }
 
-export function describeExclusion(body: JsonObject): string {
+export function describeUnappliedHook(body: JsonObject): string {
   const key = hookAnnotationKeyOf(body);
   const name = textAt(body, "metadata", "name") ?? textAt(body, "metadata", "generateName");
   const { kind } = idOf(body);

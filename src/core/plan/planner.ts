@@ -2,9 +2,9 @@ import { warnOfAutoscalerListErrors } from "../drift/unmanaged/warnings.ts";
 import type { Warning } from "../manifests/manifest.ts";
 import { type ObjectKey, objectKey } from "../model/object/object-id.ts";
 import {
-  warnOfOtherAgents,
   warnOfSourceLimit,
   warnOfUnwatchedSources,
+  warnOfWatchLabelMismatch,
 } from "../rollout/restart/warnings.ts";
 import { type PlanContext, requestQueries, selectOrphan } from "./context/plan-context.ts";
 import { decidePrune } from "./decisions/prune.ts";
@@ -158,7 +158,7 @@ function selectManifestWarnings(
   return (
     manifest &&
     unlessEmpty([
-      ...warnOfOtherAgents([manifest], rules.manager),
+      ...warnOfWatchLabelMismatch([manifest], rules.manager),
       ...warnOfSourceLimit([manifest], rules.restarts),
     ])
   );

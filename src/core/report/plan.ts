@@ -15,7 +15,7 @@ import { maskBlocker } from "./documents/redaction.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "./documents/status-document.ts";
 import { renderReportItem, renderReportJson, truncateReport } from "./json-report.ts";
 import { renderReportMarkdown, summarizeReport } from "./markdown-report.ts";
-import { commitText } from "./messages/markdown.ts";
+import { sanitizeForCommitMessage } from "./messages/markdown.ts";
 import { enqueueDrift, REPORT_ENTRIES_MAX, type ReportQueue } from "./queue.ts";
 
 interface ReportInput {
@@ -267,8 +267,8 @@ function newestText([newest, ...others]: readonly ReportEntry[]): string {
 }
 
 function entryText({ id, path, manager }: ReportEntry): string {
-  const location = path === "" ? "" : ` ${commitText(readablePath(path))}`;
-  return `${commitText(id)}${location} by ${manager === "" ? "unknown" : commitText(manager)}`;
+  const location = path === "" ? "" : ` ${sanitizeForCommitMessage(readablePath(path))}`;
+  return `${sanitizeForCommitMessage(id)}${location} by ${manager === "" ? "unknown" : sanitizeForCommitMessage(manager)}`;
 }
 
 /**

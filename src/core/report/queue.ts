@@ -108,7 +108,7 @@ const queuedDriftsSchema = z.array(driftSchema).max(10_000);
 /**
  * Parses a stored queue. Users can edit the ConfigMap, so malformed text counts as an empty queue.
  */
-export function readQueue(text: string): ReportQueue {
+export function parseQueue(text: string): ReportQueue {
   if (text === "" || text.length > STORED_LENGTH_MAX) return EMPTY_QUEUE;
   const { data } = queuedDriftsSchema.safeParse(parseStrictJson(text)?.value);
   return data === undefined

@@ -47,9 +47,9 @@ export type HealthRules = Pick<ReadonlyMap<string, HealthRule>, "get" | "size">;
  * Indexes the entries by kind. Entries without a health setting, such as one that only sets
  * `version`, are left out. In a lookup, the most specific kind pattern wins.
  */
-export function indexByKind<Entry extends HealthEntry | (HealthRule & { readonly kind: string })>(
-  entries: readonly Entry[],
-): Pick<ReadonlyMap<string, Entry>, "get" | "size"> {
+export function indexHealthRules<
+  Entry extends HealthEntry | (HealthRule & { readonly kind: string }),
+>(entries: readonly Entry[]): Pick<ReadonlyMap<string, Entry>, "get" | "size"> {
   const index = new Map(
     entries
       .filter(
@@ -68,7 +68,7 @@ export function indexByKind<Entry extends HealthEntry | (HealthRule & { readonly
 }
 
 /** The catalogue's health rules. Each is compiled on first use, to keep start-up fast. */
-const CATALOGUE_RULES = indexByKind(
+const CATALOGUE_RULES = indexHealthRules(
   CATALOGUE.flatMap(({ health = [] }) => health).map((entry) => ({
     ...entry,
     compile: once(() => ({

@@ -14,7 +14,7 @@ import { explainDeclined, explainPullRequest } from "../../core/report/messages/
 import {
   ALLOW_HINT,
   explainAction,
-  explainChange,
+  explainDriftWithValues,
   explainFightState,
 } from "../../core/report/messages/drift.ts";
 import { explainOrphan, explainRestart } from "../../core/report/messages/outcomes.ts";
@@ -185,7 +185,7 @@ function renderDrift(drift: DriftStatus, context: StackContext): PageNode {
       iconName: tone === "good" ? "ready" : "drift",
       tone,
     },
-    element("p", {}, objectLink(context, id), ": ", explainChange(drift)),
+    element("p", {}, objectLink(context, id), ": ", explainDriftWithValues(drift)),
     entryDetails(
       element("span", { class: "tag" }, explainAction(drift)),
       driftTimeElement(drift),

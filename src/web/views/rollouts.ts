@@ -10,8 +10,8 @@ import {
   describeOutcome,
   describeVersionChange,
   findCommitRange,
-  findPullRequest,
   listRolloutNotes,
+  pullRequestNumberOf,
 } from "../../core/report/messages/rollouts.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, entryDetails, entryElement, timeElement } from "../html/elements.ts";
@@ -119,7 +119,7 @@ function renderFacts({ record, previous }: Entry, stack: PageStack): PageNode {
   // sync when the history began (`found`). For a rollback or a change of inputs, naming them would
   // mislead.
   const isCausedByCommit = trigger === "commit" || trigger === "found";
-  const pullRequest = isCausedByCommit ? findPullRequest(record) : undefined;
+  const pullRequest = isCausedByCommit ? pullRequestNumberOf(record) : undefined;
   return entryDetails(
     element("span", { class: "tag" }, describeOutcome(record)),
     element("span", {}, timeElement(start), " ago"),

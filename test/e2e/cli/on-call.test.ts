@@ -2,7 +2,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, assert, beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";
-import { installManifests } from "../../../src/core/config/install/manifests.ts";
+import { installationManifestsOf } from "../../../src/core/config/install/manifests.ts";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
 import { configMapText } from "../../support/agent/fake-stack.ts";
 import { lockstep, spawnLockstep } from "../../support/cli/run-lockstep.ts";
@@ -24,7 +24,7 @@ const INSTALL_GUIDE = join(import.meta.dirname, "../../../docs/install.md");
 /** Applies the ConfigMap of an installation, as `install` and the chart render it. */
 async function install(namespace: string, name: string, config): Promise<void> {
   const settings = { name, namespace, config, image: "none", rules: new Map(), credentials: [] };
-  const configMap = installManifests(settings).find(({ kind }) => kind === "ConfigMap");
+  const configMap = installationManifestsOf(settings).find(({ kind }) => kind === "ConfigMap");
   const input = JSON.stringify(configMap);
   expect(await kubectl(["apply", "-f", "-"], { input })).toMatchObject({ code: 0 });
 }

@@ -2,7 +2,10 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { helmValuesOf, installManifests } from "../../../src/core/config/install/manifests.ts";
+import {
+  helmValuesOf,
+  installationManifestsOf,
+} from "../../../src/core/config/install/manifests.ts";
 import { EVERY_PERMISSION, rulesByNamespace } from "../../../src/core/config/install/rbac.ts";
 import { programPath } from "../../support/real/programs.ts";
 
@@ -48,7 +51,7 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
     "renders the same objects as lockstep install",
     (install) => {
       expect(new Set(template(helmValuesOf(install)).objects)).toEqual(
-        new Set(installManifests(install)),
+        new Set(installationManifestsOf(install)),
       );
     },
   );

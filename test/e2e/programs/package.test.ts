@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { readVersion } from "../../../src/adapters/files/version.ts";
+import { readLockstepVersion } from "../../../src/adapters/files/version.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
 import { configMapManifest, manifestFiles } from "../../support/manifests/kube-manifests.ts";
 import { pathWith, programPath } from "../../support/real/programs.ts";
@@ -15,7 +15,7 @@ const ROOT = join(import.meta.dirname, "../../..");
 const exec = promisify(execFile);
 const folder = await mkdtemp(join(tmpdir(), "lockstep-package-"));
 const releaseFolder = join(folder, "released");
-const version = await readVersion();
+const version = await readLockstepVersion();
 const fileList = await git(ROOT, ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
 const sources = fileList.split("\0").filter((path) => path !== "" && existsSync(join(ROOT, path)));
 

@@ -2,14 +2,14 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readVersion } from "../../../src/adapters/files/version.ts";
+import { readLockstepVersion } from "../../../src/adapters/files/version.ts";
 import { programPath } from "../../support/real/programs.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const WORKFLOWS = readdirSync(join(ROOT, ".github/workflows")).map(
   (name) => `.github/workflows/${name}`,
 );
-const version = await readVersion();
+const version = await readLockstepVersion();
 
 function run(program: string, ...args: string[]) {
   const { status, stdout, stderr } = spawnSync(program, args, { cwd: ROOT, encoding: "utf8" });

@@ -12,7 +12,7 @@ import {
   readToolObject,
   TOOLS,
 } from "../../../src/core/config/children/tools.ts";
-import { buildStackTree, configureRecorded } from "../../../src/core/config/children/tree.ts";
+import { buildStackTree, childConfigFromRecord } from "../../../src/core/config/children/tree.ts";
 import { generateApplications } from "../../../src/core/config/tools/argocd/application-set/applications.ts";
 import {
   canResolveAllFields,
@@ -246,7 +246,7 @@ const declared = declareChildren(STACK);
 
 describeParser("the record of a child in its state ConfigMap", {
   parse: (settings) =>
-    configureRecorded(
+    childConfigFromRecord(
       { name: "web", parent: "prod", root: "prod", settings, hasRelease: false },
       parent,
       "agents",

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { afterAll } from "vitest";
 import { createCertificate } from "../../../simulator/src/api/credentials/certificate.ts";
 import { createCryptography } from "../../../src/adapters/cryptography/cryptography.ts";
-import { readTargetSecret } from "../../../src/adapters/external/target-secret.ts";
+import { parseExternalTargetSecret } from "../../../src/adapters/external/target-secret.ts";
 import { decodeEditableText } from "../../../src/adapters/files/folder-source.ts";
 import { parsePrivateKey } from "../../../src/adapters/git/keys/private-key.ts";
 import { sshString } from "../../../src/adapters/git/keys/ssh-wire.ts";
@@ -29,7 +29,7 @@ import {
 import { maskCredentials } from "../../../src/adapters/http/credential-mask.ts";
 import { bypassesProxy, parseProxy } from "../../../src/adapters/http/proxy.ts";
 import { ServerSecrets } from "../../../src/adapters/http/server-secrets.ts";
-import { readContext } from "../../../src/adapters/kubernetes/credentials/kubeconfig.ts";
+import { readKubeContext } from "../../../src/adapters/kubernetes/credentials/kubeconfig.ts";
 import {
   parseAggregated,
   parseGroupList,
@@ -177,7 +177,7 @@ describeParser("a certificate", {
 
 describeParser("the connection Secret of an external Elastic resource", {
   parse: fromJson((data) =>
-    readTargetSecret({
+    parseExternalTargetSecret({
       data: Object.fromEntries(
         Object.entries(data).map(([key, value]) => [
           key,
@@ -381,7 +381,7 @@ function writeInput(name: string, text: string): string {
 }
 
 describeParser("a kubeconfig", {
-  parse: async (text) => readContext([writeInput("kubeconfig", text)], undefined),
+  parse: async (text) => readKubeContext([writeInput("kubeconfig", text)], undefined),
   errors: [ClusterError],
   samples: [
     `current-context: a

@@ -9,7 +9,7 @@ import {
   packChart,
   unpackArtifact,
   unpackChart,
-  unpackCharts,
+  unpackDependencyArchives,
 } from "../../../src/adapters/render/build/archive.ts";
 import { readMappings } from "../../../src/adapters/render/build/document.ts";
 import { findHashInputs } from "../../../src/adapters/render/build/hash-inputs.ts";
@@ -17,7 +17,10 @@ import { parseIgnoreRules } from "../../../src/adapters/render/helm/ignore-rules
 import { splitByTemplate } from "../../../src/adapters/render/helm/output.ts";
 import { isInRange } from "../../../src/adapters/render/helm/version-range.ts";
 import { withVersionSuffix } from "../../../src/adapters/render/helm/version-suffix.ts";
-import { readCanonical, writeCanonical } from "../../../src/adapters/render/kustomize/canonical.ts";
+import {
+  readCanonical,
+  serializeCanonical,
+} from "../../../src/adapters/render/kustomize/canonical.ts";
 import { parseRemoteBase } from "../../../src/adapters/render/kustomize/references.ts";
 import { parseChallenge } from "../../../src/adapters/render/remote/downloader.ts";
 import { filterIndex } from "../../../src/adapters/render/remote/index-filter.ts";
@@ -44,7 +47,7 @@ describeParser("Chart.yaml and other files of a build", {
 describeParser<ReturnType<typeof readCanonical>>("a kustomization", {
   parse: (text) => readCanonical("kustomization.yaml", text),
   errors,
-  write: writeCanonical,
+  write: serializeCanonical,
   samples: [
     "resources: &a [../base, 'no']\nimages:\n  - {name: web, newTag: 1.10}\n  - <<: {name: !!str 1}\nbases: *a\n",
   ],
@@ -140,7 +143,7 @@ function gzipBomb(): Buffer {
 }
 
 describeParser("a chart's archive", {
-  parse: fromBytes((bytes) => unpackCharts(new Map([["web/charts/db.tgz", bytes]]))),
+  parse: fromBytes((bytes) => unpackDependencyArchives(new Map([["web/charts/db.tgz", bytes]]))),
   errors,
   samples: [CHART, chartWith([["charts/a.tgz", CHART]])].map((bytes) => bytes.toString("latin1")),
   soakCases: [

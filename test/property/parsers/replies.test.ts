@@ -84,7 +84,7 @@ class ScriptedClient extends ForgeClient {
       headers,
       json,
       detail: "",
-      isUnchanged: false,
+      isNotModified: false,
     };
   }
 }

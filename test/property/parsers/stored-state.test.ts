@@ -38,7 +38,7 @@ import {
   parseNotified,
   serializeNotified,
 } from "../../../src/core/report/notifications/notified.ts";
-import { readQueue, serializeQueue } from "../../../src/core/report/queue.ts";
+import { parseQueue, serializeQueue } from "../../../src/core/report/queue.ts";
 import { ROLLBACK } from "../../support/documents/incidents.ts";
 import { proposedDrift } from "../../support/documents/proposal-builder.ts";
 import { driftReport } from "../../support/documents/report-builder.ts";
@@ -151,7 +151,7 @@ const QUEUE = JSON.stringify([
 ]);
 
 describeParser("the queue of reports", {
-  parse: readQueue,
+  parse: parseQueue,
   isRejection: ({ ended }) => ended.length === 0,
   write: serializeQueue,
   samples: [QUEUE],

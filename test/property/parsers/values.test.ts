@@ -34,7 +34,11 @@ import {
   splitDigest,
 } from "../../../src/core/manifests/render/published-chart.ts";
 import { parseDenial } from "../../../src/core/model/base/denial.ts";
-import { decodeBytes, decodeUtf8, encodeBytes } from "../../../src/core/model/base/encoding.ts";
+import {
+  decodeBase64Bytes,
+  decodeBase64Utf8,
+  encodeBase64Bytes,
+} from "../../../src/core/model/base/encoding.ts";
 import { parseTime } from "../../../src/core/model/base/time.ts";
 import { hasTrailer } from "../../../src/core/model/base/trailer.ts";
 import { maskValue } from "../../../src/core/model/object/credentials.ts";
@@ -303,13 +307,13 @@ describeParser("text that may hold credentials", {
 });
 
 describeParser("base64", {
-  parse: decodeBytes,
-  write: encodeBytes,
+  parse: decodeBase64Bytes,
+  write: encodeBase64Bytes,
   samples: ["bG9ja3N0ZXA=", "/+8="],
   worstCases: [["", "a", "!"]],
 });
 
-describeParser("base64 of UTF-8", { parse: decodeUtf8, samples: ["w6TDtsO8"] });
+describeParser("base64 of UTF-8", { parse: decodeBase64Utf8, samples: ["w6TDtsO8"] });
 
 describeParser("JSON", {
   parse: parseJson,

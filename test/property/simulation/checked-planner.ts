@@ -6,8 +6,8 @@ import type { Plan } from "../../../src/core/plan/model/plan.ts";
 import type { Snapshot } from "../../../src/core/plan/model/snapshot.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
 import {
-  type PassResult,
   type PassSummary,
+  type PassSummaryInput,
   StatusSummarizer,
 } from "../../../src/core/report/status/summary.ts";
 import { planPass, summarizePass } from "../../support/plan/full-pass.ts";
@@ -38,7 +38,7 @@ export class CheckedPlanner {
     return plan;
   }
 
-  summarize(passResult: PassResult): PassSummary {
+  summarize(passResult: PassSummaryInput): PassSummary {
     const summary = this.#summarizer.summarize(passResult);
     // Only the objects in `plan.active` are summarized again, so listing all forces a full computation.
     const plan = { ...passResult.plan, active: passResult.plan.objects };

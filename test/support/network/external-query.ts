@@ -4,7 +4,7 @@ import {
   type ExternalOptions,
   fetchVersion,
 } from "../../../src/adapters/external/client.ts";
-import { checkExternalHost } from "../../../src/core/config/values/network.ts";
+import { checkHostAndPort } from "../../../src/core/config/values/network.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { ExternalResult } from "../../../src/core/rollout/versions/external.ts";
 import { secretData, type VersionServer } from "./version-server.ts";
@@ -44,7 +44,7 @@ export async function queryServer(
       ...secretValues,
     }),
     allow: (overrides.allow ?? ["127.0.0.1"]).map((allowedHost) => {
-      const checked = checkExternalHost(allowedHost);
+      const checked = checkHostAndPort(allowedHost);
       if (!checked.ok) throw new Error(allowedHost);
       return checked.value;
     }),

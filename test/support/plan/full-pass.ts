@@ -5,8 +5,8 @@ import type { Plan } from "../../../src/core/plan/model/plan.ts";
 import type { ObjectHistory, Snapshot } from "../../../src/core/plan/model/snapshot.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
 import {
-  type PassResult,
   type PassSummary,
+  type PassSummaryInput,
   StatusSummarizer,
   type StepResult,
 } from "../../../src/core/report/status/summary.ts";
@@ -44,6 +44,6 @@ export function historyAfterPass(
 }
 
 /** Summarizes every object from scratch. */
-export function summarizePass(passResult: PassResult): PassSummary {
+export function summarizePass(passResult: PassSummaryInput): PassSummary {
   return new StatusSummarizer().summarize(passResult);
 }

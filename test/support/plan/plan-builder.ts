@@ -3,7 +3,7 @@ import type { ObjectKey } from "../../../src/core/model/object/object-id.ts";
 import type { ObjectPlan, Plan, WriteStep } from "../../../src/core/plan/model/plan.ts";
 import { NO_HISTORY } from "../../../src/core/plan/model/snapshot.ts";
 import { emptyStatus } from "../../../src/core/report/status/empty-status.ts";
-import type { PassResult, StepResult } from "../../../src/core/report/status/summary.ts";
+import type { PassSummaryInput, StepResult } from "../../../src/core/report/status/summary.ts";
 import type { Blocker } from "../../../src/core/rollout/verdict.ts";
 import { idFrom } from "./graph-builders.ts";
 import { keyFrom, NEW_COMMIT } from "./snapshot-builder.ts";
@@ -111,7 +111,10 @@ export function driftOf(id: string, overrides: Partial<Drift> = {}): Drift {
  * The result of a first pass of the stack `shop`, without writes, skipped files (`leftOut`) or
  * stack-level errors (`refusals`).
  */
-export function passResultOf(plan: Plan, overrides: Partial<PassResult> = {}): PassResult {
+export function passResultOf(
+  plan: Plan,
+  overrides: Partial<PassSummaryInput> = {},
+): PassSummaryInput {
   return {
     plan,
     results: new Map(),

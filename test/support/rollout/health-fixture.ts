@@ -118,7 +118,7 @@ async function readVerdict(cluster: ClusterPort, object: JsonObject): Promise<st
     {
       paths,
       cache: {
-        relatedOf: (_, live) => findRelatedReads(live, paths, false),
+        relatedReadsOf: (_, live) => findRelatedReads(live, paths, false),
         readOwned: async () => undefined,
       },
       lists: new OwnedLists(cluster),

@@ -6,7 +6,7 @@ import { createExternalClient } from "../../../src/adapters/external/client.ts";
 import { openProposalPorts } from "../../../src/adapters/forge/connection.ts";
 import { PullRequestPool } from "../../../src/adapters/forge/pull-request-pool.ts";
 import { openReportBranch } from "../../../src/adapters/git/branches/report-branch.ts";
-import { chooseCommitter } from "../../../src/adapters/git/signing/commit-signer.ts";
+import { chooseAuthorship } from "../../../src/adapters/git/signing/commit-signer.ts";
 import { openSource } from "../../../src/adapters/git/source.ts";
 import { connectKubernetes } from "../../../src/adapters/kubernetes/connection.ts";
 import { openRenderers } from "../../../src/adapters/render/renderers.ts";
@@ -109,7 +109,7 @@ export function connectStack(settings: ConnectStackOptions): {
     searchPath: pathWith("kubectl"),
     clock: settings.clock,
   };
-  const committer = chooseCommitter(config, stackConfig, settings.folder);
+  const committer = chooseAuthorship(config, stackConfig, settings.folder);
   const { branch } = stackConfig.reports;
   const stack = new Reconciler(
     createSetup(config, stackConfig, {
@@ -122,7 +122,7 @@ export function connectStack(settings: ConnectStackOptions): {
           ...environment,
           forgeToken: undefined,
         }),
-        pullRequests: new PullRequestPool().join(stackConfig, () => ({
+        pullRequests: new PullRequestPool().openSharedPorts(stackConfig, () => ({
           authorship: committer,
           options: { ...environment, forgeToken: undefined },
         })),

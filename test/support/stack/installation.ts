@@ -9,9 +9,9 @@ import {
   permissionsOf,
   type StackContent,
 } from "../../../src/agent/operations/install/permissions.ts";
-import { findResources } from "../../../src/cli/commands/setup/stack-content.ts";
+import { findApiResources } from "../../../src/cli/commands/setup/stack-content.ts";
 import type { AgentConfig, StackConfig } from "../../../src/core/config/agent-config.ts";
-import { installManifests } from "../../../src/core/config/install/manifests.ts";
+import { installationManifestsOf } from "../../../src/core/config/install/manifests.ts";
 import {
   minimalPermissions,
   type Permission,
@@ -155,7 +155,7 @@ export class Installation {
     const content = { stack, desired, ...orphanSearch };
     if (newDesired) this.#contentsByStack.set(stack.name, content);
     const contents = [content, ...this.#contentsByStack.values()];
-    const resources = await findResources(contents, inspector, { log: SILENT_LOG });
+    const resources = await findApiResources(contents, inspector, { log: SILENT_LOG });
     this.#installedStacks.set(key, stack);
     const permissions = [...this.#installedStacks.values()].flatMap((installedStack) => {
       const latest = {
@@ -195,7 +195,7 @@ export class Installation {
 
   /** `scope` is a namespace, or empty for the whole cluster. */
   async #applyRole(scope: string, rules: readonly JsonObject[]): Promise<void> {
-    const [role = {}, binding = {}] = installManifests({
+    const [role = {}, binding = {}] = installationManifestsOf({
       name: "lockstep",
       namespace: this.#namespace,
       rules: new Map([[scope, rules]]),

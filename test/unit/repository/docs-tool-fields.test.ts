@@ -20,9 +20,9 @@ const STATUSES = {
 } as const;
 
 test("the page of Flux's and Argo CD's fields is up to date (npm run docs)", async () => {
-  const sections = Object.values(TOOLS).flatMap(({ title, tables }) => [
+  const sections = Object.values(TOOLS).flatMap(({ title, fieldTables }) => [
     `## ${title}`,
-    ...[...tables].map(([kind, table]) => section(kind, table)),
+    ...[...fieldTables].map(([kind, table]) => section(kind, table)),
   ]);
   await expect(`${[INTRODUCTION, ...sections].join("\n\n")}\n`).toMatchFileSnapshot(
     join(ROOT, "docs/reference/flux-and-argo-cd-fields.md"),

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { readVersion } from "../../../src/adapters/files/version.ts";
+import { readLockstepVersion } from "../../../src/adapters/files/version.ts";
 import { captures, PAGES, read } from "./manual.ts";
 
-const version = await readVersion();
+const version = await readLockstepVersion();
 
 test("package-lock.json and charts/lockstep/Chart.yaml have the package's version", () => {
   expect(JSON.parse(read("package-lock.json"))).toMatchObject({

@@ -5,7 +5,7 @@ import { shortCommit } from "../../../core/model/base/text.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
 import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
-import { locateRepository } from "../remote/location.ts";
+import { parseRepositoryUrl } from "../remote/location.ts";
 import { RemoteRepository } from "../remote/repository.ts";
 
 /**
@@ -13,7 +13,7 @@ import { RemoteRepository } from "../remote/repository.ts";
  * history never delays the sync.
  */
 export function openPromotion(config: SourceConfig, options: RepositoryOptions): PromotionPort {
-  const location = locateRepository(config.url, options.configFolder);
+  const location = parseRepositoryUrl(config.url, options.configFolder);
   if (location.kind === "folder") {
     throw new SourceError("unsupported", `${config.url}: promotion needs a remote repository`);
   }

@@ -12,7 +12,7 @@ import type {
 import type { PullRequestPorts } from "../../../ports/pull-request-ports.ts";
 import type { RemoteClone } from "../remote/clone.ts";
 import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
-import { locateRepository } from "../remote/location.ts";
+import { parseRepositoryUrl } from "../remote/location.ts";
 import type { Authorship } from "../signing/commit-signer.ts";
 import { parseGitCommit } from "../store/commit-format.ts";
 import { commitTree, stageFiles } from "../store/commit-writer.ts";
@@ -71,7 +71,7 @@ export function openProposalBranches(
 }
 
 function openClone(config: SourceConfig, folder: string, options: Options): RemoteClone {
-  const location = locateRepository(config.url, options.configFolder);
+  const location = parseRepositoryUrl(config.url, options.configFolder);
   if (location.kind === "folder") {
     throw new SourceError("unsupported", `${config.url}: pull requests need a remote repository`);
   }
@@ -103,7 +103,7 @@ class RemoteProposalBranch implements ProposalBranchPort {
     const commit = await clone.findTipOfBranch(branch);
     if (commit === undefined) return undefined;
     // Called for its side effect: it creates the clone that `tryFetch` fetches into.
-    await clone.findTip();
+    await clone.findAndFetchTip();
     // A server serves every tip that it lists, so this is an outage, or the branch has just moved.
     if (!(await clone.tryFetch(commit))) {
       throw new SourceError("unreachable", `the tip of branch ${branch} could not be fetched`);
@@ -119,7 +119,7 @@ class RemoteProposalBranch implements ProposalBranchPort {
   async rebuild(change: ProposalChange): Promise<RebuildResult> {
     const { clone, branch, clock, committer, mustBeOnSourceTip, sign } = this.#options;
     const { base, files, expected } = change;
-    if ((await clone.findTip()) !== base && mustBeOnSourceTip) return { kind: "lost-race" };
+    if ((await clone.findAndFetchTip()) !== base && mustBeOnSourceTip) return { kind: "lost-race" };
     const commitsToCopyFrom = [...files.values()].flatMap((content) =>
       typeof content === "string" ? [] : (content?.from ?? []),
     );

@@ -7,10 +7,10 @@ import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ReportBranchChange, ReportBranchPort } from "../../../ports/report-branch-port.ts";
 import { errorCode } from "../../files/errors.ts";
 import { findGitdir } from "../local/gitdir.ts";
-import { readRef, readTextFile, updateRef } from "../local/ref-files.ts";
+import { readRef, readTextOrEmpty, updateRef } from "../local/ref-files.ts";
 import type { RemoteClone } from "../remote/clone.ts";
 import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
-import { locateRepository } from "../remote/location.ts";
+import { parseRepositoryUrl } from "../remote/location.ts";
 import type { Authorship } from "../signing/commit-signer.ts";
 import { readFilesAt, writeCommit } from "../store/commit-writer.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
@@ -34,7 +34,7 @@ export function openReportBranch(
     );
   }
   const { clock, configFolder } = options;
-  const location = locateRepository(config.url, configFolder);
+  const location = parseRepositoryUrl(config.url, configFolder);
   if (location.kind === "folder") {
     return new LocalReportBranch({ ...reports, folder: location.path, clock });
   }
@@ -79,7 +79,7 @@ class RemoteReportBranch implements ReportBranchPort {
   async readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>> {
     const { clone } = this.#options;
     return await this.#runExclusively(async () => {
-      const tip = await clone.findTip();
+      const tip = await clone.findAndFetchTip();
       if (tip === undefined) return new Map<string, string>();
       return await clone.withRepair(async () => await readFilesAt(clone.store, tip, paths));
     });
@@ -101,7 +101,7 @@ class RemoteReportBranch implements ReportBranchPort {
 
   async #tryCommit(change: ReportBranchChange): Promise<CommitAttempt> {
     const { clone, clock, committer, sign } = this.#options;
-    const tip = await clone.findTip();
+    const tip = await clone.findAndFetchTip();
     if (tip === undefined) await clone.ensureInitialized();
     const { store } = clone;
     const newCommit = await writeCommit({
@@ -208,14 +208,14 @@ class LocalReportBranch implements ReportBranchPort {
 
 /** Whether the main work tree or a linked one has the branch checked out. */
 async function isCheckedOut(gitdir: string, ref: string): Promise<boolean> {
-  const isBare = /^\s*bare\s*=\s*true\s*$/im.test(await readTextFile(join(gitdir, "config")));
+  const isBare = /^\s*bare\s*=\s*true\s*$/im.test(await readTextOrEmpty(join(gitdir, "config")));
   const linkedWorkTrees = await readdir(join(gitdir, "worktrees")).catch(() => []);
   const heads = [
     ...(isBare ? [] : ["HEAD"]),
     ...linkedWorkTrees.map((name) => `worktrees/${name}/HEAD`),
   ];
   const texts = await Promise.all(
-    heads.map(async (head) => await readTextFile(join(gitdir, head))),
+    heads.map(async (head) => await readTextOrEmpty(join(gitdir, head))),
   );
   return texts.some((text) => text.trim() === `ref: ${ref}`);
 }

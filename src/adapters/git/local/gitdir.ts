@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import { isFolder, readTextFile } from "./ref-files.ts";
+import { isFolder, readTextOrEmpty } from "./ref-files.ts";
 
 /**
  * Finds the Git folder that holds the objects and refs of a bare repository, a work tree or a
@@ -38,7 +38,7 @@ export async function findGitdir(folder: string): Promise<string> {
 export async function resolveDotGit(folder: string): Promise<string> {
   const dotGitPath = join(folder, ".git");
   if (await isFolder(dotGitPath)) return dotGitPath;
-  const target = /^gitdir: (.+)/.exec(await readTextFile(dotGitPath))?.[1];
+  const target = /^gitdir: (.+)/.exec(await readTextOrEmpty(dotGitPath))?.[1];
   return target === undefined ? folder : resolve(folder, target.trim());
 }
 
@@ -47,20 +47,20 @@ export async function resolveDotGit(folder: string): Promise<string> {
  * main work tree.
  */
 async function findCommonDir(gitdir: string): Promise<string> {
-  const target = (await readTextFile(join(gitdir, "commondir"))).trim();
+  const target = (await readTextOrEmpty(join(gitdir, "commondir"))).trim();
   return target === "" ? gitdir : resolve(gitdir, target);
 }
 
 /** Why the repository cannot be read, and what to do. */
 async function findUnsupportedReason(gitdir: string): Promise<string | undefined> {
-  const config = await readTextFile(join(gitdir, "config"));
+  const config = await readTextOrEmpty(join(gitdir, "config"));
   if (/^\s*objectformat\s*=\s*sha256\s*$/im.test(config)) {
     return "SHA-256 repositories are not supported; use a SHA-1 repository";
   }
   if (/^\s*refstorage\s*=\s*reftable\s*$/im.test(config)) {
     return "reftable repositories are not supported; run git refs migrate --ref-format=files";
   }
-  if ((await readTextFile(join(gitdir, "objects/info/alternates"))).trim() !== "") {
+  if ((await readTextOrEmpty(join(gitdir, "objects/info/alternates"))).trim() !== "") {
     return "Git alternates are not supported; run git repack -a -d and remove objects/info/alternates";
   }
   return undefined;

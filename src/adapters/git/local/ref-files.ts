@@ -16,7 +16,7 @@ const SYMBOLIC_REF_DEPTH_MAX = 5;
 export async function readRef(gitdir: string, ref: string): Promise<string | undefined> {
   let name = ref;
   for (let step = 0; step < SYMBOLIC_REF_DEPTH_MAX; step += 1) {
-    const text = await readTextFile(join(gitdir, name));
+    const text = await readTextOrEmpty(join(gitdir, name));
     const target = /^ref: (refs\/\S+)/.exec(text)?.[1];
     if (target === undefined || target.split("/").includes("..")) {
       const id = /^[0-9a-f]{40}(?=\s*$)/.exec(text)?.[0];
@@ -59,13 +59,13 @@ async function listLooseRefs(gitdir: string, namespace: string): Promise<readonl
 
 /** The object ids in the file `packed-refs`, by ref name. */
 async function readPackedRefs(gitdir: string): Promise<ReadonlyMap<string, string>> {
-  const text = await readTextFile(join(gitdir, "packed-refs"));
+  const text = await readTextOrEmpty(join(gitdir, "packed-refs"));
   const rows = text.matchAll(/^([0-9a-f]{40}) (refs\/\S+)$/gm);
   return new Map([...rows].map(([, id = "", name = ""]) => [name, id]));
 }
 
 /** Reads a text file. Returns an empty string if it does not exist. */
-export async function readTextFile(path: string): Promise<string> {
+export async function readTextOrEmpty(path: string): Promise<string> {
   try {
     return await readFile(path, "utf8");
   } catch (error) {

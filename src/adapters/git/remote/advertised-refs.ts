@@ -44,7 +44,7 @@ const LENGTH_DIGITS = 4;
  * Adds HEAD's target to the ref advertisement if the server omits it. Otherwise isomorphic-git
  * fails on a repository whose default branch does not exist.
  */
-export function advertiseHead(client: HttpClient, branch: string): HttpClient {
+export function withHeadSymref(client: HttpClient, branch: string): HttpClient {
   return {
     async request(request) {
       const response = await client.request(request);

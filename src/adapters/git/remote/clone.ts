@@ -18,7 +18,7 @@ import type { WrittenCommit } from "../store/commit-writer.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
 import { findRef, type GitRef, HEADS, missingRefError, peelRef, TAGS } from "../store/refs.ts";
 import { type GitTransport, isomorphicGitUrl } from "../transport/transport.ts";
-import { advertiseHead, findRemoteTip, listRemoteRefs } from "./advertised-refs.ts";
+import { findRemoteTip, listRemoteRefs, withHeadSymref } from "./advertised-refs.ts";
 import { fetchIfExists, translateGitError } from "./errors.ts";
 import type { GitLimits } from "./limits.ts";
 import { type PushOutcome, pushCommit } from "./push.ts";
@@ -76,7 +76,7 @@ export class RemoteClone {
    * The commit of the branch or tag, fetched unless the clone has it. `undefined` if the remote has
    * no such ref.
    */
-  async findTip(): Promise<string | undefined> {
+  async findAndFetchTip(): Promise<string | undefined> {
     const { gitdir, ref } = this.#options;
     if (ref.commit !== undefined) {
       await this.withRepair(this.fetchCommit.bind(this, ref.commit));
@@ -406,7 +406,7 @@ export class RemoteClone {
       fs: atomicFs,
       gitdir,
       cache: gitdir === this.#options.gitdir ? this.store.cache : {},
-      http: advertiseHead(transport.client(requestLimits), branch),
+      http: withHeadSymref(transport.client(requestLimits), branch),
       url: isomorphicGitUrl(url),
       remote: REMOTE,
       // isomorphic-git tells the server that we already have this ref. It must be a full ref name

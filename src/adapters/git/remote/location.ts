@@ -16,7 +16,7 @@ type RepositoryLocation =
  *
  * @throws {SourceError} `unsupported` for other schemes, and for URLs with credentials.
  */
-export function locateRepository(url: string, baseFolder: string): RepositoryLocation {
+export function parseRepositoryUrl(url: string, baseFolder: string): RepositoryLocation {
   const maskedUrl = maskCredentials(url);
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(url)?.[1]?.toLowerCase();
   if (isSshUrl(url)) {

@@ -29,7 +29,7 @@ export class RemoteRepository implements SourcePort {
   }
 
   async findTip(): Promise<string> {
-    const tip = await this.#clone.findTip();
+    const tip = await this.#clone.findAndFetchTip();
     if (tip === undefined) throw await this.#clone.buildMissingRefError();
     // Reading the commit verifies its signature.
     if (this.#verifier !== undefined) await this.readCommit(tip);

@@ -87,7 +87,7 @@ export interface Authorship {
 }
 
 /** The committer and signer for a stack's commits. */
-export function chooseCommitter(
+export function chooseAuthorship(
   config: Pick<AgentConfig, "agent" | "cluster">,
   { reports }: StackConfig,
   /** The folder of the config file. */

@@ -16,8 +16,8 @@ import { type IssuedCredential, type PluginOptions, runExecPlugin } from "./exec
 import {
   type KubeContext,
   type KubeconfigEntry,
-  readContext,
   readCredentialFile,
+  readKubeContext,
   readPodContext,
 } from "./kubeconfig.ts";
 
@@ -73,7 +73,7 @@ export async function loadCredentials(
   const context =
     source.kind === "in-cluster"
       ? await readPodContext(env)
-      : await readContext(source.files, source.context);
+      : await readKubeContext(source.files, source.context);
   const cluster = parseCluster(context);
   const { user } = context;
   const token = await readToken(user);
@@ -274,7 +274,7 @@ function defaultKubeconfigFiles({ environment, home }: KubeconfigLocations): rea
  * Keeps the process on the context and API server that a kubeconfig first selected. The file is read
  * again to renew credentials, and `kubectl config use-context` may have rewritten it by then.
  */
-export class ClusterPins {
+export class PinnedKubeContexts {
   readonly #firstSelectionBySource = new Map<string, Pick<Credentials, "context" | "server">>();
 
   /** @throws {ClusterError} `no-cluster` when the context now names another server. */

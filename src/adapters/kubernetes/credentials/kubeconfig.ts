@@ -11,7 +11,7 @@ import {
   objectAt,
   textAt,
 } from "../../../core/model/object/json.ts";
-import { explainUnreadable } from "../../../core/report/messages/errors.ts";
+import { explainFileError } from "../../../core/report/messages/errors.ts";
 
 /**
  * A whole kubeconfig file, or one cluster, context or user in it. Relative paths in `fields` are
@@ -40,7 +40,7 @@ const SERVICE_ACCOUNT_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
  *
  * @see https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/#merging-kubeconfig-files
  */
-export async function readContext(
+export async function readKubeContext(
   paths: readonly string[],
   requestedContext: string | undefined,
 ): Promise<KubeContext> {
@@ -117,8 +117,7 @@ export async function readCredentialFile(
     return decodeText(await readFile(path)).text;
   } catch (cause) {
     if (!(cause instanceof Error && "code" in cause)) throw cause;
-    const reason =
-      explainUnreadable(cause.code, "file") ?? `cannot be read (${String(cause.code)})`;
+    const reason = explainFileError(cause.code, "file") ?? `cannot be read (${String(cause.code)})`;
     throw new ClusterError("no-cluster", `${what} ${path}: ${reason}; ${advice}`, { cause });
   }
 }

@@ -63,7 +63,7 @@ export class KindFactsReader {
    * Forgets that a kind's CRD was forbidden, so that it is read again. Access to a CRD is usually
    * granted together with access to its kind.
    */
-  retryForbidden(kind: Pick<DiscoveredKind, "group" | "version" | "kind">): void {
+  forgetForbidden(kind: Pick<DiscoveredKind, "group" | "version" | "kind">): void {
     if (this.#forbiddenKeys.delete(keyOf(kind))) this.#facts.delete(keyOf(kind));
   }
 

@@ -163,7 +163,7 @@ export class ApiClient {
   }
 
   /** Starts a watch. It fails when no data arrives for `idleMs`, or when it is aborted. */
-  async open(request: WatchRequest): Promise<ApiStream> {
+  async openWatch(request: WatchRequest): Promise<ApiStream> {
     return this.#connection.watchSlots.run(async () => this.#connectWatch(request));
   }
 
@@ -183,8 +183,12 @@ export class ApiClient {
     const credentials = await this.#options.credentials.get();
     const transport = this.#ensureTransport(credentials);
     this.#connection.counts.watches += 1;
-    const stream = await this.#connection.restartGuard.check(
-      transport.open(this.#toHttpRequest({ method: "GET", path }, credentials), signal, idleMs),
+    const stream = await this.#connection.restartGuard.rejectEarlyForbidden(
+      transport.openWatch(
+        this.#toHttpRequest({ method: "GET", path }, credentials),
+        signal,
+        idleMs,
+      ),
       (result) => (result.kind === "refused" ? result.response.status : 200),
     );
     if (stream.kind === "refused" && stream.response.status === 401) {
@@ -214,7 +218,7 @@ export class ApiClient {
   async #sendOnce(request: ApiRequest, credentials: Credentials): Promise<ApiResponse> {
     const transport = this.#ensureTransport(credentials);
     this.#connection.counts[isRead(request) ? "reads" : "writes"] += 1;
-    return this.#connection.restartGuard.check(
+    return this.#connection.restartGuard.rejectEarlyForbidden(
       transport.send(this.#toHttpRequest(request, credentials), request),
       ({ status }) => status,
     );

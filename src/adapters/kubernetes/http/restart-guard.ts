@@ -14,7 +14,7 @@ export class RestartGuard {
   #startupEndMs = 0;
 
   /** @throws {ClusterError} `unreachable` for an early 403, or the request's own error. */
-  async check<Result>(
+  async rejectEarlyForbidden<Result>(
     request: Promise<Result>,
     statusOf: (result: Result) => number,
   ): Promise<Result> {

@@ -159,7 +159,7 @@ export class ApiTransport {
   }
 
   /** Starts a watch. It fails when no data arrives for `idleMs`. */
-  async open(request: HttpRequest, signal: AbortSignal, idleMs: number): Promise<ApiStream> {
+  async openWatch(request: HttpRequest, signal: AbortSignal, idleMs: number): Promise<ApiStream> {
     try {
       const {
         statusCode: status,

@@ -10,7 +10,7 @@ import { type ApiClient, isClosedConnection } from "../http/client.ts";
 import { resourcePath } from "./paths.ts";
 
 /** The `Accept` header for a list of metadata only. */
-export const METADATA_ONLY =
+export const METADATA_ONLY_ACCEPT =
   "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
 interface SearchScope {
@@ -144,7 +144,7 @@ async function probeKind(
   namespace: string,
 ): Promise<ProbeResult> {
   const path = `${resourcePath(kind, { namespace })}?${query}`;
-  const request = { method: "GET", path, accept: METADATA_ONLY } as const;
+  const request = { method: "GET", path, accept: METADATA_ONLY_ACCEPT } as const;
   // The client has already retried a closed connection once. Retry again, because a failure makes
   // the caller repeat the lists of all kinds.
   const response = await client.send(request).catch(async (error: unknown) => {

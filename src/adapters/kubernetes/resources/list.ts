@@ -42,7 +42,7 @@ const ATTEMPTS_MAX = 3;
  * @see
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
  */
-export async function listPages(client: ApiClient, request: ListRequest): Promise<ListResult> {
+export async function listAllObjects(client: ApiClient, request: ListRequest): Promise<ListResult> {
   for (let attempt = 1; ; attempt += 1) {
     const result = await readAllPages(client, request);
     if (result !== "expired") return result;

@@ -1,4 +1,8 @@
-import { groupOf, type ObjectRef, versionOf } from "../../../core/model/object/object-id.ts";
+import {
+  groupOf,
+  type ObjectRef,
+  versionOfApiVersion,
+} from "../../../core/model/object/object-id.ts";
 import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 import type { KindQuery } from "../discovery/discovery.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
@@ -27,11 +31,11 @@ function escapeSegment(segment: string): string {
 }
 
 export function kindQueryOf({ id, apiVersion }: ObjectRef): KindQuery {
-  return { group: id.group, kind: id.kind, version: versionOf(apiVersion) };
+  return { group: id.group, kind: id.kind, version: versionOfApiVersion(apiVersion) };
 }
 
 export function kindQueryOfSelection({ apiVersion, kind }: ObjectSelection): KindQuery {
-  return { group: groupOf(apiVersion), kind, version: versionOf(apiVersion) };
+  return { group: groupOf(apiVersion), kind, version: versionOfApiVersion(apiVersion) };
 }
 
 export function pathOf(kind: DiscoveredKind, { id }: ObjectRef): string {

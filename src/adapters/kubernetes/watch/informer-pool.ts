@@ -4,8 +4,13 @@ import type { ObjectSelection, ResourceWatch, WatchHandler } from "../../../port
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import type { ApiClient } from "../http/client.ts";
-import { Informer, notify } from "./informer.ts";
-import { isWorthListing, type Partition, partitionOf, partitionValueOf } from "./partitions.ts";
+import { callWatchHandler, Informer } from "./informer.ts";
+import {
+  isSharedListWorthwhile,
+  type Partition,
+  partitionOf,
+  partitionValueOf,
+} from "./partitions.ts";
 import { SharedWatch } from "./shared-watch.ts";
 import { WATCH_TIMES } from "./watch-stream.ts";
 
@@ -72,7 +77,7 @@ export class InformerPool {
     // An informer that is already running may have no event soon, so report its current state.
     if (informer.state().kind !== "syncing") {
       queueMicrotask(() => {
-        if (handlers.has(handler)) notify(onChange, undefined, this.#options.log);
+        if (handlers.has(handler)) callWatchHandler(onChange, undefined, this.#options.log);
       });
     }
     return {
@@ -128,7 +133,7 @@ export class InformerPool {
       partition: value,
       lastCached: group.lastCached,
       onChange(key) {
-        for (const { onChange } of handlers) notify(onChange, key, log);
+        for (const { onChange } of handlers) callWatchHandler(onChange, key, log);
       },
     });
     this.#informersByPartition.add(`${selection.kind} ${value}`, informer);
@@ -156,7 +161,7 @@ export class InformerPool {
     if (informerCount > SEPARATE_WATCHES_MAX[by] || sharedWatch?.isStopped === false) return true;
     if (
       informerCount <= SEPARATE_WATCHES_MAX_WITH_MANY_NAMESPACES ||
-      !isWorthListing(by, wideSelection)
+      !isSharedListWorthwhile(by, wideSelection)
     ) {
       return false;
     }
@@ -176,7 +181,7 @@ export class InformerPool {
       group.sharedWatch = new SharedWatch(target, by, selection);
     }
     const { sharedWatch } = group;
-    group.isShareable = await sharedWatch.opened;
+    group.isShareable = await sharedWatch.isAvailable;
     return group.isShareable ? sharedWatch : undefined;
   }
 }

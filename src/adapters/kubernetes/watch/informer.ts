@@ -13,12 +13,12 @@ import type {
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import { type ApiClient, RETRY_AFTER_MS_MAX } from "../http/client.ts";
-import { listPages } from "../resources/list.ts";
+import { listAllObjects } from "../resources/list.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
 import { shareEqualParts, trimForCache } from "./cached-object.ts";
 import type { SharedWatch, Subscriber } from "./shared-watch.ts";
 import {
-  isAfter,
+  isNewerResourceVersion,
   WATCH_TIMES,
   type WatchEvent,
   WatchStream,
@@ -135,7 +135,7 @@ export class Informer implements ResourceWatch {
    */
   recordWrite(object: JsonObject): void {
     const version = resourceVersionOf(object);
-    if (isAfter(version, this.#ownWriteVersion)) this.#ownWriteVersion = version;
+    if (isNewerResourceVersion(version, this.#ownWriteVersion)) this.#ownWriteVersion = version;
   }
 
   /** Ends the back-off of a kind that was not served. */
@@ -203,7 +203,7 @@ export class Informer implements ResourceWatch {
   }
 
   async #list(kind: DiscoveredKind, signal: AbortSignal): Promise<string> {
-    const { items, resourceVersion } = await listPages(this.#options.client, {
+    const { items, resourceVersion } = await listAllObjects(this.#options.client, {
       path: resourcePath(kind, { namespace: this.selection.namespace }),
       query: selectionQuery(this.selection),
       what: describeSelection(this.selection),
@@ -242,7 +242,7 @@ export class Informer implements ResourceWatch {
     const { kind, resourceVersion } = this.state();
     return (
       kind === "synced" &&
-      !isAfter(this.#ownWriteVersion, resourceVersion) &&
+      !isNewerResourceVersion(this.#ownWriteVersion, resourceVersion) &&
       objects.size === this.#objects.size &&
       [...objects].every(([key, object]) => isSameVersion(this.#objects.get(key), object))
     );
@@ -359,12 +359,16 @@ export class Informer implements ResourceWatch {
   ): void {
     const version = this.#state.version + 1;
     this.#state = { ...this.#state, ...changes, version, changedAtMs: Date.now() };
-    if (!this.#isStopped) notify(this.#options.onChange, key, this.#options.log);
+    if (!this.#isStopped) callWatchHandler(this.#options.onChange, key, this.#options.log);
   }
 }
 
 /** Calls a handler and logs any exception, so that the watch and the other handlers continue. */
-export function notify(handler: WatchHandler, key: ObjectKey | undefined, log: LogPort): void {
+export function callWatchHandler(
+  handler: WatchHandler,
+  key: ObjectKey | undefined,
+  log: LogPort,
+): void {
   try {
     handler(key);
   } catch (error) {

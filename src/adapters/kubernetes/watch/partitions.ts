@@ -38,7 +38,7 @@ export function partitionOf(selection: ObjectSelection): Partition {
  * returns objects that no stack selects. For selections by name, this holds only for ConfigMaps
  * (the stacks' state) and Namespaces, where the stacks usually select most objects.
  */
-export function isWorthListing(by: Partition["by"], { kind }: ObjectSelection): boolean {
+export function isSharedListWorthwhile(by: Partition["by"], { kind }: ObjectSelection): boolean {
   return by !== "name" || kind === "ConfigMap" || kind === "Namespace";
 }
 

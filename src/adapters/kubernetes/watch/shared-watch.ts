@@ -5,13 +5,13 @@ import { idOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 import { translateApiError } from "../http/api-errors.ts";
-import { METADATA_ONLY } from "../resources/kind-search.ts";
-import { listPages } from "../resources/list.ts";
+import { METADATA_ONLY_ACCEPT } from "../resources/kind-search.ts";
+import { listAllObjects } from "../resources/list.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
-import { isWorthListing, type Partition, partitionValueOf } from "./partitions.ts";
+import { isSharedListWorthwhile, type Partition, partitionValueOf } from "./partitions.ts";
 import { SharedList } from "./shared-list.ts";
 import {
-  isAfter,
+  isNewerResourceVersion,
   type WatchEvent,
   type WatchListener,
   WatchStream,
@@ -61,7 +61,7 @@ const SHARED_LIST_OBJECTS_MAX = 10_000;
  */
 export class SharedWatch {
   /** Resolves to false if RBAC or the server rules out this watch. Rejects on other errors. */
-  readonly opened: Promise<boolean>;
+  readonly isAvailable: Promise<boolean>;
   readonly #partitionBy: Partition["by"];
   readonly #subscriptionsByPartition = new Index<Subscription>();
   readonly #allSubscriptions = new Set<Subscription>();
@@ -76,7 +76,7 @@ export class SharedWatch {
   /** @param sampleSelection The selection of any one subscriber. It determines which fields are cached. */
   constructor(target: WatchTarget, by: Partition["by"], sampleSelection: ObjectSelection) {
     this.#partitionBy = by;
-    this.opened = new Promise((resolve, reject) => {
+    this.isAvailable = new Promise((resolve, reject) => {
       this.#run(target, sampleSelection, resolve).then(
         () => this.stop(),
         (error: Error) => {
@@ -117,7 +117,7 @@ export class SharedWatch {
       onEvent(event, isSelected) {
         if (listVersion === undefined) {
           if (backlog.length < BACKLOG_MAX) backlog.push([event, isSelected]);
-        } else if (isAfter(event.resourceVersion, listVersion) && !signal.aborted) {
+        } else if (isNewerResourceVersion(event.resourceVersion, listVersion) && !signal.aborted) {
           subscriber.onEvent(event, isSelected);
         }
       },
@@ -134,19 +134,19 @@ export class SharedWatch {
       const usesSharedList =
         objects !== undefined &&
         subscriber.onSharedList !== undefined &&
-        !isAfter(subscriber.version, watchVersion);
+        !isNewerResourceVersion(subscriber.version, watchVersion);
       if (usesSharedList) subscriber.onSharedList(objects, watchVersion);
       const startVersion = usesSharedList ? watchVersion : await subscriber.list();
       listVersion = startVersion;
       // A fresh list that is older than the watch means that the cluster was rebuilt or restored.
-      if (isAfter(watchVersion, startVersion)) this.stop();
+      if (isNewerResourceVersion(watchVersion, startVersion)) this.stop();
       if (!this.isStopped && !signal.aborted && backlog.length < BACKLOG_MAX) {
         await new Promise<void>((resolve) => {
           endFeed = resolve;
           for (const eventArgs of backlog.splice(0)) subscription.onEvent(...eventArgs);
           subscriber.onOpen(() => {
             const version = endVersion ?? this.#deliveredVersion;
-            return isAfter(version, startVersion) ? version : startVersion;
+            return isNewerResourceVersion(version, startVersion) ? version : startVersion;
           });
         });
       }
@@ -202,11 +202,14 @@ export class SharedWatch {
     const { signal } = this.#stopController;
     if (this.#partitionBy !== "applySet") {
       const { resourceVersion, count } = await probeList(target, signal);
-      if (!isWorthListing(this.#partitionBy, selection) || count > SHARED_LIST_OBJECTS_MAX) {
+      if (
+        !isSharedListWorthwhile(this.#partitionBy, selection) ||
+        count > SHARED_LIST_OBJECTS_MAX
+      ) {
         return resourceVersion;
       }
     }
-    const { resourceVersion } = await listPages(client, {
+    const { resourceVersion } = await listAllObjects(client, {
       path: resourcePath(kind, selection),
       query: selectionQuery(selection),
       what: describeSelection(selection),
@@ -254,7 +257,7 @@ export class SharedWatch {
   }
 }
 
-/** The placeholder that `listPages` collects for each item, because `SharedList` keeps the objects. */
+/** The placeholder that `listAllObjects` collects for each item, because `SharedList` keeps the objects. */
 const STORED_ELSEWHERE = {};
 
 /**
@@ -267,7 +270,7 @@ async function probeList(
 ): Promise<{ readonly resourceVersion: string; readonly count: number }> {
   const query = new URLSearchParams({ ...selectionQuery(selection), limit: "1" });
   const path = `${resourcePath(kind, selection)}?${query.toString()}`;
-  const response = await client.send({ method: "GET", path, accept: METADATA_ONLY, signal });
+  const response = await client.send({ method: "GET", path, accept: METADATA_ONLY_ACCEPT, signal });
   if (response.status !== 200) {
     throw translateApiError(response, { what: describeSelection(selection), isSecret: false });
   }

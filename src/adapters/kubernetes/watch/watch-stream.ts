@@ -98,7 +98,7 @@ export class WatchStream {
   async watch({ onOpen, onEvent }: WatchListener, signal: AbortSignal): Promise<void> {
     const { client, times } = this.#target;
     const stream = await client
-      .open({ path: this.#path(), idleMs: times.idleMs, signal })
+      .openWatch({ path: this.#path(), idleMs: times.idleMs, signal })
       .catch((error: unknown) => {
         this.#needsNewList = true;
         throw error;
@@ -161,7 +161,7 @@ export class WatchStream {
 }
 
 /** Compares resource versions as decimal numbers of any length. */
-export function isAfter(version: string, other: string): boolean {
+export function isNewerResourceVersion(version: string, other: string): boolean {
   return version.length === other.length ? version > other : version.length > other.length;
 }
 

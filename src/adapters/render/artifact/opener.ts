@@ -2,7 +2,7 @@ import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { openSource, type SourceOptions } from "../../git/source.ts";
 import type { RepositorySource } from "../../git/source-pool.ts";
 import type { EnvironmentVariables } from "../process/program.ts";
-import { describeServer, RemoteAccess } from "../remote/access.ts";
+import { RemoteAccess, serverSettingsOf } from "../remote/access.ts";
 import { Downloader } from "../remote/downloader.ts";
 import { Registry } from "../remote/registry.ts";
 import { ArtifactSource } from "./source.ts";
@@ -20,7 +20,7 @@ export function openArtifactOrRepository(
   if (artifact === undefined) return openSource(config, options);
   const { workDir, configFolder, httpsProxy, noProxy, extraCaFile } = options;
   const { remotes = { allowHosts: [], credentials: [] } } = options;
-  const server = describeServer(CONFIG_KEY, artifact.url, artifact, options);
+  const server = serverSettingsOf(CONFIG_KEY, artifact.url, artifact, options);
   const access = new RemoteAccess({ ...remotes, server }, configFolder, variables);
   const http = new Downloader(access, { httpsProxy, noProxy, extraCaFile, timeoutMs: TIMEOUT_MS });
   const url = access.registryUrl(new URL(artifact.url.replace(/^oci:/, "https:")));

@@ -38,7 +38,7 @@ function unpackDependency(
 }
 
 /** Replaces each chart archive in a `charts/` folder with the files in it, recursively. */
-export function unpackCharts(
+export function unpackDependencyArchives(
   files: ReadonlyMap<string, Buffer>,
   nesting: Nesting = { depth: 0, total: { bytes: 0 } },
 ): ReadonlyMap<string, Buffer> {
@@ -48,7 +48,7 @@ export function unpackCharts(
     const content = [...unpackDependency(bytes, path, nesting)].map(
       ([name, fileBytes]) => [`${path}/${name}`, fileBytes] as const,
     );
-    return [...unpackCharts(new Map(content), { depth: depth + 1, total })];
+    return [...unpackDependencyArchives(new Map(content), { depth: depth + 1, total })];
   });
   return new Map(entries);
 }

@@ -17,7 +17,7 @@ import {
 } from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";
 import type { Sops } from "../sops/sops.ts";
-import { unpackCharts } from "./archive.ts";
+import { unpackDependencyArchives } from "./archive.ts";
 import { findHashInputs } from "./hash-inputs.ts";
 import { type BuildInputs, type Files, REPOSITORY_FOLDER } from "./inputs.ts";
 import { rejectRenderedPointers } from "./lfs.ts";
@@ -60,11 +60,14 @@ interface Build {
    *
    * @param hidesSecrets Whether to serve placeholders instead of the data of Secrets.
    */
-  readonly connect?: (files: Files, hidesSecrets: boolean) => Promise<Connection | undefined>;
+  readonly connect?: (
+    files: Files,
+    hidesSecrets: boolean,
+  ) => Promise<ClusterConnection | undefined>;
 }
 
 /** A program's access to a cluster, for the duration of one build. */
-export interface Connection {
+export interface ClusterConnection {
   readonly args: readonly string[];
   readonly env: EnvironmentVariables;
   /** The values of the Secrets that the program has read. */
@@ -84,7 +87,7 @@ interface LoadedBuild extends Build {
   /** The files as they are stored in Git, still encrypted. */
   readonly files: Files;
   readonly decrypted: Files;
-  readonly connection?: Connection | undefined;
+  readonly connection?: ClusterConnection | undefined;
 }
 
 /** Runs a program on a copy of its inputs, without the agent's environment. */
@@ -268,7 +271,7 @@ export class Builder {
  */
 function describeSecrets(
   loaded: { readonly files: Files; readonly decrypted: Files; readonly secrets: readonly string[] },
-  connection: Connection | undefined,
+  connection: ClusterConnection | undefined,
 ): Pick<RenderedFile, "secrets" | "unencryptedSecrets" | "areSecretsGenerated"> | undefined {
   const secrets = [...loaded.secrets, ...(connection?.secrets ?? [])];
   if (loaded.decrypted.size > 0 || connection?.hasForeignSecrets === true) {
@@ -343,7 +346,7 @@ const ZONE_OFFSET_SECONDS = 400 * 86_400 + 3_661;
 
 /** How a chart's templates read the time. `local` times follow the time zone; `absolute` ones do not. */
 function findClockUse(files: Files): "none" | "local" | "absolute" {
-  const templatesCallingNow = [...unpackCharts(files).values()]
+  const templatesCallingNow = [...unpackDependencyArchives(files).values()]
     .filter((bytes) => bytes.includes("now") && bytes.includes("{{"))
     .map(String)
     .filter((text) => CALLS_NOW.test(text));

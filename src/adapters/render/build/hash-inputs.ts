@@ -1,8 +1,8 @@
 import { isPair, isScalar, visit } from "yaml";
 import type { HashInput } from "../../../core/manifests/inputs/generated/generated-fields.ts";
-import { findEmbedded, HASH } from "../../../core/manifests/inputs/kept/embedded.ts";
+import { BCRYPT_HASH, findEmbedded } from "../../../core/manifests/inputs/kept/embedded.ts";
 import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
-import { unpackCharts } from "./archive.ts";
+import { unpackDependencyArchives } from "./archive.ts";
 import type { Files } from "./inputs.ts";
 
 const TEMPLATE_PATH = /\/templates\//;
@@ -24,8 +24,8 @@ export function findHashInputs(
   secrets: readonly string[],
   [text = "", secondText = text]: readonly string[],
 ): readonly HashInput[] | undefined {
-  if (text === secondText || findEmbedded(text, HASH).length === 0) return undefined;
-  const inputs = [...unpackCharts(files)]
+  if (text === secondText || findEmbedded(text, BCRYPT_HASH).length === 0) return undefined;
+  const inputs = [...unpackDependencyArchives(files)]
     .toSorted(([a], [b]) => a.split("/").length - b.split("/").length || (a < b ? -1 : 1))
     .flatMap(([path, bytes]) => {
       if (TEMPLATE_PATH.test(path)) return findLiterals(bytes.toString());

@@ -7,9 +7,9 @@ import type { Capabilities } from "../../../core/manifests/render/rendered-file.
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { isSecret } from "../../../core/model/object/kind-family.ts";
-import { groupOf, versionOf } from "../../../core/model/object/object-id.ts";
+import { groupOf, versionOfApiVersion } from "../../../core/model/object/object-id.ts";
 import type { LookupPort } from "../../../ports/renderer.ts";
-import type { Connection } from "../build/builder.ts";
+import type { ClusterConnection } from "../build/builder.ts";
 
 /** How much of a Secret's value is used to recognize it in the output. */
 const SECRET_LENGTH_MAX = 8 * 1024;
@@ -35,12 +35,12 @@ interface Options {
  * A read-only Kubernetes API on loopback, from which Helm gets its capabilities and the results of
  * `lookup`. Helm never receives the agent's credentials, and reads only what `lookups` returns.
  */
-export class HelmApiServer implements Connection {
+export class HelmApiServer implements ClusterConnection {
   readonly args: readonly string[];
   readonly secrets = new Set<string>();
   /** Whether Helm has read a Secret that does not belong to the chart's own release. */
   hasForeignSecrets = false;
-  env: Connection["env"] = {};
+  env: ClusterConnection["env"] = {};
   error: Error | undefined;
   readonly #options: Options;
   readonly #kindsByVersion: ReadonlyMap<string, readonly string[]>;
@@ -159,7 +159,10 @@ function groupListResponse(apiVersions: readonly string[]): JsonObject {
   );
   const groups = [...byGroup].map(([name, groupVersions]) => ({
     name,
-    versions: groupVersions.map((each) => ({ groupVersion: each, version: versionOf(each) })),
+    versions: groupVersions.map((each) => ({
+      groupVersion: each,
+      version: versionOfApiVersion(each),
+    })),
   }));
   return { kind: "APIGroupList", apiVersion: "v1", groups };
 }

@@ -8,7 +8,7 @@ import {
   type ChartFile,
   findLocalChart,
   type LocalChart,
-  listMissingDependencies,
+  listUnvendoredDependencies,
   readChartFile,
 } from "./dependencies.ts";
 import { parseIgnoreRules } from "./ignore-rules.ts";
@@ -90,7 +90,7 @@ async function addDependencies(
   const { tree, inputs, downloads } = context;
   const localCharts: LocalChart[] = [];
   const entries: (readonly Entry[])[] = [];
-  for (const dependency of await listMissingDependencies(tree, folder, chart)) {
+  for (const dependency of await listUnvendoredDependencies(tree, folder, chart)) {
     const { name, repository, version, where } = dependency;
     // Helm itself reports an invalid name.
     if (!CHART_NAME.test(name)) continue;

@@ -47,7 +47,7 @@ export async function readChartFile(
  * template` would silently ignore the dependency's alias, and the objects that are named after the
  * alias would be pruned.
  */
-export async function listMissingDependencies(
+export async function listUnvendoredDependencies(
   tree: CommitFileSystem,
   folder: string,
   chart: ChartFile,

@@ -25,7 +25,7 @@ export async function resolveGitVersion(
 ): Promise<string> {
   if (splitCommit(version).commit !== undefined) return version;
   const revision = { url: gitUrlOf(repository) ?? "", ref: version };
-  return `${version}@${await repositories.follow(revision, where, async (each) => each.findTip())}`;
+  return `${version}@${await repositories.withMovingRef(revision, where, async (each) => each.findTip())}`;
 }
 
 /**
@@ -42,16 +42,20 @@ export function packGitChart(
   const { revision: ref, commit = "" } = splitCommit(version);
   const folder = normalizeFolder(name);
   async function pack(): Promise<Buffer> {
-    return repositories.follow({ url: gitUrlOf(repository) ?? "", ref }, where, async (source) => {
-      const tree = new CommitFileSystem(await source.readRepositoryTree(commit), source);
-      checkFolder(tree.namesIn(folder), `${folder} in ${repository}`);
-      const inputs = new BuildInputs(where);
-      await addChart({ tree, inputs, downloads }, { folder, buildPath: "chart" });
-      const { files } = await inputs.load(NO_DECRYPTION);
-      return packChart(
-        new Map([...files].map(([path, bytes]) => [path.slice("chart/".length), bytes])),
-      );
-    });
+    return repositories.withMovingRef(
+      { url: gitUrlOf(repository) ?? "", ref },
+      where,
+      async (source) => {
+        const tree = new CommitFileSystem(await source.readRepositoryTree(commit), source);
+        checkFolder(tree.namesIn(folder), `${folder} in ${repository}`);
+        const inputs = new BuildInputs(where);
+        await addChart({ tree, inputs, downloads }, { folder, buildPath: "chart" });
+        const { files } = await inputs.load(NO_DECRYPTION);
+        return packChart(
+          new Map([...files].map(([path, bytes]) => [path.slice("chart/".length), bytes])),
+        );
+      },
+    );
   }
   const id = `${repository}//${folder}@${commit}`;
   return { path: id, id, read: pack };

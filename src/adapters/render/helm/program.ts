@@ -12,7 +12,10 @@ const ASSUMED_MINOR = 34;
  * Applies the stack's `kubeVersion` and `apiVersions` overrides to the cluster's capabilities. With
  * `templateOnly`, a version suffix such as `+k3s1` is dropped, as in Argo CD.
  */
-export function withOverrides(capabilities: Capabilities, settings: HelmOptions): Capabilities {
+export function withCapabilityOverrides(
+  capabilities: Capabilities,
+  settings: HelmOptions,
+): Capabilities {
   const { kubeVersion = capabilities.kubeVersion, apiVersions = capabilities.apiVersions } =
     settings;
   return {

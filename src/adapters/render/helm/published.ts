@@ -1,11 +1,11 @@
 import { posix } from "node:path";
 import semver from "semver";
-import { checkExternalHost } from "../../../core/config/values/network.ts";
+import { checkHostAndPort } from "../../../core/config/values/network.ts";
 import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import {
   gitUrlOf,
-  hasVersionRange,
+  hasFloatingVersion,
   PUBLISHED_CHART_FOLDER,
   parseVersionRange,
   splitDigest,
@@ -32,7 +32,7 @@ type DownloadsFrom = (repository: string) => Downloads;
  * a commit names.
  */
 export function withRepositoryHost(remotes: RemoteSettings, repository: string): RemoteSettings {
-  const host = checkExternalHost(repository.split("/")[2] ?? "");
+  const host = checkHostAndPort(repository.split("/")[2] ?? "");
   return host.ok ? { ...remotes, allowHosts: [...remotes.allowHosts, host.value] } : remotes;
 }
 
@@ -48,7 +48,7 @@ export async function resolveVersion(
   chart: PublishedChart,
   { downloadsFrom, repositories }: ChartSources,
 ): Promise<string> {
-  if (!hasVersionRange(chart)) return chart.version;
+  if (!hasFloatingVersion(chart)) return chart.version;
   if (gitUrlOf(chart.repository) !== undefined) return resolveGitVersion(chart, repositories);
   const where = PUBLISHED_CHART_FOLDER;
   const downloads = downloadsFrom(chart.repository);

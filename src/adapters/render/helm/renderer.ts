@@ -17,7 +17,7 @@ import { CommitFileSystem } from "../build/tree.ts";
 import { addChart } from "./chart.ts";
 import { CrdApis } from "./crds.ts";
 import { renderGeneratedChart } from "./generated-chart.ts";
-import { assumeCapabilities, withOverrides } from "./program.ts";
+import { assumeCapabilities, withCapabilityOverrides } from "./program.ts";
 import { addPublishedChart, type ChartSources, resolveVersion } from "./published.ts";
 import { type ChartBuild, TemplateRun, type TemplateTools } from "./template.ts";
 import { addValues } from "./values.ts";
@@ -84,7 +84,7 @@ async function prepare(
       context.assumedApiVersions,
       textAt(typeof chartYaml === "function" ? await chartYaml() : chartYaml, "kubeVersion"),
     );
-  const capabilities = withOverrides(baseCapabilities, context.helm);
+  const capabilities = withCapabilityOverrides(baseCapabilities, context.helm);
   const args = argumentsOf(context, chartBuildPath, values.args);
   /**
    * The repository path of a template. Helm's name for it starts with the chart's name, not with

@@ -3,8 +3,8 @@ import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { Capabilities, RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import { haveSameItems } from "../../../core/model/base/memoize.ts";
 import type { Release } from "../../../ports/renderer.ts";
-import { unpackCharts } from "../build/archive.ts";
-import { type Builder, type Connection, RemoteSchemaError } from "../build/builder.ts";
+import { unpackDependencyArchives } from "../build/archive.ts";
+import { type Builder, type ClusterConnection, RemoteSchemaError } from "../build/builder.ts";
 import type { BuildInputs, Files } from "../build/inputs.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import { HelmApiServer } from "./api-server.ts";
@@ -148,8 +148,8 @@ export class TemplateRun {
     packedFiles: Files,
     capabilities: Capabilities,
     hidesSecrets: boolean,
-  ): Promise<Connection | undefined> {
-    const files = this.#filesIfChartReadsCluster ?? unpackCharts(packedFiles);
+  ): Promise<ClusterConnection | undefined> {
+    const files = this.#filesIfChartReadsCluster ?? unpackDependencyArchives(packedFiles);
     function isInChart(text: string): boolean {
       return [...files.values()].some((bytes) => bytes.includes(text));
     }

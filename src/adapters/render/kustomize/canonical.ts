@@ -28,7 +28,7 @@ const CHARACTERS_TO_ESCAPE = /[/\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
 /** Inline configurations are padded to this length, which is too long for a file name. */
 const INLINE_LENGTH_MIN = 256;
 
-/** The mappings of a file, with aliases and merge keys resolved. Read their strings with `textOf`. */
+/** The mappings of a file, with aliases and merge keys resolved. Read their strings with `withoutUnquotedMark`. */
 export function readCanonical(path: string, text: string): readonly JsonObject[] {
   return readMappingDocuments(path, text)
     .map(({ document }) => valueOf(document.contents, { document, path, depth: 0 }))
@@ -36,12 +36,12 @@ export function readCanonical(path: string, text: string): readonly JsonObject[]
 }
 
 /** A string from `readCanonical` without its `UNQUOTED_MARK`. */
-export function textOf(value: string): string {
+export function withoutUnquotedMark(value: string): string {
   const rest = value.slice(UNQUOTED_MARK.length);
   return value.startsWith(UNQUOTED_MARK) && MAY_BE_TYPED.test(rest) ? rest : value;
 }
 
-export function writeCanonical(documents: readonly Json[]): string {
+export function serializeCanonical(documents: readonly Json[]): string {
   return documents.map(write).join("\n---\n");
 }
 
@@ -49,8 +49,8 @@ export function writeCanonical(documents: readonly Json[]): string {
  * Serializes inline plugin configurations so that the text cannot be a valid path. kustomize tries
  * an entry as a path if it cannot read it as a configuration.
  */
-export function writeInline(documents: readonly Json[]): string {
-  return writeCanonical(documents).padEnd(INLINE_LENGTH_MIN);
+export function serializeInlinePlugins(documents: readonly Json[]): string {
+  return serializeCanonical(documents).padEnd(INLINE_LENGTH_MIN);
 }
 
 interface ReadContext {
@@ -104,7 +104,8 @@ function write(value: Json): string {
     const fields = Object.entries(value).map(([key, child]) => `${write(key)}: ${write(child)}`);
     return `{${fields.join(", ")}}`;
   }
-  if (typeof value === "string" && textOf(value) !== value) return textOf(value);
+  if (typeof value === "string" && withoutUnquotedMark(value) !== value)
+    return withoutUnquotedMark(value);
   return JSON.stringify(value).replace(
     CHARACTERS_TO_ESCAPE,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,

@@ -12,14 +12,19 @@ import type { CommitFileSystem, ResolvedTreePath, TreeFile } from "../build/tree
 import { addChart, CHART_NAME } from "../helm/chart.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import type { Repositories } from "../remote/repositories.ts";
-import { readCanonical, textOf, writeCanonical, writeInline } from "./canonical.ts";
-import { generateKustomization, withoutMissingComponents, withSettings } from "./overlay.ts";
 import {
-  BUILT_IN_PLUGIN_FIELDS,
+  readCanonical,
+  serializeCanonical,
+  serializeInlinePlugins,
+  withoutUnquotedMark,
+} from "./canonical.ts";
+import { generateKustomization, withoutMissingComponents, withStackOverlay } from "./overlay.ts";
+import {
   type FileFields,
   isInline,
   isRemote,
-  KUSTOMIZATION_FIELDS,
+  KUSTOMIZATION_FILE_FIELDS,
+  PLUGIN_FILE_FIELDS,
   parseRemoteBase,
   replaceStrings,
   stringsAt,
@@ -103,7 +108,7 @@ export class Collector {
       overlay?.resources === undefined
         ? await readKustomization(root, where)
         : { path: where, text: "", value: await generateKustomization(overlay, root.tree, where) };
-    const value = overlay ? withSettings(kustomization.value, overlay) : kustomization.value;
+    const value = overlay ? withStackOverlay(kustomization.value, overlay) : kustomization.value;
     this.#visitedFolders.add(visitKey(root, undefined));
     await this.#addKustomization(root, { ...kustomization, value }, undefined);
     if (this.#hasCharts && this.#pluginModifierPath !== undefined) {
@@ -156,7 +161,7 @@ export class Collector {
           : this.#addLocal(referrer, entry, owner),
       );
     }
-    rewrittenValue = await this.#addFiles(referrer, rewrittenValue, KUSTOMIZATION_FIELDS);
+    rewrittenValue = await this.#addFiles(referrer, rewrittenValue, KUSTOMIZATION_FILE_FIELDS);
     rejectField(referrer, value, "helmChartInflationGenerator");
     for (const chart of valuesAt(value, "helmCharts")) {
       await this.#addChart(referrer, chart, singleValue(referrer, value, "helmGlobals") ?? null);
@@ -170,7 +175,7 @@ export class Collector {
       .find((each) => KUSTOMIZATION_NAMES.includes(each));
     this.#rewrittenTexts.set(
       buildPathOf(folder, name ?? posix.basename(path)),
-      writeCanonical([rewrittenValue]),
+      serializeCanonical([rewrittenValue]),
     );
   }
 
@@ -186,7 +191,7 @@ export class Collector {
     const { folder } = referrer;
     const where = referrer.locate(entry);
     if (pluginOwner !== undefined && isInline(entry)) {
-      return writeInline(await this.#addPlugins(pluginOwner, where, entry));
+      return serializeInlinePlugins(await this.#addPlugins(pluginOwner, where, entry));
     }
     const found = await folder.tree.get(folder.path, entry, where);
     const { path, file } = found;
@@ -202,7 +207,7 @@ export class Collector {
     const plugins = await this.#addPlugins(owner, file.path, decodeText(bytes).text);
     // Decryption changes a plugin's fields after we have checked them.
     if (bytes.includes("ENC[AES256_GCM,")) this.#pluginModifierPath = file.path;
-    else this.#rewrittenTexts.set(buildPath, writeCanonical(plugins));
+    else this.#rewrittenTexts.set(buildPath, serializeCanonical(plugins));
   }
 
   /**
@@ -225,7 +230,7 @@ export class Collector {
       if (pluginOwner !== undefined) await this.#addPluginFile(pluginOwner, file, buildPath);
       return name;
     }
-    const { tree, commit } = await this.#remotes.repositories.open(base, where);
+    const { tree, commit } = await this.#remotes.repositories.openTagOrCommit(base, where);
     const { path } = await tree.get(".", base.folder, where);
     const folder = { tree, mount: `remote/${commit}`, path };
     await this.#addFolder(folder, where, pluginOwner);
@@ -244,7 +249,7 @@ export class Collector {
   async #addPluginList(referrer: Referrer, plugins: readonly Json[]): Promise<readonly Json[]> {
     const rewrittenPlugins: Json[] = [];
     for (const plugin of plugins) {
-      let rewrittenValue = await this.#addFiles(referrer, plugin, BUILT_IN_PLUGIN_FIELDS);
+      let rewrittenValue = await this.#addFiles(referrer, plugin, PLUGIN_FILE_FIELDS);
       if (stringsAt(plugin, "kind").includes("HelmChartInflationGenerator")) {
         await this.#addChart(referrer, plugin, plugin);
         rewrittenValue = await this.#addChartFiles(referrer, rewrittenValue, ["", ""]);
@@ -425,7 +430,7 @@ function singleValue(referrer: Referrer, object: Json, field: string): Json | un
 
 function singleString(referrer: Referrer, object: Json, field: string): string {
   const value = singleValue(referrer, object, field);
-  return typeof value === "string" ? textOf(value) : "";
+  return typeof value === "string" ? withoutUnquotedMark(value) : "";
 }
 
 function rejectField(referrer: Referrer, object: Json, field: string): void {

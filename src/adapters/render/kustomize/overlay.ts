@@ -50,7 +50,7 @@ export async function withoutMissingComponents(
  *
  * @see https://github.com/fluxcd/pkg/blob/main/kustomize/kustomize_generator.go
  */
-export function withSettings(
+export function withStackOverlay(
   kustomization: JsonObject,
   { settings, conventions }: StackOverlay,
 ): JsonObject {

@@ -8,8 +8,8 @@ import { groupBy } from "../../../core/model/base/group-by.ts";
 import { textAt } from "../../../core/model/object/json.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs } from "../build/inputs.ts";
-import { writeCanonical } from "./canonical.ts";
-import { withSettings } from "./overlay.ts";
+import { serializeCanonical } from "./canonical.ts";
+import { withStackOverlay } from "./overlay.ts";
 import { buildCommandOf, KUSTOMIZE } from "./program.ts";
 
 const CONFIG_KEY = "helm.postRenderers";
@@ -154,5 +154,7 @@ function kustomizationOf(
 ): string {
   const outputOptions = { buildMetadata: ["originAnnotations"], sortOptions: { order: "fifo" } };
   const settings = { components: [], patches, images };
-  return writeCanonical([withSettings({ resources, ...(isLast && outputOptions) }, { settings })]);
+  return serializeCanonical([
+    withStackOverlay({ resources, ...(isLast && outputOptions) }, { settings }),
+  ]);
 }

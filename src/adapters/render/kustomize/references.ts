@@ -4,7 +4,7 @@ import {
   type Json,
   type JsonObject,
 } from "../../../core/model/object/json.ts";
-import { textOf } from "./canonical.ts";
+import { withoutUnquotedMark } from "./canonical.ts";
 
 /**
  * The values at a dotted path. A list on the way stands for all of its items. Field names are
@@ -24,7 +24,9 @@ export function valuesAt(value: Json, path: string): readonly Json[] {
 export function stringsAt(value: Json, ...paths: readonly string[]): readonly string[] {
   return paths
     .flatMap((path) => valuesAt(value, path))
-    .flatMap((each) => (typeof each === "string" && each !== "" ? [textOf(each)] : []));
+    .flatMap((each) =>
+      typeof each === "string" && each !== "" ? [withoutUnquotedMark(each)] : [],
+    );
 }
 
 /** Replaces the strings that `stringsAt` finds, in order. */
@@ -41,8 +43,8 @@ export async function replaceStrings(
     }
     if (field === undefined) {
       if (typeof node !== "string" || node === "") return node;
-      const replacement = await replace(textOf(node));
-      return replacement === textOf(node) ? node : replacement;
+      const replacement = await replace(withoutUnquotedMark(node));
+      return replacement === withoutUnquotedMark(node) ? node : replacement;
     }
     if (!isJsonObject(node)) return node;
     const fields: [string, Json][] = [];
@@ -71,7 +73,7 @@ export interface FileFields {
 const GENERATORS = ["configMapGenerator", "secretGenerator"];
 
 /** The fields of a kustomization that name files, other than resources, plugins and Helm values. */
-export const KUSTOMIZATION_FIELDS: FileFields = {
+export const KUSTOMIZATION_FILE_FIELDS: FileFields = {
   files: [
     "crds",
     "configurations",
@@ -87,7 +89,7 @@ export const KUSTOMIZATION_FIELDS: FileFields = {
 };
 
 /** The fields that name files in the configuration of a built-in generator or transformer. */
-export const BUILT_IN_PLUGIN_FIELDS: FileFields = {
+export const PLUGIN_FILE_FIELDS: FileFields = {
   files: ["path", "paths", "replacements.path", "targetFilePath", "envs", "env"],
   keyedFiles: ["files"],
 };

@@ -5,7 +5,7 @@ import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs, REPOSITORY_FOLDER } from "../build/inputs.ts";
 import { CommitFileSystem } from "../build/tree.ts";
-import { assumeCapabilities, HELM, withOverrides } from "../helm/program.ts";
+import { assumeCapabilities, HELM, withCapabilityOverrides } from "../helm/program.ts";
 import { Collector, KUSTOMIZATION_NAMES, type Remotes } from "./collector.ts";
 import { buildCommandOf, KUSTOMIZE } from "./program.ts";
 
@@ -59,7 +59,7 @@ async function prepare(
 }
 
 async function helmFlags(context: RenderContext): Promise<readonly string[]> {
-  const { kubeVersion, apiVersions } = withOverrides(
+  const { kubeVersion, apiVersions } = withCapabilityOverrides(
     (await context.capabilities()) ?? assumeCapabilities(context.assumedApiVersions),
     context.helm,
   );

@@ -1,7 +1,7 @@
 const cleanups = new Set<() => void>();
 
 /** Registers `cleanup` to be run by `abortRenders`. Returns a function that unregisters it. */
-export function atExit(cleanup: () => void): () => void {
+export function onAbortRenders(cleanup: () => void): () => void {
   cleanups.add(cleanup);
   return () => {
     cleanups.delete(cleanup);

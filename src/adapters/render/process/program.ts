@@ -4,7 +4,7 @@ import { kill as sendSignal } from "node:process";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { findExecutable } from "../../files/executable.ts";
-import { atExit } from "./exit-handlers.ts";
+import { onAbortRenders } from "./exit-handlers.ts";
 
 const OUTPUT_MIB_MAX = 64;
 const STDERR_LENGTH_MAX = 64 * 1024;
@@ -95,7 +95,7 @@ export async function runProgram(invocation: Invocation): Promise<ProgramResult>
     stderr = (stderr + chunk).slice(-STDERR_LENGTH_MAX);
   });
   child.on("error", (error) => recordCrash(`could not be started: ${error.message}`));
-  const unregister = atExit(kill);
+  const unregister = onAbortRenders(kill);
   await new Promise((resolve) => child.on("close", resolve));
   unregister();
   clearTimeout(timer);

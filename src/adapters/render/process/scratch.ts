@@ -3,7 +3,7 @@ import { lstat, mkdir, mkdtemp, readdir, realpath, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { translateFileError } from "../../files/errors.ts";
-import { atExit } from "./exit-handlers.ts";
+import { onAbortRenders } from "./exit-handlers.ts";
 
 const PREFIX = "lockstep-render-";
 /** A scratch folder older than this was left by a killed process. No render takes that long. */
@@ -16,7 +16,7 @@ export async function withScratchFolder<Result>(
   use: (folder: string) => Promise<Result>,
 ): Promise<Result> {
   const folder = await createScratchFolder(parents);
-  const unregister = atExit(() => rmSync(folder, RM_OPTIONS));
+  const unregister = onAbortRenders(() => rmSync(folder, RM_OPTIONS));
   try {
     return await use(folder);
   } catch (error) {

@@ -34,7 +34,7 @@ interface Server {
   readonly protocol: "http:" | "https:" | undefined;
 }
 
-export function describeServer(
+export function serverSettingsOf(
   configKey: string,
   address: string,
   settings: SecretRefs & { readonly insecure?: boolean | undefined },

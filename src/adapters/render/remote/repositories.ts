@@ -40,7 +40,7 @@ export class Repositories {
   }
 
   /** Reads a tag or a commit. A tag is resolved once and then remembered. */
-  async open(
+  async openTagOrCommit(
     revision: Revision,
     where: string,
   ): Promise<{ readonly tree: CommitFileSystem; readonly commit: string }> {
@@ -73,7 +73,7 @@ export class Repositories {
    * Runs `use` on a repository at a revision that may move, such as a branch or a semver range. The
    * source's `findTip` resolves the revision again on each call.
    */
-  async follow<Result>(
+  async withMovingRef<Result>(
     { url, ref }: Revision,
     where: string,
     use: (source: SourcePort) => Promise<Result>,

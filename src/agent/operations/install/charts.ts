@@ -31,7 +31,7 @@ interface Rendered {
  * @param cluster The caller's connection, restricted by the stack's access policy.
  * @throws {AgentError}
  */
-export async function checkOutAllRevisions(
+export async function checkOutAsInstallAndUpgrade(
   stack: StackConfig,
   cluster: ScopedCluster,
   checkOut: (release: CheckOutOptions["release"]) => Promise<CheckOutResult>,

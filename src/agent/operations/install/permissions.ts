@@ -1,7 +1,7 @@
 import { mayReadStack } from "../../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { toolsOf } from "../../../core/config/children/tools.ts";
-import { listCheckedObjects } from "../../../core/config/health-checks.ts";
+import { ownAndInheritedTools } from "../../../core/config/children/tools.ts";
+import { listHealthCheckRefs } from "../../../core/config/health-checks.ts";
 import { inputSourcesOf } from "../../../core/config/input-sources.ts";
 import { type Permission, RBAC_GROUP } from "../../../core/config/install/rbac.ts";
 import { autoscalerKindsOf } from "../../../core/drift/unmanaged/autoscalers.ts";
@@ -26,17 +26,17 @@ import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { isProtectedKind } from "../../../core/plan/policy/keep.ts";
 import { USED_BY_PODS } from "../../../core/plan/prune/pod-use.ts";
 import {
-  findDependentKinds,
+  findLockstepDependentKinds,
   indexAssociations,
 } from "../../../core/rollout/graph/associations/association-index.ts";
-import { findVersionGated } from "../../../core/rollout/graph/unversioned.ts";
+import { findVersionCheckedKeys } from "../../../core/rollout/graph/unversioned.ts";
 import { compileHealth } from "../../../core/rollout/health/configured-rules.ts";
 import { findWorkloadNamespaces, namespacesOf } from "../../../core/rollout/owned/scope.ts";
 import { OWNED_KINDS } from "../../../core/rollout/pods/owner-index.ts";
 import { findRelatedReads } from "../../../core/rollout/pods/related-reads.ts";
 import { podSelectionOf } from "../../../core/rollout/pods/selector.ts";
 import {
-  compileTemplates,
+  indexPodTemplatePaths,
   podTemplatePathOf,
   restartAnnotationOf,
 } from "../../../core/rollout/restart/rules.ts";
@@ -57,7 +57,7 @@ export interface StackContent extends StackOrphans, ChartReads {
 }
 
 /** Resource names, keyed by `Kind.group`. */
-export type Resources = ReadonlyMap<string, ResourceNames>;
+export type ResourceNamesByKind = ReadonlyMap<string, ResourceNames>;
 
 export interface StackPermissions {
   readonly agent: readonly Permission[];
@@ -75,7 +75,7 @@ const CRD = parseKind("CustomResourceDefinition.apiextensions.k8s.io");
 export function permissionsOf(
   content: StackContent,
   agent: AgentConfig["agent"],
-  resources: Resources,
+  resources: ResourceNamesByKind,
   otherStacks: readonly StackContent[] = [],
 ): StackPermissions {
   const { stack, desired } = content;
@@ -127,7 +127,7 @@ export function permissionsOf(
  */
 function toPermissions(
   accessRules: readonly AccessRule[],
-  resources: Resources,
+  resources: ResourceNamesByKind,
 ): readonly Permission[] {
   return accessRules.flatMap(
     ({ verbs, group, kind, namespace = "", name = "", isOptional = false }) => {
@@ -152,7 +152,7 @@ function toPermissions(
  */
 function crdAccess(
   { desired, orphans, recordedKinds = [] }: StackContent,
-  resources: Resources,
+  resources: ResourceNamesByKind,
 ): readonly AccessRule[] {
   const members = [...desired.manifests.map(({ id }) => id), ...orphans];
   const targets = desired.graph.edges.map(({ target }) => target);
@@ -230,7 +230,7 @@ function podAccess(id: ObjectId, body: JsonObject): readonly AccessRule[] {
  */
 function relatedObjectAccess({ stack, desired }: StackContent): readonly AccessRule[] {
   const { versionPaths } = compileHealth(stack.health);
-  const versionGatedKeys = findVersionGated(desired.graph.edges);
+  const versionGatedKeys = findVersionCheckedKeys(desired.graph.edges);
   return desired.manifests.flatMap(({ id, body }): readonly AccessRule[] => {
     if (kindKey(id) === "PersistentVolumeClaim") {
       return [{ ...parseKind("StorageClass.storage.k8s.io"), verbs: WATCH }];
@@ -257,7 +257,7 @@ function relatedObjectAccess({ stack, desired }: StackContent): readonly AccessR
  */
 function ownedWorkloadAccess(
   { stack, desired }: StackContent,
-  resources: Resources,
+  resources: ResourceNamesByKind,
 ): readonly AccessRule[] {
   const { health } = compileHealth(stack.health);
   const ids = desired.manifests.map(({ id }) => id);
@@ -308,7 +308,7 @@ function configSourceAccess(
 ): readonly AccessRule[] {
   const { id, body } = manifest;
   if (secrets.watch === "off" || restartAnnotationOf(body) === "off") return [];
-  const template = podTemplatePathOf(id, { templates: compileTemplates(secrets) });
+  const template = podTemplatePathOf(id, { templates: indexPodTemplatePaths(secrets) });
   const podSources = template === undefined ? [] : findConfigSources(body, template, secrets);
   const operatorSources = findOperatorSources(manifest, indexAssociations(associations));
   return [...podSources, ...operatorSources].map(({ kind }) => ({
@@ -342,7 +342,7 @@ function orphanAccess({ stack, orphans }: StackContent): readonly AccessRule[] {
     const verbs = deleteVerbs(id, { ...stack, mode });
     // Releasing an orphan (leaving it in the cluster, unmanaged) needs `patch`. A removed child
     // releases the orphans that it keeps, and any stack releases Flux and Argo CD objects.
-    const releasesOrphans = stack.parent !== undefined || toolsOf(stack).length > 0;
+    const releasesOrphans = stack.parent !== undefined || ownAndInheritedTools(stack).length > 0;
     const mayRelease = releasesOrphans && !["off", "observe"].includes(stack.mode);
     const releaseVerbs = mayRelease ? ["patch"] : [];
     return [
@@ -374,7 +374,7 @@ function dependencyAccess({ stack, desired }: StackContent): readonly AccessRule
   );
   return [
     ...targets.flatMap(({ target }) => readinessAccess(target, stack)),
-    ...listCheckedObjects(stack).flatMap(({ id }) => readinessAccess(id, stack)),
+    ...listHealthCheckRefs(stack).flatMap(({ id }) => readinessAccess(id, stack)),
     ...inputSourcesOf(stack).map((id) => ({ group: "", ...id, verbs: READ })),
   ];
 }
@@ -427,7 +427,7 @@ function downgradeAccess({ stack, desired, orphans }: StackContent): readonly Ac
   );
   const allowedNamespaces = stack.allow?.namespaces ?? [];
   return [...new Set(ids.map(kindKey))]
-    .flatMap((kind) => findDependentKinds(kind, stack.associations))
+    .flatMap((kind) => findLockstepDependentKinds(kind, stack.associations))
     .map((kind) => ({ ...parseKind(kind), verbs: READ }))
     .flatMap((rule) => [
       ...[...usedNamespaces].map((namespace) => ({ ...rule, namespace })),

@@ -1,6 +1,6 @@
-import { AGENTS } from "../../../core/catalogue/delivery/agents.ts";
+import { GITOPS_TOOL_FACTS } from "../../../core/catalogue/delivery/agents.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { toolsOf } from "../../../core/config/children/tools.ts";
+import { ownAndInheritedTools } from "../../../core/config/children/tools.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { parseKind } from "../../../core/model/object/object-id.ts";
 import { inputsSecretId } from "../../../core/plan/inventory/inputs-secret.ts";
@@ -70,8 +70,8 @@ export function childAccess(stack: StackConfig, namespace: string): readonly Acc
  */
 export function otherAgentAccess(stack: StackConfig): readonly AccessRule[] {
   if (stack.mode === "off") return [];
-  return toolsOf(stack).flatMap(({ name: tool }) => {
-    const { controllers, workloadKinds } = AGENTS[tool];
+  return ownAndInheritedTools(stack).flatMap(({ name: tool }) => {
+    const { controllers, workloadKinds } = GITOPS_TOOL_FACTS[tool];
     return [
       ...workloadKinds.map((kind) => ({ group: "apps", kind })),
       ...controllers.flatMap(({ kinds }) => kinds.map(parseKind)),

@@ -37,7 +37,7 @@ export async function releaseStack(
   for (const ref of members.refs) {
     await beforeEachWrite();
     results.push(
-      await releaseObject(ref, { ...stack.ports, ...ownershipOptions(stack), isDryRun }),
+      await releaseObject(ref, { ...stack.ports, ...releaseOptionsOf(stack), isDryRun }),
     );
   }
   // Any failed release has the outcome `refused`.
@@ -52,7 +52,7 @@ export async function releaseStack(
  * The options that limit a release to this stack's objects, including those whose labels were
  * removed.
  */
-export function ownershipOptions(
+export function releaseOptionsOf(
   stack: StackToRelease,
 ): Pick<Parameters<typeof releaseObject>[1], "managers" | "belongsToStack"> {
   return {

@@ -19,7 +19,7 @@ import {
   describeAddedChild,
   joinReviews,
   type StackReview,
-  withoutMoved,
+  withoutMovedOrphans,
   withoutValues,
 } from "../../../core/report/previews/children.ts";
 import { explainHold, findDanglingDependencies } from "../../../core/report/previews/holds.ts";
@@ -33,11 +33,11 @@ import {
   type PreviewBaseline,
   PreviewPlanner,
   type Renders,
-  reviewOf,
+  reviewWithProblems,
   type StacksAfterMerge,
 } from "./planner.ts";
 import type { Impact, RunningFamily } from "./running-family.ts";
-import { type DeclaredBase, hasSecrets, readDeclaredInputs } from "./settings.ts";
+import { mayHaveSecretSettings, type PlaceholderBase, readDeclaredInputs } from "./settings.ts";
 
 /** The maximum number of stacks that one preview renders. */
 const RENDERED_STACKS_MAX = 200;
@@ -122,7 +122,7 @@ export class FamilyPreview {
       if (this.#mergedDeclarations.size === renderedParentCount) continue;
       // Build twice, so that name conflicts are checked against a tree that includes the merge.
       this.#mergedTree = this.#buildTree(this.#buildTree(tree));
-      if (this.#family.stacks.some(hasSecrets)) {
+      if (this.#family.stacks.some(mayHaveSecretSettings)) {
         this.#baseTree = this.#buildTree(tree, this.#baseDeclarations);
       }
     }
@@ -185,7 +185,7 @@ export class FamilyPreview {
         ? await this.#render(stack, running, isRedeclared)
         : {
             review: {
-              ...reviewOf([]),
+              ...reviewWithProblems([]),
               summary: `not previewed: over ${RENDERED_STACKS_MAX} stacks`,
             },
           };
@@ -196,7 +196,7 @@ export class FamilyPreview {
   }
 
   #withPlaceholderSecrets(running: StackConfig | undefined): StackConfig | undefined {
-    if (running === undefined || !hasSecrets(running)) return running;
+    if (running === undefined || !mayHaveSecretSettings(running)) return running;
     return this.#baseTree.byName.get(running.name) ?? running;
   }
 
@@ -227,7 +227,7 @@ export class FamilyPreview {
       this.#mergedTree.byName.get(parent?.name ?? ""),
       this.#mergedTree,
     );
-    const work = { review: reviewOf(problems) };
+    const work = { review: reviewWithProblems(problems) };
     this.#affectedStacks.push({ name, change, hidesValues, notes: [], work });
   }
 
@@ -260,7 +260,7 @@ export class FamilyPreview {
       // A declaration may name a missing source. The other stacks must still be previewed.
       if (!(error instanceof SourceError) || stack.parent === undefined) throw error;
       const problem = { where: stack.parent.file, what: error.message, expected: "" };
-      return { review: reviewOf([problem]), isTransient: true };
+      return { review: reviewWithProblems([problem]), isTransient: true };
     }
   }
 
@@ -298,9 +298,9 @@ export class FamilyPreview {
   async #readPlaceholderBase({
     stack,
     source,
-  }: PreviewBaseline): Promise<DeclaredBase | undefined> {
+  }: PreviewBaseline): Promise<PlaceholderBase | undefined> {
     const base = this.#withPlaceholderSecrets(stack.setup.config);
-    if (base === undefined || !hasSecrets(base)) return undefined;
+    if (base === undefined || !mayHaveSecretSettings(base)) return undefined;
     const setup = this.#family.setupOf(base, source);
     return { setup, inputs: await readDeclaredInputs(setup, stack) };
   }
@@ -390,15 +390,20 @@ export class FamilyPreview {
       const stack = this.#mergedTree.byName.get(name) ?? this.#family.root.setup.config;
       const notes = [...affected.notes, ...this.#describeRepair(affected)];
       const danglingDependencies = findDanglingDependencies(stack, this.#mergedTree);
-      const declarationErrors = reviewOf([
+      const declarationErrors = reviewWithProblems([
         ...this.#findNewlyRejectedDeclarations(name),
         ...danglingDependencies,
       ]).failures;
       const isAffected = change !== "changed" || notes.length + declarationErrors.length > 0;
       const ownReview = preview.review ?? (isAffected ? emptyReviewOf(change) : undefined);
       if (ownReview === undefined) return [];
-      const errors = [...declarationErrors, ...reviewOf(this.#checkDependsOn(stack)).failures];
-      const { summary, ...reviewWithoutMoved } = withoutMoved(ownReview, (id) => owners.get(id));
+      const errors = [
+        ...declarationErrors,
+        ...reviewWithProblems(this.#checkDependsOn(stack)).failures,
+      ];
+      const { summary, ...reviewWithoutMoved } = withoutMovedOrphans(ownReview, (id) =>
+        owners.get(id),
+      );
       const review: Review = {
         ...reviewWithoutMoved,
         ...(summary !== undefined && errors.length === 0 && { summary }),
@@ -461,7 +466,7 @@ export class FamilyPreview {
     const affectedNames = new Set(this.#affectedStacks.map(({ name }) => name));
     return {
       stacks: declaresChildren(config) ? new ConfiguredStacks(this.#mergedTree.stacks) : undefined,
-      checkoutOf: (stack) => {
+      mergedCheckoutOf: (stack) => {
         const { name, parent } = stack;
         if (affectedNames.has(name)) return this.#mergedCheckouts.get(name);
         const isUnchanged =
@@ -485,7 +490,7 @@ function findChange(
 }
 
 function emptyReviewOf(change: AffectedStack["change"]): Review {
-  return { ...reviewOf([]), ...(change === "added" && { summary: "no objects" }) };
+  return { ...reviewWithProblems([]), ...(change === "added" && { summary: "no objects" }) };
 }
 
 function hasInvalidDeclaration(stack: StackConfig | undefined): boolean {

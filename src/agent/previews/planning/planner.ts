@@ -11,7 +11,7 @@ import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { countPlannedPrunes } from "../../../core/plan/prune/limit.ts";
 import { type Review, reviewPlan } from "../../../core/report/diff/review.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import { Comparison } from "../../../core/report/previews/comparison.ts";
+import { PullRequestComparison } from "../../../core/report/previews/comparison.ts";
 import { reviewPullRequest } from "../../../core/report/previews/disclosure.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import type { Renderer } from "../../../ports/renderer.ts";
@@ -36,7 +36,7 @@ import { readInputKeys } from "../../source/render/outputs.ts";
 import { openSourceCache } from "../../source/render/source-cache.ts";
 import { type RegisteredStack, StackRegistry } from "../../stacks/registry.ts";
 import { PreviewRelease } from "./release.ts";
-import type { DeclaredBase, DeclaredInputs } from "./settings.ts";
+import type { DeclaredInputs, PlaceholderBase } from "./settings.ts";
 
 /**
  * The maximum number of concurrent requests. It is low so that a preview does not slow the sync.
@@ -103,10 +103,10 @@ interface StackToPlan {
   /** Set if the pull request declares other settings than the running ones. */
   readonly inputs?: DeclaredInputs;
   /** Set if `inputs` is, and the running stack has secrets. Used to render the active revision. */
-  readonly placeholderBase?: DeclaredBase | undefined;
+  readonly placeholderBase?: PlaceholderBase | undefined;
   /** The Helm release to continue, if there is no baseline. */
   readonly release?: ReleaseRevision | undefined;
-  /** The tip of the base branch. `computeInputKey` compares the merge with it. */
+  /** The tip of the base branch. `computeInputKeyIfChanged` compares the merge with it. */
   readonly tip?: string;
   /** The source paths of the stack's children, whose files are not this stack's inputs. */
   readonly declaredChildPaths?: readonly string[];
@@ -127,7 +127,7 @@ export interface MovedObjects {
 
 /** The other stacks after the merge. */
 export interface StacksAfterMerge
-  extends Required<Pick<StackSetup, "checkoutOf">>,
+  extends Required<Pick<StackSetup, "mergedCheckoutOf">>,
     Pick<StackSetup, "previewedPrunes"> {
   /** `undefined` if the merge cannot change the set of stacks. */
   readonly stacks: StackSetup["stacks"] | undefined;
@@ -195,7 +195,7 @@ export class PreviewPlanner {
   }
 
   /** A key for the render inputs at the tip, computed without rendering. */
-  async readTipKey(): Promise<string> {
+  async readTipInputKey(): Promise<string> {
     this.#tipInputKey ??= await this.#inputKeyOf(this.#stack.tip ?? "", this.#mergedOptions.source);
     return this.#tipInputKey;
   }
@@ -204,9 +204,9 @@ export class PreviewPlanner {
    * A key for the render inputs before and after a merge, computed without rendering. `undefined`
    * if the merge changes none of them.
    */
-  async computeInputKey({ head, sourceAt }: Merge): Promise<string | undefined> {
+  async computeInputKeyIfChanged({ head, sourceAt }: Merge): Promise<string | undefined> {
     const { path, variables } = this.#mergedOptions;
-    const tipInputKey = await this.readTipKey();
+    const tipInputKey = await this.readTipInputKey();
     const mergedInputKey = await this.#inputKeyOf(head, sourceAt(path));
     return mergedInputKey === tipInputKey
       ? undefined
@@ -236,7 +236,7 @@ export class PreviewPlanner {
     const preview = await this.#compareAndPlan(merge, renders, others);
     if (!this.#release.hasLookups || this.#isRemoved) return preview;
     const review = preview.review ?? {
-      ...reviewOf([]),
+      ...reviewWithProblems([]),
       summary: "no change that a preview can show",
     };
     const note = `**Not shown:** the chart uses \`lookup\`, which finds nothing in a preview${renders.isInstall ? ", and is rendered as a first install" : ""}. Run \`lockstep plan --ref <branch>\` for the real result.`;
@@ -255,7 +255,7 @@ export class PreviewPlanner {
     // Render with the chart version that was applied. The active revision may fail with a newer version,
     // which the pull request may fix.
     const { inputs, pins } = stack?.source ?? {};
-    const chart = (pins?.isPinned ? inputs?.current : inputs?.applied)?.helm.chart;
+    const chart = (pins?.isPinned ? inputs?.current : inputs?.activeOptions)?.helm.chart;
     const helm = { ...this.#activeOptions.helm, chart };
     const active =
       this.#activeRenders.get(release) ??
@@ -289,19 +289,19 @@ export class PreviewPlanner {
         "**No preview:** this stack cannot be rendered without its secrets. Run `lockstep plan --ref <branch>`.",
       ];
       return {
-        review: { ...reviewOf([]), notes, summary: "not previewed" },
+        review: { ...reviewWithProblems([]), notes, summary: "not previewed" },
         isTransient: activeRender.retryAtMs !== undefined,
       };
     }
     if (!mergedRender.ok) {
       return {
-        review: reviewOf(mergedRender.problems),
+        review: reviewWithProblems(mergedRender.problems),
         isTransient: mergedRender.retryAtMs !== undefined,
       };
     }
     const { manifests = [] } = this.#activeState ?? {};
     // A removed stack needs no render, because only the names of its objects are shown.
-    const comparison = new Comparison(
+    const comparison = new PullRequestComparison(
       manifests,
       activeRender?.value.desired.manifests ?? manifests,
       mergedRender.value.desired.manifests,
@@ -322,7 +322,7 @@ export class PreviewPlanner {
     return {
       review: hasSamePlaceholders
         ? undefined
-        : { ...reviewOf([]), summary: "encrypted values change, with unknown effect" },
+        : { ...reviewWithProblems([]), summary: "encrypted values change, with unknown effect" },
     };
   }
 
@@ -370,7 +370,7 @@ export class PreviewPlanner {
   async #planAgainstCluster(
     setup: StackSetup,
     mergedRender: Checkout,
-    changes: { readonly comparison: Comparison; readonly placeholders: SecretValues },
+    changes: { readonly comparison: PullRequestComparison; readonly placeholders: SecretValues },
   ): Promise<Preview> {
     const { baseline } = this.#stack;
     const inputs = baseline?.stack.source.inputs;
@@ -501,7 +501,7 @@ export class PreviewPlanner {
   }
 }
 
-export function reviewOf(problems: readonly Problem[]): Review {
+export function reviewWithProblems(problems: readonly Problem[]): Review {
   return reviewPlan({ ...emptyStatus(""), problems });
 }
 

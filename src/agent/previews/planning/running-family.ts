@@ -5,13 +5,17 @@ import {
   rootNameOf,
   type StackTree,
 } from "../../../core/config/children/tree.ts";
-import { entriesOf, type Footprint, TreeChanges } from "../../../core/manifests/files/footprint.ts";
+import {
+  entriesInFootprint,
+  type Footprint,
+  TreeChanges,
+} from "../../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { Memos } from "../../../core/model/base/memoize.ts";
-import { haveSameCommits } from "../../../core/plan/stacks/stack-set.ts";
+import { followSameRef } from "../../../core/plan/stacks/stack-set.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
-import { mergeSource } from "../repository/merged-source.ts";
+import { openMergedSources } from "../repository/merged-source.ts";
 import {
   type Merge,
   type PreviewBaseline,
@@ -47,7 +51,7 @@ export function hasDescendantBehindTip(root: StackConfig, localStacks: LocalStac
     localStacks.children.tree.stacks.some(
       (each) =>
         each.parent?.lineage[0] === root.name &&
-        haveSameCommits(each, root) &&
+        followSameRef(each, root) &&
         findTipState(each.name, localStacks) === "behind",
     )
   );
@@ -85,7 +89,7 @@ export class RunningFamily {
 
   /** Whether a stack reads the branch that the pull requests are merged into. */
   isOnBranch(stack: StackConfig): boolean {
-    return haveSameCommits(stack, this.root.setup.config);
+    return followSameRef(stack, this.root.setup.config);
   }
 
   /** Whether the changes may alter what a running stack renders. */
@@ -97,7 +101,7 @@ export class RunningFamily {
   }
 
   /** Finds the stacks that a merge affects, without rendering any. */
-  async assess(merge: Merge): Promise<Impact> {
+  async assessImpact(merge: Merge): Promise<Impact> {
     const changes = new TreeChanges(
       await this.#source.readRepositoryTree(this.#tip),
       await merge.sourceAt(".").readRepositoryTree(merge.head),
@@ -135,7 +139,7 @@ export class RunningFamily {
   async readFootprintKey(footprint: Footprint): Promise<readonly string[]> {
     if (footprint.length === 0) return [];
     const tree = await this.#source.readRepositoryTree(this.#tip);
-    return entriesOf(footprint, tree).map(({ path, oid }) => `${oid} ${path}`);
+    return entriesInFootprint(footprint, tree).map(({ path, oid }) => `${oid} ${path}`);
   }
 
   #isPreviewable(stack: StackConfig): boolean {
@@ -155,14 +159,14 @@ export class RunningFamily {
     const { children, parent } = stack;
     const mayChange =
       parent === undefined || (children?.folders.length ?? 0) > 0 || this.mayTouch(stack, changes);
-    return mayChange ? (await this.plannerOf(stack)).computeInputKey(merge) : undefined;
+    return mayChange ? (await this.plannerOf(stack)).computeInputKeyIfChanged(merge) : undefined;
   }
 
   /** The parts of the input key for a child whose files or declaration the merge changes. */
   async #readChildKeyParts(stack: StackConfig): Promise<unknown> {
     const { suspended, chart } = this.get(stack.name)?.status ?? {};
     return [
-      await (await this.plannerOf(stack)).readTipKey(),
+      await (await this.plannerOf(stack)).readTipInputKey(),
       withoutSecrets(stack),
       suspended,
       chart?.version,
@@ -226,7 +230,11 @@ export class RunningFamily {
     if (parent === undefined) return this.#source;
     const tip = this.#tip;
     // An empty merge gives a view of the tip for any path.
-    this.#sourceAt ??= mergeSource(this.#source, { tip, mergeBase: tip, head: tip }, new Map());
+    this.#sourceAt ??= openMergedSources(
+      this.#source,
+      { tip, mergeBase: tip, head: tip },
+      new Map(),
+    );
     return (await this.#sourceAt)(source.path);
   }
 

@@ -4,7 +4,7 @@ import type { Variables } from "../../../core/manifests/inputs/variables/substit
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import {
   findVersionToKeep,
-  hasVersionRange,
+  hasFloatingVersion,
 } from "../../../core/manifests/render/published-chart.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
@@ -18,7 +18,7 @@ export type DeclaredInputs = Pick<InputOptions, "helm" | "variables" | "secrets"
  * The setup and inputs of a running stack, with its secrets replaced by the same placeholders as in the
  * pull request's settings.
  */
-export interface DeclaredBase {
+export interface PlaceholderBase {
   readonly setup: StackSetup;
   readonly inputs: DeclaredInputs;
 }
@@ -55,7 +55,7 @@ async function resolveChartVersion(
   runningHelm: HelmSettings,
 ): Promise<HelmSettings> {
   const { chart } = helm;
-  if (chart === undefined || !hasVersionRange(chart)) return helm;
+  if (chart === undefined || !hasFloatingVersion(chart)) return helm;
   const renderer = renderers.find((each) => each.resolveVersion !== undefined);
   const version =
     findVersionToKeep(chart, runningHelm.chart) ?? (await renderer?.resolveVersion?.(chart));
@@ -103,6 +103,6 @@ export function withoutSecrets(stack: StackConfig): unknown {
 }
 
 /** Whether a child's settings, or the values that it reads, may hold secrets. */
-export function hasSecrets({ parent, helm }: StackConfig): boolean {
+export function mayHaveSecretSettings({ parent, helm }: StackConfig): boolean {
   return (parent?.secrets ?? parent?.dataObjects ?? helm.valuesFrom) !== undefined;
 }

@@ -54,7 +54,7 @@ function byPath(entries: readonly TreeEntry[]): Map<string, TreeEntry> {
  * that file is read.
  * @returns a function that gives the source for a stack's path.
  */
-export async function mergeSource(
+export async function openMergedSources(
   source: SourcePort,
   commits: MergeCommits,
   changes: PullRequestChanges,

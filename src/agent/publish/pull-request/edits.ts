@@ -257,7 +257,7 @@ export function findWithholdReason(
   { setup, source }: Pick<PullRequestContext, "setup" | "source">,
   drift: ProposedDrift,
 ): UnadoptedReason | undefined {
-  const reason = source.privateValues.find(drift);
+  const reason = source.privateValues.findPrivateReason(drift);
   return reason ?? (setup.config.reports.values ? undefined : "values-off");
 }
 
@@ -298,7 +298,7 @@ async function planRenderedEdits(
   const adoption = await adoptRenderedDrift({
     setup,
     drifts,
-    inputs: source.inputs.applied,
+    inputs: source.inputs.activeOptions,
     source: setup.ports.source,
     revision,
     isCancelled: () => !elector.isLeader,

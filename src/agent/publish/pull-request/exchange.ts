@@ -37,7 +37,7 @@ export class ProposalExchange {
   }
 
   /** For a top-level stack: its proposals, with copies of the current ones of its descendants. */
-  collect(proposals: ProposalList): ProposalList {
+  withChildProposals(proposals: ProposalList): ProposalList {
     const family = this.#family;
     const proposalsByText = new Map<string, ProposalList>();
     const proposalsByChild = new Map<string, ProposalList>();

@@ -78,7 +78,7 @@ export class PullRequestPublisher {
   }
 
   /** The proposals as stored in the state ConfigMap. */
-  get storedText(): string {
+  get proposalsToStore(): string {
     return serializeProposals(this.#pullRequestState);
   }
 
@@ -117,7 +117,7 @@ export class PullRequestPublisher {
       if (this.#pullRequestState.proposals !== proposals) this.#context.queue.requestPass();
       return;
     }
-    this.#pullRequestState.proposals = this.exchange.collect(proposals);
+    this.#pullRequestState.proposals = this.exchange.withChildProposals(proposals);
     this.#refreshOnNewTip();
     if (isUpToDate(this.#updateContext)) return;
     this.#needsDelivery = true;

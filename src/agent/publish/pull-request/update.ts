@@ -1,8 +1,8 @@
 import {
   driftIdentity,
-  OPENING,
   type ProposedChange,
   type ProposedDrift,
+  UNCONFIRMED_PULL_REQUEST,
 } from "../../../core/drift/proposals/proposal.ts";
 import {
   type RenderedPullRequest,
@@ -22,7 +22,7 @@ import type { ForgePort, PullRequest } from "../../../ports/forge-port.ts";
 import type { ProposalChange, RebuildResult } from "../../../ports/proposal-branch-port.ts";
 import type { ProposalPorts } from "../../../ports/proposal-ports.ts";
 import { nextAttemptAtMs } from "../../runtime/backoff.ts";
-import { takenBranchError, updateContent } from "../pull-request-content.ts";
+import { takenBranchError, updateTitleAndBody } from "../pull-request-content.ts";
 import {
   assertLeader,
   currentInputs,
@@ -220,7 +220,7 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
   if (pushResult === "lost-race") return pushResult;
   if (pushResult === "empty") return await closePullRequest(context, ports.forge, latest);
   const proposedIds = new Set(adoption.edited.map(({ drift }) => driftIdentity(drift)));
-  // Record the attempt before opening a pull request. `OPENING` stands in for its number.
+  // Record the attempt before opening a pull request. `UNCONFIRMED_PULL_REQUEST` stands in for its number.
   if (latest?.state !== "open") {
     pullRequestState.notes = {
       ...pullRequestState.notes,
@@ -229,7 +229,7 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
     };
     pullRequestState.proposals = assignPullRequest(
       pullRequestState.proposals,
-      OPENING,
+      UNCONFIRMED_PULL_REQUEST,
       proposedIds,
     );
     await storeProposals(context);
@@ -297,7 +297,10 @@ async function createOrUpdate(
       isChanged: true,
     };
   }
-  return { pullRequest: latest, isChanged: await updateContent(forge, latest, { title, body }) };
+  return {
+    pullRequest: latest,
+    isChanged: await updateTitleAndBody(forge, latest, { title, body }),
+  };
 }
 
 /** Finds the proposal of each drift by id, because a pass may replace the objects while edits are planned. */

@@ -3,7 +3,7 @@ import {
   type ObjectKey,
   type ObjectRef,
   objectKey,
-  versionOf,
+  versionOfApiVersion,
 } from "../../../core/model/object/object-id.ts";
 import type { Observation } from "../../../core/model/object/observation.ts";
 import type { Query } from "../../../core/plan/model/plan.ts";
@@ -69,7 +69,7 @@ type Ports = Pick<StackPorts, "cluster" | "clock">;
 /** The inputs for finding the pods, Events and other objects that an object's health depends on. */
 interface RolloutScope {
   readonly paths: VersionPaths;
-  readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
+  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned">;
   readonly lists: OwnedLists;
   /** The agent's field manager names, under which it also records Events. */
   readonly managers: readonly string[];
@@ -90,7 +90,7 @@ export async function queryCluster(
     case "object-via-list":
       return { type: "object", object, value: await listByName(ref, cluster).catch(asUnreadable) };
     case "rollout":
-      return { type: "object", object, ...(await readRollout(ref, ports, scope)) };
+      return { type: "object", object, ...(await readWithRolloutStatus(ref, ports, scope)) };
     case "config-source": {
       const readResult = await read(ref, cluster);
       const observation =
@@ -136,7 +136,7 @@ function asUnreadable(error: unknown): Observation {
 }
 
 /** Reads an object with everything that its health depends on. */
-export async function readRollout(
+export async function readWithRolloutStatus(
   ref: ObjectRef,
   { cluster, clock }: Ports,
   { paths, cache, lists }: RolloutScope,
@@ -146,13 +146,13 @@ export async function readRollout(
     const servedKind = await cluster.findKind({
       group: ref.id.group,
       kind: ref.id.kind,
-      version: versionOf(ref.apiVersion),
+      version: versionOfApiVersion(ref.apiVersion),
     });
     const value = await cluster.read(ref);
     if (value.kind !== "present") return { value };
     const { object } = value;
     const pods = await readPods(ref, podSelectionOf(object, paths), cluster);
-    const selection = cache.relatedOf(objectKey(ref.id), object);
+    const selection = cache.relatedReadsOf(objectKey(ref.id), object);
     const related = selection && (await listRelated(selection, cluster));
     return {
       value,

@@ -15,9 +15,9 @@ import {
   parseKind,
 } from "../../../core/model/object/object-id.ts";
 import { APPLY_SET_KEYS, type ApplySetScope } from "../../../core/plan/inventory/apply-set.ts";
-import { readStoredState, toolOf } from "../../../core/plan/inventory/state-config-map.ts";
+import { applySetToolOf, readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import type { FoundDependents, UnlistedKind } from "../../../core/plan/model/snapshot.ts";
-import { findDependentKinds } from "../../../core/rollout/graph/associations/association-index.ts";
+import { findLockstepDependentKinds } from "../../../core/rollout/graph/associations/association-index.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
@@ -62,7 +62,7 @@ export async function searchDependents(
   );
   const byKind = new Map<string, FoundDependents>();
   for (const targetKind of kinds) {
-    const referringKinds = findDependentKinds(targetKind, setup.rules.associations);
+    const referringKinds = findLockstepDependentKinds(targetKind, setup.rules.associations);
     const referringObjects = await run(
       referringKinds.map((kind) => ({ cluster, kind, labelSelector: "" })),
     );
@@ -98,7 +98,9 @@ async function findMemberSearches(
     return mayDeclareVersion(kind) || setup.rules.versionPaths.has(kind);
   }
   try {
-    const visibleStacks = setup.otherStacks().filter((other) => mayReadStack(setup.config, other));
+    const visibleStacks = setup
+      .overlappingStacks()
+      .filter((other) => mayReadStack(setup.config, other));
     const { objects: stateConfigMaps, isComplete } = await cluster.listPermitted({
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -112,7 +114,7 @@ async function findMemberSearches(
     ]);
     // Only Lockstep reads `lockstep.dev/after`, so the ApplySets of other tools are ignored.
     const otherInstallationKinds = stateConfigMaps
-      .filter((each) => toolOf(each) === "lockstep")
+      .filter((each) => applySetToolOf(each) === "lockstep")
       .filter((each) => !configuredSetIds.has(labelOf(each, APPLY_SET_KEYS.id) ?? ""))
       .flatMap((each) => readStoredState(each).scope.kinds);
     const fallbackKinds = [...WORKLOAD_KINDS, ...(state.current?.content.scope.kinds ?? [])];
@@ -132,7 +134,9 @@ async function findMemberSearches(
       const { stateId, applySetId, earlierApplySetIds } = setup.idsOf(other);
       const scope = await readScope(stateId, setup);
       const referringKinds = targetKinds.flatMap((each) =>
-        findDependentKinds(each, other.associations).filter((kind) => scope.kinds.includes(kind)),
+        findLockstepDependentKinds(each, other.associations).filter((kind) =>
+          scope.kinds.includes(kind),
+        ),
       );
       const otherCluster = setup.clusterFor(other);
       return [...new Set([...scope.kinds.filter(mayHaveVersion), ...referringKinds])].map(

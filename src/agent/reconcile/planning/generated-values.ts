@@ -12,8 +12,8 @@ import {
 } from "../../../core/manifests/inputs/generated/generated-fields.ts";
 import type { WriterOf } from "../../../core/manifests/inputs/kept/copies.ts";
 import {
+  chooseGeneratedValues,
   type KeptObject,
-  keepValues,
   toGenerated,
 } from "../../../core/manifests/inputs/kept/kept-values.ts";
 import {
@@ -137,7 +137,7 @@ export class GeneratedValues {
   async #keepValues(
     objects: readonly RenderedObject[],
     snapshot: Snapshot,
-  ): ReturnType<typeof keepValues> {
+  ): ReturnType<typeof chooseGeneratedValues> {
     const { desired, digest, memos, nowMs } = snapshot;
     const byManifest = new Map(objects.map((each) => [each.manifest, each]));
     const fixedTexts = once(() =>
@@ -148,7 +148,7 @@ export class GeneratedValues {
           object: byManifest.get(manifest) ?? this.#toRenderedObject(manifest, snapshot),
         })),
     );
-    return keepValues(objects, {
+    return chooseGeneratedValues(objects, {
       cryptography: this.#cryptography,
       digest,
       nowMs,

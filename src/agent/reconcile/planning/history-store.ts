@@ -12,7 +12,7 @@ import type { StackStatus } from "../../../core/report/documents/status-document
 export type StoredFights = Pick<StoredState, "fights" | "restarts">;
 
 /** The planner's history of each object, and the part of it that the state ConfigMap stores. */
-export class HistoryStore {
+export class ObjectHistoryStore {
   readonly #onChange: (key: ObjectKey) => void;
   readonly #entries = new Map<ObjectKey, ObjectHistory>();
   /**
@@ -44,7 +44,7 @@ export class HistoryStore {
   }
 
   /** The fights and restarts to store. A workload that restarted only once is left out. */
-  get storedFights(): StoredFights {
+  get fightsToStore(): StoredFights {
     const repeatedRestarts = this.#collect(({ restarts }) =>
       (restarts.whole?.count ?? 0) > 1 ? restarts : undefined,
     );

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { describeSourcePath } from "../../../core/config/agent-config.ts";
-import { RETRY_KEY } from "../../../core/manifests/hooks/state.ts";
+import { RETRY_HOOKS_ANNOTATION } from "../../../core/manifests/hooks/state.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
@@ -22,7 +22,7 @@ import type { ClusterCache } from "../../cache/cluster-cache.ts";
 import type { RevisionIndex } from "../../cache/revision-index.ts";
 import type { FamilyMember } from "../../children/family-member.ts";
 import type { HotfixTracker } from "../../hotfixes/tracker.ts";
-import { scopeOfKey } from "../../runtime/selections.ts";
+import { kindAndNamespaceOf } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { WorkQueue } from "../../runtime/work-queue.ts";
 import type { ActiveRevision, SourceTracker } from "../../source/tracker.ts";
@@ -33,7 +33,7 @@ import type { StateStore } from "../../state/store.ts";
 import type { QueryResult } from "./cluster-queries.ts";
 import { ExternalTargets } from "./external-targets.ts";
 import { GeneratedValues } from "./generated-values.ts";
-import type { HistoryStore } from "./history-store.ts";
+import type { ObjectHistoryStore } from "./history-store.ts";
 import { PodUsers } from "./pod-users.ts";
 import { ofType, type QueryDeps, QueryRunner } from "./query-runner.ts";
 import { SnapshotBuilder } from "./snapshot-builder.ts";
@@ -140,7 +140,7 @@ export class PlannerState {
     return this.#deps.otherAgent;
   }
 
-  get history(): HistoryStore {
+  get history(): ObjectHistoryStore {
     return this.#builder.history;
   }
 
@@ -276,7 +276,7 @@ export class PlannerState {
       otherStacks.invalidate();
       await otherStacks.closeOutdated();
     }
-    this.history.mergeEndedJobs(family.findMovedJobs(desired));
+    this.history.mergeEndedJobs(family.findMovedJobResults(desired));
     const { content, live } = await state.read();
     const { changedKeys, ...clusterState } = observed;
     // A slow create of an object that has left Git may produce a member that no watch shows yet.
@@ -292,7 +292,8 @@ export class PlannerState {
       listFailed: new Map([
         ...observed.listFailed,
         ...pendingCreates.map(
-          (key) => [scopeOfKey(key).kind, `a write to ${key} has not been answered yet`] as const,
+          (key) =>
+            [kindAndNamespaceOf(key).kind, `a write to ${key} has not been answered yet`] as const,
         ),
       ]),
       nowMs,
@@ -310,15 +311,15 @@ export class PlannerState {
       sourcePaths: { first: content.firstPath ?? path, current: path },
       otherStacks: otherStacks.describe(cache.orphans),
       stackWaits: this.#deps.dependencies.beginPass(desired, isRollback),
-      family: family.describePrunes(cache.orphans.size > 0),
+      family: family.familyPrunes(cache.orphans.size > 0),
       confirmedPrune:
         (!isRollback && confirmsPrune(active.message, rules.name)) ||
         family.isPruneConfirmed(desired.revision)
           ? desired.revision
           : await this.#fetchIfNewConfirmation(content.confirmedPrune),
       hooks: {
-        state: content.hooks || family.findEarlierHooks(desired, content.revision === ""),
-        retry: live && annotationOf(live, RETRY_KEY),
+        state: content.hooks || family.findInheritedHookState(desired, content.revision === ""),
+        retry: live && annotationOf(live, RETRY_HOOKS_ANNOTATION),
       },
       hasReceipt: this.receipts.createCheck(
         this.#deps.source.inputs.receiptSecret ?? observed.sources?.keys?.digest(NO_CONTENT),

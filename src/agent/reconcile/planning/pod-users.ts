@@ -6,10 +6,10 @@ import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import type { ListedPods, PodUser } from "../../../core/plan/model/snapshot.ts";
 import { POD_USE_RECHECK_MS } from "../../../core/plan/prune/pod-use.ts";
-import { isFinished } from "../../../core/rollout/pods/owned-pods.ts";
+import { isPodFinished } from "../../../core/rollout/pods/owned-pods.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { Watches } from "../../cache/watches.ts";
-import { podSelection, scopeOfKey } from "../../runtime/selections.ts";
+import { kindAndNamespaceOf, podSelection } from "../../runtime/selections.ts";
 
 /** Lists the pods of a namespace, followed by the pod controllers that we are permitted to list. */
 export async function listPodsAndControllers(
@@ -59,7 +59,7 @@ export class PodUsers {
    */
   read(watches: Watches, hasStackChanged: boolean, nowMs: number): ReadonlyMap<ObjectKey, PodUser> {
     for (const [key, { user, listedAtMs }] of this.#blockers) {
-      const { kind, namespace } = scopeOfKey(user.key);
+      const { kind, namespace } = kindAndNamespaceOf(user.key);
       const watch = kind === "Pod" ? watches.stateOf(podSelection(kind, namespace)) : undefined;
       const stillBlocks =
         watch?.kind === "synced"
@@ -72,5 +72,5 @@ export class PodUsers {
 }
 
 function isRunning(pod: JsonObject | undefined, uid: string): boolean {
-  return pod !== undefined && uidOf(pod) === uid && !isFinished(pod) && !isTerminating(pod);
+  return pod !== undefined && uidOf(pod) === uid && !isPodFinished(pod) && !isTerminating(pod);
 }

@@ -34,7 +34,7 @@ export interface QueryDeps {
   readonly state: Pick<StateStore, "applySetIds" | "current">;
   readonly otherStacks: Pick<OtherStacks, "refresh">;
   readonly requests: SlowRequests;
-  readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
+  readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned">;
 }
 
 /** Runs the planner's queries against the cluster, Git and the other stacks. */
@@ -67,7 +67,7 @@ export class QueryRunner {
     readonly slowKeys: readonly ObjectKey[];
   }> {
     const reads = ofType(queries, "object");
-    const isBatch = !this.#deps.requests.isEnabled || reads.length > SINGLE_READS_MAX;
+    const isBatch = !this.#deps.requests.movesToBackground || reads.length > SINGLE_READS_MAX;
     const singleQueries = [
       ...(isBatch ? [] : reads),
       ...ofType(queries, "object-via-list"),

@@ -16,7 +16,7 @@ import type { RolloutStatus } from "../../../core/rollout/rollout-status.ts";
 import type { ObservedState } from "../../cache/cluster-cache.ts";
 import { SLOW_REASON } from "../../runtime/slow-requests.ts";
 import type { QueryResult } from "./cluster-queries.ts";
-import { HistoryStore } from "./history-store.ts";
+import { ObjectHistoryStore } from "./history-store.ts";
 
 /**
  * How long a rejected dry run is cached. Its cause, such as a policy, can go away without a watch
@@ -55,7 +55,7 @@ export class SnapshotBuilder {
   readonly #markChanged = (key: ObjectKey): void => {
     this.#changedKeys.add(key);
   };
-  readonly history = new HistoryStore(this.#markChanged);
+  readonly history = new ObjectHistoryStore(this.#markChanged);
   readonly #earlierManifests = new QueryResults<EarlierManifest>(this.#markChanged);
   readonly #dryRuns = new QueryResults<DryRunResult>(this.#markChanged);
   readonly #dryRunCreates = new QueryResults<DryRunCreateResult>(this.#markChanged);

@@ -11,7 +11,7 @@ import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import { isSecret } from "../../../core/model/object/kind-family.ts";
 import { annotationOf, idOf, labelOf } from "../../../core/model/object/live-object.ts";
-import { versionOf } from "../../../core/model/object/object-id.ts";
+import { versionOfApiVersion } from "../../../core/model/object/object-id.ts";
 import { isInputsSecret } from "../../../core/plan/inventory/inputs-secret.ts";
 import type { ServedKind } from "../../../ports/cluster-port.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
@@ -82,7 +82,7 @@ export class LookupReader {
     const servedKind = await this.#cluster.findKind({
       group,
       kind,
-      version: versionOf(apiVersion),
+      version: versionOfApiVersion(apiVersion),
     });
     if (servedKind === undefined) return [];
     const id = { group, kind, name, namespace: servedKind.isNamespaced ? request.namespace : "" };

@@ -1,6 +1,6 @@
 import { LRUCache } from "lru-cache";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { wasRemoved } from "../../../core/plan/desired/installation.ts";
+import { wasWholeStackDeleted } from "../../../core/plan/desired/installation.ts";
 import {
   isInstallPending,
   isReleaseInstalled,
@@ -26,7 +26,7 @@ export type ReleaseBaseline =
   | ({ readonly kind: "inherited"; readonly revision: number } & Partial<HelmRecord>);
 
 /** Numbers the revisions of a stack's Helm release, and keeps their lookups. */
-export class Revisions {
+export class HelmRevisions {
   readonly #stack: StackConfig;
   readonly #reader: LookupReader;
   readonly #cache = new LRUCache<string, ReleaseRevision>({ max: CACHED_REVISIONS_MAX });
@@ -49,15 +49,17 @@ export class Revisions {
    * The revision number for charts and values with this digest, assuming that no `lookup` response has
    * changed.
    */
-  current(baseline: ReleaseBaseline, key: string): number {
+  numberFor(baseline: ReleaseBaseline, key: string): number {
     const isUnchanged =
       baseline.kind === "applied"
         ? baseline.key === key
         : this.#liveComparison?.key !== key || this.#liveComparison.isLive;
-    return isUnchanged && !this.#isMissing ? Math.max(baseline.revision, 1) : this.next(baseline);
+    return isUnchanged && !this.#isMissing
+      ? Math.max(baseline.revision, 1)
+      : this.nextNumber(baseline);
   }
 
-  next(baseline: ReleaseBaseline): number {
+  nextNumber(baseline: ReleaseBaseline): number {
     return this.#isMissing ? 1 : Math.max(baseline.revision, 1) + 1;
   }
 
@@ -116,19 +118,19 @@ export class Revisions {
     const { key, revision } = release;
     if (baseline.kind === "applied") {
       const isInstall = baseline.revision === 1 || revision === 1;
-      this.#isMissing = wasRemoved(snapshot) || (isInstall && isInstallPending(snapshot));
+      this.#isMissing = wasWholeStackDeleted(snapshot) || (isInstall && isInstallPending(snapshot));
     } else {
       this.#isMissing =
         baseline.revision === 0 ? !isReleaseInstalled(snapshot) : isInstallPending(snapshot);
       if (
         !this.#isMissing &&
         this.#liveComparison?.key !== key &&
-        revision === this.current(baseline, key)
+        revision === this.numberFor(baseline, key)
       ) {
         this.#liveComparison = { key, isLive: isReleaseLive(snapshot) };
       }
     }
-    return this.#isMissing ? revision === 1 : revision >= this.current(baseline, key);
+    return this.#isMissing ? revision === 1 : revision >= this.numberFor(baseline, key);
   }
 
   /** Forgets all revisions, except the one that has just been stored. */
@@ -147,7 +149,7 @@ export function isBaseline(
 }
 
 /** Whether the release was applied by a version of Lockstep that rendered only installs. */
-export function isUntracked(baseline: ReleaseBaseline): boolean {
+export function predatesRevisionTracking(baseline: ReleaseBaseline): boolean {
   return baseline.kind === "applied" && baseline.lookups === undefined;
 }
 

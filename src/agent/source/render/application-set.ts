@@ -5,7 +5,7 @@ import {
   TemplateChart,
   type TemplateRequest,
 } from "../../../core/config/tools/argocd/application-set/go-templates.ts";
-import { readsSource } from "../../../core/config/tools/argocd/application-set/mapping.ts";
+import { matchesGeneratorSource } from "../../../core/config/tools/argocd/application-set/mapping.ts";
 import { GeneratorError } from "../../../core/config/tools/argocd/application-set/parameters.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
@@ -73,7 +73,7 @@ export async function renderApplicationSet(
           engine: async (request) => batcher.add(request),
           repository: {
             entries: await source.readRepositoryTree(commit),
-            matchesSource: (url, revision) => readsSource(stack, url, revision),
+            matchesSource: (url, revision) => matchesGeneratorSource(stack, url, revision),
             async readText({ oid }) {
               checkDeadline();
               return decodeText(await source.readBytes(oid)).text;

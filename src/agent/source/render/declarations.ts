@@ -24,7 +24,7 @@ import {
   belongsToTool,
   declareToolObject,
   readToolObject,
-  toolsIn,
+  toolsNamed,
 } from "../../../core/config/children/tools.ts";
 import type { ToolObject } from "../../../core/config/tools/tool.ts";
 import { findDeclarationDenial } from "../../../core/config/values/project-limits.ts";
@@ -135,7 +135,7 @@ export function findUnreadableInputs(
     ),
     ...unknownObjects.flatMap((each) => {
       const { apiVersion, id, location } = each;
-      const similarKind = findSimilarKind(id.kind, toolsIn(children?.from));
+      const similarKind = findSimilarKind(id.kind, toolsNamed(children?.from));
       if (similarKind === undefined && !resemblesDeclaration(each)) return [];
       return {
         where: formatLocation(location),
@@ -155,7 +155,7 @@ export function rejectMisspelledKinds(
   samples: readonly ParsedManifest[],
   { children }: ChildOptions,
 ): readonly Problem[] {
-  const tools = toolsIn(children?.from);
+  const tools = toolsNamed(children?.from);
   return [...toolDocuments, ...samples].flatMap((each) => checkKindSpelling(each, tools));
 }
 
@@ -172,15 +172,15 @@ export function rejectUnexpectedDeclarations(
 }
 
 /** Reports the declarations that the stack's Argo CD AppProjects do not permit. */
-export function checkDeclarations(
+export function findProjectViolations(
   { documents, toolDocuments }: ChildContent,
   { allow, children, defaultNamespace }: ChildOptions,
 ): readonly Problem[] {
   const { projects = [] } = allow ?? {};
   if (projects.length === 0) return [];
-  const tools = toolsIn(children?.from);
+  const tools = toolsNamed(children?.from);
   const toolObjects = toolDocuments.filter(({ id }) =>
-    tools.some(({ tables }) => tables.has(kindKey(id))),
+    tools.some(({ fieldTables }) => fieldTables.has(kindKey(id))),
   );
   return [...documents, ...toolObjects].flatMap(({ id: idInGit, location }) => {
     const id = { ...idInGit, namespace: idInGit.namespace || defaultNamespace };
@@ -207,7 +207,7 @@ export class DeclarationCache {
   readonly split = memoize(
     (manifests: readonly ParsedManifest[], from: readonly string[] | undefined) => {
       const isParent = from?.includes("lockstep") === true;
-      const tools = toolsIn(from);
+      const tools = toolsNamed(from);
       const documents = manifests.filter(
         (each) => isDeclaration(each) || (isParent && isMisspelledDeclaration(each)),
       );
@@ -221,7 +221,7 @@ export class DeclarationCache {
 
   readonly #readToolObject = memoize(
     (document: ParsedManifest, from: readonly string[] | undefined, namespace: string) =>
-      readToolObject(document, toolsIn(from), namespace),
+      readToolObject(document, toolsNamed(from), namespace),
   );
 
   readonly #declareToolObject = memoize(declareToolObject);
@@ -268,7 +268,7 @@ export class DeclarationCache {
         (each) =>
           this.#readToolObject(each, options.children?.from, options.defaultNamespace) ?? [],
       )
-      .map((each) => this.#locations.apply(each));
+      .map((each) => this.#locations.withLocations(each));
     const children = [
       ...this.#readDocumentsAndFolders(content, options, secrets),
       ...toolObjects.flatMap((each) => this.#declareToolObject(each)),

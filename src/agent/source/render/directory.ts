@@ -3,8 +3,8 @@ import {
   type OverridableSettings,
 } from "../../../core/config/tools/argocd/overrides.ts";
 import {
+  argoDirectoryFilter,
   type DirectorySettings,
-  filterDirectory,
 } from "../../../core/manifests/files/argocd-directory.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import {
@@ -39,7 +39,7 @@ export async function selectDirectory(
   readonly kustomize: KustomizeSettings | undefined;
 }> {
   if (directory === undefined) return { selection: select(), kustomize };
-  const initialSelection = select(filterDirectory(directory));
+  const initialSelection = select(argoDirectoryFilter(directory));
   if (directory.application === undefined || initialSelection.overrides.length === 0) {
     return { selection: initialSelection, kustomize };
   }
@@ -55,7 +55,7 @@ export async function selectDirectory(
     }
     settings = result.value;
   }
-  const selection = select(filterDirectory(settings.directory));
+  const selection = select(argoDirectoryFilter(settings.directory));
   return {
     selection: {
       ...selection,

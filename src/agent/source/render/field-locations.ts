@@ -1,6 +1,6 @@
 import { findDefinitions, locateFindings } from "../../../core/config/tools/definitions.ts";
 import type { ToolObject } from "../../../core/config/tools/tool.ts";
-import { isManifest } from "../../../core/manifests/files/selection.ts";
+import { hasManifestExtension } from "../../../core/manifests/files/selection.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
@@ -37,7 +37,7 @@ export class FieldLocations {
     if (unlocatedObjects.length === 0) return;
     const kinds = [...new Set(unlocatedObjects.map(({ id }) => id.kind))];
     const paths = [...new Set([...unlocatedObjects.map(({ file }) => file), ...buildPaths])]
-      .filter((path) => isManifest({ path }))
+      .filter((path) => hasManifestExtension({ path }))
       .slice(0, FILES_MAX);
     const byFile = [];
     for (const path of paths) {
@@ -50,7 +50,7 @@ export class FieldLocations {
   }
 
   /** The object with the locations that `search` has found. */
-  apply(object: ToolObject): ToolObject {
+  withLocations(object: ToolObject): ToolObject {
     return this.#objectsWithLocations.get(object) ?? object;
   }
 }

@@ -18,9 +18,9 @@ import {
   belongsToChild,
   EMPTY_SELECTION,
   type FileSelection,
+  hasManifestExtension,
   isBuildFile,
   isIgnoreFile,
-  isManifest,
   isTextNeeded,
   type SelectedFile,
   selectFiles,
@@ -215,7 +215,7 @@ async function warnOfDefaultRules(
   for (const entry of stackEntries) {
     const { path } = entry;
     const rule = rules.get(path);
-    if (rule === undefined || rule.where !== undefined || !isManifest(entry)) continue;
+    if (rule === undefined || rule.where !== undefined || !hasManifestExtension(entry)) continue;
     if (
       entry.kind !== "file" ||
       (await inspectUnrenderedFile({ path, entry }, options)).length === 0

@@ -6,7 +6,7 @@ import {
 } from "../../../core/manifests/files/selection.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import {
-  holdsValues,
+  isHelmValuesText,
   PUBLISHED_CHART_FOLDER,
   valuesFolderOf,
 } from "../../../core/manifests/render/published-chart.ts";
@@ -75,7 +75,7 @@ async function isValuesFile({ entry }: SelectedFile, { source, cache }: Options)
   let isValues = cache.valuesFiles.get(entry.oid);
   if (isValues === undefined) {
     try {
-      isValues = holdsValues(decodeText(await source.readBytes(entry.oid)).text);
+      isValues = isHelmValuesText(decodeText(await source.readBytes(entry.oid)).text);
     } catch (error) {
       // The renderer of plain files reports a file that is too large.
       if (!(error instanceof SourceError) || error.code !== "too-large") throw error;

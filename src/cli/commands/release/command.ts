@@ -1,8 +1,8 @@
 import { releaseObject } from "../../../agent/apply/release.ts";
 import { withExclusiveAccess } from "../../../agent/operations/release/exclusive-access.ts";
 import {
-  ownershipOptions,
   type ReleaseResult,
+  releaseOptionsOf,
   releaseStack,
 } from "../../../agent/operations/release/stack.ts";
 import { groupLeaseNamesOf } from "../../../core/config/children/lease-name.ts";
@@ -105,7 +105,7 @@ async function release(
     }
     const object = await releaseObject(ref, {
       ...stack.ports,
-      ...ownershipOptions(stack),
+      ...releaseOptionsOf(stack),
       isDryRun,
     });
     return { objects: [object], mayHaveMoreMembers: false };

@@ -15,7 +15,7 @@ import type { Problem } from "../../../core/model/base/problem.ts";
 import {
   type ChosenRollback,
   chooseRollback,
-  explainMove,
+  explainNamespaceOrPathChange,
 } from "../../../core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import {
@@ -30,7 +30,7 @@ import { topmostStacks } from "../../context/children/selection.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import { printKubeContext } from "../../context/kube-context.ts";
-import { withStacks } from "../../context/stacks.ts";
+import { withEachStack } from "../../context/stacks.ts";
 import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
@@ -52,7 +52,7 @@ export async function rollBackStack(
 ): Promise<number> {
   await printKubeContext(loaded.config, context);
   const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
-  const [exitCode = EXIT_CODES.success] = await withStacks(
+  const [exitCode = EXIT_CODES.success] = await withEachStack(
     topmostSelection,
     context,
     async ({ stack }) => rollBack(stack, command, loaded, context),
@@ -168,7 +168,7 @@ function findRollbackProblem(
 /** Rejects a rollback to a commit that was rolled out with another namespace or `source.path`. */
 function findMoveProblem({ setup }: Reconciler, choice: ChosenRollback): Problem | undefined {
   const { name, parent } = setup.config;
-  const move = explainMove(choice);
+  const move = explainNamespaceOrPathChange(choice);
   if (move === undefined) return undefined;
   const advice =
     parent === undefined
@@ -190,7 +190,7 @@ async function planRollback(
   rollback: StoredRollback,
   { signal }: CommandContext,
 ): Promise<Pick<RollbackDocument, "plan" | "planError">> {
-  stack.source.pins.preview(rollback);
+  stack.source.pins.setPreviewRollback(rollback);
   const plan = await Promise.race([
     previewStack(stack, { hasDiffs: true }),
     once(AbortSignal.any([signal, AbortSignal.timeout(PLAN_TIMEOUT_MS)]), "abort").then(

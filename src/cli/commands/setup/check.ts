@@ -20,7 +20,7 @@ import { describeApiError, describeValidationError } from "../../../core/report/
 import { installCommand } from "../../../core/report/messages/permissions.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import type { CommandOf } from "../../arguments/command.ts";
-import { selectAmong } from "../../context/children/selection.ts";
+import { selectStacksOrParentErrors } from "../../context/children/selection.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { type LoadedConfig, selectStacks } from "../../context/config.ts";
 import { showDocument } from "../../output/document.ts";
@@ -30,10 +30,10 @@ import { type Line, paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
 import { type StacksByRef, withStacksByRef } from "./commits.ts";
 import {
+  adaptToWorkstation,
   type CommitContent,
+  findApiResources,
   findNameProblems,
-  findResources,
-  localConfig,
   readRemovedChildren,
   readStackContents,
   requireRefs,
@@ -65,7 +65,7 @@ export async function checkSetup(
   loaded: LoadedConfig,
   commandContext: CommandContext,
 ): Promise<number> {
-  const config = await localConfig(loaded.config, commandContext);
+  const config = await adaptToWorkstation(loaded.config, commandContext);
   const configured = selectStacks(config.stacks, command);
   if (!configured.ok && !config.stacks.some(declaresChildren)) {
     return showValidationErrors(command, configured.problems, commandContext);
@@ -101,7 +101,7 @@ async function checkAll(
     );
   });
   const isClusterReachable = clusterFinding.result === "ok";
-  const selected = selectAmong(
+  const selected = selectStacksOrParentErrors(
     allStacks,
     command,
     isClusterReachable ? (await stacksByRef.at(undefined)).failures : undefined,
@@ -233,7 +233,7 @@ async function checkPermissions(
   commandContext: CommandContext,
 ): Promise<readonly Finding[]> {
   const inspector = await commandContext.inspect(config);
-  const resources = await findResources(contents, inspector, commandContext);
+  const resources = await findApiResources(contents, inspector, commandContext);
   const requiredPermissions = contents.map((each) => ({
     stack: each.stack,
     ...permissionsOf(each, config.agent, resources, contents),

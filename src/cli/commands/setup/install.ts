@@ -4,7 +4,7 @@ import {
   credentialsName,
   helmValuesOf,
   type Installation,
-  installManifests,
+  installationManifestsOf,
   installName,
 } from "../../../core/config/install/manifests.ts";
 import { findPodProblems, podConfigOf } from "../../../core/config/install/pod-config.ts";
@@ -19,7 +19,7 @@ import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
 import { clusterWideRoles, deriveRoles } from "./roles.ts";
-import { localConfig } from "./stack-content.ts";
+import { adaptToWorkstation } from "./stack-content.ts";
 
 type InstallCommand = CommandOf<"install">;
 
@@ -38,7 +38,7 @@ export async function printInstall(
   if (!configFileResult.ok) {
     return showValidationErrors(command, configFileResult.problems, commandContext);
   }
-  const config = await localConfig(loaded.config, commandContext);
+  const config = await adaptToWorkstation(loaded.config, commandContext);
   const inspector = await commandContext.inspect(config);
   const roles =
     command.rbac === "cluster"
@@ -110,7 +110,7 @@ function render(
       kind: "Namespace",
       metadata: { name },
     })),
-    ...installManifests(installation),
+    ...installationManifestsOf(installation),
   ];
   if (format === "json") return renderJson({ apiVersion: "v1", kind: "List", items });
   return items.map((each) => stringify(each, YAML_OPTIONS)).join("---\n");

@@ -18,12 +18,12 @@ import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { withStacksByRef } from "./commits.ts";
 import {
-  findResources,
+  findApiResources,
+  readAsEmptyStacks,
   readRemovedChildren,
   readRollbackContents,
   readRunningCommit,
   readStackContents,
-  readWithoutManifests,
   requireRefs,
 } from "./stack-content.ts";
 
@@ -119,14 +119,14 @@ export async function deriveRoles(
   const contents = [
     ...rendered,
     ...rollbackContents,
-    ...(await readWithoutManifests(
+    ...(await readAsEmptyStacks(
       unrendered.map(({ stack }) => stack),
       config,
       context,
     )),
     ...(await readRemovedChildren(stacks, config, context)),
   ];
-  const resources = await findResources(contents, inspector, context);
+  const resources = await findApiResources(contents, inspector, context);
   const permissions = contents.flatMap(
     (each) => permissionsOf(each, config.agent, resources, contents).agent,
   );

@@ -1,10 +1,13 @@
 import { findOrphans } from "../../../agent/operations/install/orphans.ts";
-import type { Resources, StackContent } from "../../../agent/operations/install/permissions.ts";
+import type {
+  ResourceNamesByKind,
+  StackContent,
+} from "../../../agent/operations/install/permissions.ts";
 import { liveOrThrow } from "../../../agent/runtime/errors.ts";
 import { findNameConflict } from "../../../agent/state/child-name.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
-import { listCheckedObjects } from "../../../core/config/health-checks.ts";
+import { listHealthCheckRefs } from "../../../core/config/health-checks.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
@@ -31,7 +34,7 @@ import type { StacksByRef } from "./commits.ts";
  * Adapts a configuration that is written for the pod to a workstation, which has neither its
  * service account nor its work folder.
  */
-export async function localConfig(
+export async function adaptToWorkstation(
   config: AgentConfig,
   context: CommandContext,
 ): Promise<AgentConfig> {
@@ -240,7 +243,7 @@ export async function readRemovedChildren(
     if (error instanceof ClusterError && error.code === "forbidden") return new Map<never, never>();
     throw error;
   });
-  return readWithoutManifests(
+  return readAsEmptyStacks(
     findChildrenFromState(stacks, states, config.agent.namespace),
     config,
     context,
@@ -252,7 +255,7 @@ export async function readRemovedChildren(
  * that they already applied.
  * @throws {ClusterError}
  */
-export async function readWithoutManifests(
+export async function readAsEmptyStacks(
   stacks: readonly StackConfig[],
   config: AgentConfig,
   context: CommandContext,
@@ -273,11 +276,11 @@ export async function readWithoutManifests(
  * The API resources that the cluster serves, and those that the stacks define or use.
  * @throws {ClusterError}
  */
-export async function findResources(
+export async function findApiResources(
   contents: readonly StackContent[],
   inspector: ClusterInspector,
   { log }: Pick<CommandContext, "log">,
-): Promise<Resources> {
+): Promise<ResourceNamesByKind> {
   const manifests = contents.flatMap(({ desired }) => desired.manifests);
   const knownResources = [
     ...manifests.flatMap(resourcesDefinedBy),
@@ -286,7 +289,7 @@ export async function findResources(
   const resources = new Map(knownResources.map((each) => [kindKey(each), each]));
   const targets = contents.flatMap(({ desired, stack }) => [
     ...desired.graph.edges.map(({ target }) => target),
-    ...listCheckedObjects(stack).map(({ id }) => id),
+    ...listHealthCheckRefs(stack).map(({ id }) => id),
   ]);
   const orphans = contents.flatMap((each) => each.orphans);
   for (const id of [...manifests.map((each) => each.id), ...targets, ...orphans]) {

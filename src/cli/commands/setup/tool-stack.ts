@@ -2,10 +2,10 @@ import { TOOLS } from "../../../core/config/children/tools.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import type { StackDraft } from "../../../core/config/init/draft.ts";
 import {
-  compareWithRoot,
   describeRefKeys,
   findLiveRoot,
   type LiveRoot,
+  listRootWarnings,
   withRef,
 } from "../../../core/config/init/root.ts";
 import type { Tool } from "../../../core/config/tools/tool.ts";
@@ -51,7 +51,7 @@ export async function draftToolStack(
       ? [
           `not compared with ${title}: ${root}; check that it follows ${describeRefKeys(resolved.value.located.ref ?? {})}, and add any Helm or kustomize settings that it has outside Git`,
         ]
-      : compareWithRoot(settings, root);
+      : listRootWarnings(settings, root);
   for (const warning of warnings) context.log.warn(warning);
   const origin = typeof root === "string" ? [] : [`From ${root.object}`];
   return { ok: true, value: { ...resolved.value, settings, notes: [...origin, ...warnings] } };
@@ -134,7 +134,7 @@ export interface ImportInput {
 
 /** @throws {ClusterError} */
 export async function listToolObjects(
-  { tables }: Tool,
+  { fieldTables }: Tool,
   command: CommandOptions,
   commandContext: CommandContext,
 ): Promise<Parsed<ImportInput>> {
@@ -146,8 +146,8 @@ export async function listToolObjects(
   if (!config.ok) return config;
   const inspector = await commandContext.inspect(config.value);
   const { cluster } = inspector;
-  // `tables` has an entry for each of the tool's kinds that Lockstep reads.
-  const lists = [...tables.keys()].map(async (kind) => {
+  // `fieldTables` has an entry for each of the tool's kinds that Lockstep reads.
+  const lists = [...fieldTables.keys()].map(async (kind) => {
     const served = await cluster.findKind(parseKind(kind));
     if (served === undefined) return [];
     // List all namespaces, because an object may use a source from another namespace.

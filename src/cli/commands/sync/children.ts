@@ -1,4 +1,4 @@
-import { ManagedSync } from "../../../agent/operations/sync-children.ts";
+import { SyncWithChildren } from "../../../agent/operations/sync-children.ts";
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { pause } from "../../../agent/runtime/timers.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
@@ -48,8 +48,8 @@ export async function openManagedSync(
   { config, preview = {} }: LoadedConfig,
   context: CommandContext,
   progress: ProgressDisplay,
-): Promise<ManagedSync> {
-  return new ManagedSync({
+): Promise<SyncWithChildren> {
+  return new SyncWithChildren({
     ...(await context.openManagerPorts(config)),
     agentNamespace: config.agent.namespace,
     stacks: config.stacks,

@@ -4,9 +4,9 @@ import {
   requireStackInCluster,
 } from "../../../agent/operations/stack-identity.ts";
 import {
+  acquireLeaseOrWaitForAgent,
   type SyncOptions,
   syncStack,
-  waitForAgent,
   withTimeout,
 } from "../../../agent/operations/sync.ts";
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
@@ -15,7 +15,7 @@ import type { Problem } from "../../../core/model/base/problem.ts";
 import { durationText } from "../../../core/model/base/text.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import type { CommandOf } from "../../arguments/command.ts";
-import { needsOneStack } from "../../arguments/problems.ts";
+import { oneStackRequiredProblem } from "../../arguments/problems.ts";
 import type { CommandContext, OpenedStack } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import { printKubeContext } from "../../context/kube-context.ts";
@@ -24,7 +24,7 @@ import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { chooseExitCode } from "../../output/exit-code.ts";
 import { type ProgressDisplay, startProgress } from "../../progress/display.ts";
-import { renderClusterStatus } from "../../status/overview.ts";
+import { renderStatusOrOverview } from "../../status/overview.ts";
 import { renderStatus } from "../../status/report.ts";
 import {
   openManagedSync,
@@ -66,7 +66,7 @@ export async function syncStacks(
       .filter(({ timedOut }) => timedOut === true)
       .map(({ name }) => `${name}: timed out after ${durationText(command.timeoutMs)}\n`);
     const render = stacks.some(({ parent }) => parent !== undefined)
-      ? renderClusterStatus
+      ? renderStatusOrOverview
       : renderStatus;
     return render(document, view) + timeouts.join("");
   });
@@ -95,7 +95,7 @@ async function syncWithChildren(
     const { stack, lease } = openedStack;
     const failure = await recordRequests(stack, command);
     if (failure !== undefined) return [failure];
-    const status = await waitForAgent(stack, syncOptionsOf(openedStack, run));
+    const status = await acquireLeaseOrWaitForAgent(stack, syncOptionsOf(openedStack, run));
     if (status !== undefined) {
       return [status, ...(await readFinalDescendantStatuses(stack, status, loaded, context))];
     }
@@ -178,7 +178,7 @@ function findConfirmProblems(
 ): readonly Problem[] {
   const count = config.stacks.filter(({ parent }) => parent === undefined).length;
   if (confirmedPrune === undefined || stack !== undefined || count === 1) return [];
-  return [needsOneStack("--confirm-prune", count, "whose deletions to confirm")];
+  return [oneStackRequiredProblem("--confirm-prune", count, "whose deletions to confirm")];
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { CheckOutResult } from "../../../agent/source/checkout.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { toolsIn } from "../../../core/config/children/tools.ts";
+import { toolsNamed } from "../../../core/config/children/tools.ts";
 import { describeToolObject } from "../../../core/config/tools/tool.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
@@ -43,7 +43,7 @@ export function countApplications(
   results: readonly StackResult[],
   { stacks, children }: LoadedConfig,
 ): Applications | undefined {
-  if (stacks.every((each) => toolsIn(each.children?.from).length === 0)) return undefined;
+  if (stacks.every((each) => toolsNamed(each.children?.from).length === 0)) return undefined;
   const childrenOfEachParent = stacks.flatMap(({ name }) => children?.get(name) ?? []);
   const acceptedApplications = results.flatMap(({ stack, problems, needsDownload }) => {
     const id = stack.parent?.tool?.id;
@@ -89,11 +89,11 @@ export function countApplications(
 function mayHideApplications({ stack, checkout, needsDownload }: StackResult): boolean {
   const { parent, children } = stack;
   const mayDeclareApplications =
-    toolsIn(children?.from).length > 0 && parent?.tool?.id.kind !== "HelmRelease";
+    toolsNamed(children?.from).length > 0 && parent?.tool?.id.kind !== "HelmRelease";
   return mayDeclareApplications && !checkout.ok && !needsDownload;
 }
 
-export function listApplications(applications: Applications): readonly Line[] {
+export function applicationSummaryLines(applications: Applications): readonly Line[] {
   const { cannotRun, leftOut } = applications;
   return [
     ...leftOut.map(({ object, reason }): Line => [`left out: ${object}, because ${reason}`]),

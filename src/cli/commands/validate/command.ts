@@ -18,11 +18,11 @@ import {
 } from "../../../core/report/messages/errors.ts";
 import type { LocalPath } from "../../../ports/source-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
-import { checkOutAllOffline, describeUnreadSources } from "../../context/checkouts.ts";
+import { checkOutAllOffline, describeUnreadClusterInputs } from "../../context/checkouts.ts";
 import {
   findRejectedDeclarations,
-  withChildrenOf,
   withSelectedStacks,
+  withSelectedStacksOf,
 } from "../../context/children/selection.ts";
 import { loadToolRepository } from "../../context/children/survey.ts";
 import type { CommandContext } from "../../context/command-context.ts";
@@ -32,7 +32,7 @@ import { renderValidationErrors, showValidationErrors } from "../../output/error
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { warningLine } from "../../output/warnings.ts";
 import { paintLines } from "../../terminal/line.ts";
-import { countApplications, listApplications, type StackResult } from "./applications.ts";
+import { applicationSummaryLines, countApplications, type StackResult } from "./applications.ts";
 import { withoutDownloads } from "./offline.ts";
 
 /**
@@ -64,7 +64,7 @@ export async function validateManifests(
     // below add the other stacks again.
     stacksNeedingDownload.clear();
     const contextWithoutKeys = withoutDecryptionKeys(context);
-    return withChildrenOf(
+    return withSelectedStacksOf(
       loaded.value,
       { options, search, context: contextWithoutKeys },
       async (selected) =>
@@ -165,7 +165,8 @@ async function validateStacks(
     context.stdout(renderJson(problems.length > 0 ? { stacks: [], ...result } : result));
   } else {
     showValidationResult({ ...result, warnings }, stacks.length, context);
-    if (applications) context.stdout(paintLines(listApplications(applications), context.palette));
+    if (applications)
+      context.stdout(paintLines(applicationSummaryLines(applications), context.palette));
   }
   return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
 }
@@ -218,7 +219,7 @@ function listWarnings(results: readonly StackResult[], loaded: LoadedConfig): re
   );
   const declarationWarnings = results.flatMap(({ stack }): readonly Warning[] => [
     ...(loaded.children?.get(stack.name)?.warnings ?? []),
-    ...describeUnreadSources(stack).flatMap((what) =>
+    ...describeUnreadClusterInputs(stack).flatMap((what) =>
       stack.parent?.tool === undefined
         ? []
         : locateInDeclaration({ where: stack.parent.file, what }, stack, loaded),

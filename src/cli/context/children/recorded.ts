@@ -1,6 +1,6 @@
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import type { ChildConfig } from "../../../core/config/children/inheritance.ts";
-import { configureRecorded } from "../../../core/config/children/tree.ts";
+import { childConfigFromRecord } from "../../../core/config/children/tree.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import {
@@ -53,7 +53,7 @@ export function findChildrenFromState(
   // The loop appends to `stacks`, so it also visits the children that it finds.
   for (const parent of stacks) {
     for (const state of byParent.get(parent.name) ?? []) {
-      const configured = configureRecorded(state, parent, agentNamespace);
+      const configured = childConfigFromRecord(state, parent, agentNamespace);
       // `configured` has only part of the child's declaration. Keep the stored record, so that a write
       // of the state ConfigMap does not replace it with these partial settings.
       const record = { parent: state.parent, root: state.root, settings: state.settings };

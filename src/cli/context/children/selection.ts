@@ -43,11 +43,11 @@ export async function withSelectedStacks(
 ): Promise<number> {
   const parsed = await loadConfig({ ...options, stack: undefined, namespace: undefined }, context);
   if (!parsed.ok) return showValidationErrors(options, parsed.problems, context);
-  return withChildrenOf(parsed.value, { options, search, context }, use);
+  return withSelectedStacksOf(parsed.value, { options, search, context }, use);
 }
 
 /** Like `withSelectedStacks`, for a configuration that is loaded already. */
-export async function withChildrenOf(
+export async function withSelectedStacksOf(
   loaded: LoadedConfig,
   {
     options,
@@ -100,7 +100,7 @@ export async function withChildrenOf(
         declared === undefined
           ? { stacks: [...knownStacks, ...recorded], previews: undefined }
           : withUndeclaredChildren(declared, recorded);
-      const selected = selectAmong(allStacks, options, declared?.failures);
+      const selected = selectStacksOrParentErrors(allStacks, options, declared?.failures);
       if (!selected.ok) return showValidationErrors(options, selected.problems, context);
       const selectedRootNames = new Set(selected.value.map(rootNameOf));
       const hasRefOrFolder = (preview.ref ?? preview.folder) !== undefined;
@@ -156,7 +156,7 @@ function previewFor(
  * read, so that parent's errors are reported too.
  * @throws {SourceError}
  */
-export function selectAmong(
+export function selectStacksOrParentErrors(
   stacks: readonly StackConfig[],
   options: CommandOptions,
   failures: DeclaredStacks["failures"] = new Map(),

@@ -3,7 +3,11 @@ import type { Declaration } from "../../../core/config/children/declarations.ts"
 import { findRefMismatch } from "../../../core/config/children/self-declaration.ts";
 import type { StackTree } from "../../../core/config/children/tree.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
-import { findAliases, findNeeds, withNeeds } from "../../../core/config/init/needs.ts";
+import {
+  findAliases,
+  findRequiredSettings,
+  withRequiredSettings,
+} from "../../../core/config/init/needs.ts";
 import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
@@ -79,8 +83,12 @@ export async function surveyRepository(
     for (const url of foundAliases) aliases.add(url);
     // A new alias changes which repositories the objects need, so ignore this round's tree and render
     // again.
-    const needs = findNeeds(hasNewAlias ? undefined : tree, [...deniedHosts], options.secretHosts);
-    const nextSettings = withNeeds(baseSettings, { ...needs, aliases: [...aliases] });
+    const needs = findRequiredSettings(
+      hasNewAlias ? undefined : tree,
+      [...deniedHosts],
+      options.secretHosts,
+    );
+    const nextSettings = withRequiredSettings(baseSettings, { ...needs, aliases: [...aliases] });
     if (isJsonEqual(nextSettings, settings) || round === ROUNDS_MAX) {
       for (const url of aliases) context.log.warn(`reading ${url} from the local repository`);
       for (const { what, expected } of tree.stacks.flatMap((each) => findRefMismatch(each) ?? [])) {

@@ -1,5 +1,5 @@
 import type { Integration } from "../schema/integration.ts";
-import { POD_CONFIG_MAPS, POD_SECRETS } from "../schema/pod-fields.ts";
+import { POD_CONFIG_MAP_FIELDS, POD_SECRET_FIELDS } from "../schema/pod-fields.ts";
 
 export const PERCONA: Integration = {
   name: "Percona",
@@ -75,8 +75,8 @@ export const PERCONA: Integration = {
       },
       {
         kinds: ["*.pxc.percona.com", "*.psmdb.percona.com"],
-        secrets: [...POD_SECRETS, "spec.**.caBundle", "spec.source.credentialsSecret"],
-        configMaps: POD_CONFIG_MAPS,
+        secrets: [...POD_SECRET_FIELDS, "spec.**.caBundle", "spec.source.credentialsSecret"],
+        configMaps: POD_CONFIG_MAP_FIELDS,
         // `uidLabel: false`: Lockstep does not label these with the uids of the Secrets and
         // ConfigMaps that they use.
         uidLabel: false,

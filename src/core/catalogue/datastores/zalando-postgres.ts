@@ -1,5 +1,5 @@
 import type { Integration } from "../schema/integration.ts";
-import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
+import { POD_CONFIG_MAP_FIELDS } from "../schema/pod-fields.ts";
 
 export const ZALANDO_POSTGRES: Integration = {
   name: "Zalando Postgres",
@@ -37,7 +37,7 @@ export const ZALANDO_POSTGRES: Integration = {
           "spec.**.secretKeyRef",
           "spec.**.envFrom.secretRef",
         ],
-        configMaps: POD_CONFIG_MAPS,
+        configMaps: POD_CONFIG_MAP_FIELDS,
       },
     ],
   },

@@ -32,7 +32,7 @@ export const HELM_RELEASE = "HelmRelease.helm.toolkit.fluxcd.io";
  * @see https://github.com/fluxcd/helm-controller/blob/main/internal/postrender/build.go
  * @see https://github.com/argoproj/argo-cd/blob/master/util/argo/resource_tracking.go
  */
-export const AGENTS: Readonly<Record<ToolName, AgentFacts>> = {
+export const GITOPS_TOOL_FACTS: Readonly<Record<ToolName, AgentFacts>> = {
   flux: {
     title: "Flux",
     partOf: "flux",

@@ -1,5 +1,5 @@
 import type { AssociationEntry, Integration } from "../schema/integration.ts";
-import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
+import { POD_CONFIG_MAP_FIELDS } from "../schema/pod-fields.ts";
 
 const ANALYSIS_HEALTH = {
   ready: `status.phase == "Successful"`,
@@ -100,7 +100,7 @@ export const ARGO_ROLLOUTS: Integration = {
       {
         kinds: ["AnalysisTemplate.argoproj.io"],
         secrets: ["spec.**.secretKeyRef", "spec.**.secretRef", "spec.**.secretName"],
-        configMaps: POD_CONFIG_MAPS,
+        configMaps: POD_CONFIG_MAP_FIELDS,
       },
     ],
   },

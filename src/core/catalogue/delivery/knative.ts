@@ -1,5 +1,5 @@
 import type { Integration } from "../schema/integration.ts";
-import { POD_CONFIG_MAPS, POD_SECRETS } from "../schema/pod-fields.ts";
+import { POD_CONFIG_MAP_FIELDS, POD_SECRET_FIELDS } from "../schema/pod-fields.ts";
 
 const EVENTING_HEALTH = { ready: "condition(Ready)" } as const;
 
@@ -63,8 +63,8 @@ export const KNATIVE: Integration = {
     references: [
       {
         kinds: ["*.serving.knative.dev"],
-        secrets: POD_SECRETS,
-        configMaps: POD_CONFIG_MAPS,
+        secrets: POD_SECRET_FIELDS,
+        configMaps: POD_CONFIG_MAP_FIELDS,
       },
       // `uidLabel: false`: Lockstep does not label these with the uids of the Secrets and
       // ConfigMaps that they use.
@@ -76,8 +76,8 @@ export const KNATIVE: Integration = {
       },
       {
         kinds: ["JobSink.sinks.knative.dev"],
-        secrets: POD_SECRETS,
-        configMaps: POD_CONFIG_MAPS,
+        secrets: POD_SECRET_FIELDS,
+        configMaps: POD_CONFIG_MAP_FIELDS,
         uidLabel: false,
       },
     ],

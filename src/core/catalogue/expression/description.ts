@@ -34,7 +34,7 @@ export function describeFields(expression: Expression, body: Json): string {
 }
 
 /** Like `describeFields`, but without condition messages, which may change on every retry. */
-export function describeProgress(expression: Expression, body: Json): string {
+export function describeFieldsWithoutMessages(expression: Expression, body: Json): string {
   return describe(expression, { body, prefix: "", style: "stable" }).join(", ");
 }
 
@@ -42,7 +42,7 @@ export function describeProgress(expression: Expression, body: Json): string {
  * Describes only the fields that decide the result, for a reader who has not seen the expression:
  * `phase Busy`.
  */
-export function describeCause(expression: Expression, body: Json): string {
+export function describeDecidingFields(expression: Expression, body: Json): string {
   return withStatusMessage(
     joinDescriptions(describe(expression, { body, prefix: "", style: "brief" })),
     body,

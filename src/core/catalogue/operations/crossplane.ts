@@ -1,5 +1,5 @@
 import type { Integration } from "../schema/integration.ts";
-import { POD_CONFIG_MAPS, POD_SECRETS } from "../schema/pod-fields.ts";
+import { POD_CONFIG_MAP_FIELDS, POD_SECRET_FIELDS } from "../schema/pod-fields.ts";
 
 /**
  * Health for packages. The Healthy condition is false, with the same reason, both while a package
@@ -106,9 +106,9 @@ export const CROSSPLANE: Integration = {
           "spec.packagePullSecrets[]",
           "spec.**.pullSecretRef",
           "spec.**.key.secretRef",
-          ...POD_SECRETS,
+          ...POD_SECRET_FIELDS,
         ],
-        configMaps: POD_CONFIG_MAPS,
+        configMaps: POD_CONFIG_MAP_FIELDS,
         namespace: "crossplane-system",
       },
     ],

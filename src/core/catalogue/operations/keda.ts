@@ -1,5 +1,5 @@
 import type { Integration } from "../schema/integration.ts";
-import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
+import { POD_CONFIG_MAP_FIELDS } from "../schema/pod-fields.ts";
 
 const SCALER_HEALTH = {
   ready: "condition(Ready)",
@@ -62,7 +62,7 @@ export const KEDA: Integration = {
           "spec.**.sources.secret",
           "spec.**.imagePullSecrets[]",
         ],
-        configMaps: POD_CONFIG_MAPS,
+        configMaps: POD_CONFIG_MAP_FIELDS,
         uidLabel: false,
       },
       // These references resolve in KEDA's own namespace, assumed to be `keda`.

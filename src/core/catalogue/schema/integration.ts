@@ -13,7 +13,7 @@ export interface Integration {
     readonly allow: readonly AllowEntry[];
     readonly autoscalers?: readonly AutoscalerEntry[];
   };
-  readonly apply?: { readonly neverRecreate: readonly RecreateEntry[] };
+  readonly apply?: { readonly neverRecreate: readonly NeverRecreateEntry[] };
   readonly external?: { readonly endpoints: readonly EndpointEntry[] };
 }
 
@@ -156,7 +156,7 @@ export interface AutoscalerEntry {
 }
 
 /** An entry of `stacks[].apply.neverRecreate`. */
-export interface RecreateEntry {
+export interface NeverRecreateEntry {
   readonly kind: string;
   /** An expression about the live object. If it is true, recreating is allowed. */
   readonly unless?: string | undefined;

@@ -11,9 +11,9 @@ import { sourceKeysOf } from "../tools/repositories.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../tools/tool.ts";
 import { type Declaration, type Declarations } from "./declarations.ts";
 import { rootNameOf } from "./names.ts";
-import type { ToolObjects } from "./references.ts";
+import type { ToolObjectIndex } from "./references.ts";
 import {
-  declaresConfiguredStack,
+  pointsAtTopLevelFolder,
   readSelfDeclaration,
   type SelfDeclaration,
   withSelfDeclarationLimits,
@@ -75,7 +75,7 @@ function conversionCacheOf(declaration: Declaration): { last: Conversion } {
 export function convertDeclarations(
   declarations: Declarations,
   parent: StackConfig,
-  objects: ToolObjects,
+  objects: ToolObjectIndex,
   memos: Memos,
 ): ConvertedDeclarations {
   const { toolObjects: siblings = [] } = declarations;
@@ -106,7 +106,7 @@ export function convertDeclarations(
 interface ConversionContext {
   readonly parent: StackConfig;
   readonly siblings: readonly ToolObject[];
-  readonly objects: ToolObjects;
+  readonly objects: ToolObjectIndex;
   readonly memos: Memos;
 }
 
@@ -133,7 +133,7 @@ function convert(
   if (mapping.type === "left-out") {
     return { leftOut: { id, where, reason: mapping.reason }, warnings: [] };
   }
-  if (mapping.type === "stack" && declaresConfiguredStack(mapping.spec, parent)) {
+  if (mapping.type === "stack" && pointsAtTopLevelFolder(mapping.spec, parent)) {
     const reason = `it is stack ${rootNameOf(parent)} itself`;
     // `lockstep init` copies `selfSpec` into a file, so it stays empty if the object contains secrets.
     const selfSpec = object.secrets === undefined ? mapping.spec : {};

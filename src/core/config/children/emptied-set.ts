@@ -1,7 +1,7 @@
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { StackConfig } from "../agent-config.ts";
 import type { ConvertedDeclarations } from "./conversion.ts";
-import { declarationOf } from "./record.ts";
+import { recordedDeclarationOf } from "./record.ts";
 import { isLeftOut } from "./undeclared.ts";
 
 /**
@@ -21,7 +21,7 @@ export function guardEmptiedApplicationSet<Result extends ConvertedDeclarations>
     applicationSet !== undefined &&
     declarations.isComplete &&
     declarations.children.length === 0 &&
-    recordedChildren.some((each) => !isLeftOut(declarationOf(each).tool?.id, declarations));
+    recordedChildren.some((each) => !isLeftOut(recordedDeclarationOf(each).tool?.id, declarations));
   if (!isEmptied) return declarations;
   const problem = {
     where: parent?.file ?? "applicationSet",

@@ -71,6 +71,6 @@ export function isFolderDeclaration({ file, where }: Declaration): boolean {
  * namespace. Adding a document therefore does not move objects to another namespace.
  */
 export function withFolderDefaults(document: Declaration, folder: Declaration): Declaration {
-  if ("namespace" in document.spec || !STRING_CHECKS.label(folder.name).ok) return document;
+  if ("namespace" in document.spec || !STRING_CHECKS.dnsLabel(folder.name).ok) return document;
   return { ...document, spec: { ...folder.spec, ...document.spec } };
 }

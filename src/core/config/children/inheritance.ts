@@ -6,17 +6,17 @@ import { type Mode, weakerOf } from "../../model/base/mode.ts";
 import { valueAt } from "../../model/object/json.ts";
 import {
   type ChildInfo,
-  defaultsOf,
   type SourceConfig,
   type StackConfig,
+  toolChildDefaultsOf,
 } from "../agent-config.ts";
 import { parseSshAddress } from "../git/address.ts";
 import { describeRef } from "../git/ref.ts";
 import { withSecretAccount } from "../secret-refs.ts";
 import { repositoryOrFolderKey } from "../values/git.ts";
-import { checkExternalHost } from "../values/network.ts";
+import { checkHostAndPort } from "../values/network.ts";
 import type { Declaration } from "./declarations.ts";
-import { toolsOf } from "./tools.ts";
+import { ownAndInheritedTools } from "./tools.ts";
 
 /** A validated declaration. */
 export interface ParsedDeclaration {
@@ -113,12 +113,12 @@ function buildChildInfo(
   // object, because it inherits no variables. Any other child has its parent's.
   const { secrets } = declared.declaration.object ?? (tool ? {} : (parent.parent ?? {}));
   const isChartOnly = declared.own.helm.chart !== undefined && !setsKey(declared, "source", "path");
-  const tools = toolsOf(parent).map(({ name }) => name);
+  const tools = ownAndInheritedTools(parent).map(({ name }) => name);
   return {
     name: parent.name,
     lineage: [...(parent.parent?.lineage ?? []), parent.name],
     file,
-    ...(tool && { tool, defaults: defaultsOf(parent) }),
+    ...(tool && { tool, defaults: toolChildDefaultsOf(parent) }),
     ...(tools.length > 0 && { tools }),
     ...(secrets && { secrets }),
     ...inheritSuspension(parent, declared.declaration),
@@ -138,7 +138,7 @@ function inheritSuspension(
 
 /**
  * The settings that a declaration inherits. A Flux or Argo CD object takes no settings from the object
- * that applied it, so it starts from `defaultsOf(parent)`. It keeps `children.from`, because it may
+ * that applied it, so it starts from `toolChildDefaultsOf(parent)`. It keeps `children.from`, because it may
  * apply further Flux or Argo CD objects.
  */
 export function inheritableSettingsOf(parent: StackConfig, { tool }: Declaration): StackConfig {
@@ -146,7 +146,7 @@ export function inheritableSettingsOf(parent: StackConfig, { tool }: Declaration
   const { children } = parent;
   return {
     ...parent,
-    ...defaultsOf(parent),
+    ...toolChildDefaultsOf(parent),
     createNamespace: undefined,
     substitute: undefined,
     children: children && { ...children, folders: [] },
@@ -214,7 +214,7 @@ function mergeDecryption(parent: StackConfig, own: StackConfig): Pick<StackConfi
 
 function serverOf(url: string): (RemoteHost & { readonly scheme: string }) | undefined {
   const [, scheme = "", authority = ""] = /^(https?):\/\/([^/]+)\//.exec(url.toLowerCase()) ?? [];
-  const checked = checkExternalHost(authority);
+  const checked = checkHostAndPort(authority);
   if (!checked.ok) return undefined;
   const { host, port = scheme === "https" ? 443 : 80 } = checked.value;
   return { scheme, host, port };

@@ -13,7 +13,7 @@ export function checkKindSpelling(
   { id, apiVersion, location }: ParsedManifest,
   tools: readonly Tool[],
 ): readonly Problem[] {
-  if (tools.some(({ tables }) => tables.has(kindKey(id)))) return [];
+  if (tools.some(({ fieldTables }) => fieldTables.has(kindKey(id)))) return [];
   const similar = findSimilarKind(id.kind, tools);
   const intendedKind =
     similar !== undefined && isSimilarGroup(id.group, similar.group)

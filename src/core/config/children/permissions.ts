@@ -1,6 +1,6 @@
 import { isWithin } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { defaultsOf, type StackConfig } from "../agent-config.ts";
+import { type StackConfig, toolChildDefaultsOf } from "../agent-config.ts";
 import { listSecretUses } from "../secret-refs.ts";
 import { hasSameRepositoryAndRef } from "../tools/repositories.ts";
 import { globToRegexSource } from "./folders.ts";
@@ -41,7 +41,7 @@ export function findPermissionErrors(request: ChildRequest): readonly Problem[] 
 function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
   // An artifact's host must be in `source.allowHosts`, like a chart's.
   if (child.parent.sharesCommit || child.source.artifact !== undefined) return undefined;
-  if (hasSameRepositoryAndRef(child.source, defaultsOf(parent).source)) return undefined;
+  if (hasSameRepositoryAndRef(child.source, toolChildDefaultsOf(parent).source)) return undefined;
   const url = withoutGitSuffix(child.source.url);
   const isAllowed =
     !url.split(/[/:]/).includes("..") &&

@@ -106,7 +106,7 @@ export function restoreDeclaration(
   const json = parseSettings(recorded.settings);
   const spec = objectAt(json, "declared");
   const isPartial = valueAt(json, "isPartial") !== false;
-  return spec && { declaration: { ...declarationOf(recorded), spec }, isPartial };
+  return spec && { declaration: { ...recordedDeclarationOf(recorded), spec }, isPartial };
 }
 
 /** Whether a child runs without the settings of any valid declaration, and so renders nothing. */
@@ -119,7 +119,7 @@ export function hasPlaceholderSettings({ parent }: StackConfig): boolean {
  * other settings, that revision would produce objects or writes that no commit has asked for.
  * Empty for a top-level stack or a removed child.
  */
-export function describeAppliedSettings({ parent, source, namespace, mode }: StackConfig): string {
+export function appliedSettingsKey({ parent, source, namespace, mode }: StackConfig): string {
   return parent === undefined || parent.isRemoved ? "" : `${namespace} ${mode} ${source.path}`;
 }
 
@@ -139,7 +139,7 @@ export function chooseRecord(
  * The settings that the record keeps for pruning, as a declaration. It must be validated like one from
  * Git, because users can edit the ConfigMap.
  */
-export function declarationOf({ name, settings }: RecordedChild): Declaration {
+export function recordedDeclarationOf({ name, settings }: RecordedChild): Declaration {
   const json = parseSettings(settings);
   const spec = objectAt(json, "spec");
   const where = `ConfigMap ${stackObjectName(name)}`;

@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import { groupBy } from "../../model/base/group-by.ts";
 import { haveSameItems } from "../../model/base/memoize.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
-import { defaultsOf, type StackConfig } from "../agent-config.ts";
+import { type StackConfig, toolChildDefaultsOf } from "../agent-config.ts";
 import type { ToolObject } from "../tools/tool.ts";
 import type { Declarations } from "./declarations.ts";
 import { rootNameOf } from "./names.ts";
@@ -17,7 +17,7 @@ interface Entry {
  * An index of the Flux and Argo CD objects in all stacks. An object often refers to one in another
  * stack, as a HelmRelease does to its HelmRepository.
  */
-export class ToolObjects {
+export class ToolObjectIndex {
   /** False while a stack that may declare more objects has not read its first commit. */
   readonly isComplete: boolean;
   readonly #entries: readonly Entry[];
@@ -41,7 +41,7 @@ export class ToolObjects {
     this.#byKindAndName = groupBy(keyedEntries, ({ key }) => key);
   }
 
-  equals(other: ToolObjects): boolean {
+  equals(other: ToolObjectIndex): boolean {
     return (
       this.isComplete === other.isComplete &&
       haveSameItems(
@@ -83,7 +83,7 @@ function rightsOf(stack: StackConfig): Pick<StackConfig, "allow" | "serviceAccou
   readonly name: string;
 } {
   const { name, serviceAccount } = stack;
-  return { name, root: rootNameOf(stack), serviceAccount, allow: defaultsOf(stack).allow };
+  return { name, root: rootNameOf(stack), serviceAccount, allow: toolChildDefaultsOf(stack).allow };
 }
 
 /**

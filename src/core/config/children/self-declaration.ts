@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import { normalizeFolder } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type JsonObject, textAt, valueAt } from "../../model/object/json.ts";
-import { defaultsOf, type StackConfig, type ToolOrigin } from "../agent-config.ts";
+import { type StackConfig, type ToolOrigin, toolChildDefaultsOf } from "../agent-config.ts";
 import { describeRef } from "../git/ref.ts";
 import { hasSameRepositoryAndRef, isSameRepository } from "../tools/repositories.ts";
 import { describeToolObject, NO_PRUNE_REASONS, type ToolObject } from "../tools/tool.ts";
@@ -22,8 +22,8 @@ export const RENDER_KEYS = [
  * Whether `spec` points at the top-level stack's own folder, like the Kustomization of
  * `flux bootstrap`.
  */
-export function declaresConfiguredStack(spec: JsonObject, parent: StackConfig): boolean {
-  const { source: rootSource } = defaultsOf(parent);
+export function pointsAtTopLevelFolder(spec: JsonObject, parent: StackConfig): boolean {
+  const { source: rootSource } = toolChildDefaultsOf(parent);
   const path = textAt(spec, "source", "path");
   const hasOtherSource = [["source", "url"], ["source", "artifact"], ["applicationSet"]].some(
     (steps) => valueAt(spec, ...steps) !== undefined,
@@ -43,7 +43,7 @@ export function declaresConfiguredStack(spec: JsonObject, parent: StackConfig): 
 export function findRefMismatch(child: StackConfig): Omit<Problem, "where"> | undefined {
   const { source, parent } = child;
   if (parent?.tool === undefined || source.artifact !== undefined) return undefined;
-  const { source: rootSource } = defaultsOf(child);
+  const { source: rootSource } = toolChildDefaultsOf(child);
   const [ref, rootRef] = [source, rootSource].map(describeRef);
   const isSameFolder =
     isSameRepository(source.url, rootSource.url) &&

@@ -5,7 +5,7 @@ import type { StackConfig } from "../agent-config.ts";
 import { ARGO_CD } from "../tools/argocd/argocd.ts";
 import { checkFields } from "../tools/fields.ts";
 import { FLUX } from "../tools/flux/flux.ts";
-import { checkSecrets, withSecretGuard } from "../tools/secrets.ts";
+import { findSecretsAndProblems, withSecretGuard } from "../tools/secrets.ts";
 import type { Tool, ToolObject } from "../tools/tool.ts";
 import type { Declaration } from "./declarations.ts";
 
@@ -15,13 +15,13 @@ export const TOOLS: Readonly<Record<ToolName, Tool>> = {
 };
 
 /** The GitOps tools (Flux, Argo CD) that `children.from` lists. */
-export function toolsIn(from: readonly string[] = []): readonly Tool[] {
+export function toolsNamed(from: readonly string[] = []): readonly Tool[] {
   return Object.values(TOOLS).filter(({ name }) => from.includes(name));
 }
 
 /** The tools that a stack or one of its ancestors reads. */
-export function toolsOf({ children, parent }: StackConfig): readonly Tool[] {
-  return toolsIn([...(children?.from ?? []), ...(parent?.tools ?? [])]);
+export function ownAndInheritedTools({ children, parent }: StackConfig): readonly Tool[] {
+  return toolsNamed([...(children?.from ?? []), ...(parent?.tools ?? [])]);
 }
 
 /**
@@ -30,7 +30,8 @@ export function toolsOf({ children, parent }: StackConfig): readonly Tool[] {
  */
 export function belongsToTool(manifest: ParsedManifest, tools: readonly Tool[]): boolean {
   return tools.some(
-    ({ tables, isInstallation }) => tables.has(kindKey(manifest.id)) || isInstallation(manifest),
+    ({ fieldTables, isInstallation }) =>
+      fieldTables.has(kindKey(manifest.id)) || isInstallation(manifest),
   );
 }
 
@@ -44,8 +45,8 @@ export function readToolObject(
   defaultNamespace: string,
 ): ToolObject | undefined {
   const { id, body, location } = manifest;
-  const tool = tools.find(({ tables }) => tables.has(kindKey(id)));
-  const table = tool?.tables.get(kindKey(id));
+  const tool = tools.find(({ fieldTables }) => fieldTables.has(kindKey(id)));
+  const table = tool?.fieldTables.get(kindKey(id));
   if (tool === undefined || table === undefined) return undefined;
   return {
     tool: tool.name,
@@ -55,7 +56,7 @@ export function readToolObject(
     where: formatLocation(location),
     ...(location.object !== undefined && { isBuilt: true }),
     findings: checkFields(id.kind, body, table),
-    ...checkSecrets(manifest, table),
+    ...findSecretsAndProblems(manifest, table),
   };
 }
 
@@ -66,6 +67,6 @@ export function readToolObject(
 export function declareToolObject(object: ToolObject): readonly Declaration[] {
   const { file, where } = object;
   return TOOLS[object.tool]
-    .namesOf(object)
+    .stackNamesOf(object)
     .map((name) => ({ name, spec: {}, file, where, problems: [], object }));
 }

@@ -21,8 +21,8 @@ import { isFolderDeclaration } from "./folders.ts";
 import { type ChildConfig, inherit, inheritableSettingsOf } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
 import { findPermissionErrors } from "./permissions.ts";
-import { declarationOf, recordOf, restoreDeclaration } from "./record.ts";
-import { ToolObjects } from "./references.ts";
+import { recordedDeclarationOf, recordOf, restoreDeclaration } from "./record.ts";
+import { ToolObjectIndex } from "./references.ts";
 import { indexFormerNames } from "./renames.ts";
 import { parseSpec } from "./spec.ts";
 import { asRemoved } from "./undeclared.ts";
@@ -59,7 +59,7 @@ export interface StackTree {
   /** The last valid declaration of each child. */
   readonly lastGood: ReadonlyMap<string, Declaration>;
   /** The objects of Flux and Argo CD that the declarations were converted with. */
-  readonly toolObjects?: ToolObjects;
+  readonly toolObjects?: ToolObjectIndex;
 }
 
 interface TreeInput extends NameInput {
@@ -76,9 +76,9 @@ export function buildStackTree(input: TreeInput): StackTree {
   const { configured, previous, declarationsOf } = input;
   function indexToolObjects(
     stacks: readonly StackConfig[],
-    previousIndex: ToolObjects | undefined,
-  ): ToolObjects {
-    const newIndex = new ToolObjects(
+    previousIndex: ToolObjectIndex | undefined,
+  ): ToolObjectIndex {
+    const newIndex = new ToolObjectIndex(
       stacks.filter((each) => declaresChildren(each) && each.parent?.isRemoved !== true),
       declarationsOf,
       input.isStarting,
@@ -108,14 +108,14 @@ interface MutableChildren extends Children {
 
 class TreeBuilder {
   readonly #input: TreeInput;
-  readonly #toolObjects: ToolObjects;
+  readonly #toolObjects: ToolObjectIndex;
   readonly #names: StackNames;
   readonly #stacks: StackConfig[];
   readonly #children = new Map<string, MutableChildren>();
   readonly #lastGood = new Map<string, Declaration>();
   readonly #recordsByParent: ReadonlyMap<string, readonly RecordedChild[]>;
 
-  constructor(input: TreeInput, toolObjects: ToolObjects) {
+  constructor(input: TreeInput, toolObjects: ToolObjectIndex) {
     const { configured, previous, states } = input;
     const configuredByName = new Map(configured.map((each) => [each.name, each]));
     const records = [...(states?.values() ?? [])].filter((each) => each !== "foreign");
@@ -245,7 +245,7 @@ class TreeBuilder {
     if (children === undefined) return;
     for (const recorded of this.#recordsOf(parent)) {
       if (!this.#names.claimUndeclared(recorded.name)) continue;
-      if (children.isUndeclared(this.#input.memos.call(declarationOf, recorded))) {
+      if (children.isUndeclared(this.#input.memos.call(recordedDeclarationOf, recorded))) {
         this.#add(asRemoved(this.#configureRecorded(recorded, parent), this.#children), children);
         continue;
       }
@@ -278,7 +278,7 @@ class TreeBuilder {
 
   #configureRecorded(recorded: RecordedChild, parent: StackConfig): ChildConfig {
     const { agentNamespace, memos } = this.#input;
-    return memos.call(configureRecorded, recorded, parent, agentNamespace);
+    return memos.call(childConfigFromRecord, recorded, parent, agentNamespace);
   }
 }
 
@@ -301,7 +301,7 @@ function withChildInfo(child: ChildConfig, changes: Partial<ChildInfo>): ChildCo
 
 /** A placeholder for a child's missing declaration, while some declarations cannot be read. */
 function unreadDeclarationOf(recorded: RecordedChild): Declaration {
-  const declaration = declarationOf(recorded);
+  const declaration = recordedDeclarationOf(recorded);
   const what = `the declaration of stack ${recorded.name} is missing or cannot be read`;
   const expected = `no invalid file, unknown kind or rejected declaration in stack ${recorded.parent}`;
   return { ...declaration, problems: [{ where: declaration.where, what, expected }] };
@@ -403,12 +403,12 @@ function configureChild(
  * enough to read its state and to prune it. If the parent no longer has the rights that the child
  * had, the result is `invalid`.
  */
-export function configureRecorded(
+export function childConfigFromRecord(
   recorded: RecordedChild,
   parent: StackConfig,
   agentNamespace: string,
 ): ChildConfig {
-  const declaration = declarationOf(recorded);
+  const declaration = recordedDeclarationOf(recorded);
   const result = configureChild(declaration, parent, agentNamespace);
   if (result.ok) {
     // Prune only if the parent prunes too. If it does not, Flux or Argo CD would never delete the child's

@@ -21,7 +21,7 @@ export const NAME_LENGTH_MAX = 40;
  * Derives a stack name from the repository name and the path. A long name keeps its end, where
  * paths differ.
  */
-export function stackNameOf(url: string, path: string): string {
+export function deriveStackName(url: string, path: string): string {
   const repository =
     url
       .replace(/\/?(?:\.git)?\/?$/, "")

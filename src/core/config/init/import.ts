@@ -57,14 +57,16 @@ export function importStacks(
   const objects = bodies.flatMap((body) => readObject(body, tool) ?? []);
   const parent = placeholderParent(tool);
   const converted = objects
-    .filter((each) => tool.namesOf(each).length > 0)
+    .filter((each) => tool.stackNamesOf(each).length > 0)
     .filter(({ id }) => (namespace ?? id.namespace) === id.namespace)
     .toSorted((a, b) => compareText(a.where, b.where))
     .map((object) => ({ object, result: validate(convert(object, { tool, objects, parent })) }));
   const names = chooseNames(
     converted.flatMap(({ object, result }) => (typeof result === "string" ? [] : object)),
   );
-  const importedNames = new Map([...names].map(([each, name]) => [tool.namesOf(each)[0], name]));
+  const importedNames = new Map(
+    [...names].map(([each, name]) => [tool.stackNamesOf(each)[0], name]),
+  );
   const stacks: StackDraft[] = [];
   const unmapped: ImportResult["unmapped"][number][] = [];
   for (const { object, result } of converted) {
@@ -84,7 +86,7 @@ export function importStacks(
 }
 
 /** Converts the Kustomizations or Applications that apply a folder with this path, in any repository. */
-export function importFolder(
+export function convertObjectsApplyingFolder(
   tool: Tool,
   bodies: readonly JsonObject[],
   path: string,
@@ -131,7 +133,7 @@ interface ImportContext {
 
 function convert(object: ToolObject, { tool, objects, parent }: ImportContext): Conversion {
   const advice = `run lockstep init <url> --from ${tool.name} on the repository that declares it`;
-  const [name = "", ...otherNames] = tool.namesOf(object);
+  const [name = "", ...otherNames] = tool.stackNamesOf(object);
   if (CHILD_ONLY_KINDS.has(object.id.kind)) return `it runs only as a child stack; ${advice}`;
   if (otherNames.length > 0) return `it has several sources; ${advice}`;
   if (object.findings.some(({ field }) => field.endsWith(".plugin"))) {

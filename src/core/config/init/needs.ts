@@ -40,7 +40,7 @@ const URL_FIELDS = [
  * @param deniedHosts The hosts that renders tried to reach and were denied.
  * @param secretHosts If set, a host that would be sent a Secret is left out unless it is listed here.
  */
-export function findNeeds(
+export function findRequiredSettings(
   tree: StackTree | undefined,
   deniedHosts: readonly string[],
   secretHosts: readonly string[] | undefined,
@@ -94,7 +94,7 @@ export function selfSettingsOf(spec: JsonObject): JsonObject {
   });
 }
 
-export function withNeeds(
+export function withRequiredSettings(
   stack: JsonObject,
   {
     hosts,

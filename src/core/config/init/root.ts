@@ -9,7 +9,7 @@ import {
 import { REF_KEYS } from "../tools/repositories.ts";
 import type { Tool } from "../tools/tool.ts";
 import { repositoryKey } from "../values/git.ts";
-import { importFolder } from "./import.ts";
+import { convertObjectsApplyingFolder } from "./import.ts";
 import { selfSettingsOf } from "./needs.ts";
 
 /** The Kustomization or Application in the cluster that applies a new stack's own folder. */
@@ -35,7 +35,7 @@ export function findLiveRoot(
 ): LiveRoot | string {
   const roots: LiveRoot[] = [];
   const reasons: string[] = [];
-  for (const { object, result } of importFolder(tool, objects, path)) {
+  for (const { object, result } of convertObjectsApplyingFolder(tool, objects, path)) {
     if (typeof result === "string") reasons.push(`${object}: ${result.replace(/; run .*/, "")}`);
     else if (repositoryKey(textAt(result.settings, "source", "url") ?? "") === repositoryKey(url)) {
       roots.push(toLiveRoot(object, result.settings, result.notes));
@@ -85,7 +85,7 @@ export function describeRefKeys(ref: JsonObject): string {
 }
 
 /** A warning for each way in which the stack would not do what `root` does. */
-export function compareWithRoot(stack: JsonObject, root: LiveRoot): readonly string[] {
+export function listRootWarnings(stack: JsonObject, root: LiveRoot): readonly string[] {
   const [wantedRef, ref] = [root.ref, refOf(stack)].map(describeRefKeys);
   // The values are not shown, because they may be secret.
   const differingKeys = ["source.directory", ...Object.keys(root.settings)].filter((key) => {

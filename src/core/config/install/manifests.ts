@@ -33,7 +33,7 @@ export function credentialsName({ name }: Installation): string {
 }
 
 /** The manifests of an installation, in apply order. */
-export function installManifests(install: Installation): readonly JsonObject[] {
+export function installationManifestsOf(install: Installation): readonly JsonObject[] {
   const { name, namespace, config } = install;
   const metadata = { name, namespace, labels: labelsOf(install) };
   const selector = { "app.kubernetes.io/name": name };

@@ -9,7 +9,7 @@ import {
 import { dnsLabelOf } from "../../model/object/resource-names.ts";
 import type { AgentConfig } from "../agent-config.ts";
 import { isRemoteUrl, isSshUrl } from "../git/address.ts";
-import { locateYaml } from "../parsing/locations.ts";
+import { parseLocatedYaml } from "../parsing/locations.ts";
 
 /** A file or variable that the configuration names. In the pod it comes from a key of one Secret. */
 interface Credential {
@@ -40,7 +40,7 @@ const FREE_FORM_SECTIONS: ReadonlySet<string> = new Set([
 /** Rewrites the text of a valid configuration for the pod: its connection, addresses and paths. */
 export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodConfig {
   const credentials: Credential[] = [];
-  const parsed = locateYaml(text, "");
+  const parsed = parseLocatedYaml(text, "");
   const rewrittenConfig = objectAt(
     rewriteCredentialKeys(parsed.ok ? parsed.value.json : {}, credentials),
   );

@@ -70,7 +70,7 @@ const DEPTH_MAX = 64;
  * place. The exception is `helm.values`: it is read by Helm's rules, and may have aliases of
  * anchors that are defined inside it.
  */
-export function locateYaml(rawText: string, file: string): Parsed<LocatedYaml> {
+export function parseLocatedYaml(rawText: string, file: string): Parsed<LocatedYaml> {
   // YAML treats a lone CR as a line break, but the `yaml` package does not.
   const text = rawText.replaceAll(/\r(?!\n)/g, "\n");
   function rejectFile(what: string, expected: string): Parsed<never> {

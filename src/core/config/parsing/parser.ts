@@ -12,11 +12,11 @@ import type {
 } from "../agent-config.ts";
 import { type ConfigFile, type ConfigFileStack, configFileSchema } from "../schema/schema.ts";
 import { withSecretAccount } from "../secret-refs.ts";
-import { inferForge, isApiOfSource } from "../values/forge-address.ts";
+import { inferForge, isApiOnSourceServer } from "../values/forge-address.ts";
 import { adoptBranchOf, expandBranchPattern } from "../values/git.ts";
 import { findConflicts } from "./conflicts.ts";
 import { describeIssue } from "./issues.ts";
-import { compareLocations, type LocatedYaml, locateYaml } from "./locations.ts";
+import { compareLocations, type LocatedYaml, parseLocatedYaml } from "./locations.ts";
 
 /** A valid configuration and its warnings. */
 interface ParsedConfig {
@@ -36,7 +36,7 @@ export function parseConfig(
   file: string,
   stackPrefix?: string,
 ): Parsed<ParsedConfig> {
-  const yaml = locateYaml(text, file);
+  const yaml = parseLocatedYaml(text, file);
   if (!yaml.ok) return yaml;
   const input = configFileSchema.safeParse(yaml.value.json);
   const issues = input.success ? [] : input.error.issues;
@@ -230,6 +230,6 @@ function resolveForgeAddress({
     forge !== undefined && api !== undefined && repository !== undefined,
     "a forge that cannot be inferred is a validation error",
   );
-  const sourceCaFile = isApiOfSource(source.url, { forge, api }) ? source.caFile : undefined;
+  const sourceCaFile = isApiOnSourceServer(source.url, { forge, api }) ? source.caFile : undefined;
   return { forge, api, repository, caFile: pullRequest?.caFile ?? sourceCaFile };
 }

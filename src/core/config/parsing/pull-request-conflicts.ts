@@ -1,6 +1,11 @@
 import { type Json, objectAt, type PathSegment, textAt, valueAt } from "../../model/object/json.ts";
 import { isRemoteUrl, isSshUrl } from "../git/address.ts";
-import { FORGES, type ForgeAddress, inferForge, isApiOfSource } from "../values/forge-address.ts";
+import {
+  FORGES,
+  type ForgeAddress,
+  inferForge,
+  isApiOnSourceServer,
+} from "../values/forge-address.ts";
 import { findStackBranches, refsCollide, type StackBranches } from "../values/git.ts";
 import { type Conflict, conflictAt, fileAndEnvConflict } from "./issues.ts";
 
@@ -176,7 +181,7 @@ function findTokenConflicts(stack: Json, { path, action }: ForgeSection): readon
   if (hasFile || hasVariable || hasSourceKey(stack, "githubApp")) return [];
   const isSameServer =
     textAt(section, "api") === undefined ||
-    isApiOfSource(textAt(stack, "source", "url") ?? "", forgeAddressOf(stack));
+    isApiOnSourceServer(textAt(stack, "source", "url") ?? "", forgeAddressOf(stack));
   if (isSameServer && hasSourceKey(stack, "tokenFile", "tokenEnv")) return [];
   return [
     conflictAt(

@@ -1,5 +1,5 @@
 import { type Json, listAt, objectAt, textAt, valueAt } from "../../model/object/json.ts";
-import { findComponents } from "../../rollout/graph/order/components.ts";
+import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
 import { isRemoteUrl } from "../git/address.ts";
 import { findStackBranches, refsCollide, type StackBranches } from "../values/git.ts";
 import { type Conflict, conflictAt } from "./issues.ts";
@@ -41,7 +41,7 @@ function findDependencyConflicts(stacks: readonly Json[]): readonly Conflict[] {
       }
     }
   }
-  for (const cycle of findComponents(graph).filter(({ length }) => length > 1)) {
+  for (const cycle of findStronglyConnectedComponents(graph).filter(({ length }) => length > 1)) {
     const index = names.findIndex((name) => cycle.includes(name));
     conflicts.push(
       conflictAt(

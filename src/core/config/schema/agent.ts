@@ -4,7 +4,7 @@ import { checkDuration } from "../values/duration.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { section, text, wholeNumber } from "./fields.ts";
 
-const dnsLabel = text(STRING_CHECKS.label);
+const dnsLabel = text(STRING_CHECKS.dnsLabel);
 const plainString = text(STRING_CHECKS.plain);
 
 function listen(byDefault: { readonly host: string; readonly port: number }) {

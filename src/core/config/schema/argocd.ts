@@ -35,7 +35,7 @@ const patterns = boundedList(plainString, 1_000, "at most 1000 patterns").defaul
 /** An entry of `stacks[].allow.projects`. */
 export const projectConfig = section({
   name: plainString.describe("An Argo CD project whose limits also apply."),
-  namespace: text(STRING_CHECKS.label).describe(
+  namespace: text(STRING_CHECKS.dnsLabel).describe(
     "Namespace that Argo CD is installed in. It reads projects only from there.",
   ),
   namespaces: patterns.describe("Globs of the permitted namespaces. A leading `!` negates."),

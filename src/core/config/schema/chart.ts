@@ -9,7 +9,7 @@ import {
 import { isRemoteUrl } from "../git/address.ts";
 import { type Checked, invalid } from "../values/checked.ts";
 import { checkSourceUrl } from "../values/git.ts";
-import { checkExternalHost } from "../values/network.ts";
+import { checkHostAndPort } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { section, text } from "./fields.ts";
 import { checkDigest, checkRevision, secretRefKeys } from "./sources.ts";
@@ -75,7 +75,7 @@ function checkRepository(url: string): Checked<string> {
   const [, host = ""] = /^(?:https?|oci):\/\/([^/]+)(?:\/[\w./~%+@:-]{0,1000})?$/.exec(url) ?? [];
   const gitUrl = gitUrlOf(url) ?? "";
   const isGitUrl = isRemoteUrl(gitUrl) && checkSourceUrl(gitUrl).ok;
-  if (isGitUrl || checkExternalHost(host).ok) return { ok: true, value: url };
+  if (isGitUrl || checkHostAndPort(host).ok) return { ok: true, value: url };
   return invalid(
     "is not a valid chart repository",
     "an https:// or oci:// URL without the chart's name, with credentials in source.credentials",

@@ -16,7 +16,7 @@ const healthCheck = section({
   kind: text(STRING_CHECKS.kind)
     .optional()
     .describe("Kind of an object that must be ready for the stack to count as rolled out."),
-  namespace: text(STRING_CHECKS.label).optional().describe("Its namespace, if not the stack's."),
+  namespace: text(STRING_CHECKS.dnsLabel).optional().describe("Its namespace, if not the stack's."),
   name: text(checkNamePattern).optional().describe("Its name."),
 }).refine(
   ({ stack, ...object }) =>

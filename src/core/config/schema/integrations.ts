@@ -30,7 +30,7 @@ const expression = text(keepOriginalString(checkExpression));
 /** An entry of `ownership.autoscalers`: a kind of autoscaler, and the fields that it manages. */
 export const autoscalerConfig = section({
   kind: kind.describe("Kind of an autoscaler. Replaces the built-in entry for it."),
-  version: text(STRING_CHECKS.label).describe("Its API version, without the group."),
+  version: text(STRING_CHECKS.dnsLabel).describe("Its API version, without the group."),
   target: kind.describe("Kind that it scales, in its own namespace."),
   targetName: field.describe("Its field that names the target."),
   policies: field

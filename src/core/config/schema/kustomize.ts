@@ -58,7 +58,7 @@ const replicas = section({
 
 /** `stacks[].kustomize`. */
 export const kustomizeConfig = section({
-  namespace: text(STRING_CHECKS.label)
+  namespace: text(STRING_CHECKS.dnsLabel)
     .optional()
     .describe("Namespace that replaces that of every object."),
   components: entries(text(checkComponent))

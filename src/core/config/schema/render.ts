@@ -99,7 +99,7 @@ export const helmConfig = section({
   releaseName: text(checkReleaseName)
     .optional()
     .describe("Release name. If unset, the stack's name."),
-  storageNamespace: text(STRING_CHECKS.label)
+  storageNamespace: text(STRING_CHECKS.dnsLabel)
     .optional()
     .describe(
       "Namespace of Helm's records of a release that is taken over. If unset, the stack's.",
@@ -146,8 +146,8 @@ export const commonMetadataConfig = section({
  */
 function checkReleaseName(value: string): Checked<string> {
   const isValid =
-    value.length <= 253 && value.split(".").every((each) => STRING_CHECKS.label(each).ok);
-  return isValid ? { ok: true, value } : STRING_CHECKS.label(value);
+    value.length <= 253 && value.split(".").every((each) => STRING_CHECKS.dnsLabel(each).ok);
+  return isValid ? { ok: true, value } : STRING_CHECKS.dnsLabel(value);
 }
 
 /** Rejects `=` and `,`, with which a name could make `--set-file` read an arbitrary file. */

@@ -31,7 +31,7 @@ const serviceAccountConfig = text(checkServiceAccount);
 
 const allowConfig = section({
   namespaces: z
-    .array(text(STRING_CHECKS.label))
+    .array(text(STRING_CHECKS.dnsLabel))
     .default([])
     .describe("The namespaces that the stack may use. Empty allows all."),
   kinds: z
@@ -44,7 +44,7 @@ const allowConfig = section({
 function checkServiceAccount(rawValue: string): Checked<{ namespace?: string; name: string }> {
   const [, namespace, name] =
     /^(?:([^/]+)\/)?([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)$/.exec(rawValue) ?? [];
-  if (name === undefined || !STRING_CHECKS.label(namespace ?? "default").ok) {
+  if (name === undefined || !STRING_CHECKS.dnsLabel(namespace ?? "default").ok) {
     return invalid(
       "is not a valid service account",
       "name or namespace/name, such as shop/deployer",
@@ -53,7 +53,7 @@ function checkServiceAccount(rawValue: string): Checked<{ namespace?: string; na
   return { ok: true, value: namespace === undefined ? { name } : { namespace, name } };
 }
 
-const dnsLabel = text(STRING_CHECKS.label);
+const dnsLabel = text(STRING_CHECKS.dnsLabel);
 const plainString = text(STRING_CHECKS.plain);
 const kind = text(STRING_CHECKS.kind);
 const pathPattern = text(STRING_CHECKS.pathPattern);

@@ -10,7 +10,7 @@ import {
   checkSourceUrl,
   checkTag,
 } from "../values/git.ts";
-import { checkExternalHost } from "../values/network.ts";
+import { checkHostAndPort } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { directoryConfig } from "./argocd.ts";
 import { section, text, wholeNumber } from "./fields.ts";
@@ -19,7 +19,7 @@ const plainString = text(STRING_CHECKS.plain);
 
 export const secretRefConfig = section({
   name: text(checkSecretName).describe("Name of the Secret."),
-  namespace: text(STRING_CHECKS.label).describe("Its namespace."),
+  namespace: text(STRING_CHECKS.dnsLabel).describe("Its namespace."),
 });
 
 /** The Secrets with a server's credentials and certificates. */
@@ -147,7 +147,7 @@ function checkSecretName(name: string): Checked<string> {
 
 function checkArtifactUrl(url: string): Checked<string> {
   const [, host = ""] = /^oci:\/\/([^/]+)(?:\/\w[\w.-]{0,200}){1,20}$/.exec(url) ?? [];
-  if (checkExternalHost(host).ok) return { ok: true, value: url };
+  if (checkHostAndPort(host).ok) return { ok: true, value: url };
   return invalid("is not a valid artifact URL", "oci://host/name, without a tag or digest");
 }
 

@@ -10,7 +10,9 @@ const fromEntry = section({
     .enum(["ConfigMap", "Secret"])
     .describe("`ConfigMap` or `Secret` that holds variables. Later entries win."),
   name: text(STRING_CHECKS.plain).describe("Name of that object."),
-  namespace: text(STRING_CHECKS.label).optional().describe("Its namespace. If unset, the stack's."),
+  namespace: text(STRING_CHECKS.dnsLabel)
+    .optional()
+    .describe("Its namespace. If unset, the stack's."),
   optional: z.boolean().default(false).describe("Continue if the object does not exist."),
 });
 

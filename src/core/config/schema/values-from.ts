@@ -11,7 +11,9 @@ const entry = section({
       "`ConfigMap` or `Secret` that holds values. Later entries win, and `values` overrides them.",
     ),
   name: text(STRING_CHECKS.plain).describe("Name of that object."),
-  namespace: text(STRING_CHECKS.label).optional().describe("Its namespace. If unset, the stack's."),
+  namespace: text(STRING_CHECKS.dnsLabel)
+    .optional()
+    .describe("Its namespace. If unset, the stack's."),
   valuesKey: text(STRING_CHECKS.plain)
     .optional()
     .describe("The key that holds the values. If unset, `values.yaml`."),

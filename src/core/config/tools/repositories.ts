@@ -1,5 +1,5 @@
 import { type JsonObject, textAt } from "../../model/object/json.ts";
-import { defaultsOf, type SourceConfig, type StackConfig } from "../agent-config.ts";
+import { type SourceConfig, type StackConfig, toolChildDefaultsOf } from "../agent-config.ts";
 import { describeRef, followsBranch } from "../git/ref.ts";
 import { repositoryKey, repositoryOrFolderKey } from "../values/git.ts";
 
@@ -18,7 +18,7 @@ export function sourceKeysOf(wanted: JsonObject, parent: StackConfig): JsonObjec
 }
 
 function locateRepository(wanted: JsonObject, parent: StackConfig): JsonObject {
-  const { source: topLevelSource } = defaultsOf(parent);
+  const { source: topLevelSource } = toolChildDefaultsOf(parent);
   const url = textAt(wanted, "url");
   const topLevelUrls = [topLevelSource.url, ...(parent.children?.aliases ?? [])];
   const isTopLevelRepository =

@@ -29,7 +29,7 @@ const INPUT_FIELDS: ReadonlyMap<string, readonly string[]> = new Map([
  * Collects the secret values in the fields of `INPUT_FIELDS`. Reports an error for any other setting
  * that contains a secret value, or a placeholder for a variable that only the cluster knows.
  */
-export function checkSecrets(
+export function findSecretsAndProblems(
   manifest: ParsedManifest,
   table: FieldTable,
 ): Partial<Pick<ToolObject, "secrets" | "problems" | "findings">> {
@@ -83,7 +83,7 @@ export function checkSecrets(
 }
 
 /**
- * Wraps `tool.map`, so that a child is invalid if `checkSecrets` rejected any object that it uses, and
+ * Wraps `tool.map`, so that a child is invalid if `findSecretsAndProblems` rejected any object that it uses, and
  * secret values are masked in messages.
  */
 export function withSecretGuard(tool: Tool): Tool {

@@ -19,7 +19,7 @@ export interface Tool {
   /** The name in messages. */
   readonly title: string;
   /** The field rules for each kind that Lockstep reads, by `Kind.group`. */
-  readonly tables: ReadonlyMap<string, FieldTable>;
+  readonly fieldTables: ReadonlyMap<string, FieldTable>;
   readonly declaringKinds: readonly DeclaringKind[];
   /** Whether an object of any other kind belongs to the tool's own installation, and is left out. */
   readonly isInstallation: (manifest: ParsedManifest) => boolean;
@@ -27,13 +27,13 @@ export interface Tool {
    * The names of the stacks that an object declares. Empty for an object that is only referred to, such
    * as a source.
    */
-  readonly namesOf: (object: ToolObject) => readonly string[];
+  readonly stackNamesOf: (object: ToolObject) => readonly string[];
   /**
    * The ids of objects that the tool would generate from `object`, such as the ExternalArtifacts
    * of an ArtifactGenerator. A reference to one of them resolves to `object`.
    */
   readonly generatedIdsOf?: (object: ToolObject) => readonly ObjectId[];
-  /** Converts an object to the keys of the stack `name`, which is one of `namesOf(object)`. */
+  /** Converts an object to the keys of the stack `name`, which is one of `stackNamesOf(object)`. */
   readonly map: (object: ToolObject, name: string, context: MappingContext) => Mapping;
 }
 

@@ -1,7 +1,7 @@
 import { withoutTrailing } from "../../model/base/text.ts";
 import { parseSshAddress } from "../git/address.ts";
 import { type Checked, invalid } from "./checked.ts";
-import { checkExternalHost, isLoopback } from "./network.ts";
+import { checkHostAndPort, isLoopback } from "./network.ts";
 
 type Forge = (typeof FORGES)[number];
 
@@ -63,7 +63,7 @@ export function inferForge(url: string, explicit: ForgeAddress): ForgeAddress {
 }
 
 /** Whether the API belongs to the repository's server, so that the source's token may be sent to it. */
-export function isApiOfSource(url: string, { forge, api }: ForgeAddress): boolean {
+export function isApiOnSourceServer(url: string, { forge, api }: ForgeAddress): boolean {
   const inferredApi = inferForge(url, { forge }).api;
   return inferredApi !== undefined && splitUrl(inferredApi).origin === splitUrl(api ?? "").origin;
 }
@@ -113,7 +113,7 @@ export function checkForgeApi(text: string): Checked<string> {
     );
   }
   const [, scheme = "", host = "", port = ""] = API_URL.exec(text) ?? [];
-  if (text.length > URL_LENGTH_MAX || !checkExternalHost(`${host}${port}`).ok) {
+  if (text.length > URL_LENGTH_MAX || !checkHostAndPort(`${host}${port}`).ok) {
     return invalidApiUrl("is not a valid API URL");
   }
   if (scheme.toLowerCase() === "http" && !isLoopback(host)) {

@@ -43,7 +43,7 @@ const NUMERIC_END = /(?:^|\.)(?:\d+|0[xX][0-9A-Fa-f]*)$/;
  * Validates an entry of `external.allow`: a host with an optional port. Patterns and unusual IP
  * notations are rejected.
  */
-export function checkExternalHost(text: string): Checked<RemoteHost> {
+export function checkHostAndPort(text: string): Checked<RemoteHost> {
   const { ipv6 = "", name = "", port } = HOST_AND_PORT.exec(text)?.groups ?? {};
   const host = ipv6 === "" ? validHostOrEmpty(name) : ipv6;
   if (host === "" || Number(port ?? 1) > 65_535) {
@@ -60,7 +60,7 @@ export function checkExternalHost(text: string): Checked<RemoteHost> {
 export function checkHostPattern(text: string): Checked<RemoteHost> {
   const isWildcard = /^\*(?:[.:]|$)/.test(text);
   // Replace the `*` with a letter, so that the pattern can be validated as a host.
-  const checked = checkExternalHost(isWildcard ? `a${text.slice(1)}` : text);
+  const checked = checkHostAndPort(isWildcard ? `a${text.slice(1)}` : text);
   if (!checked.ok) {
     return invalid(checked.what, 'host, *.domain or "*", with an optional :port');
   }

@@ -3,14 +3,14 @@ import { parseGate } from "../../rollout/graph/model/edge.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { checkBranch } from "./git.ts";
 import type { ListenAddress } from "./network.ts";
-import { checkExternalHost, checkHostPattern, LOOPBACK_HOSTS, parseListen } from "./network.ts";
+import { checkHostAndPort, checkHostPattern, LOOPBACK_HOSTS, parseListen } from "./network.ts";
 
 /**
- * Checks for string values, by the type of value. `label` is a DNS label, `skipLabel` a label key,
+ * Checks for string values, by the type of value. `dnsLabel` is a DNS label, `skipLabel` a label key,
  * and `plain` any printable string.
  */
 export const STRING_CHECKS = {
-  label: (text: string) => checkDnsLabel(text, 63),
+  dnsLabel: (text: string) => checkDnsLabel(text, 63),
   stackName: (text: string) => checkDnsLabel(text, 40),
   plain: checkPlainString,
   folder: checkFolder,
@@ -24,7 +24,7 @@ export const STRING_CHECKS = {
   skipLabel: checkSkipLabel,
   pathPattern: checkPathPattern,
   branchPattern: checkBranchPattern,
-  externalHost: checkExternalHost,
+  externalHost: checkHostAndPort,
   hostPattern: checkHostPattern,
 } as const;
 

@@ -1,19 +1,19 @@
 import { isMap, isScalar, isSeq } from "yaml";
 import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
-import { type DocumentEdit, findChange, withoutOldValueCheck } from "./changes.ts";
+import { type DocumentEdit, planDocumentChange, withoutOldValueCheck } from "./changes.ts";
 import {
   haveSameIds,
   type ParseBudget,
   type ParsedSource,
+  parseManifestsWithBudget,
   parseWithBudget,
-  readManifests,
 } from "./parse-budget.ts";
 import { hasValueAt } from "./paths.ts";
 import type { EditableDocument, EditableText } from "./text/document.ts";
 import { findDisjointSplices } from "./text/edits.ts";
 import { spanOf, traceNode } from "./text/nodes.ts";
-import { splitChange, type TextChange, withChanges } from "./text/text-change.ts";
+import { splitChange, type ValueChange, withChanges } from "./text/text-change.ts";
 import { applySplices, type Splice } from "./text/text-lines.ts";
 
 /**
@@ -46,7 +46,7 @@ export function editInBatch(
 /** An edit with the text replacements (splices) that perform it. */
 interface SplicedEdit {
   readonly edit: DocumentEdit;
-  readonly changes: readonly TextChange[];
+  readonly changes: readonly ValueChange[];
   readonly splices: readonly Splice[];
 }
 
@@ -57,7 +57,7 @@ interface SplicedEdit {
 function splicedEditOf(editable: EditableText, edit: DocumentEdit): SplicedEdit | undefined {
   const document = editable.documents[edit.document];
   if (document === undefined) return undefined;
-  const change = findChange(document.value, edit.manifestPath, withoutOldValueCheck(edit));
+  const change = planDocumentChange(document.value, edit.manifestPath, withoutOldValueCheck(edit));
   if (typeof change === "string" || isNearAnchor(editable, document, change)) return undefined;
   const changes = splitChange(document.value, change);
   const splices = findDisjointSplices(editable, document, changes);
@@ -68,7 +68,7 @@ function splicedEditOf(editable: EditableText, edit: DocumentEdit): SplicedEdit 
 function isNearAnchor(
   editable: EditableText,
   { root }: EditableDocument,
-  { steps }: TextChange,
+  { steps }: ValueChange,
 ): boolean {
   const ancestors = [...steps.keys(), steps.length].map((depth) =>
     traceNode(root, steps.slice(0, depth)),
@@ -123,7 +123,7 @@ function tryBatch(
   );
   const actual = edited.documents.map(({ value }) => value);
   if (!isJsonEqual(expected, actual)) return undefined;
-  const after = readManifests(path, text, budget);
+  const after = parseManifestsWithBudget(path, text, budget);
   const isValid = after !== undefined && hasLiveValues(manifests, after, splicedEdits);
   return isValid ? { path, editable: edited, manifests: after } : undefined;
 }

@@ -9,7 +9,7 @@ import {
 import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
 import type { UnadoptedReason } from "./adoption.ts";
 import { type FollowedPath, followPath, withoutControlKeys } from "./paths.ts";
-import type { TextChange } from "./text/text-change.ts";
+import type { ValueChange } from "./text/text-change.ts";
 
 /** A request to give one field of a manifest its live value. */
 export interface FieldEdit {
@@ -44,11 +44,11 @@ export function withoutOldValueCheck<Each extends FieldEdit>(edit: Each): Each {
  *
  * @param manifestPath The path of the manifest within the document.
  */
-export function findChange(
+export function planDocumentChange(
   document: Json,
   manifestPath: readonly PathSegment[],
   edit: FieldEdit,
-): TextChange | UnadoptedReason {
+): ValueChange | UnadoptedReason {
   const resolved = followPath(valueAt(document, ...manifestPath) ?? null, edit.path);
   const [next] = resolved.unresolved;
   if (next !== undefined && !canContain(resolved.value, next)) return "unclear-path";
@@ -71,7 +71,7 @@ function changeExisting(
   value: Json,
   steps: readonly PathSegment[],
   edit: FieldEdit,
-): TextChange | UnadoptedReason {
+): ValueChange | UnadoptedReason {
   const { live, desired, isAddition } = edit;
   if (isJsonEqual(value, live)) return "already";
   if (isAddition || (desired !== undefined && !isSameIgnoringControlKeys(value, desired))) {
@@ -103,7 +103,7 @@ function changeMissing(
   { value, unresolved }: FollowedPath,
   steps: readonly PathSegment[],
   edit: FieldEdit,
-): TextChange | UnadoptedReason {
+): ValueChange | UnadoptedReason {
   const { live } = edit;
   if (live === undefined) return "not-in-file";
   if (isItemGone(unresolved, edit)) return "git-moved";
@@ -194,6 +194,6 @@ function isSubset(part: Json, whole: Json): boolean {
 }
 
 /** An edit that sets a value regardless of what Git had before. */
-export function fieldEditFor(path: FieldPath, live: Json | undefined): FieldEdit {
+export function unconditionalEdit(path: FieldPath, live: Json | undefined): FieldEdit {
   return { path, live, desired: undefined, isAddition: false };
 }

@@ -5,7 +5,12 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual, type PathSegment, valueAt } from "../../model/object/json.ts";
 import type { DocumentEdit, FieldEdit } from "./changes.ts";
 import { type EditedFile, editFile } from "./file-edits.ts";
-import { haveSameIds, type ParseBudget, parseWithBudget, readManifests } from "./parse-budget.ts";
+import {
+  haveSameIds,
+  type ParseBudget,
+  parseManifestsWithBudget,
+  parseWithBudget,
+} from "./parse-budget.ts";
 import { followPath } from "./paths.ts";
 import {
   countLineBreaks,
@@ -57,7 +62,11 @@ export function editByDocument(
   if (text === file.text || parts.length === 1) return { text, outcomes };
   const appliedEdits = edits.filter((_, index) => outcomes[index]?.outcome === "edited");
   const editedLocations = new Set(appliedEdits.map(({ location }) => location));
-  return areOthersUnchanged(file.manifests, readManifests(path, text, budget), editedLocations)
+  return areOthersUnchanged(
+    file.manifests,
+    parseManifestsWithBudget(path, text, budget),
+    editedLocations,
+  )
     ? { text, outcomes }
     : { text: file.text, outcomes: outcomes.map(asDiscarded) };
 }
@@ -104,7 +113,7 @@ function editPart(
   const { text, linesBefore } = part;
   if (edits.length === 0) return { text, outcomes: new Map() };
   const editable = parseWithBudget(text, budget);
-  const manifests = part.manifests ?? readManifests(path, text, budget);
+  const manifests = part.manifests ?? parseManifestsWithBudget(path, text, budget);
   if (editable === undefined || manifests === undefined) {
     return { text, outcomes: new Map(edits.map((edit) => [edit, NO_SAFE_EDIT])) };
   }

@@ -2,18 +2,18 @@ import type { ParsedManifest } from "../../manifests/manifest.ts";
 import { canonicalText, isJsonEqual, type Json, valueAt } from "../../model/object/json.ts";
 import type { UnadoptedReason } from "./adoption.ts";
 import { editInBatch } from "./batch-edits.ts";
-import { type DocumentEdit, findChange, withoutOldValueCheck } from "./changes.ts";
+import { type DocumentEdit, planDocumentChange, withoutOldValueCheck } from "./changes.ts";
 import {
   haveSameIds,
   type ParseBudget,
   type ParsedSource,
+  parseManifestsWithBudget,
   parseWithBudget,
-  readManifests,
 } from "./parse-budget.ts";
 import { hasValueAt } from "./paths.ts";
 import { type EditableText, mayHaveAnchor } from "./text/document.ts";
 import { editText, findDisjointSplices } from "./text/edits.ts";
-import { splitChange, type TextChange, withChange } from "./text/text-change.ts";
+import { splitChange, type ValueChange, withChange } from "./text/text-change.ts";
 import { applySplices } from "./text/text-lines.ts";
 
 /** The text with all possible edits applied, and the outcome of each edit in order. */
@@ -105,7 +105,8 @@ function isRetryable(outcome: Outcome | undefined): boolean {
 /** Why an edit cannot be applied to the original text, or `undefined` if it can be tried. */
 function findInitialObstacle(editable: EditableText, edit: DocumentEdit): Outcome | undefined {
   const value = editable.documents[edit.document]?.value;
-  const change = value === undefined ? "no-manifest" : findChange(value, edit.manifestPath, edit);
+  const change =
+    value === undefined ? "no-manifest" : planDocumentChange(value, edit.manifestPath, edit);
   return typeof change === "string" ? change : undefined;
 }
 
@@ -121,7 +122,7 @@ function newlyApplied(
 function isApplied(editable: EditableText, edit: DocumentEdit): boolean {
   const value = editable.documents[edit.document]?.value ?? null;
   return (
-    findChange(value, edit.manifestPath, withoutOldValueCheck(edit)) ===
+    planDocumentChange(value, edit.manifestPath, withoutOldValueCheck(edit)) ===
     (edit.live === undefined ? "not-in-file" : "already")
   );
 }
@@ -136,7 +137,7 @@ function applyEdit(source: ParsedSource, request: EditAttempt): ParsedSource | U
   const { edit, budget } = request;
   const document = source.editable.documents[edit.document];
   if (document === undefined) return "no-manifest";
-  const change = findChange(document.value, edit.manifestPath, edit);
+  const change = planDocumentChange(document.value, edit.manifestPath, edit);
   if (typeof change === "string") return change;
   let reason: UnadoptedReason = "no-safe-edit";
   for (const { changes, editable } of strategiesFor(source.editable, document.value, change)) {
@@ -153,7 +154,7 @@ function applyEdit(source: ParsedSource, request: EditAttempt): ParsedSource | U
 
 interface EditStrategy {
   readonly editable: EditableText;
-  readonly changes: readonly TextChange[];
+  readonly changes: readonly ValueChange[];
 }
 
 /**
@@ -163,7 +164,7 @@ interface EditStrategy {
 function strategiesFor(
   editable: EditableText,
   document: Json,
-  change: TextChange,
+  change: ValueChange,
 ): readonly EditStrategy[] {
   if (change.kind === "reorder") {
     // If the items cannot be moved as text, their values are replaced instead.
@@ -190,7 +191,7 @@ function strategiesFor(
 function verifyEdit(
   source: ParsedSource,
   edited: EditableText,
-  attempt: EditAttempt & { readonly change: TextChange },
+  attempt: EditAttempt & { readonly change: ValueChange },
 ): ParsedSource | UnadoptedReason {
   const { edit, change, budget } = attempt;
   const before = source.editable.documents.map(({ value }) => value);
@@ -205,7 +206,7 @@ function verifyEdit(
   if (!isJsonEqual(expected, after)) {
     return mayHaveAnchor(edited) ? "shared-anchor" : "no-safe-edit";
   }
-  const manifests = readManifests(source.path, edited.text, budget);
+  const manifests = parseManifestsWithBudget(source.path, edited.text, budget);
   if (manifests === undefined) return "no-safe-edit";
   // The live items of a reordered list may have defaults that Git lacks, so skip the value check.
   const checksValue = change.kind !== "reorder";
@@ -224,7 +225,7 @@ function withSharedAnchorEdits(
 ): readonly Json[] {
   return otherPendingEdits.reduce((expected, other) => {
     const value = expected[other.document] ?? null;
-    const change = findChange(value, other.manifestPath, withoutOldValueCheck(other));
+    const change = planDocumentChange(value, other.manifestPath, withoutOldValueCheck(other));
     return typeof change === "string" || !isApplied(edited, other)
       ? expected
       : expected.with(other.document, withChange(value, change));
@@ -257,7 +258,7 @@ const ONE_BY_ONE_LENGTH_MAX = 1024 * 1024;
 /** Changes to one document of a text. */
 interface ChangeBatch {
   readonly documentIndex: number;
-  readonly changes: readonly TextChange[];
+  readonly changes: readonly ValueChange[];
   readonly budget: ParseBudget;
 }
 

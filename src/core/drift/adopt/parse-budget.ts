@@ -31,7 +31,7 @@ export function parseWithBudget(text: string, budget: ParseBudget): EditableText
  * Parses the manifests of a text, and subtracts its length from the budget. Returns `undefined` if
  * the text is invalid.
  */
-export function readManifests(
+export function parseManifestsWithBudget(
   path: string,
   text: string,
   budget: ParseBudget,

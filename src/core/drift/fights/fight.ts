@@ -71,7 +71,7 @@ const OBJECT_BUDGET_FACTOR = 4;
  * The rules for the budget of a whole object. They slow reverts down but never stop them, because a
  * stop would also affect the object's uncontested paths.
  */
-export function objectRules(rules: FightRules): FightRules {
+export function wholeObjectFightRules(rules: FightRules): FightRules {
   return { ...rules, budget: rules.budget * OBJECT_BUDGET_FACTOR, onBudget: "slow" };
 }
 
@@ -143,7 +143,10 @@ export function chooseRevertTime(
   foreignChanges: readonly ForeignChange[],
   context: FightContext,
 ): RevertTime {
-  const objectDueMs = dueTimeOf(fights.whole, { ...context, rules: objectRules(context.rules) });
+  const objectDueMs = dueTimeOf(fights.whole, {
+    ...context,
+    rules: wholeObjectFightRules(context.rules),
+  });
   const contested = new Set<string>();
   const stopped = new Set<string>();
   const dueTimesMs: number[] = [];

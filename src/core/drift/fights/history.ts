@@ -5,7 +5,7 @@ import {
   fightKeyOf,
   isQuiet,
   type ObjectFights,
-  objectRules,
+  wholeObjectFightRules,
 } from "./fight.ts";
 
 /** The most managers kept for one path. */
@@ -95,7 +95,7 @@ export function recordReverts(
   const whole = countRevert(
     previousObjectFight,
     { managers, isNeverStopped: true },
-    { ...context, rules: objectRules(context.rules) },
+    { ...context, rules: wholeObjectFightRules(context.rules) },
   );
   return { whole, paths: new Map([...paths].slice(-PATHS_MAX)) };
 }

@@ -27,7 +27,7 @@ const DEPTH_MAX = 32;
  * `image` and `securityContext`. A value that contains one of those fields, such as a container,
  * counts too.
  */
-export function isNeverStopped({
+export function affectsSecurity({
   id,
   path,
   desired,

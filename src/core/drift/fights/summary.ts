@@ -4,7 +4,7 @@ import {
   isContested,
   nextRevertMs,
   type ObjectFights,
-  objectRules,
+  wholeObjectFightRules,
 } from "./fight.ts";
 
 /** The status of a path that was changed again after a revert. */
@@ -59,7 +59,7 @@ export function listFights(
   { whole, paths }: ObjectFights,
   options: SummaryOptions,
 ): readonly ListedFight[] {
-  const objectOptions = { ...options, rules: objectRules(options.rules) };
+  const objectOptions = { ...options, rules: wholeObjectFightRules(options.rules) };
   const objectNextRevertMs = isContested(whole, objectOptions)
     ? nextRevertMs(whole, options.rules)
     : undefined;

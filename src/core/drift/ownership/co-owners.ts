@@ -14,7 +14,7 @@ import type { ManagerEntry } from "./fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "./fields/path.ts";
 import {
   inferAllowance,
-  isAllowed,
+  isAllowedByRule,
   managerRoleOf,
   type OwnershipRules,
 } from "./rules/allow-rules.ts";
@@ -127,7 +127,7 @@ function mayKeepPath(
   { id, rules, removed, object }: Removal,
 ): boolean {
   if (managerRoleOf(entry, rules) === "subresource" || isScaledByAutoscaler(entry)) return true;
-  if (isAllowed(entry, { id, path: formatPath(path), git: object?.git }, rules)) return true;
+  if (isAllowedByRule(entry, { id, path: formatPath(path), git: object?.git }, rules)) return true;
   // A controller keeps what it added, but not what Git had set and now drops.
   if (object === undefined || hasPath(removed, path)) return false;
   return inferAllowance(entry, path, { object, rules }) !== undefined;

@@ -29,7 +29,7 @@ import {
   readManagerEntries,
 } from "./fields/manager-entry.ts";
 import { resolvePath } from "./fields/resolution.ts";
-import { isOfMainResource } from "./rules/allow-rules.ts";
+import { canOwnManifestFields } from "./rules/allow-rules.ts";
 import { isDeployTool } from "./rules/field-managers.ts";
 
 /** Paths to transfer from another `managedFields` entry to Lockstep's. */
@@ -123,7 +123,7 @@ function partitionTransfers(
     const { entry } = move;
 
     const isMovable =
-      isOfMainResource(entry) &&
+      canOwnManifestFields(entry) &&
       !isOwnEntry(entry, input.manager) &&
       liveIdentities.has(entryIdentity(entry));
     return {

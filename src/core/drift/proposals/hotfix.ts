@@ -6,12 +6,12 @@ import { explainUnadopted } from "../../report/messages/adoption.ts";
 import {
   codeOfValue,
   codeOrUnknown,
-  commitText,
   escapeForgeCommands,
   markdownCode,
   markdownRow,
   markdownSection,
   markdownTable,
+  sanitizeForCommitMessage,
 } from "../../report/messages/markdown.ts";
 import type { Adoption } from "../adopt/adoption.ts";
 import type { ProposedDrift } from "./proposal.ts";
@@ -34,9 +34,9 @@ const ROWS_MAX = 25;
 export function renderHotfixPullRequest(content: HotfixContent): RenderedPullRequest {
   const { stack, cluster, hotfix, adoption } = content;
   const reason = escapeForgeCommands(
-    hotfix.reason.split(/\s+/).map(commitText).join(" ").replaceAll("?", ""),
+    hotfix.reason.split(/\s+/).map(sanitizeForCommitMessage).join(" ").replaceAll("?", ""),
   );
-  const subject = `Hot-fix of ${commitText(hotfix.id.replace(/\.[^/]*/, ""))} in ${cluster}`;
+  const subject = `Hot-fix of ${sanitizeForCommitMessage(hotfix.id.replace(/\.[^/]*/, ""))} in ${cluster}`;
   const title = reason === "" ? subject : `${subject}: ${truncate(reason, 60)}`;
   const editedRows = adoption.edited.map(({ drift, file, line }) =>
     markdownRow([
@@ -70,7 +70,9 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
     ]),
     "Further edits of the object update this pull request. The values come from the cluster, so review them like an untrusted contribution.",
   ];
-  const lines = adoption.edited.map(({ drift }) => `- ${commitText(readablePath(drift.path))}`);
+  const lines = adoption.edited.map(
+    ({ drift }) => `- ${sanitizeForCommitMessage(readablePath(drift.path))}`,
+  );
   // The trailer marks the commit as Lockstep's proposal ("offer") for the stack.
   const message = `${title}\n\n${lines.join("\n")}\n\nLockstep-Offer: ${cluster}/${stack}\n`;
   return { title, body: `${body.join("\n\n")}\n`, message };

@@ -2,7 +2,7 @@ import { type SecretValues, scalarStringsOf } from "../../manifests/inputs/secre
 import type { Manifest } from "../../manifests/manifest.ts";
 import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
 import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
-import { redactStored, withoutSetItem } from "../../report/documents/redaction.ts";
+import { maskSetItem, redactStored } from "../../report/documents/redaction.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../../report/documents/status-document.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adopt/adoption.ts";
@@ -39,7 +39,12 @@ export class PrivateValues {
    * decrypted value. `credential`: a known secret was pasted here. `rendered`: a variable's value. It
    * searches by value as well as by path, because users paste private values into other fields and objects.
    */
-  find({ id, path, live, desired }: Omit<AdoptableDrift, "class">): UnadoptedReason | undefined {
+  findPrivateReason({
+    id,
+    path,
+    live,
+    desired,
+  }: Omit<AdoptableDrift, "class">): UnadoptedReason | undefined {
     const strings = scalarStringsOf([live ?? null, desired ?? null]);
     if (strings.some((text) => this.#secrets.mask(text) !== text)) return "encrypted";
     if (this.#secrets.isPasted(live, desired)) return "credential";
@@ -61,7 +66,7 @@ export class PrivateValues {
 
   hideInDrift<Entry extends DriftStatus>(drift: Entry): Entry {
     const id = parseObjectId(drift.id);
-    return id === undefined || this.find({ ...drift, id }) === undefined
+    return id === undefined || this.findPrivateReason({ ...drift, id }) === undefined
       ? drift
       : hideValues(drift);
   }
@@ -93,11 +98,11 @@ export function hideValues<Entry extends DriftStatus>(drift: Entry): Entry {
   const [desired = null, live = null] = [drift.desired, drift.live].map((value) =>
     value === null || value === "(secret)" ? value : redactStored(HIDDEN),
   );
-  return { ...drift, path: withoutSetItem(drift.path), desired, live };
+  return { ...drift, path: maskSetItem(drift.path), desired, live };
 }
 
 /** Hides every version and message in a status's blockers. */
-export function hideBlockers(status: StackStatus): StackStatus {
+export function hideBlockerDetails(status: StackStatus): StackStatus {
   return mapBlockers(status, (text) => text && HIDDEN);
 }
 

@@ -2,8 +2,8 @@ import { maskedName } from "../../model/base/masking.ts";
 import { holdsCredential } from "../../model/object/credentials.ts";
 import { canonicalText, type Json } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { isLastApplied, isSetByAgent } from "../../report/documents/drift-entries.ts";
-import { redactPath, redactValue, withoutSetItem } from "../../report/documents/redaction.ts";
+import { isLastAppliedAnnotationPath, isSetByAgent } from "../../report/documents/drift-entries.ts";
+import { maskSetItem, redactPath, redactValue } from "../../report/documents/redaction.ts";
 import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
 import type { Drift, DriftAction, NonEnforcingMode } from "../drift.ts";
 
@@ -33,7 +33,7 @@ export interface ProposedChange {
   readonly state: "open" | "reverted";
   /** When a pass last found it, in epoch milliseconds. */
   readonly foundAtMs: number;
-  /** The number of the last pull request that proposed it, 0 if none did, or `OPENING`. */
+  /** The number of the last pull request that proposed it, 0 if none did, or `UNCONFIRMED_PULL_REQUEST`. */
   readonly pullRequest: number;
   /**
    * True if a user closed that pull request without merging it. The change is proposed again only
@@ -57,7 +57,7 @@ export interface ProposedChange {
 /**
  * A placeholder for the number of a pull request whose creation the forge has not confirmed yet.
  */
-export const OPENING = -1;
+export const UNCONFIRMED_PULL_REQUEST = -1;
 
 /** The proposed changes of a stack, oldest first. This is plain data, so that it can be stored. */
 export type ProposalList = readonly ProposedChange[];
@@ -135,7 +135,7 @@ export function isReportable(drift: ProposedDrift): boolean {
   return (
     (drift.class === "missing" || (VALUE_CLASSES.has(drift.class) && drift.path !== "")) &&
     !isSetByAgent(drift.path) &&
-    !isLastApplied(drift.path) &&
+    !isLastAppliedAnnotationPath(drift.path) &&
     redactPath(drift.path) === drift.path &&
     maskedName(drift.manager) === drift.manager
   );
@@ -156,7 +156,7 @@ export function withholdValues(
 /** Drops a drift's values, so that it can be reported but not adopted. */
 export function withoutValues(drift: ProposedDrift, withheld: UnadoptedReason): ProposedDrift {
   // The path of an item of a set list holds its value.
-  const path = withoutSetItem(drift.path);
+  const path = maskSetItem(drift.path);
   return { ...drift, path, desired: undefined, live: undefined, withheld };
 }
 

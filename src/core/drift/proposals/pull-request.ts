@@ -6,12 +6,12 @@ import { explainUnadopted } from "../../report/messages/adoption.ts";
 import {
   codeOfValue,
   codeOrUnknown,
-  commitText,
   type MarkdownTable,
   markdownCode,
   markdownRow,
   markdownSection,
   markdownTable,
+  sanitizeForCommitMessage,
 } from "../../report/messages/markdown.ts";
 import type { Adoption, AdoptionRequest, UnadoptedDrift } from "../adopt/adoption.ts";
 import { planAdoption } from "../adopt/plan.ts";
@@ -61,7 +61,8 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
   );
   const body = bodies.find((text) => text.length <= content.bodyMax) ?? bodies.at(-1) ?? "";
   const lines = (count === 0 ? adoption.unadopted.slice(0, ROW_LIMITS[0]) : adoption.edited).map(
-    ({ drift }) => `- ${commitText(objectKey(drift.id))} ${commitText(readablePath(drift.path))}`,
+    ({ drift }) =>
+      `- ${sanitizeForCommitMessage(objectKey(drift.id))} ${sanitizeForCommitMessage(readablePath(drift.path))}`,
   );
   // This commit trailer marks the commit as Lockstep's proposal ("offer") for the stack.
   const trailer = `Lockstep-Offer: ${cluster}/${stack}`;

@@ -7,13 +7,13 @@ import {
   EMPTY_PULL_REQUEST_RECORD,
   isProposable,
   isReportable,
-  OPENING,
   PROPOSALS_MAX,
   type ProposalList,
   type ProposedChange,
   type ProposedDrift,
   type StoredProposals,
   TRACKED_PROPOSALS_MAX,
+  UNCONFIRMED_PULL_REQUEST,
 } from "./proposal.ts";
 
 /**
@@ -50,7 +50,7 @@ const storedProposal = z.object({
   manager: z.string(),
   state: z.enum(STATES),
   foundAtMs: timeMs,
-  pullRequest: z.int().min(OPENING),
+  pullRequest: z.int().min(UNCONFIRMED_PULL_REQUEST),
   isDeclined: z.boolean(),
   withheld: unadoptedReason.exactOptional(),
   reportedIn: z.int().min(1).exactOptional(),

@@ -6,11 +6,11 @@ import { isHotfixDrift } from "../drift.ts";
 import { isPersonLike, type ManagerPattern } from "../ownership/rules/field-managers.ts";
 import {
   driftIdentity,
-  OPENING,
   type ProposalCandidate,
   type ProposalList,
   type ProposedChange,
   TRACKED_PROPOSALS_MAX,
+  UNCONFIRMED_PULL_REQUEST,
 } from "./proposal.ts";
 
 /** The drift that one pass found. */
@@ -181,17 +181,19 @@ export function applyPullRequestState(
   );
 }
 
-/** Replaces the placeholder `OPENING` with the number of the new pull request. */
+/** Replaces the placeholder `UNCONFIRMED_PULL_REQUEST` with the number of the new pull request. */
 export function setOpenedNumber(proposals: ProposalList, number: number): ProposalList {
   return mapOrReuse(proposals, (proposal) =>
-    proposal.pullRequest === OPENING ? { ...proposal, pullRequest: number } : proposal,
+    proposal.pullRequest === UNCONFIRMED_PULL_REQUEST
+      ? { ...proposal, pullRequest: number }
+      : proposal,
   );
 }
 
 /**
  * Records which changes a pull request contains, and unassigns those that were removed from it.
  *
- * @param number `OPENING` before the pull request is created.
+ * @param number `UNCONFIRMED_PULL_REQUEST` before the pull request is created.
  * @param proposedIdentities The `driftIdentity` of each change.
  */
 export function assignPullRequest(
@@ -200,7 +202,8 @@ export function assignPullRequest(
   proposedIdentities: ReadonlySet<string>,
 ): ProposalList {
   return mapOrReuse(proposals, (proposal) => {
-    const isInThisPullRequest = proposal.pullRequest === number || proposal.pullRequest === OPENING;
+    const isInThisPullRequest =
+      proposal.pullRequest === number || proposal.pullRequest === UNCONFIRMED_PULL_REQUEST;
     const numberIfNotProposed = isInThisPullRequest ? 0 : proposal.pullRequest;
     const newNumber = proposedIdentities.has(driftIdentity(proposal.drift))
       ? number

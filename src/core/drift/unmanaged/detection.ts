@@ -15,13 +15,17 @@ import { shapeOf } from "../ownership/fields/merge-shape.ts";
 import { formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern, matchesSegment } from "../ownership/fields/pattern.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
-import { isOfMainResource, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
+import { canOwnManifestFields, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import { matchesManager } from "../ownership/rules/field-managers.ts";
 import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
-import { findReplacedPorts } from "./flagger-ports.ts";
+import { findPortsReplacedByFlagger } from "./flagger-ports.ts";
 import { isSuspendedByGitChange, resolvePointer, selectsObject } from "./ignore-scope.ts";
 import { findProtectedPaths } from "./live-protections.ts";
-import { type DesiredAndLive, findFilledPlaceholders, findInjectedPaths } from "./placeholders.ts";
+import {
+  type DesiredAndLive,
+  findFilledPlaceholders,
+  findInjectedCaPaths,
+} from "./placeholders.ts";
 import { describeIgnoreRule, type IgnoreRule, type UnmanagedPath } from "./unmanaged-path.ts";
 
 /** The inputs that decide which paths are unmanaged. */
@@ -101,10 +105,10 @@ export function findUnmanagedPaths(
   const scalers = inputs.autoscalers.get(objectKey(object.id)) ?? [];
   const autoscalerListFailed = inputs.autoscalerListErrors.has(object.id.namespace);
   const controllerPaths = [
-    ...findInjectedPaths(object.id, object.body),
+    ...findInjectedCaPaths(object.id, object.body),
     ...findFilledPlaceholders(object, inputs.ownership),
     ...findProtectedPaths(object, inputs.ownership),
-    ...(inputs.ownership?.isStrict === true ? [] : findReplacedPorts(object.id, object)),
+    ...(inputs.ownership?.isStrict === true ? [] : findPortsReplacedByFlagger(object.id, object)),
   ];
   const isFullyManaged = [rules, scalers, controllerPaths].every((each) => each.length === 0);
   if (isFullyManaged && !autoscalerListFailed) return NO_UNMANAGED_PATHS;
@@ -223,7 +227,7 @@ function pathsIgnoredBy(
     return [{ kind: hasLiteralStar ? "path" : "pattern", path, ...ignoreCause }];
   }
   return entries
-    .filter(isOfMainResource)
+    .filter(canOwnManifestFields)
     .filter((entry) => matchesManager(manager, entry.manager))
     .flatMap(({ fields }) =>
       pathsOf(fields).flatMap((ownedPath): readonly UnmanagedPath[] => {

@@ -15,7 +15,7 @@ const PORTS = fieldPath(["spec", "ports"]);
  * manager. An apply would add Git's port again under a duplicate name.
  * @see https://github.com/fluxcd/flagger/blob/HEAD/pkg/router/kubernetes_default.go
  */
-export function findReplacedPorts(
+export function findPortsReplacedByFlagger(
   id: ObjectId,
   { body, live }: DesiredAndLive,
 ): readonly UnmanagedPath[] {

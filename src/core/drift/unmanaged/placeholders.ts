@@ -9,7 +9,7 @@ import { resolvePath } from "../ownership/fields/resolution.ts";
 import { mayInferAllowance, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import {
   declaresNoData,
-  isPlaceholder,
+  isBlankBase64,
   readDataWriters,
 } from "../ownership/rules/controller-fields.ts";
 import { CA_BUNDLE_PATHS } from "../ownership/rules/preserved-paths.ts";
@@ -48,7 +48,7 @@ export function findFilledPlaceholders(
       const path = formatPath(leaf);
       if (!matchesPattern(pattern, path) || !mayInferAllowance(entry, path, rules)) return [];
       const gitValue = resolvePath(body, leaf);
-      if (gitValue.kind === "missing" || !isPlaceholder(gitValue.value)) return [];
+      if (gitValue.kind === "missing" || !isBlankBase64(gitValue.value)) return [];
       return [
         {
           kind: "path",
@@ -74,7 +74,7 @@ const INJECT_ANNOTATIONS: readonly string[] = [
 ];
 
 /** The path that the CA injector sets, if the manifest requests injection. */
-export function findInjectedPaths(id: ObjectId, body: JsonObject): readonly UnmanagedPath[] {
+export function findInjectedCaPaths(id: ObjectId, body: JsonObject): readonly UnmanagedPath[] {
   const path = CA_BUNDLE_PATHS.get(kindKey(id));
   if (
     path === undefined ||

@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { EMPTY_SET, type FieldSet, filterSet } from "../ownership/fields/field-set.ts";
 import { type FieldPath, fieldPath, formatPath } from "../ownership/fields/path.ts";
-import { isAtOrBelow, matchesPattern } from "../ownership/fields/pattern.ts";
+import { isPathPrefixOf, matchesPattern } from "../ownership/fields/pattern.ts";
 import { formatManagerPattern } from "../ownership/rules/allow-rules.ts";
 import type { ManagerPattern } from "../ownership/rules/field-managers.ts";
 
@@ -67,7 +67,7 @@ const CONTROL_PATHS: ReadonlySet<string> = new Set(
 
 function covers({ kind, path }: UnmanagedPath, pointer: string): boolean {
   if (kind === "pattern" || kind === "copied") return matchesPattern(path, pointer);
-  return kind === "path" ? isAtOrBelow(path, pointer) : pointer === path;
+  return kind === "path" ? isPathPrefixOf(path, pointer) : pointer === path;
 }
 
 /**

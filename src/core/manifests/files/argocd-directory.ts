@@ -25,7 +25,7 @@ const BUILD_FILE_BY_TOOL = { helm: CHART_FILE, kustomize: KUSTOMIZATION_FILE };
  * Selects the files that Argo CD reads in a folder: the folder's own chart or kustomization if it has
  * one, and otherwise plain manifests.
  */
-export function filterDirectory(settings: DirectorySettings): FolderFilter {
+export function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
   const { recurse = false, include, exclude, build } = settings;
   const forcesPlainManifests = recurse || (include ?? exclude) !== undefined;
   return (entries, folder) => {

@@ -41,7 +41,10 @@ export class TreeChanges {
 }
 
 /** The entries of a commit that a render with this footprint depends on. */
-export function entriesOf(footprint: Footprint, tree: readonly TreeEntry[]): readonly TreeEntry[] {
+export function entriesInFootprint(
+  footprint: Footprint,
+  tree: readonly TreeEntry[],
+): readonly TreeEntry[] {
   if (footprint.length === 0) return [];
   return tree.filter(
     (entry) => mayAffectAnyPath(entry) || footprint.some((path) => isWithin(entry.path, path)),

@@ -146,7 +146,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   const builtFolderPaths = builtFolders(files, options);
   const { kustomizations, others: otherBuildFiles } = findBuilds(files, builtFolderPaths, options);
   const limitErrors = [
-    ...findLimitProblems(files.filter(isManifest).length, FILES_MAX, "files"),
+    ...findLimitProblems(files.filter(hasManifestExtension).length, FILES_MAX, "files"),
     ...findLimitProblems(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
   ];
   if (limitErrors.length > 0) return { ...EMPTY_SELECTION, problems: limitErrors };
@@ -167,7 +167,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   const buildFolders = new Set(builds.map(({ path }) => folderOf(path)));
   return {
     folder,
-    plain: standaloneFiles.filter(isManifest),
+    plain: standaloneFiles.filter(hasManifestExtension),
     builds,
     overrides: files.filter(
       ({ path }) =>
@@ -175,7 +175,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
         (buildFolders.has(folderOf(path)) || !isInsideAny(path, builtFolderPaths)),
     ),
     unrecognized: standaloneFiles.filter(
-      (file) => !isManifest(file) && !isNonManifestFile(file.path),
+      (file) => !hasManifestExtension(file) && !isNonManifestFile(file.path),
     ),
     unread: [...entries.flatMap(describeUnreadEntry), ...unused.map((where) => ({ where, fault }))],
     problems: [...ignoreProblems, ...problems, ...entries.flatMap(findLinkProblem)],
@@ -284,12 +284,13 @@ function describeUnreadEntry({ path, target }: WalkedEntry): readonly SkippedInp
     const fault = `the symlink points to a parent of the stack, or more than ${LINKED_FOLDERS_MAX} folders are linked`;
     return [{ where: path, fault }];
   }
-  const isBroken = target.kind === "missing" && !isNonManifestFile(path) && !isManifest({ path });
+  const isBroken =
+    target.kind === "missing" && !isNonManifestFile(path) && !hasManifestExtension({ path });
   return isBroken ? [{ where: path, fault: "the symlink is broken" }] : [];
 }
 
 function findLinkProblem({ path, target }: WalkedEntry): readonly Problem[] {
-  const isBroken = target.kind === "missing" && isManifest({ path });
+  const isBroken = target.kind === "missing" && hasManifestExtension({ path });
   if (!isBroken && target.kind !== "outside") return [];
   const what = isBroken ? "the symlink is broken" : "the symlink leaves the repository";
   const expected = "a target in the repository, or the link listed in .lockstepignore";
@@ -313,7 +314,7 @@ export function isBuildFile(path: string, { markers }: Pick<SelectOptions, "mark
   return markers.includes(path.slice(path.lastIndexOf("/") + 1));
 }
 
-export function isManifest({ path }: { readonly path: string }): boolean {
+export function hasManifestExtension({ path }: { readonly path: string }): boolean {
   return MANIFEST_FILE.test(path);
 }
 

@@ -3,7 +3,7 @@ import { quoted } from "../../model/base/text.ts";
 import { objectAt, textAt } from "../../model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import {
-  describeExclusion,
+  describeUnappliedHook,
   type Hook,
   hookEventsOf,
   isSkipHook,
@@ -45,7 +45,7 @@ export function expandHooks(inputManifests: readonly Manifest[]): Expansion {
     warnings: [
       ...skipped.map((each) => ({
         where: formatLocation(each.location),
-        what: describeExclusion(each.body),
+        what: describeUnappliedHook(each.body),
       })),
       ...warnings,
     ],

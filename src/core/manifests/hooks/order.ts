@@ -8,7 +8,7 @@ import {
   makeEdge,
   type RolloutPosition,
 } from "../../rollout/graph/model/edge.ts";
-import { isFoundByLabels, isPodSetup } from "../../rollout/graph/structure/edges.ts";
+import { isFoundByLabels, isPodSetupEdge } from "../../rollout/graph/structure/edges.ts";
 import { PHASE_RANK, waveOf } from "../hook-annotations.ts";
 import type { Manifest } from "../manifest.ts";
 
@@ -27,7 +27,8 @@ export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly 
     (edge) =>
       !(isFoundByLabels(edge) && hookKeys.has(objectKey(edge.target))) &&
       !(
-        isPodSetup(edge) && [edge.dependent, edge.target].some((id) => hookKeys.has(objectKey(id)))
+        isPodSetupEdge(edge) &&
+        [edge.dependent, edge.target].some((id) => hookKeys.has(objectKey(id)))
       ),
   );
   const edges = [...relevantEdges, ...findBindingEdges(relevantEdges, hookKeys)];

@@ -1,7 +1,7 @@
 import type { HookOperation } from "../hook-annotations.ts";
 
 /** An annotation on the state ConfigMap. Each new value retries the failed hooks once. */
-export const RETRY_KEY = "lockstep.dev/retry-hooks";
+export const RETRY_HOOKS_ANNOTATION = "lockstep.dev/retry-hooks";
 
 /** The states of a run. `lost`: the Job or Pod was deleted before its outcome was observed. */
 const STATUSES = ["pending", "running", "complete", "failed", "lost"] as const;

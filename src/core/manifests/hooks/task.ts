@@ -54,7 +54,7 @@ export function belongsToRun(task: JsonObject | undefined, run: Run): boolean {
   );
 }
 
-export function statusOf(task: JsonObject): "running" | "complete" | "failed" {
+export function taskStatusOf(task: JsonObject): "running" | "complete" | "failed" {
   const phase = textAt(task, "status", "phase");
   if (phase === "Failed" || conditionStatus(task, "Failed") === "True") return "failed";
   // A Pod that is deleted halfway also reports Succeeded if it exits with 0 on SIGTERM.
@@ -64,11 +64,11 @@ export function statusOf(task: JsonObject): "running" | "complete" | "failed" {
 
 /** Whether the object is a hook Job or Pod that has not finished, and is not being deleted. */
 export function isActiveHook(object: JsonObject): boolean {
-  return isHookTask(object) && statusOf(object) === "running" && !isTerminating(object);
+  return isHookTask(object) && taskStatusOf(object) === "running" && !isTerminating(object);
 }
 
 export function isFinishedTask(object: JsonObject): boolean {
-  return isHookTask(object) && statusOf(object) !== "running";
+  return isHookTask(object) && taskStatusOf(object) !== "running";
 }
 
 /**

@@ -1,4 +1,4 @@
-import { decodeUtf8 } from "../../model/base/encoding.ts";
+import { decodeBase64Utf8 } from "../../model/base/encoding.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import type { ParsedManifest } from "../manifest.ts";
@@ -76,5 +76,5 @@ function textEntriesOf(object: JsonObject, field: string): readonly (readonly [s
 /** Does not decode a placeholder for a secret, so that `isPlaceholder` still recognizes it. */
 function decodeBase64(encoded: string): string {
   if (isPlaceholder(encoded)) return encoded;
-  return decodeUtf8(encoded.replaceAll(/\s/g, "")) ?? encoded;
+  return decodeBase64Utf8(encoded.replaceAll(/\s/g, "")) ?? encoded;
 }

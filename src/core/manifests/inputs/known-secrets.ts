@@ -1,5 +1,5 @@
 import { WITHHELD } from "../../model/base/credential-names.ts";
-import { base64Of, decodeBytes } from "../../model/base/encoding.ts";
+import { base64Of, decodeBase64Bytes } from "../../model/base/encoding.ts";
 import { maskValue } from "../../model/object/credentials.ts";
 import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
 
@@ -145,7 +145,7 @@ export class KnownSecrets {
  * Decodes a Secret's base64 value. Binary data stays in base64, which is how a user would paste it.
  */
 function decodeSecretValue(encoded: string): string {
-  const bytes = decodeBytes(encoded);
+  const bytes = decodeBase64Bytes(encoded);
   if (bytes === undefined) return encoded;
   const escaped = bytes.replaceAll(
     /[%\u0080-\u00ff]/g,

@@ -40,7 +40,7 @@ const NUMBER_PLACEHOLDER = 29_876;
  * The placeholder for a secret. A value that is already a placeholder is kept, so that a diff still
  * shows when it changes.
  */
-export function hideValue(secret: string | number): string | number {
+export function placeholderForSecret(secret: string | number): string | number {
   if (typeof secret === "number") return NUMBER_PLACEHOLDER;
   if (/^\d+$/.test(secret)) return String(NUMBER_PLACEHOLDER);
   return isPlaceholder(secret) ? secret : TEXT_PLACEHOLDER;
@@ -51,7 +51,7 @@ export function hideSecrets<Data>(data: Data, secrets: readonly string[]): Data 
   const longestFirst = secrets.toSorted((a, b) => b.length - a.length);
   function visit(value: unknown): unknown {
     if (typeof value === "number") {
-      return secrets.includes(String(value)) ? hideValue(value) : value;
+      return secrets.includes(String(value)) ? placeholderForSecret(value) : value;
     }
     if (typeof value === "string") return longestFirst.reduce(hideInText, value);
     if (isJsonList(value)) return value.map(visit);
@@ -72,7 +72,9 @@ export function hideSecrets<Data>(data: Data, secrets: readonly string[]): Data 
 }
 
 function hideInText(text: string, secret: string): string {
-  return holdsSecret(text, secret) ? text.replaceAll(secret, String(hideValue(secret))) : text;
+  return holdsSecret(text, secret)
+    ? text.replaceAll(secret, String(placeholderForSecret(secret)))
+    : text;
 }
 
 interface RenderInputs {
@@ -105,6 +107,6 @@ export function withPlaceholders<Inputs extends RenderInputs>(
       components: kustomize.components,
     },
     commonMetadata: hideSecrets(commonMetadata, secrets),
-    secrets: [...new Set(secrets.map((each) => String(hideValue(each))))],
+    secrets: [...new Set(secrets.map((each) => String(placeholderForSecret(each))))],
   };
 }

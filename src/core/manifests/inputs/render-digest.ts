@@ -42,6 +42,6 @@ export function appliedDigestOf(live: JsonObject | undefined): string | undefine
 }
 
 /** Whether any of these digests belongs to a manifest with secret values. */
-export function isSensitive(...digests: readonly (string | undefined)[]): boolean {
+export function isAnyDigestSensitive(...digests: readonly (string | undefined)[]): boolean {
   return digests.some((digest) => digest?.startsWith(SECRET_PREFIX) === true);
 }

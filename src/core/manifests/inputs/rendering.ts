@@ -163,7 +163,7 @@ function withDefaultAnnotation(body: JsonObject, annotation: string, value: stri
 }
 
 /** A warning that lists the manifest's generated fields, if it has any. */
-export function describeGenerated({ id, location, rendering }: Manifest): readonly Warning[] {
+export function warnOfGeneratedFields({ id, location, rendering }: Manifest): readonly Warning[] {
   const paths = rendering?.generated.map(({ path }) => pathText(path)) ?? [];
   if (paths.length === 0) return [];
   return [

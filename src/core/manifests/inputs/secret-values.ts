@@ -1,10 +1,10 @@
 import { dequal } from "dequal";
 import { WITHHELD } from "../../model/base/credential-names.ts";
-import { base64Of, decodeBytes } from "../../model/base/encoding.ts";
+import { base64Of, decodeBase64Bytes } from "../../model/base/encoding.ts";
 import { memoize } from "../../model/base/memoize.ts";
 import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
-import { redactStored, withoutSetItem } from "../../report/documents/redaction.ts";
+import { maskSetItem, redactStored } from "../../report/documents/redaction.ts";
 import type { DriftStatus } from "../../report/documents/status-document.ts";
 import type { KnownSecrets } from "./known-secrets.ts";
 
@@ -68,7 +68,7 @@ export class SecretValues {
     return (
       (countsChecksums && CHECKSUM.test(text)) ||
       this.#containsSecret(text) ||
-      this.#containsSecret(decodeBytes(text) ?? "")
+      this.#containsSecret(decodeBase64Bytes(text) ?? "")
     );
   }
 
@@ -99,7 +99,7 @@ export class SecretValues {
    */
   maskPath(pointer: string): string {
     const item = pointerSegments(pointer).find((segment) => segment.startsWith("[="));
-    return this.isPasted(item, undefined) ? withoutSetItem(pointer) : pointer;
+    return this.isPasted(item, undefined) ? maskSetItem(pointer) : pointer;
   }
 
   /**
@@ -108,7 +108,7 @@ export class SecretValues {
    */
   maskEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live">>(entry: Entry): Entry {
     if (!this.isPasted(entry.live, entry.desired)) return entry;
-    return { ...entry, path: withoutSetItem(entry.path), live: redactStored(WITHHELD) };
+    return { ...entry, path: maskSetItem(entry.path), live: redactStored(WITHHELD) };
   }
 
   /** Masks the secrets of all stacks in a live text. */
@@ -211,7 +211,7 @@ export function scalarStringsOf(value: Json | undefined): readonly string[] {
 
 function encodingsOf(secret: string): ReadonlySet<string> {
   const encoded = base64Of(secret);
-  const bytes = decodeBytes(encoded) ?? "";
+  const bytes = decodeBase64Bytes(encoded) ?? "";
   const inUrl = bytes.replace(
     /[^\w.~-]/g,
     (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`,
@@ -223,7 +223,7 @@ function encodingsOf(secret: string): ReadonlySet<string> {
     inUrl,
     inUrl.replaceAll("%20", "+"),
     JSON.stringify(secret).slice(1, -1),
-    decodeBytes(secret) ?? "",
+    decodeBase64Bytes(secret) ?? "",
   ];
   return new Set(encodings.filter(({ length }) => length >= SUBSTRING_LENGTH_MIN));
 }

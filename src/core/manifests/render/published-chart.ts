@@ -1,6 +1,6 @@
 import semver from "semver";
 import { isJsonObject } from "../../model/object/json.ts";
-import { isManifest } from "../files/selection.ts";
+import { hasManifestExtension } from "../files/selection.ts";
 import { folderOf, normalizeFolder } from "../files/source-tree.ts";
 import { parseYaml } from "../yaml/parser.ts";
 import type { PublishedChart } from "./settings.ts";
@@ -42,7 +42,7 @@ export function splitCommit(version: string): {
 }
 
 /** Whether the version must be resolved: it is a range, or a tag or branch that may move. */
-export function hasVersionRange(chart: PublishedChart | undefined): boolean {
+export function hasFloatingVersion(chart: PublishedChart | undefined): boolean {
   if (chart === undefined) return false;
   if (gitUrlOf(chart.repository) !== undefined) {
     return splitCommit(chart.version).commit === undefined;
@@ -79,14 +79,14 @@ export function findVersionToKeep(
 /** The folder that the values files of a published chart are relative to. `source.path` may name a file in it. */
 export function valuesFolderOf(sourcePath: string): string {
   const path = normalizeFolder(sourcePath);
-  return isManifest({ path }) ? folderOf(path) : path;
+  return hasManifestExtension({ path }) ? folderOf(path) : path;
 }
 
 /**
  * Whether a text holds Helm values: one mapping with neither `apiVersion` nor `metadata`. SOPS
  * leaves keys readable, except in its binary format, which may hide a manifest under `data`.
  */
-export function holdsValues(text: string): boolean {
+export function isHelmValuesText(text: string): boolean {
   if (/^(?:apiVersion|metadata):/m.test(text)) return false;
   const documents = [...parseYaml(text)].filter(
     ({ value, isBroken }) => isBroken || value !== null,

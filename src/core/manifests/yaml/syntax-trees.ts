@@ -30,7 +30,7 @@ export function parseSyntaxTrees(text: string, options: Options = {}): readonly 
   // Without aliases, a text has at most three values for each character: `?` alone is a map, a
   // null key and a null value. Any values beyond that come from aliases.
   let remainingValues = 3 * text.length + ALIASED_VALUES_MAX;
-  return composeDocuments(text, options).map((document) => {
+  return parseSyntaxTreesWithoutAliasLimit(text, options).map((document) => {
     const count = countValues(document.contents, new Map());
     if (count <= remainingValues) {
       remainingValues -= count;
@@ -42,7 +42,10 @@ export function parseSyntaxTrees(text: string, options: Options = {}): readonly 
 }
 
 /** `parseSyntaxTrees` without the limit on aliases, for a caller that has its own. */
-export function composeDocuments(text: string, options: Options): readonly Document[] {
+export function parseSyntaxTreesWithoutAliasLimit(
+  text: string,
+  options: Options,
+): readonly Document[] {
   const parser = new Parser(options.lineCounter?.addNewLine);
   options.lineCounter?.addNewLine(0);
   const composer = new Composer({

@@ -76,7 +76,7 @@ const HARMLESS_VALUE =
   /^(?:|true|false|yes|no|on|off|null|none|\$\([A-Z_][A-Z\d_]*\)|\$\{[A-Z_][A-Z\d_]*\}|\$[A-Z_]+|\((?:secret|credentials|hidden)\))$/;
 
 /** Whether a value may be shown even under the name of a credential. */
-export function isHarmless(value: string): boolean {
+export function isSafeToShow(value: string): boolean {
   return HARMLESS_VALUE.test(value.trim().replace(/^(["'])(.*)\1[,;]?$/, "$2"));
 }
 
@@ -106,7 +106,7 @@ export function maskNamedValues(text: string, prefixPattern: RegExp): string {
     if (MASK_OR_MAP_START.test(text.slice(start, start + 16))) continue;
     VALUE.lastIndex = start;
     const value = VALUE.exec(text)?.[0] ?? "";
-    if (isHarmless(value)) continue;
+    if (isSafeToShow(value)) continue;
     const quote = /^(?:\\?"|')/.exec(value)?.[0] ?? "";
     masked += `${text.slice(end, start)}${quote}${WITHHELD}${quote}`;
     end = start + value.length;

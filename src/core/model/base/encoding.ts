@@ -41,20 +41,20 @@ export function base64Of(text: string): string {
 }
 
 /** Decodes base64 to one character per byte. Returns `undefined` for invalid base64. */
-export function decodeBytes(encoded: string): string | undefined {
+export function decodeBase64Bytes(encoded: string): string | undefined {
   return encoded.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(encoded)
     ? atob(encoded)
     : undefined;
 }
 
 /** Decodes base64 as UTF-8. Returns `undefined` for invalid base64. */
-export function decodeUtf8(encoded: string): string | undefined {
-  const bytes = decodeBytes(encoded);
+export function decodeBase64Utf8(encoded: string): string | undefined {
+  const bytes = decodeBase64Bytes(encoded);
   if (bytes === undefined) return undefined;
   return new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
 }
 
-/** The inverse of `decodeBytes`. A string with characters above U+00FF is encoded as UTF-8. */
-export function encodeBytes(bytes: string): string {
+/** The inverse of `decodeBase64Bytes`. A string with characters above U+00FF is encoded as UTF-8. */
+export function encodeBase64Bytes(bytes: string): string {
   return /[\u0100-\uffff]/.test(bytes) ? base64Of(bytes) : btoa(bytes);
 }

@@ -33,7 +33,7 @@ export function indexLabels<Item>(
 /** The items that a selector matches, in the order of the index. An empty selector matches all. */
 export function selectByLabels<Item>(index: LabelIndex<Item>, selector: Json): readonly Item[] {
   return candidatesFor(index, selector).filter((item) =>
-    isSelected(index.labelsOf(item), selector),
+    matchesLabelSelector(index.labelsOf(item), selector),
   );
 }
 
@@ -42,7 +42,7 @@ export function selectByLabels<Item>(index: LabelIndex<Item>, selector: Json): r
  * @see
  * https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#resources-that-support-set-based-requirements
  */
-export function isSelected(labels: Json | undefined, selector: Json): boolean {
+export function matchesLabelSelector(labels: Json | undefined, selector: Json): boolean {
   return (
     isJsonObject(selector) &&
     pairsOf(selector).every(([key, value]) => valueAt(labels, key) === value) &&

@@ -40,7 +40,7 @@ export function parseKind(text: string): { readonly group: string; readonly kind
 }
 
 /** The version of an `apiVersion`: `v1` of `apps/v1` and of `v1`. */
-export function versionOf(apiVersion: string): string {
+export function versionOfApiVersion(apiVersion: string): string {
   return apiVersion.slice(apiVersion.indexOf("/") + 1);
 }
 

@@ -7,7 +7,7 @@ import type { ObjectState } from "../desired/object-state.ts";
 import { dryRunBody } from "../desired/request-body.ts";
 import type { DriftDecision } from "../drift/detection.ts";
 import { withoutAllowedPaths } from "../drift/revert.ts";
-import { findChangeBlockers } from "../gates/stacks.ts";
+import { findStackBlockersOfChange } from "../gates/stacks.ts";
 import type { Query } from "../model/plan.ts";
 import {
   type DryRunResult,
@@ -66,7 +66,7 @@ function decideFirstDryRun(input: PreflightInput, context: PlanContext): Preflig
   const { item, areGatesOpen } = input;
   // A stack that this one `dependsOn` may still create the object's Namespace, a new schema or an
   // admission webhook.
-  const stackBlockers = findChangeBlockers(item, context);
+  const stackBlockers = findStackBlockersOfChange(item, context);
   if (stackBlockers.value.length + stackBlockers.queries.length > 0) {
     return WITHOUT_DRY_RUN.deferred;
   }

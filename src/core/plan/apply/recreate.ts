@@ -13,7 +13,7 @@ import {
 } from "../model/snapshot.ts";
 import { findDataLoss } from "../policy/data-loss.ts";
 import { findDeleteProtection, isProtectedKind } from "../policy/keep.ts";
-import { canKeepPods, replaceCommand } from "../statefulsets/claims.ts";
+import { canKeepPods, deleteKeepingPodsCommand } from "../statefulsets/claims.ts";
 
 /**
  * Whether Git allows deleting and recreating the object if the API server rejects its update. A
@@ -104,7 +104,7 @@ function describeRemedy(item: ObjectState, rules: StackRules): string {
       ? `this ${item.manifest.id.kind} field is immutable; set ${RECREATE_ANNOTATION} in Git to delete and recreate the object`
       : `Lockstep will not recreate it: ${protection}`;
   return item.live !== undefined && canKeepPods(item)
-    ? `${remedy}; to replace it by hand and keep its pods and claims, run: ${replaceCommand(item.live)}`
+    ? `${remedy}; to replace it by hand and keep its pods and claims, run: ${deleteKeepingPodsCommand(item.live)}`
     : remedy;
 }
 

@@ -24,7 +24,7 @@ import {
 } from "../../drift/ownership/fields/manager-entry.ts";
 import { type FieldPath, fieldPath, formatPath } from "../../drift/ownership/fields/path.ts";
 import { resolvePath, setsPath } from "../../drift/ownership/fields/resolution.ts";
-import { inferAllowance, isAllowed } from "../../drift/ownership/rules/allow-rules.ts";
+import { inferAllowance, isAllowedByRule } from "../../drift/ownership/rules/allow-rules.ts";
 import { isDeployTool } from "../../drift/ownership/rules/field-managers.ts";
 import {
   isPreservedPath,
@@ -239,7 +239,7 @@ function findTransfersFromPreviousTool(
       entry.fields,
       (path) =>
         setsPath(wanted.body, path) &&
-        !isAllowed(entry, { ...target, path: formatPath(path) }, rules),
+        !isAllowedByRule(entry, { ...target, path: formatPath(path) }, rules),
     ),
   }));
 }

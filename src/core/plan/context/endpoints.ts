@@ -10,7 +10,7 @@ import {
 import type { Observation } from "../../model/object/observation.ts";
 import type { EdgeEndpoint } from "../../rollout/edge-endpoint.ts";
 import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
-import { findAwaitedReaction } from "../../rollout/owned/operator-reaction.ts";
+import { continueAwaitingReaction } from "../../rollout/owned/operator-reaction.ts";
 import { findTemplateWorkload } from "../../rollout/owned/template-workload.ts";
 import { type Verdict, waiting } from "../../rollout/verdict.ts";
 import { isSyncedExternally } from "../desired/live-match.ts";
@@ -86,7 +86,9 @@ function findOperatorLag(
 ): EdgeEndpoint["operatorLag"] {
   const awaitedReaction = item?.history.progress?.reaction;
   return (
-    rollout && findAwaitedReaction(awaitedReaction, rollout, snapshot.nowMs) && WAITING_FOR_OPERATOR
+    rollout &&
+    continueAwaitingReaction(awaitedReaction, rollout, snapshot.nowMs) &&
+    WAITING_FOR_OPERATOR
   );
 }
 

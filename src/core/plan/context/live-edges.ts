@@ -8,7 +8,7 @@ import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { annotationOf, idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findAfterEdges } from "../../rollout/graph/annotations/after.ts";
-import { isOrderKey } from "../../rollout/graph/annotations/user-edges.ts";
+import { isOrderAnnotation } from "../../rollout/graph/annotations/user-edges.ts";
 import {
   type AssociationIndex,
   indexAssociations,
@@ -16,8 +16,8 @@ import {
 import { findLiveEdges } from "../../rollout/graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../rollout/graph/input.ts";
 import { type Edge, edgeKey } from "../../rollout/graph/model/edge.ts";
-import { isFoundByLabels, isPodSetup } from "../../rollout/graph/structure/edges.ts";
-import { findOwners, metadataPath, PART_OF_LABEL_PATH } from "../inventory/membership.ts";
+import { isFoundByLabels, isPodSetupEdge } from "../../rollout/graph/structure/edges.ts";
+import { findFieldOwners, metadataPath, PART_OF_LABEL_PATH } from "../inventory/membership.ts";
 import { belongsToStack, findLive } from "../model/snapshot.ts";
 import type { PlanContext } from "./plan-context.ts";
 
@@ -176,7 +176,7 @@ function edgesOf(objects: readonly JsonObject[], input: GraphInput): readonly Ed
  */
 function isAfterAppliedByAgent(object: JsonObject): boolean {
   if (annotationOf(object, CONTROL_KEYS.after) === undefined) return false;
-  return findOwners(object, AFTER_ANNOTATION_PATH).some(
+  return findFieldOwners(object, AFTER_ANNOTATION_PATH).some(
     ({ operation, subresource, fields }) =>
       operation === "Apply" && subresource === "" && hasPath(fields, PART_OF_LABEL_PATH),
   );
@@ -195,11 +195,11 @@ export function withoutForeignOrderAnnotations(
 ): JsonObject {
   const metadata = objectAt(live, "metadata") ?? {};
   const annotations = objectAt(metadata, "annotations") ?? {};
-  const orderAnnotations = Object.keys(annotations).filter(isOrderKey);
+  const orderAnnotations = Object.keys(annotations).filter(isOrderAnnotation);
   if (orderAnnotations.length === 0) return live;
   const ownManagerNames = [rules.manager, ...rules.renamedFrom];
   function isOurs(key: string): boolean {
-    const owners = findOwners(live, metadataPath("annotations", key));
+    const owners = findFieldOwners(live, metadataPath("annotations", key));
     return owners.some((entry) => ownManagerNames.some((name) => isOwnEntry(entry, name)));
   }
   const foreignKeys = new Set(orderAnnotations.filter((key) => !isOurs(key)));
@@ -226,7 +226,7 @@ export function isOrderOnly(edge: Edge): boolean {
     origin === `annotation:${WAVE_KEY}` ||
     origin.startsWith(`annotation:${KAPP_PREFIX}`) ||
     isFoundByLabels(edge) ||
-    isPodSetup(edge)
+    isPodSetupEdge(edge)
   );
 }
 

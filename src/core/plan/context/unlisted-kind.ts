@@ -29,6 +29,6 @@ export function unlistedKindBlocker(failure: UnlistedKind, version: string | und
 }
 
 /** Whether the blocker is for a kind that cannot be listed. */
-export function isUnlistedKind({ origin }: Pick<Blocker, "origin">): boolean {
+export function isUnlistedKindBlocker({ origin }: Pick<Blocker, "origin">): boolean {
   return origin === UNLISTED_KIND_ORIGIN;
 }

@@ -7,7 +7,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { isCrd } from "../../model/object/kind-family.ts";
 import { annotationOf, isTerminating, uidOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { findOwners } from "../inventory/membership.ts";
+import { findFieldOwners } from "../inventory/membership.ts";
 import type { Snapshot, StackRules } from "../model/snapshot.ts";
 import type { OwnedObject, TakeOver } from "../policy/owner.ts";
 import { findNarrowing } from "./narrowing.ts";
@@ -117,7 +117,7 @@ const VERSIONS_PATH = fieldPath(["spec", "versions"]);
  * schema. That list is atomic, so any client that changes a schema becomes its owner.
  */
 function ownsVersions(live: JsonObject, { manager, renamedFrom }: StackRules): boolean {
-  return findOwners(live, VERSIONS_PATH).some((entry) =>
+  return findFieldOwners(live, VERSIONS_PATH).some((entry) =>
     [manager, ...renamedFrom].some((name) => isOwnEntry(entry, name)),
   );
 }

@@ -1,5 +1,5 @@
 import type { Hook } from "../../manifests/hook-annotations.ts";
-import { RETRY_KEY } from "../../manifests/hooks/state.ts";
+import { RETRY_HOOKS_ANNOTATION } from "../../manifests/hooks/state.ts";
 import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
@@ -54,7 +54,7 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
     // A hook Job or Pod has no drift, so keep only the conditions that say what its pod waits for.
     return { ...plan, conditions: plan.conditions.filter(({ type }) => type === "Waiting") };
   }
-  const retry = `to retry, commit a change or set the annotation ${RETRY_KEY} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;
+  const retry = `to retry, commit a change or set the annotation ${RETRY_HOOKS_ANNOTATION} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;
   const message = `${describeFailure(item, context)}; ${retry}`;
   return { ...plan, conditions: [], cause: { pod: "", reason: "Failed", message } };
 }

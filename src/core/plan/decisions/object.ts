@@ -15,20 +15,20 @@ import { type DriftDecision, decideDrift, NO_DRIFT } from "../drift/detection.ts
 import { decideFights } from "../drift/fights.ts";
 import { decideHotfix, withKeptEdits } from "../drift/hotfix.ts";
 import {
-  findReverted,
+  findDriftToRevert,
   isRevertRequested,
   leavesDrift,
   planRevert,
   revertScopeOf,
 } from "../drift/revert.ts";
-import { findOverrides } from "../gates/edges.ts";
+import { findUnknownVersionOverrides } from "../gates/edges.ts";
 import { requestExternals } from "../gates/external.ts";
-import { earliest, keepsDesiredState, type ObjectPlan, type Query } from "../model/plan.ts";
+import { earliest, isRevertOrBookkeeping, type ObjectPlan, type Query } from "../model/plan.ts";
 import type { WriteError } from "../model/snapshot.ts";
 import { findSourceQueries } from "../restart/sources.ts";
 import { acknowledgeHotfixRequest, acknowledgeRevertRequest } from "../result/conditions.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
-import { describePlan } from "../result/object-plan.ts";
+import { buildObjectPlan } from "../result/object-plan.ts";
 import { OBJECT_RULES, RECREATE_RULES, WRITE_RULES } from "../rules/apply/order.ts";
 import { runRules } from "../rules/rule.ts";
 import { canKeepPods } from "../statefulsets/claims.ts";
@@ -76,7 +76,7 @@ export function completePlan(
   context: PlanContext,
   decision: Decision,
 ): ObjectPlan {
-  const { value: plan, queries } = describePlan(item, context, decision);
+  const { value: plan, queries } = buildObjectPlan(item, context, decision);
   requestQueries(context, queries);
   return plan;
 }
@@ -87,7 +87,7 @@ export function completePlan(
  */
 function withHeldStep(item: ObjectState, decision: Decision, { snapshot }: PlanContext): Decision {
   const { step, drift, hasQueries } = decision;
-  const isHeld = item.isPending && (step === undefined || keepsDesiredState(step));
+  const isHeld = item.isPending && (step === undefined || isRevertOrBookkeeping(step));
   if (snapshot.isSinglePass !== true || hasQueries || !isHeld) return decision;
   return {
     ...decision,
@@ -120,7 +120,7 @@ function decideWrites(
     overrides = [],
     externals = [],
     queries = [],
-  } = item.isPending ? {} : findOverrides(item, context);
+  } = item.isPending ? {} : findUnknownVersionOverrides(item, context);
   requestQueries(context, queries);
   requestExternals(context, externals);
   const fight = decideFights(item, drift, context.snapshot);
@@ -164,7 +164,7 @@ function listReverts(
   const { lastAppliedWithMarks } = item.restart;
   const revertTarget =
     scope === "all" && lastAppliedWithMarks !== undefined ? lastAppliedWithMarks : desired;
-  const isDrifted = item.live === undefined || findReverted(drift, scope).length > 0;
+  const isDrifted = item.live === undefined || findDriftToRevert(drift, scope).length > 0;
   if (isDrifted) return leavesDrift(item) ? [] : [planRevert(revertTarget, drift, scope)];
   if (lastAppliedWithMarks === undefined || isRevertRequested(item)) return [];
   return [{ write: { kind: "revert", desired: lastAppliedWithMarks, why: "record" }, drift }];

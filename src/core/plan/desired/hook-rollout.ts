@@ -25,7 +25,7 @@ import {
   skipsHooks,
 } from "./hook-runs.ts";
 import type { ObjectState } from "./object-state.ts";
-import { asNew } from "./reinstall.ts";
+import { asNeverApplied } from "./reinstall.ts";
 
 interface HookRollout {
   /** The hooks' object states, with their progress added. */
@@ -133,12 +133,12 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
       const created = buildRunTask(item.wanted.created, run);
       const wanted = { ...item.wanted, created, body: created, expected: created, hash: run.id };
       const verdict = waiting("TargetNotApplied", "the hook has not run yet");
-      return { ...asNew(item), wanted, hook: { status, verdict } };
+      return { ...asNeverApplied(item), wanted, hook: { status, verdict } };
     }
     case "running": {
       const isObserved = belongsToRun(item.live, run) || snapshot.freshlyRead.has(item.key);
       return {
-        ...asNew(item),
+        ...asNeverApplied(item),
         isPending: false,
         queries: isObserved ? item.queries : [{ type: "object", ref: item.ref }],
         hook: { status, verdict: waiting("NotReady", "the hook has not completed") },
@@ -200,7 +200,10 @@ function describeSupportHook(item: ObjectState, hook: Hook, context: SupportCont
     ? isUsedByMainObject || (!context.isSkippingHooks && isSupportDue(item, hook, context))
     : isSupportDue(item, hook, context);
   if (!isDue) return asDone(item, { status: "idle" });
-  return { ...(isDisposable && isMissing ? asNew(item) : item), hook: { status: "managed" } };
+  return {
+    ...(isDisposable && isMissing ? asNeverApplied(item) : item),
+    hook: { status: "managed" },
+  };
 }
 
 function isSupportDue(
@@ -232,5 +235,5 @@ function asUnknown(item: ObjectState): ObjectState {
     "Unreadable",
     "cannot tell an install from an upgrade while objects of the stack are unreadable",
   );
-  return { ...asNew(item), hook: { status: "unknown", verdict } };
+  return { ...asNeverApplied(item), hook: { status: "unknown", verdict } };
 }

@@ -5,7 +5,7 @@ import {
   parseHookState,
   type Run,
 } from "../../manifests/hooks/state.ts";
-import { belongsToRun, findDeadlineMs, statusOf } from "../../manifests/hooks/task.ts";
+import { belongsToRun, findDeadlineMs, taskStatusOf } from "../../manifests/hooks/task.ts";
 import { setField } from "../../manifests/inputs/generated/generated-fields.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
@@ -269,7 +269,9 @@ function keepRunUnlessRetried(
 
 /** Whether a task is still running after the progress deadline. */
 export function isOverdue(task: JsonObject, { nowMs, rules }: Snapshot): boolean {
-  return statusOf(task) === "running" && nowMs >= findDeadlineMs(task, rules.progressDeadlineMs);
+  return (
+    taskStatusOf(task) === "running" && nowMs >= findDeadlineMs(task, rules.progressDeadlineMs)
+  );
 }
 
 /** Whether a new run during an upgrade repeats a run of the install that never completed. */
@@ -310,10 +312,10 @@ function observeRun(run: Run, item: ObjectState, snapshot: Snapshot): Run {
 function observeStatus(run: Run, item: ObjectState, snapshot: Snapshot): Run["status"] {
   const { key, live, manifest } = item;
   if (manifest.hook?.isTask === false) return item.isPending ? "pending" : "complete";
-  if (live !== undefined && belongsToRun(live, run)) return statusOf(live);
+  if (live !== undefined && belongsToRun(live, run)) return taskStatusOf(live);
   const deletedJob = snapshot.deletedJobs.get(key);
   if (deletedJob !== undefined && belongsToRun(deletedJob, run)) {
-    return statusOf(deletedJob) === "running" ? "lost" : statusOf(deletedJob);
+    return taskStatusOf(deletedJob) === "running" ? "lost" : taskStatusOf(deletedJob);
   }
   const isCertainlyGone = snapshot.freshlyRead.has(key) && item.observation?.kind !== "unreadable";
   return run.status === "running" && isCertainlyGone ? "lost" : run.status;

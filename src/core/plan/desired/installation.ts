@@ -41,7 +41,7 @@ const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
  * Pass the snapshot of a plan without queries, which has the necessary reads. The result turns false once the
  * reinstall has begun.
  */
-export function wasRemoved(snapshot: Snapshot): boolean {
+export function wasWholeStackDeleted(snapshot: Snapshot): boolean {
   return findRemoval(snapshot).kind === "certain";
 }
 

@@ -42,7 +42,7 @@ export function findDeletedJobOutcome(
  * @param job `isManifestUnchanged`: the last applied manifest is the current one. `finalState`: the
  * Job as its delete event showed it.
  */
-export function recordDeletedJob(
+export function withDeletedJobResult(
   history: ObjectHistory,
   job: {
     readonly isGone: boolean;
@@ -71,7 +71,7 @@ export function recordDeletedJob(
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#terminal-job-conditions
  */
-export function recordJobResult({
+export function findJobResultToStore({
   manifest,
   live,
   isPending,

@@ -7,7 +7,7 @@ import {
 } from "../../drift/unmanaged/detection.ts";
 import { findFilledPlaceholders } from "../../drift/unmanaged/placeholders.ts";
 import type { WatchedEdit } from "../../drift/watched-edits.ts";
-import { appliedDigestOf, isSensitive } from "../../manifests/inputs/render-digest.ts";
+import { appliedDigestOf, isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JobResult } from "../../model/object/job-result.ts";
@@ -49,7 +49,7 @@ import {
   withSharedMark,
 } from "./desired-object.ts";
 import type { HookProgress } from "./hook-progress.ts";
-import { findDeletedJobOutcome, recordDeletedJob } from "./job-result.ts";
+import { findDeletedJobOutcome, withDeletedJobResult } from "./job-result.ts";
 import { wasAppliedFromOtherPath, withSourcePath } from "./source-path.ts";
 import { type DesiredWithoutUnmanaged, withoutUnmanagedPaths } from "./unmanaged-paths.ts";
 
@@ -200,10 +200,10 @@ export function buildObjectState(
   const isGone = observation?.kind === "absent";
   const deletedJob = {
     isGone,
-    isManifestUnchanged: wasApplied(lastApplied, wanted),
+    isManifestUnchanged: equalsLastApplied(lastApplied, wanted),
     finalState: snapshot.deletedJobs.get(key),
   };
-  const history = recordDeletedJob(storedHistory, deletedJob, wanted.createdHash);
+  const history = withDeletedJobResult(storedHistory, deletedJob, wanted.createdHash);
   const jobOutcome = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
   const mode = modeUnderSelfHeal(
     chosenMode,
@@ -368,7 +368,8 @@ export function needsApply(
     Pick<DesiredObjects, "lastApplied">,
 ): boolean {
   return (
-    item.live === undefined || (!isTreatedAsExternal(item) && !wasApplied(item.lastApplied, wanted))
+    item.live === undefined ||
+    (!isTreatedAsExternal(item) && !equalsLastApplied(item.lastApplied, wanted))
   );
 }
 
@@ -443,7 +444,10 @@ function findAppliedManifest(
   return { kind: "known", manifest: appliedManifest, revision };
 }
 
-export function wasApplied(lastApplied: LastApplied | undefined, wanted: DesiredObject): boolean {
+export function equalsLastApplied(
+  lastApplied: LastApplied | undefined,
+  wanted: DesiredObject,
+): boolean {
   return lastApplied?.kind === "known" && lastApplied.desired.hash === wanted.hash;
 }
 
@@ -492,5 +496,5 @@ export function readAppliedDigest(
 
 /** Whether the desired or the applied manifest was rendered from secret values. */
 export function holdsSecrets({ manifest, live, history }: ObjectState): boolean {
-  return isSensitive(manifest.digest, appliedDigestOf(live), history.appliedDigest);
+  return isAnyDigestSensitive(manifest.digest, appliedDigestOf(live), history.appliedDigest);
 }

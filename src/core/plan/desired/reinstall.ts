@@ -80,13 +80,13 @@ export function withReinstall(
   const { ownMode, fights, preflight, refused } = item.history;
   const clearedHistory = { ...NO_HISTORY, ownMode, fights, preflight, refused };
   return {
-    ...asNew(item),
+    ...asNeverApplied(item),
     history: reinstall.kind === "starting" ? { ...item.history, ended: undefined } : clearedHistory,
   };
 }
 
 /** Clears the last apply, so that creating the object is a change that obeys gates, not a revert. */
-export function asNew(item: ObjectState): ObjectState {
+export function asNeverApplied(item: ObjectState): ObjectState {
   const lastApplied =
     item.lastApplied.kind === "unreachable" ? item.lastApplied : ({ kind: "none" } as const);
   return {

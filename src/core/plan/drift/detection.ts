@@ -13,11 +13,11 @@ import {
 import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
 import type { FieldPath } from "../../drift/ownership/fields/path.ts";
 import { resolvePath } from "../../drift/ownership/fields/resolution.ts";
-import { isOfMainResource } from "../../drift/ownership/rules/allow-rules.ts";
+import { canOwnManifestFields } from "../../drift/ownership/rules/allow-rules.ts";
 import { preservedPathOptionsOf } from "../../drift/ownership/rules/preserved-paths.ts";
 import type { FieldTransfer, ObjectByVersion } from "../../drift/ownership/transfer.ts";
 import { isAtomicEdit } from "../../drift/watched-edits.ts";
-import { appliedDigestOf, isSensitive } from "../../manifests/inputs/render-digest.ts";
+import { appliedDigestOf, isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import { isJsonEqual, type JsonObject, textAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
@@ -405,7 +405,7 @@ function isUnrevertibleAddition({ drift, isRevertible }: FoundDrift): boolean {
  * Subresources do not count.
  */
 function otherApiVersionsOf(live: JsonObject): readonly string[] {
-  const entries = readManagerEntries(live).entries.filter(isOfMainResource);
+  const entries = readManagerEntries(live).entries.filter(canOwnManifestFields);
   const versions = new Set(entries.map(({ apiVersion }) => apiVersion));
   versions.delete(textAt(live, "apiVersion") ?? "");
   return [...versions];
@@ -423,7 +423,7 @@ function isSameResourceVersion(object: JsonObject, live: JsonObject): boolean {
 function receiptKindOf({ manifest, live, history }: ObjectState): Verification["receipt"] {
   const mayHoldSecrets =
     kindKey(manifest.id) === "Secret" ||
-    isSensitive(manifest.digest) ||
+    isAnyDigestSensitive(manifest.digest) ||
     (manifest.rendering?.generated.length ?? 0) > 0 ||
     (appliedDigestOf(live) ?? history.appliedDigest ?? manifest.digest) !== manifest.digest;
   return mayHoldSecrets ? "keyed" : undefined;

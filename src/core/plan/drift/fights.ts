@@ -8,14 +8,14 @@ import {
   type RevertTime,
 } from "../../drift/fights/fight.ts";
 import { recordForeignChanges } from "../../drift/fights/history.ts";
-import { isNeverStopped } from "../../drift/fights/security-fields.ts";
+import { affectsSecurity } from "../../drift/fights/security-fields.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { attributeFromWatch } from "../../drift/watched-edits.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
-import { isLastApplied } from "../../report/documents/drift-entries.ts";
+import { isLastAppliedAnnotationPath } from "../../report/documents/drift-entries.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { Snapshot } from "../model/snapshot.ts";
-import { isInScope } from "../policy/revert-request.ts";
+import { isInRevertScope } from "../policy/revert-request.ts";
 import { type DriftDecision, needsRevert } from "./detection.ts";
 import { isWritable, leavesDrift, revertScopeOf } from "./revert.ts";
 
@@ -54,8 +54,10 @@ function findForeignChanges(item: ObjectState, { found }: DriftDecision): readon
   // kubectl's last-applied annotation counts as a foreign change only after our first apply, when
   // it shows that a client keeps applying the object.
   const drifts = found
-    .filter((each) => needsRevert(each) && isInScope(each, scope))
-    .filter((each) => item.lastApplied.kind !== "none" || !isLastApplied(each.drift.path))
+    .filter((each) => needsRevert(each) && isInRevertScope(each, scope))
+    .filter(
+      (each) => item.lastApplied.kind !== "none" || !isLastAppliedAnnotationPath(each.drift.path),
+    )
     .map((each) => attributeDrift(each, item));
   const reportedDrifts = drifts.filter((drift) => !isOwnAnnotation(drift));
   if (reportedDrifts.length > 0) return reportedDrifts.map(foreignChangeOf);
@@ -82,7 +84,7 @@ export function missingDrift(id: ObjectId): Drift {
 
 function foreignChangeOf(drift: Drift): ForeignChange {
   const managers = [drift.manager, ...drift.sharedWith].filter((each) => each !== "");
-  return { path: drift.path, managers, isNeverStopped: isNeverStopped(drift) };
+  return { path: drift.path, managers, isNeverStopped: affectsSecurity(drift) };
 }
 
 /**

@@ -6,7 +6,7 @@ import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
-import { isLastApplied, isSetByAgent } from "../../report/documents/drift-entries.ts";
+import { isLastAppliedAnnotationPath, isSetByAgent } from "../../report/documents/drift-entries.ts";
 import type { CandidateWrite } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { AnnotatedRequest } from "../model/hotfix.ts";
@@ -67,7 +67,10 @@ function withoutEdits(drift: DriftDecision, edits: readonly FoundDrift[]): Drift
   // Leave out drift in ownership and in the last-applied annotation: taking over the fields of `kubectl apply`
   // would take over the edited fields too.
   const found = drift.found.filter(
-    (each) => each.category === "value" && !edits.includes(each) && !isLastApplied(each.drift.path),
+    (each) =>
+      each.category === "value" &&
+      !edits.includes(each) &&
+      !isLastAppliedAnnotationPath(each.drift.path),
   );
   return {
     ...drift,
@@ -101,7 +104,7 @@ function isToolMetadata({ drift }: FoundDrift): boolean {
   return (
     isSetByAgent(drift.path) ||
     isOwnAnnotation(drift) ||
-    isLastApplied(drift.path) ||
+    isLastAppliedAnnotationPath(drift.path) ||
     key.startsWith(CONTROL_PREFIXES.source)
   );
 }

@@ -17,7 +17,7 @@ import type { ObjectState } from "../desired/object-state.ts";
 import { withoutPaths } from "../desired/request-body.ts";
 import { NO_SELF_HEAL } from "../model/mode.ts";
 import type { Snapshot } from "../model/snapshot.ts";
-import { isInScope, type RevertScope } from "../policy/revert-request.ts";
+import { isInRevertScope, type RevertScope } from "../policy/revert-request.ts";
 import { type DriftDecision, needsRevert } from "./detection.ts";
 
 /**
@@ -48,8 +48,8 @@ export function leavesDrift({ selfHeals, revertRequest }: ObjectState): boolean 
 }
 
 /** The differences that the revert undoes. */
-export function findReverted(drift: DriftDecision, scope: RevertScope): readonly FoundDrift[] {
-  return drift.found.filter((each) => needsRevert(each) && isInScope(each, scope));
+export function findDriftToRevert(drift: DriftDecision, scope: RevertScope): readonly FoundDrift[] {
+  return drift.found.filter((each) => needsRevert(each) && isInRevertScope(each, scope));
 }
 
 /**
@@ -62,7 +62,7 @@ export function planRevert(
 ): { readonly write: CandidateWrite; readonly drift: DriftDecision } {
   if (scope === "all") return { write: { kind: "revert", desired }, drift };
   const outOfScopeDrift = drift.found.filter(
-    (each) => needsRevert(each) && !isInScope(each, scope),
+    (each) => needsRevert(each) && !isInRevertScope(each, scope),
   );
   const omittedPaths = outOfScopeDrift.filter(isNoLongerOwned).map(({ parsedPath: path }) => path);
   const body = withoutPaths(desired.body, omittedPaths);

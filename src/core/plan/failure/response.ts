@@ -1,9 +1,13 @@
 import { shortCommit, truncate } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { textAt } from "../../model/object/json.ts";
-import { gatherSecrets, type RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { changedSecretsField, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
-import { type ChosenRollback, chooseRollback, explainMove } from "../inventory/rollback-target.ts";
+import {
+  type ChosenRollback,
+  chooseRollback,
+  explainNamespaceOrPathChange,
+} from "../inventory/rollback-target.ts";
 import type { StoredFailure, UnresolvedFailure } from "../inventory/stored-failure.ts";
 import type { StoredRollback } from "../inventory/stored-rollback.ts";
 import type { Snapshot } from "../model/snapshot.ts";
@@ -35,7 +39,10 @@ interface FailureResponse {
 }
 
 /** Describes a failed rollout, and decides whether to roll the stack back. */
-export function decideResponse(failed: FailedRollout, stored: StoredFailure): FailureResponse {
+export function decideFailureResponse(
+  failed: FailedRollout,
+  stored: StoredFailure,
+): FailureResponse {
   const { stack, records, snapshot, hasChildren } = failed;
   const [{ id, cause } = { id: "the rollout" }] = failed.stalled;
   const choice = chooseRollback({
@@ -55,7 +62,7 @@ export function decideResponse(failed: FailedRollout, stored: StoredFailure): Fa
   const failure = {
     ...description,
     ...describeChange(target, undone),
-    ...gatherSecrets(undone),
+    ...changedSecretsField(undone),
     newData: findNewData(snapshot, target, undone),
   };
   const { rolledBack = [] } = stored;
@@ -109,7 +116,7 @@ function contentOf({ commit, inputs = "", content }: RolloutRecord): string {
   return content ?? `${commit} ${inputs}`;
 }
 
-/** What in a stack's history would make `decideResponse` refuse to roll back the newest rollout. */
+/** What in a stack's history would make `decideFailureResponse` refuse to roll back the newest rollout. */
 export function findHistoryObstacle(
   { stack, records, hasChildren }: Pick<FailedRollout, "stack" | "records" | "hasChildren">,
   { rolledBack = [] }: StoredFailure,
@@ -134,7 +141,7 @@ function findObstacle(
   const hasStartedHooks = undone.some(({ startedHooks }) => startedHooks);
   return hasStartedHooks
     ? "a hook has started, and its work may not be reversible"
-    : explainMove({ target, undone });
+    : explainNamespaceOrPathChange({ target, undone });
 }
 
 /**

@@ -2,7 +2,7 @@ import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 
 /** How long an object must be stalled before `onFailure` acts, unless `onFailure.after` is set. */
-export const DEFAULT_AFTER_MS = 120_000;
+export const DEFAULT_ON_FAILURE_AFTER_MS = 120_000;
 
 /** How long each object of one rollout has been stalled. */
 export interface StallClock {

@@ -1,7 +1,7 @@
 import { compareText } from "../../model/base/text.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { explainDeadlock, type PermanentWait } from "../../report/messages/blockers.ts";
-import { findComponents } from "../../rollout/graph/order/components.ts";
+import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
 import { findCycles } from "../../rollout/graph/order/cycles.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { isLiveRolledOut } from "../context/endpoints.ts";
@@ -46,7 +46,7 @@ function findWaitCycles(context: PlanContext, orphans: readonly OrphanPlan[]): D
       objectWaits.map(({ target }) => objectKey(target)),
     ]),
   );
-  const cycles = findComponents(successors).filter(({ length }) => length > 1);
+  const cycles = findStronglyConnectedComponents(successors).filter(({ length }) => length > 1);
   return new Map(cycles.flatMap((component) => describeComponent(component, waits)));
 }
 

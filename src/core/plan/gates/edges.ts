@@ -1,6 +1,6 @@
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { EdgeEndpoint } from "../../rollout/edge-endpoint.ts";
-import { lowersMinVersion, mayBeLower } from "../../rollout/gates/dependent-skew.ts";
+import { mayLowerMaxVersion, mayLowerMinVersion } from "../../rollout/gates/dependent-skew.ts";
 import { evaluateGate } from "../../rollout/gates/gate.ts";
 import type { ResolvedEdge, SkewWrite } from "../../rollout/gates/resolved-edge.ts";
 import type { GateOverride, GateResult } from "../../rollout/gates/result.ts";
@@ -108,7 +108,7 @@ interface Overrides extends Pick<WriteEdges, "externals" | "queries"> {
 }
 
 /** The gates of an applied object that are open only through `unknownVersion: allow`. They are reported until the version is known. */
-export function findOverrides(item: ObjectState, context: PlanContext): Overrides {
+export function findUnknownVersionOverrides(item: ObjectState, context: PlanContext): Overrides {
   const resolvedEdges = (context.edgesFrom.get(item.key) ?? [])
     .filter((edge) => withUnknownVersionPolicy(context, edge).unknownVersion === "allow")
     .map((edge) => resolveEdge(context, edge, edge.target));
@@ -149,7 +149,9 @@ function findDependentEdges(
   const hasVersion =
     write.self.observation !== "absent" && declaredVersion(write.body, versionPaths) !== undefined;
   const mayLower =
-    hasVersion || mayBeLower(write, versionPaths) || lowersMinVersion(write, versionPaths);
+    hasVersion ||
+    mayLowerMaxVersion(write, versionPaths) ||
+    mayLowerMinVersion(write, versionPaths);
   return mayLower ? findLockstepEdgesTo(context, key) : findGitLockstepEdgesTo(context, key);
 }
 

@@ -23,7 +23,7 @@ export function findStackBlockers(
  * The stacks of `dependsOn` that hold the object's change. A restart is not a change from Git, and
  * does not wait for them.
  */
-export function findChangeBlockers(
+export function findStackBlockersOfChange(
   { ref, restart }: ObjectState,
   context: PlanContext,
 ): Queried<readonly Blocker[]> {

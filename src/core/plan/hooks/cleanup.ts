@@ -1,5 +1,5 @@
 import { type Hook } from "../../manifests/hook-annotations.ts";
-import { cannotStart, statusOf } from "../../manifests/hooks/task.ts";
+import { cannotStart, taskStatusOf } from "../../manifests/hooks/task.ts";
 import { textAt } from "../../model/object/json.ts";
 import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
@@ -45,7 +45,7 @@ function isDeletable({ isMember, mode, skipStatus }: ObjectState): boolean {
  * Why no orphan may be pruned yet: the previous version of the application is in use until all hook Jobs and
  * Pods, other than post hooks, have completed.
  */
-export function findHookHold(context: PlanContext): string | undefined {
+export function explainPruneWaitForHook(context: PlanContext): string | undefined {
   const unfinishedHook = listHooks(context).find(
     ({ manifest: { hook }, jobOutcome }) =>
       hook?.isTask === true && hook.phase !== "post" && jobOutcome !== "complete",
@@ -70,7 +70,7 @@ export function findActiveTask(
   context: PlanContext,
 ): Queried<ObjectId> | undefined {
   const object = findLive(key, context.snapshot);
-  if (object === undefined || statusOf(object) !== "running") return undefined;
+  if (object === undefined || taskStatusOf(object) !== "running") return undefined;
   const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
   const pods = ref.id.kind === "Pod" ? [object] : (context.snapshot.rollouts.get(key)?.pods ?? []);
   if (pods.length === 0 || !pods.every(cannotStart)) return { value: ref.id, queries: [] };

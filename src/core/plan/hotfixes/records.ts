@@ -73,7 +73,10 @@ export function serializeHotfixes({ records, requests }: StoredHotfixes): string
   });
 }
 
-export function findActive({ records }: StoredHotfixes, id: string): HotfixRecord | undefined {
+export function findActiveHotfix(
+  { records }: StoredHotfixes,
+  id: string,
+): HotfixRecord | undefined {
   return records.find((each) => each.id === id && each.end === undefined);
 }
 
@@ -81,12 +84,12 @@ export function findActive({ records }: StoredHotfixes, id: string): HotfixRecor
  * Starts, extends or ends a hot-fix.
  * @returns The updated hot-fixes, or the reason why the request is refused.
  */
-export function applyRequest(
+export function applyHotfixRequest(
   stored: StoredHotfixes,
   { id, end, reason: text }: HotfixRequest,
   nowMs: number,
 ): StoredHotfixes | { readonly refusal: string } {
-  const active = findActive(stored, id);
+  const active = findActiveHotfix(stored, id);
   function withActiveReplaced(record: HotfixRecord): StoredHotfixes {
     return { ...stored, records: stored.records.map((each) => (each === active ? record : each)) };
   }
@@ -114,17 +117,17 @@ export function applyRequest(
  * Applies the request in an annotation, unless it was applied before. An extension beyond `HOTFIX_MS_MAX` is
  * shortened to that limit.
  */
-export function applyAnnotation(
+export function applyHotfixAnnotation(
   stored: StoredHotfixes,
   request: AnnotatedRequest,
   nowMs: number,
 ): StoredHotfixes {
   if (!isNewRequest(request, stored.requests)) return stored;
-  const atMs = (findActive(stored, request.id)?.sinceMs ?? nowMs) + HOTFIX_MS_MAX;
-  const resultAsRequested = applyRequest(stored, request, nowMs);
+  const atMs = (findActiveHotfix(stored, request.id)?.sinceMs ?? nowMs) + HOTFIX_MS_MAX;
+  const resultAsRequested = applyHotfixRequest(stored, request, nowMs);
   const result =
     "refusal" in resultAsRequested
-      ? applyRequest(stored, { ...request, end: { atMs } }, nowMs)
+      ? applyHotfixRequest(stored, { ...request, end: { atMs } }, nowMs)
       : resultAsRequested;
   const requests = new Map(stored.requests);
   // Delete first, so that the request moves to the end of the map as the newest one.

@@ -6,11 +6,11 @@ import { invariant } from "../../model/base/invariant.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { rateLimitRules } from "../../rollout/restart/rate-limit.ts";
 import { type PlanContext, requestQueries } from "../context/plan-context.ts";
-import { isUnlistedKind } from "../context/unlisted-kind.ts";
+import { isUnlistedKindBlocker } from "../context/unlisted-kind.ts";
 import { decideHook } from "../decisions/hook.ts";
 import { decideObject } from "../decisions/object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { isActive, type ObjectPlan, type Plan } from "../model/plan.ts";
+import { hasWorkOrReport, type ObjectPlan, type Plan } from "../model/plan.ts";
 import { isSameHistory, type Snapshot } from "../model/snapshot.ts";
 import { withRestartState } from "../restart/marks.ts";
 import { withRollbackProgress } from "../rules/apply/dependents-first.ts";
@@ -144,7 +144,7 @@ export class DecisionTable {
     setMembership(
       this.#active,
       entry,
-      hasNewHistory || this.#requests.has(entry) || isActive(plan),
+      hasNewHistory || this.#requests.has(entry) || hasWorkOrReport(plan),
     );
     // These plans depend on the current time, so they are recomputed whenever time passes:
     // - A history update may contain the current time.
@@ -156,7 +156,7 @@ export class DecisionTable {
       hasNewHistory ||
       entry.manifest.hook !== undefined ||
       (live !== undefined && annotationOf(live, CONTROL_KEYS.hotfix) !== undefined) ||
-      plan.blockers.some(isUnlistedKind) ||
+      plan.blockers.some(isUnlistedKindBlocker) ||
       isRateLimited(plan, snapshot);
     const expiryMs = dependsOnNow ? snapshot.nowMs : findExpiry(plan, snapshot);
     setOrDelete(this.#expiriesMs, entry, expiryMs === Infinity ? undefined : expiryMs);

@@ -29,7 +29,7 @@ export function assessAgentLiveness({
   manager,
   nowMs,
 }: LivenessInputs): WatchStatus {
-  const writtenAt = lastWriteOf(stateConfigMap, manager);
+  const writtenAt = lastWriteTimeOf(stateConfigMap, manager);
   switch (lease.kind) {
     case "unreadable":
       return { state: "unknown", asOf: writtenAt, holder: "" };
@@ -66,7 +66,7 @@ export function isStatusInherited({
   const acquiredMs = parseTime(textAt(lease.object, "spec", "acquireTime") ?? "") ?? -Infinity;
   return (
     nowMs - acquiredMs < FIRST_PASS_MS &&
-    (parseTime(lastWriteOf(stateConfigMap, manager)) ?? 0) <= acquiredMs
+    (parseTime(lastWriteTimeOf(stateConfigMap, manager)) ?? 0) <= acquiredMs
   );
 }
 
@@ -82,6 +82,6 @@ function laterOf(a: string, b: string): string {
 }
 
 /** When Lockstep last wrote the state ConfigMap (RFC 3339); empty if that is not recorded. */
-export function lastWriteOf(stateConfigMap: JsonObject | undefined, manager: string): string {
+export function lastWriteTimeOf(stateConfigMap: JsonObject | undefined, manager: string): string {
   return (stateConfigMap && ownEntryOf(stateConfigMap, manager)?.time) ?? "";
 }

@@ -43,7 +43,7 @@ export function metadataPath(field: "labels" | "annotations", key: string): Fiel
 }
 
 /** The entries of `managedFields` that own a path. */
-export function findOwners(live: JsonObject, path: FieldPath): readonly ManagerEntry[] {
+export function findFieldOwners(live: JsonObject, path: FieldPath): readonly ManagerEntry[] {
   return readManagerEntries(live).entries.filter(({ fields }) => hasPath(fields, path));
 }
 
@@ -53,5 +53,5 @@ export function ownEntryOf(live: JsonObject, manager: string): ManagerEntry | un
 
 /** Whether our Apply entry owns the path, so that no other client has overwritten its value. */
 export function isOwnPath(live: JsonObject, path: FieldPath, manager: string): boolean {
-  return findOwners(live, path).some((entry) => isOwnEntry(entry, manager));
+  return findFieldOwners(live, path).some((entry) => isOwnEntry(entry, manager));
 }

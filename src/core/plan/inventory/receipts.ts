@@ -1,6 +1,6 @@
 import { setOrDelete } from "../../model/base/collections.ts";
 import type { Digest } from "../../model/base/digest.ts";
-import { encodeBytes } from "../../model/base/encoding.ts";
+import { encodeBase64Bytes } from "../../model/base/encoding.ts";
 import { compareText } from "../../model/base/text.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
 
@@ -120,7 +120,7 @@ export class Receipts {
     const bytes = hex
       .slice(0, 16)
       .replaceAll(/../g, (pair) => String.fromCodePoint(Number.parseInt(pair, 16)));
-    return encodeBytes(bytes).slice(0, RECEIPT_LENGTH);
+    return encodeBase64Bytes(bytes).slice(0, RECEIPT_LENGTH);
   }
 }
 

@@ -1,6 +1,6 @@
 import { quoted, shortCommit } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
-import { gatherSecrets, type RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { changedSecretsField, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import { findLastGood, type Revision } from "./rollout-history.ts";
 import type { StoredRollback } from "./stored-rollback.ts";
 
@@ -81,7 +81,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
     since: formatTime(request.nowMs),
     reason: request.reason,
     ...(request.isAutomatic === true && { automatic: true as const }),
-    ...gatherSecrets(undone),
+    ...changedSecretsField(undone),
     ...(target.inputs !== undefined && { toInputs: target.inputs }),
     ...(from.inputs !== undefined && { fromInputs: from.inputs }),
   };
@@ -93,7 +93,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
  * `target`. A rollback renders the old commit with the current namespace and path. It would apply
  * objects that no commit declared, and prune those that `target` had deployed.
  */
-export function explainMove({
+export function explainNamespaceOrPathChange({
   target,
   undone,
 }: Pick<ChosenRollback, "target" | "undone">): string | undefined {

@@ -40,12 +40,12 @@ export function serializeRollouts(records: readonly RolloutRecord[], unreportedC
  * The marker to store after the ended rollouts were written to the report branch: the number and outcome of
  * the newest one.
  */
-export function markReported(records: readonly RolloutRecord[]): string {
+export function reportedRolloutsMarkerOf(records: readonly RolloutRecord[]): string {
   const newest = records.find(({ outcome }) => outcome !== "in-progress");
   return newest === undefined ? "" : `${newest.number} ${newest.outcome}`;
 }
 
-/** How many rollouts have ended, or changed their outcome, since `markReported` returned `mark`. */
+/** How many rollouts have ended, or changed their outcome, since `reportedRolloutsMarkerOf` returned `mark`. */
 export function countUnreported(records: readonly RolloutRecord[], mark = ""): number {
   const [numberText, reportedOutcome] = mark.split(" ");
   // A mark above the newest rollout number is from a history that has since been deleted, so ignore it.

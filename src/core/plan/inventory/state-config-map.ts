@@ -66,7 +66,7 @@ export interface StoredState {
   readonly receipts: string;
   /** Set for a child stack. */
   readonly child?: ChildRecord | undefined;
-  /** For a child stack, the namespace, mode and path that `revision` was applied with (`describeAppliedSettings`). */
+  /** For a child stack, the namespace, mode and path that `revision` was applied with (`appliedSettingsKey`). */
   readonly target?: string | undefined;
   /** The path from which the objects without `lockstep.dev/source-path` were applied (`describeSourcePath`). */
   readonly firstPath?: string | undefined;
@@ -77,7 +77,7 @@ export interface StoredState {
   readonly keptSecrets?: readonly string[] | undefined;
   /** The latest rollouts (`parseRollouts`). */
   readonly rollouts?: string | undefined;
-  /** The newest rollout that the report branch has (`markReported`). */
+  /** The newest rollout that the report branch has (`reportedRolloutsMarkerOf`). */
   readonly reportedRollouts?: string | undefined;
   /** Set while the stack is rolled back (`parseRollback`). */
   readonly rollback?: string | undefined;
@@ -234,17 +234,17 @@ export function readStoredState(live: JsonObject): StoredState {
  */
 export function isForeignApplySet(live: JsonObject, applySetId: string): boolean {
   const id = labelOf(live, APPLY_SET_KEYS.id) ?? applySetId;
-  return (toolOf(live) ?? "lockstep") !== "lockstep" || id !== applySetId;
+  return (applySetToolOf(live) ?? "lockstep") !== "lockstep" || id !== applySetId;
 }
 
 /** Whether Lockstep wrote this ConfigMap as the parent of one of these ApplySets. */
 export function isStateConfigMapOf(live: JsonObject, applySetIds: ReadonlySet<string>): boolean {
   const id = labelOf(live, APPLY_SET_KEYS.id);
-  return toolOf(live) === "lockstep" && id !== undefined && applySetIds.has(id);
+  return applySetToolOf(live) === "lockstep" && id !== undefined && applySetIds.has(id);
 }
 
 /** The tool that manages an ApplySet, without its version. */
-export function toolOf(live: JsonObject): string | undefined {
+export function applySetToolOf(live: JsonObject): string | undefined {
   return annotationOf(live, APPLY_SET_KEYS.tooling)?.split("/")[0];
 }
 

@@ -205,7 +205,7 @@ export interface Plan {
   /** Sorted by tier, then by object key. */
   readonly objects: readonly ObjectPlan[];
   /**
-   * The entries of `objects` that satisfy `isActive`, have queries or have a history update, in the same
+   * The entries of `objects` that satisfy `hasWorkOrReport`, have queries or have a history update, in the same
    * order.
    */
   readonly active: readonly ObjectPlan[];
@@ -306,7 +306,7 @@ export function isBookkeeping({ why }: Pick<WriteStep, "why">): boolean {
 }
 
 /** Whether the step rolls out no change from Git and no restart. */
-export function keepsDesiredState({ why }: Pick<WriteStep, "why">): boolean {
+export function isRevertOrBookkeeping({ why }: Pick<WriteStep, "why">): boolean {
   return why === "revert" || isBookkeeping({ why });
 }
 
@@ -315,7 +315,7 @@ export function isBlocked({ blockers }: ObjectPlan): boolean {
 }
 
 /** Whether there is anything to do, wait for or report beyond the object's status. */
-export function isActive(plan: ObjectPlan): boolean {
+export function hasWorkOrReport(plan: ObjectPlan): boolean {
   const { step, acknowledge, error, requeueAtMs, nextHistory } = plan;
   return (
     (plan.action !== "keep" && plan.action !== "skip") ||

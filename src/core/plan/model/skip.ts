@@ -10,7 +10,7 @@ import { maskCredentials, maskedExcerpt } from "../../model/base/masking.ts";
 import { parseTime } from "../../model/base/time.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
-import { findOwners, metadataPath } from "../inventory/membership.ts";
+import { findFieldOwners, metadataPath } from "../inventory/membership.ts";
 
 /** A label or annotation on a live object that stops all writes to it. */
 export interface Skip {
@@ -133,6 +133,6 @@ function setterOf(
   key: string,
   field: ProtectionMark["field"],
 ): Pick<Skip, "by" | "at"> {
-  const { manager, at } = attributeToOwners(findOwners(live, metadataPath(field, key)));
+  const { manager, at } = attributeToOwners(findFieldOwners(live, metadataPath(field, key)));
   return { by: maskCredentials(manager), at };
 }

@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import type { AutoscalerEntry, RecreateEntry } from "../../catalogue/schema/integration.ts";
+import type { AutoscalerEntry, NeverRecreateEntry } from "../../catalogue/schema/integration.ts";
 import type { TransferredAddition } from "../../drift/attribution.ts";
 import { type FightRules, NO_FIGHTS, type ObjectFights } from "../../drift/fights/fight.ts";
 import type { AllowRule, OwnershipRules } from "../../drift/ownership/rules/allow-rules.ts";
@@ -66,7 +66,7 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly isForced?: boolean | undefined;
   /** `apply.selfHeal`. If `false`, drift is reported and not reverted. */
   readonly selfHeals?: boolean | undefined;
-  readonly neverRecreate?: readonly RecreateEntry[] | undefined;
+  readonly neverRecreate?: readonly NeverRecreateEntry[] | undefined;
   /** `helm.skipCrds`: the charts' CRDs are not rendered, so a CRD that is gone from Git is kept. */
   readonly skipsCrds?: boolean | undefined;
   /** `helm.takeOverCrds`: a chart's CRD is applied even if it narrows the CRD that someone else installed. */

@@ -7,7 +7,7 @@ import { parseTime } from "../../model/base/time.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
-import { findOwners, metadataPath } from "../inventory/membership.ts";
+import { findFieldOwners, metadataPath } from "../inventory/membership.ts";
 import type { AnnotatedRequest, HotfixRequest, HotfixView } from "../model/hotfix.ts";
 
 /** The longest time from the start of a hot-fix to its expiry. */
@@ -73,7 +73,7 @@ function parseEnd(text: string, nowMs: number): HotfixRequest["end"] | "invalid"
  * @see https://github.com/kubernetes/kubectl/blob/master/pkg/polymorphichelpers/rollback.go
  */
 function findWriter(live: JsonObject): Pick<AnnotatedRequest, "at" | "origin"> {
-  const { manager, operation, at } = attributeToOwners(findOwners(live, ANNOTATION_PATH));
+  const { manager, operation, at } = attributeToOwners(findFieldOwners(live, ANNOTATION_PATH));
   if (HAND_EDIT_MANAGERS.has(manager)) return { at, origin: "typed" };
   const isUndo =
     kindKey(idOf(live)) === "Deployment.apps" &&

@@ -11,7 +11,7 @@ import { explainSkip } from "../../report/messages/outcomes.ts";
 import type { KeepReason } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
 import type { Snapshot } from "../model/snapshot.ts";
-import { findOtherAgent } from "./owner.ts";
+import { findOtherGitOpsTool } from "./owner.ts";
 
 /** Why an orphan is kept instead of pruned; `undefined` if it may be pruned. */
 export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReason | undefined {
@@ -69,7 +69,7 @@ function explainKeptByRules(object: JsonObject, rules: Snapshot["rules"]): strin
   if (isProtectedKind(id) && !rules.prune.unprotected.has(kind)) {
     return `a ${id.kind} is only pruned when prune.allowKinds lists ${kind}`;
   }
-  if (kind === "Namespace" && rules.tools !== undefined && findOtherAgent(object, {})) {
+  if (kind === "Namespace" && rules.tools !== undefined && findOtherGitOpsTool(object, {})) {
     return "it may hold objects of Flux or Argo CD, or Helm's records; delete it by hand";
   }
   return retentionOf(object) === "kept"

@@ -162,7 +162,7 @@ interface OtherAgent {
  * @see https://fluxcd.io/flux/components/kustomize/kustomizations/
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking/
  */
-export function findOtherAgent(
+export function findOtherGitOpsTool(
   live: JsonObject,
   manifest: JsonObject,
   ignoredTools: readonly ToolName[] = [],

@@ -6,7 +6,7 @@ import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskCredentials, maskedExcerpt } from "../../model/base/masking.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
-import { findOwners, metadataPath } from "../inventory/membership.ts";
+import { findFieldOwners, metadataPath } from "../inventory/membership.ts";
 import type { ChosenMode } from "../model/mode.ts";
 import type { ObjectHistory, StackRules } from "../model/snapshot.ts";
 
@@ -43,7 +43,9 @@ export function findRevertRequest(
   const text = live === undefined ? undefined : annotationOf(live, CONTROL_KEYS.revert)?.trim();
   if (live === undefined || text === undefined) return undefined;
   const { entries } = readManagerEntries(live);
-  const by = maskCredentials(attributeToOwners(findOwners(live, REVERT_ANNOTATION_PATH)).manager);
+  const by = maskCredentials(
+    attributeToOwners(findFieldOwners(live, REVERT_ANNOTATION_PATH)).manager,
+  );
   if (text === "all") return { scope: "all", error: "", by };
   const foreignEntries = entries.filter(
     (entry) => !isOwnEntry(entry, rules.manager) && !isReleaseMarker(entry),
@@ -74,7 +76,7 @@ const NAMES_SHOWN_MAX = 8;
  * Whether a revert with this scope covers the drift. Only `all` covers drift with an unknown
  * manager.
  */
-export function isInScope({ drift, transfers }: FoundDrift, scope: RevertScope): boolean {
+export function isInRevertScope({ drift, transfers }: FoundDrift, scope: RevertScope): boolean {
   if (scope === "all") return true;
   const { manager } = scope;
   return (

@@ -1,6 +1,6 @@
 import { type JsonObject, listAt, numberAt, objectAt, valueAt } from "../../model/object/json.ts";
 import { podTemplateOrPodOf } from "../../model/object/kind-family.ts";
-import { isSelected } from "../../model/object/label-index.ts";
+import { matchesLabelSelector } from "../../model/object/label-index.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
@@ -91,6 +91,6 @@ function hasAntiAffinityTo(workload: JsonObject, otherWorkload: JsonObject): boo
   const labels = objectAt(podTemplateOrPodOf(otherWorkload), "metadata", "labels");
   const rules = objectAt(podTemplateOrPodOf(workload), "spec", "affinity", "podAntiAffinity");
   return listAt(rules, "requiredDuringSchedulingIgnoredDuringExecution").some((term) =>
-    isSelected(labels, valueAt(term, "labelSelector") ?? null),
+    matchesLabelSelector(labels, valueAt(term, "labelSelector") ?? null),
   );
 }

@@ -2,7 +2,7 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { makeEdge } from "../../rollout/graph/model/edge.ts";
-import { findComponents } from "../../rollout/graph/order/components.ts";
+import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
 import { describeCycles } from "../../rollout/graph/order/cycles.ts";
 import type { OtherStack } from "../model/snapshot.ts";
 import type { Dependents } from "./dependents.ts";
@@ -45,7 +45,7 @@ export function findOrphanCycles(
       return [key, targets] as const;
     }),
   );
-  const cycles = findComponents(successors).filter(({ length }) => length > 1);
+  const cycles = findStronglyConnectedComponents(successors).filter(({ length }) => length > 1);
   return new Map(
     cycles.flatMap((cycleKeys) => {
       const keys = cycleKeys.toSorted(compareText);
@@ -76,7 +76,7 @@ export function findCycleBreakers(
         [key, awaitedKeys.filter((each) => pruneBlockersByOrphan.has(each))] as const,
     ),
   );
-  const cycles = findComponents(successors).filter((cycleKeys) => {
+  const cycles = findStronglyConnectedComponents(successors).filter((cycleKeys) => {
     const keySet = new Set(cycleKeys);
     return cycleKeys.every(
       (key) => pruneBlockersByOrphan.get(key)?.every((each) => keySet.has(each)) === true,

@@ -17,7 +17,7 @@ import {
 } from "../../rollout/graph/associations/association-index.ts";
 import { findEdges } from "../../rollout/graph/edges.ts";
 import { type GraphObject, indexObjects } from "../../rollout/graph/model/object-set.ts";
-import type { PodTemplates } from "../../rollout/references/pod-references.ts";
+import type { PodTemplatePaths } from "../../rollout/references/pod-references.ts";
 import { isOrderOnly, withoutForeignOrderAnnotations } from "../context/live-edges.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { KeepReason } from "../model/plan.ts";
@@ -138,7 +138,7 @@ function toGraphObject({ id, body }: Manifest): GraphObject {
 }
 
 interface EdgeOptions {
-  readonly templates: PodTemplates;
+  readonly templates: PodTemplatePaths;
   readonly isInGit: boolean;
   readonly stack: string;
   readonly associations: readonly Association[];
@@ -228,7 +228,10 @@ const SUPPORT_KINDS: ReadonlySet<string> = new Set([
  * waits never form a cycle.
  * @param prunable The orphans that are to be deleted.
  */
-export function waitForFinalizers(dependents: Dependents, prunable: readonly Orphan[]): Dependents {
+export function withFinalizerWaits(
+  dependents: Dependents,
+  prunable: readonly Orphan[],
+): Dependents {
   const withFinalizers = prunable.filter(({ object }) => needsOperatorToDelete(object));
   if (withFinalizers.length === 0) return dependents;
   // These custom resources, and all their direct and indirect dependents.

@@ -7,7 +7,7 @@ import {
   podTemplateOrPodOf,
   workloadFamilyOf,
 } from "../../model/object/kind-family.ts";
-import { isSelected } from "../../model/object/label-index.ts";
+import { matchesLabelSelector } from "../../model/object/label-index.ts";
 import { annotationOf, idOf, podTemplateOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findPrerequisites } from "../../rollout/graph/structure/prerequisites.ts";
@@ -25,7 +25,7 @@ import { findLive } from "../model/snapshot.ts";
 import { needsResourceOf } from "./contention.ts";
 import type { Orphan } from "./dependents.ts";
 import { findMovedWorkloads } from "./moved-workloads.ts";
-import { findFirstUnread } from "./unfinished-rollouts.ts";
+import { findFirstNeedingFreshRead } from "./unfinished-rollouts.ts";
 
 const INGRESS = "Ingress.networking.k8s.io";
 
@@ -61,7 +61,8 @@ export function findUnreadySuccessor(
     .flatMap(({ id }) => context.decided.get(objectKey(id)) ?? [])
     .filter((plan) => !plansAwaitingDelete.has(plan) && !needsResourceOf(plan, object, context));
   const unready = findFirstUnready(successors, context);
-  const awaited = unready.value === undefined ? findFirstUnread(successors, context) : unready;
+  const awaited =
+    unready.value === undefined ? findFirstNeedingFreshRead(successors, context) : unready;
   return { value: awaited.value, queries: [...queries, ...awaited.queries] };
 }
 
@@ -239,7 +240,7 @@ function selectorOf(service: JsonObject | undefined): JsonObject | undefined {
 
 function selects(matchLabels: JsonObject | undefined, workload: JsonObject): boolean {
   if (matchLabels === undefined || Object.keys(matchLabels).length === 0) return false;
-  return isSelected(podLabelsOf(workload), { matchLabels });
+  return matchesLabelSelector(podLabelsOf(workload), { matchLabels });
 }
 
 /**

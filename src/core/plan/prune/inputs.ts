@@ -2,21 +2,21 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { once } from "../../model/base/memoize.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
-import { findHookHold } from "../hooks/cleanup.ts";
+import { explainPruneWaitForHook } from "../hooks/cleanup.ts";
 import type { ObjectPlan, Query } from "../model/plan.ts";
 import { findAddressSuccessors, withoutDependentsAwaitingSuccessor } from "./address-successors.ts";
 import { findCycleBreakers, findOrphanCycles } from "./cycles.ts";
 import {
   findLiveDependents,
   type Orphan,
-  waitForFinalizers,
+  withFinalizerWaits,
   withoutOrderingEdgesOf,
 } from "./dependents.ts";
 import { findUnreadySuccessor } from "./handover.ts";
-import { type ConfirmationRequest, explainPruneLimit } from "./limit.ts";
+import { type ConfirmationRequest, findConfirmationRequest } from "./limit.ts";
 import { findOtherStackUses } from "./other-stacks.ts";
 import { hasUnrecordedPassword } from "./removal.ts";
-import { findHeldBehind, findUnfinishedRollout } from "./unfinished-rollouts.ts";
+import { createUnfinishedRolloutFinder, findHeldBehind } from "./unfinished-rollouts.ts";
 import { findOrphanWaits, type OrphanGraph } from "./waits.ts";
 
 /** What the prune rules need to know about all orphans, computed once for a plan. */
@@ -51,7 +51,7 @@ export function buildPruneInputs(
   const dependents = findLiveDependents(context, orphansByKey);
   const prunable = orphans.filter(({ keepReason }) => keepReason === undefined);
   const { value: addressSuccessors, queries } = findAddressSuccessors(prunable, context);
-  const blockingDependents = waitForFinalizers(
+  const blockingDependents = withFinalizerWaits(
     withoutDependentsAwaitingSuccessor(
       withoutOrderingEdgesOf(orphansUsedByPods, dependents.byOrphan),
       addressSuccessors,
@@ -60,7 +60,7 @@ export function buildPruneInputs(
     prunable,
   );
   const heldBehindOrphans = once(() => findHeldBehind(context, orphansByKey.keys()));
-  const rolloutFinder = once(() => findUnfinishedRollout(context, heldBehindOrphans()));
+  const rolloutFinder = once(() => createUnfinishedRolloutFinder(context, heldBehindOrphans()));
   const graph = {
     context,
     orphans: orphansByKey,
@@ -81,10 +81,10 @@ export function buildPruneInputs(
     }),
     orderError: dependents.problem,
     queries,
-    hookHold: findHookHold(context),
+    hookHold: explainPruneWaitForHook(context),
     findUsingRollout: ({ key, object }) =>
       addressSuccessors.has(key)
-        ? findUnfinishedRollout(
+        ? createUnfinishedRolloutFinder(
             context,
             findHeldBehind(context, [...orphansByKey.keys(), ...addressSuccessors.values()]),
           )(object)
@@ -93,7 +93,7 @@ export function buildPruneInputs(
       addressSuccessors.has(orphan.key)
         ? withoutQueries(undefined)
         : findUnreadySuccessor(orphan, prunable, heldBehindOrphans(), context),
-    confirmationRequest: explainPruneLimit(orphans, context.snapshot),
+    confirmationRequest: findConfirmationRequest(orphans, context.snapshot),
     hasUnrecordedPassword: hasUnrecordedPassword(orphans, context.snapshot),
   };
 }

@@ -27,7 +27,7 @@ export interface ConfirmationRequest {
  * limit is exceeded. A wrong path, a renamed folder or truncated generator output looks just like an intended
  * removal. The limit counts a configured stack together with all its descendants.
  */
-export function explainPruneLimit(
+export function findConfirmationRequest(
   orphans: readonly Orphan[],
   snapshot: Snapshot,
 ): ConfirmationRequest | undefined {

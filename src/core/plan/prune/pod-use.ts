@@ -2,7 +2,7 @@ import { type JsonObject, numberAt, objectAt, valueAt } from "../../model/object
 import { podTemplateOrPodOf, workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { generationOf, idOf, isTerminating, uidOf } from "../../model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { isFinished } from "../../rollout/pods/owned-pods.ts";
+import { isPodFinished } from "../../rollout/pods/owned-pods.ts";
 import { findPodReferences } from "../../rollout/references/pod-references.ts";
 import { conditionStatus, statusCount } from "../../rollout/status-fields.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
@@ -24,7 +24,7 @@ export const POD_USE_RECHECK_MS = 15_000;
  * The pods of a namespace and their controllers. If they have not been listed yet, it returns
  * `unreadable` and a query.
  */
-export function listPods(
+export function findListedPods(
   namespace: string,
   ref: Orphan["ref"],
   context: PlanContext,
@@ -63,7 +63,7 @@ export function findUsedKeys(workload: JsonObject): readonly ObjectKey[] {
  */
 function runsOrCreatesPods(object: JsonObject): boolean {
   const family = workloadFamilyOf(object);
-  if (family === "Pod") return !isFinished(object);
+  if (family === "Pod") return !isPodFinished(object);
   if (isTerminating(object)) return false;
   if (family === "CronJob") return valueAt(object, "spec", "suspend") !== true;
   if (family === "Job") {

@@ -22,7 +22,11 @@ import {
   objectKey,
 } from "../../model/object/object-id.ts";
 import { isGenerationObserved } from "../../rollout/observed-generation.ts";
-import { findLivePods, findOwnedReplicaSets, isFinished } from "../../rollout/pods/owned-pods.ts";
+import {
+  findLivePods,
+  findOwnedReplicaSets,
+  isPodFinished,
+} from "../../rollout/pods/owned-pods.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { statusCount } from "../../rollout/status-fields.ts";
@@ -37,7 +41,7 @@ import {
 } from "../context/plan-context.ts";
 import { isBlocked, type ObjectPlan, type Query } from "../model/plan.ts";
 import { needsResourceOf } from "./contention.ts";
-import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
+import { findListedPods, indexUsers, USED_BY_PODS } from "./pod-use.ts";
 
 /**
  * Finds a workload or custom resource whose unfinished rollout may use an orphan in a way that no
@@ -49,7 +53,7 @@ import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
  * hold that delete.
  * @returns A function that gives the object that an orphan waits for.
  */
-export function findUnfinishedRollout(
+export function createUnfinishedRolloutFinder(
   context: PlanContext,
   plansAwaitingDelete: ReadonlySet<ObjectPlan>,
 ): (orphan: JsonObject) => Queried<ObjectPlan | undefined> {
@@ -171,14 +175,14 @@ function findChangedAwaitingRead(
       (plan.appliedRevision === revision && plan.phase === "Ready") ||
       isUnreadyButUpToDate(plan, context),
   );
-  return findFirstUnread(
+  return findFirstNeedingFreshRead(
     changedPlans.filter((plan) => !isInObserveMode(plan)),
     context,
   );
 }
 
 /** The first of these objects that was not read in this pass, with the queries for all of them. */
-export function findFirstUnread(
+export function findFirstNeedingFreshRead(
   plans: readonly ObjectPlan[],
   context: PlanContext,
 ): Queried<ObjectPlan | undefined> {
@@ -319,7 +323,7 @@ function findOperatorPodUse(
   context: PlanContext,
 ): PossibleUse | undefined {
   const namespaces = [...new Set([ref.id.namespace, orphan.namespace])].filter(Boolean);
-  const results = namespaces.map((namespace) => listPods(namespace, ref, context));
+  const results = namespaces.map((namespace) => findListedPods(namespace, ref, context));
   const lists = results.map(({ value }) => value);
   if (lists.length === 0 || !lists.every((each) => typeof each !== "string")) {
     return { queries: results.flatMap(({ queries }) => queries) };
@@ -328,7 +332,7 @@ function findOperatorPodUse(
   if (lists.some((each) => context.snapshot.memos.call(indexUsers, each).has(key))) {
     return possibleUseIf(true);
   }
-  const pods = lists.flat().filter((each) => idOf(each).kind === "Pod" && !isFinished(each));
+  const pods = lists.flat().filter((each) => idOf(each).kind === "Pod" && !isPodFinished(each));
   // A pod's spec shows what it mounts, but not what it connects to.
   if (pods.some((pod) => mayBelongTo(pod, ref.id, context))) {
     return possibleUseIf(!USED_BY_PODS.has(kindKey(orphan)));

@@ -29,15 +29,15 @@ import {
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import { type DesiredObject, withRestartMarks } from "../desired/desired-object.ts";
 import {
+  equalsLastApplied,
   type LastApplied,
   needsApply,
   type ObjectState,
   type RestartState,
-  wasApplied,
 } from "../desired/object-state.ts";
 import type { RecordedSources } from "../model/snapshot.ts";
 import { phaseOfRollout } from "../result/phase.ts";
-import { findSource, type ObservedSource } from "./sources.ts";
+import { type ObservedSource, observeConfigSource } from "./sources.ts";
 
 /**
  * Adds the restart state to a workload, and the restart marks: labels and annotations that record
@@ -62,10 +62,10 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
     podTemplatePath === undefined
       ? []
       : memos.call(findConfigSources, manifest.body, podTemplatePath, restarts);
-  const observedSources = podSources.map((used) => findSource(used, consumer, context));
+  const observedSources = podSources.map((used) => observeConfigSource(used, consumer, context));
   const operatorSources = memos
     .call(findOperatorSources, manifest, associationIndex)
-    .map((used) => findSource(used, consumer, context));
+    .map((used) => observeConfigSource(used, consumer, context));
   const labelOnly = operatorSources.map(({ current }) => current);
   if (
     observedSources.length + labelOnly.length === 0 &&
@@ -343,7 +343,7 @@ function markLastApplied(
 }
 
 function isGitUnchanged({ lastApplied, live, wanted }: ObjectState): boolean {
-  return live !== undefined && wasApplied(lastApplied, wanted);
+  return live !== undefined && equalsLastApplied(lastApplied, wanted);
 }
 
 function isTemplateChanging(item: ObjectState, templatePath: readonly string[]): boolean {

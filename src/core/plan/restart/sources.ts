@@ -35,7 +35,7 @@ interface Consumer {
   readonly marks: RestartMarks | undefined;
 }
 
-export function findSource(
+export function observeConfigSource(
   usedSource: UsedConfigSource,
   consumer: Consumer,
   context: PlanContext,

@@ -7,7 +7,7 @@ import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { readablePath } from "../../model/object/pointer.ts";
-import { isLastApplied } from "../../report/documents/drift-entries.ts";
+import { isLastAppliedAnnotationPath } from "../../report/documents/drift-entries.ts";
 import { redactPath } from "../../report/documents/redaction.ts";
 import { explainCause } from "../../report/messages/blockers.ts";
 import { explainSkip } from "../../report/messages/outcomes.ts";
@@ -16,12 +16,12 @@ import type { VersionStatus } from "../../rollout/versions/running.ts";
 import { hasChange } from "../desired/hook-runs.ts";
 import { isDesiredApplied } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { findReverted, isRevertRequested, revertScopeOf } from "../drift/revert.ts";
+import { findDriftToRevert, isRevertRequested, revertScopeOf } from "../drift/revert.ts";
 import { type Condition, isBookkeeping } from "../model/plan.ts";
 import { CONFLICTS_MAX, type Snapshot, type StackRules } from "../model/snapshot.ts";
 import { findHotfixRequest } from "../policy/hotfix-request.ts";
 import { findPruneAnnotationError } from "../policy/keep.ts";
-import { findOtherAgent } from "../policy/owner.ts";
+import { findOtherGitOpsTool } from "../policy/owner.ts";
 import type { Decision } from "./decision.ts";
 import type { PhaseDecision } from "./phase.ts";
 import { describeRestart } from "./restarts.ts";
@@ -101,7 +101,7 @@ function otherAgentConditions(
   if (observeOnlyReason !== undefined && hasChange(item, memos)) {
     return [{ type: "OtherAgent", message: observeOnlyReason }];
   }
-  const agent = live && findOtherAgent(live, manifest.body, tools?.names);
+  const agent = live && findOtherGitOpsTool(live, manifest.body, tools?.names);
   if (agent === undefined) return [];
   const verb = owner.kind === "ours" ? "still manages" : "manages";
   const commandSuffix = agent.command === "" ? "" : `: ${agent.command}`;
@@ -208,7 +208,7 @@ function unknownDriftConditions(
 function driftConditions(decision: Decision): readonly Condition[] {
   const valueDrifts = decision.drift.found.filter(
     ({ category, drift }) =>
-      category === "value" && !isLastApplied(drift.path) && !isOwnAnnotation(drift),
+      category === "value" && !isLastAppliedAnnotationPath(drift.path) && !isOwnAnnotation(drift),
   );
   const [first] = valueDrifts;
   if (first === undefined) return [];
@@ -248,7 +248,9 @@ function isRevertRequestFulfilled(item: ObjectState, { drift, step }: Decision):
   if (step !== undefined && !isBookkeeping(step)) return step.why !== "recreate";
   // The request stays while the last applied state or the drift is unknown.
   const isKnown = item.lastApplied.kind === "known" && drift.error === undefined;
-  return isKnown && !drift.isDriftUnknown && findReverted(drift, revertScopeOf(item)).length === 0;
+  return (
+    isKnown && !drift.isDriftUnknown && findDriftToRevert(drift, revertScopeOf(item)).length === 0
+  );
 }
 
 function explainRevertOutcome(item: ObjectState, decision: Decision): string {

@@ -7,7 +7,7 @@ import { RELEASE_MARKER_MANAGER } from "../../drift/ownership/release.ts";
 import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import { maskedName } from "../../model/base/masking.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../model/object/json.ts";
-import { isLastApplied } from "../../report/documents/drift-entries.ts";
+import { isLastAppliedAnnotationPath } from "../../report/documents/drift-entries.ts";
 import { redactPath } from "../../report/documents/redaction.ts";
 import { explainFight } from "../../report/messages/drift.ts";
 import { isObservedOrSkipped } from "../desired/live-match.ts";
@@ -24,9 +24,9 @@ import {
   type WriteStep,
 } from "../model/plan.ts";
 import { CONFLICTS_MAX, type ObjectHistory, type Snapshot } from "../model/snapshot.ts";
-import { isInScope } from "../policy/revert-request.ts";
+import { isInRevertScope } from "../policy/revert-request.ts";
 import type { Decision } from "./decision.ts";
-import { rollsPods } from "./pod-replacement.ts";
+import { revertRollsPods } from "./pod-replacement.ts";
 
 /** The drifts of one object, each with what happens to it if the step succeeds. */
 export function planDrifts(item: ObjectState, decision: Decision): readonly PlannedDrift[] {
@@ -78,7 +78,10 @@ function isLeftByAdoptedEdit({ class: kind, operation, manager }: Drift): boolea
  * difference from Git.
  */
 function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean {
-  return isLastApplied(path) || (kind === "legacy" && manager === "kubectl-client-side-apply");
+  return (
+    isLastAppliedAnnotationPath(path) ||
+    (kind === "legacy" && manager === "kubectl-client-side-apply")
+  );
 }
 
 /**
@@ -149,7 +152,7 @@ function markPodReplacements(
   const revertedPaths = reverted.map(({ drift }) => drift.path);
   const write = { live, desired: step?.desired, revertedPaths };
   return drifts.map((each) =>
-    each.action === "reverted" && rollsPods(each.drift, write)
+    each.action === "reverted" && revertRollsPods(each.drift, write)
       ? { ...each, rollsPods: true }
       : each,
   );
@@ -196,7 +199,7 @@ function isContested({ fight }: Decision, path: string): boolean {
 }
 
 function isReverted(found: FoundDrift, { step, scope }: Decision): boolean {
-  if (step === undefined || isBookkeeping(step) || !isInScope(found, scope)) return false;
+  if (step === undefined || isBookkeeping(step) || !isInRevertScope(found, scope)) return false;
   return needsRevert(found) || found.transfers.length > 0;
 }
 

@@ -12,7 +12,7 @@ import {
   type VersionStatus,
 } from "../../rollout/versions/running.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
-import { recordJobResult } from "../desired/job-result.ts";
+import { findJobResultToStore } from "../desired/job-result.ts";
 import {
   holdsSecrets,
   type ObjectState,
@@ -43,7 +43,7 @@ import { describeRestartRateLimit } from "./restarts.ts";
 /**
  * Turns the decision for one object into its plan, with its phase, conditions and updated history.
  */
-export function describePlan(
+export function buildObjectPlan(
   item: ObjectState,
   context: PlanContext,
   decision: Decision,
@@ -153,7 +153,7 @@ function updateHistory(
     appliedDigest: readAppliedDigest(ownLive, item.history, rules),
     appliedRevision: appliedRevisionOf(item, rules),
     preflight: decision.preflight ?? item.history.preflight,
-    ended: recordJobResult(item),
+    ended: findJobResultToStore(item),
     ownMode: modeInManifest(item.manifest.body) ?? "none",
     // A protection against deletion that is in Git, but not on the live object yet.
     unappliedMark: item.live && findUnappliedProtection(item.manifest.body, item.live),

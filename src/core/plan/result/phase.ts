@@ -4,7 +4,7 @@ import { kindKey } from "../../model/object/object-id.ts";
 import type { Phase } from "../../report/documents/status-document.ts";
 import { isHealthUnknown } from "../../rollout/health/health.ts";
 import { fingerprintProgress } from "../../rollout/health/progress.ts";
-import { findAwaitedReaction } from "../../rollout/owned/operator-reaction.ts";
+import { continueAwaitingReaction } from "../../rollout/owned/operator-reaction.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
 import type { StallCause } from "../../rollout/verdict.ts";
@@ -12,7 +12,7 @@ import { assessLiveRollout } from "../context/endpoints.ts";
 import { type PlanContext } from "../context/plan-context.ts";
 import { isSyncedExternally } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { type Condition, keepsDesiredState, type Query } from "../model/plan.ts";
+import { type Condition, isRevertOrBookkeeping, type Query } from "../model/plan.ts";
 import type { ObjectHistory, Snapshot } from "../model/snapshot.ts";
 import type { Decision } from "./decision.ts";
 import { findManualSteps, type ManualStep } from "./manual-steps.ts";
@@ -48,7 +48,7 @@ export function choosePhase(
   if (decision.error !== undefined) return writeErrorPhase(decision.error);
   if (decision.blockers.length > 0) return plainPhase("DelayingChanges");
   if (item.live === undefined || isTerminating(item.live)) return plainPhase("Pending");
-  if (decision.step !== undefined && !keepsDesiredState(decision.step)) {
+  if (decision.step !== undefined && !isRevertOrBookkeeping(decision.step)) {
     return plainPhase("ApplyingChanges");
   }
   const rollout = context.snapshot.rollouts.get(item.key);
@@ -148,7 +148,7 @@ function trackProgress(
     previousFailsAtMs: previous?.failsAtMs,
     nowMs,
   });
-  const reaction = findAwaitedReaction(previous?.reaction, rollout, nowMs);
+  const reaction = continueAwaitingReaction(previous?.reaction, rollout, nowMs);
   return {
     fingerprint,
     sinceMs,

@@ -23,7 +23,7 @@ export function restartsPods(
   const revertedPaths = inputs.drifts.flatMap(({ drift, action }) =>
     action === "reverted" ? [drift.path] : [],
   );
-  const templateChangeReplacesPods = replacesPods(ref.id, {
+  const templateChangeReplacesPods = templateChangeRollsPods(ref.id, {
     live,
     desired: step.desired,
     revertedPaths,
@@ -54,7 +54,7 @@ interface PlannedWrite {
  * A paused Deployment, the strategy OnDelete and a partition above all pods prevent that.
  * `undefined` for a kind without rolling updates.
  */
-export function replacesPods(id: ObjectId, write: PlannedWrite): boolean | undefined {
+export function templateChangeRollsPods(id: ObjectId, write: PlannedWrite): boolean | undefined {
   const kind = kindKey(id);
   if (!ROLLING_KINDS.has(kind)) return undefined;
   if (kind === "Deployment.apps") return specFieldAfter(write, "paused") !== true;
@@ -82,7 +82,7 @@ function specFieldAfter(
  * Whether reverting a drift replaces pods. It is reported, so that users can see why their pods
  * restarted.
  */
-export function rollsPods({ id, path }: Drift, write: PlannedWrite): boolean {
+export function revertRollsPods({ id, path }: Drift, write: PlannedWrite): boolean {
   const isInTemplate = path === "/spec/template" || path.startsWith("/spec/template/");
-  return isInTemplate && replacesPods(id, write) === true;
+  return isInTemplate && templateChangeRollsPods(id, write) === true;
 }

@@ -53,7 +53,7 @@ export function readToolObject(live: JsonObject): LiveToolObject {
  * Whether a workload runs this controller. Desired pods count as well as existing ones, so that a
  * pod restart is not mistaken for a stopped controller.
  */
-export function isRunningWorkload(workload: JsonObject, { name }: Controller): boolean {
+export function runsController(workload: JsonObject, { name }: Controller): boolean {
   const names = [idOf(workload).name, labelOf(workload, "app.kubernetes.io/component") ?? ""];
   const counts = [
     numberAt(workload, "spec", "replicas") ?? 1,

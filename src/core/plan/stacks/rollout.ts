@@ -42,7 +42,7 @@ export interface Dependency {
   readonly isVisible: boolean;
 }
 
-export function waitForStack(name: string, reason: ReasonCode, have: string): StackWait {
+export function createStackWait(name: string, reason: ReasonCode, have: string): StackWait {
   const to = { group: "", kind: "Stack", namespace: "", name };
   return {
     blocker: { to, gate: "rolled-out", origin: STACK_ORIGIN, reason, want: "rolled out", have },
@@ -56,15 +56,15 @@ export function waitForStack(name: string, reason: ReasonCode, have: string): St
 export function checkDependency(dependency: Dependency, graph: Graph): StackWait | undefined {
   const { status, tip } = dependency;
   if (status.rollback !== undefined) {
-    return waitForStack(status.name, "Stalled", "it is rolled back");
+    return createStackWait(status.name, "Stalled", "it is rolled back");
   }
-  if (status.window !== undefined) return waitForStack(status.name, ...WINDOW_EXPLANATION);
+  if (status.window !== undefined) return createStackWait(status.name, ...WINDOW_EXPLANATION);
   const rollout = status.revision === tip ? rolloutOf(status) : undefined;
   if (rollout === "complete" || rollout === "pruning") return undefined;
-  if (rollout === undefined) return waitForStack(status.name, ...explainNotStarted(dependency));
+  if (rollout === undefined) return createStackWait(status.name, ...explainNotStarted(dependency));
 
   if (status.manualRepairs !== undefined) {
-    return waitForStack(status.name, "Stalled", "it was changed by hand during its rollout");
+    return createStackWait(status.name, "Stalled", "it was changed by hand during its rollout");
   }
 
   const ownKeys: ReadonlyMap<string, number> = graph.tiers;
@@ -75,7 +75,7 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
     ({ reason }) => reasonInfo(reason).needsTargetChange === true,
   );
   if (cycle !== undefined) {
-    return waitForStack(
+    return createStackWait(
       status.name,
       "Cycle",
       `it waits for ${cycle.to} of this stack; remove that dependency or dependsOn`,
@@ -84,9 +84,10 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   const tooNewKeys = blockersOnThisStack
     .filter(({ reason }) => reason === "VersionAhead")
     .map(({ to }) => to);
-  if (tooNewKeys.length === 0) return waitForStack(status.name, ...explainUnfinished(dependency));
+  if (tooNewKeys.length === 0)
+    return createStackWait(status.name, ...explainUnfinished(dependency));
   return {
-    ...waitForStack(status.name, "RollingOut", `its downgrade follows that of ${tooNewKeys[0]}`),
+    ...createStackWait(status.name, "RollingOut", `its downgrade follows that of ${tooNewKeys[0]}`),
     exempt: findObjectsToDowngradeFirst(tooNewKeys, graph),
   };
 }

@@ -3,7 +3,7 @@ import { describeRef } from "../../config/git/ref.ts";
 import { repositoryOrFolderKey } from "../../config/values/git.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { once } from "../../model/base/memoize.ts";
-import { findComponents } from "../../rollout/graph/order/components.ts";
+import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
 
 /** An immutable set of stacks, indexed so that no stack has to scan it to find those related to it. */
 export class StackSet {
@@ -77,14 +77,14 @@ function findNamesInCycles(stacks: readonly StackConfig[]): ReadonlySet<string> 
     graph.set(`${name}/*`, [name, ...(childrenOf.get(name) ?? []).map((each) => `${each.name}/*`)]);
   }
   return new Set(
-    findComponents(graph)
+    findStronglyConnectedComponents(graph)
       .filter(({ length }) => length > 1)
       .flat(),
   );
 }
 
 /** Whether two stacks follow the same ref of the same repository. */
-export function haveSameCommits(a: StackConfig, b: StackConfig): boolean {
+export function followSameRef(a: StackConfig, b: StackConfig): boolean {
   return repositoryAndRefKey(a) === repositoryAndRefKey(b);
 }
 

@@ -64,7 +64,7 @@ export function findClaimsHold(item: ObjectState, context: PlanContext): WriteEr
           ({ remedy }) => remedy !== "delete",
         );
   if (mismatches.length === 0) return undefined;
-  const command = replaceCommand(live);
+  const command = deleteKeepingPodsCommand(live);
   const hasNoRemedy = mismatches.some(({ remedy }) => remedy === "none");
   const nextStep = hasNoRemedy
     ? `restore the old value in Git, or apply the templates to new claims only: ${command}`
@@ -126,7 +126,7 @@ export function canKeepPods({ live, wanted }: ObjectState): boolean {
  * The command that deletes a StatefulSet without its pods and claims. The next pass creates it from
  * Git.
  */
-export function replaceCommand(statefulSet: JsonObject): string {
+export function deleteKeepingPodsCommand(statefulSet: JsonObject): string {
   const { name, namespace } = idOf(statefulSet);
   return `kubectl delete statefulset ${name} -n ${namespace} --cascade=orphan`;
 }

@@ -1,5 +1,5 @@
 import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
-import { isSelected } from "../../model/object/label-index.ts";
+import { matchesLabelSelector } from "../../model/object/label-index.ts";
 import { idOf, podTemplateOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey, parseKind } from "../../model/object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
@@ -87,7 +87,7 @@ function isBackendOf(key: ObjectKey, serviceKey: ObjectKey, { states }: PlanCont
   const matchLabels = objectAt(service?.body, "spec", "selector") ?? {};
   if (workload === undefined || workload.id.namespace !== service?.id.namespace) return false;
   const labels = objectAt(podTemplateOf(workload.body), "metadata", "labels");
-  return Object.keys(matchLabels).length > 0 && isSelected(labels, { matchLabels });
+  return Object.keys(matchLabels).length > 0 && matchesLabelSelector(labels, { matchLabels });
 }
 
 /** Whether the workload's pods are starting, and nothing is known to stop them. */

@@ -1,5 +1,5 @@
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
-import { isSelected } from "../../model/object/label-index.ts";
+import { matchesLabelSelector } from "../../model/object/label-index.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 
 /** The parts of a request to the API server that decide whether a webhook is called. */
@@ -34,13 +34,13 @@ const FILTERS: readonly Filter[] = [
   {
     isWithin: (after, before) => isSelectorWithin("objectSelector", after, before),
     mayExempt: (webhook, { labels }) =>
-      !labels.some((each) => isSelected(each, objectAt(webhook, "objectSelector") ?? {})),
+      !labels.some((each) => matchesLabelSelector(each, objectAt(webhook, "objectSelector") ?? {})),
   },
   {
     isWithin: (after, before) => isSelectorWithin("namespaceSelector", after, before),
     mayExempt: (webhook, { id, namespaceLabels }) =>
       id.namespace !== "" &&
-      !isSelected(namespaceLabels, objectAt(webhook, "namespaceSelector") ?? {}),
+      !matchesLabelSelector(namespaceLabels, objectAt(webhook, "namespaceSelector") ?? {}),
   },
   {
     isWithin: (after, before) => isSubset(expressionsOf(before), expressionsOf(after)),

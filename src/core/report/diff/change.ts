@@ -12,7 +12,7 @@ import { podTemplateOf } from "../../model/object/live-object.ts";
 import { type ObjectId } from "../../model/object/object-id.ts";
 import { withoutPaths } from "../../plan/desired/request-body.ts";
 import { type PendingChange, type WriteStep } from "../../plan/model/plan.ts";
-import { replacesPods } from "../../plan/result/pod-replacement.ts";
+import { templateChangeRollsPods } from "../../plan/result/pod-replacement.ts";
 import { type ObjectDiff, type ObjectStatus } from "../documents/status-document.ts";
 import { type DiffOptions, diffFields } from "./fields.ts";
 
@@ -59,7 +59,11 @@ export function diffChange(
     };
   }
   const after = withoutFieldsRemovedByTransfer(dryRun, step, manager);
-  const canReplacePods = replacesPods(id, { live: after, desired: undefined, revertedPaths: [] });
+  const canReplacePods = templateChangeRollsPods(id, {
+    live: after,
+    desired: undefined,
+    revertedPaths: [],
+  });
   // Only old values that are not in Git are masked. Masking new ones would let an author test
   // guesses of a secret.
   const appliedJson = JSON.stringify(change.applied ?? null);

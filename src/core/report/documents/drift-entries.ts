@@ -73,6 +73,6 @@ export function isSetByAgent(pointer: string): boolean {
 }
 
 /** Whether a path is kubectl's copy of the manifest. An apply removes it, but it is never reported or adopted. */
-export function isLastApplied(pointer: string): boolean {
+export function isLastAppliedAnnotationPath(pointer: string): boolean {
   return pointerSegments(pointer).at(-1) === LAST_APPLIED;
 }

@@ -115,7 +115,7 @@ function truncateToLimit(text: string, sizeBytes: number): string {
  */
 export function redactPath(pointer: string): string {
   const isItemWithheld = pointer.includes("/[=") && isCredentialPath(pointer);
-  const segments = pointerSegments(isItemWithheld ? withoutSetItem(pointer) : pointer).map(
+  const segments = pointerSegments(isItemWithheld ? maskSetItem(pointer) : pointer).map(
     maskSegment,
   );
   return maskedName(pointerOf(segments));
@@ -128,7 +128,7 @@ function maskSegment(segment: string): string {
 }
 
 /** Masks the value that identifies a set item in a path. */
-export function withoutSetItem(pointer: string): string {
+export function maskSetItem(pointer: string): string {
   return pointer.replace(/\/\[=[^/]*/, `/[="${WITHHELD}"]`);
 }
 

@@ -49,7 +49,7 @@ export type RolloutRecord = ReadonlyOutput<typeof rolloutRecordSchema>;
 const SECRETS_MAX = 20;
 
 /** The Secrets of several rollouts, as a field that is absent if there are none. */
-export function gatherSecrets(rollouts: readonly Pick<RolloutRecord, "secrets">[]): {
+export function changedSecretsField(rollouts: readonly Pick<RolloutRecord, "secrets">[]): {
   readonly secrets?: string[];
 } {
   const ids = new Set(rollouts.flatMap(({ secrets = [] }) => secrets));

@@ -3,7 +3,7 @@ import { numberAt, parseJson } from "../../model/object/json.ts";
 import { parseRollouts } from "../../plan/inventory/rollout-history.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import { commitUrl, type LinkedStack } from "../messages/forge-urls.ts";
-import { commitText, markdownCode, markdownRow } from "../messages/markdown.ts";
+import { markdownCode, markdownRow, sanitizeForCommitMessage } from "../messages/markdown.ts";
 import {
   describeDuration,
   describeOutcome,
@@ -183,7 +183,7 @@ function renderMessage(
 ): string {
   return [
     `Record ${countText(count, "rollout")} of ${stack} on ${cluster}`,
-    `Newest: ${commitText(shortCommit(newest.commit))}, ${describeOutcome(newest)}.`,
+    `Newest: ${sanitizeForCommitMessage(shortCommit(newest.commit))}, ${describeOutcome(newest)}.`,
     `Lockstep-Report: ${cluster}/${stack}\n`,
   ].join("\n\n");
 }

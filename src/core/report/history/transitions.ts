@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import { maskCredentials } from "../../model/base/masking.ts";
 import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
-import { gatherSecrets, type RolloutRecord } from "../documents/rollout-record.ts";
+import { changedSecretsField, type RolloutRecord } from "../documents/rollout-record.ts";
 import type { RolloutChanges, RolloutProgress } from "./observation.ts";
 
 /** The maximum number of versions, and of held objects, in one record. */
@@ -22,7 +22,7 @@ export type RolloutOrigin = Pick<
 >;
 
 /** Whether the record is of this commit, rendered with these inputs at this location. */
-export function isAt(record: RolloutRecord | undefined, origin: RolloutOrigin): boolean {
+export function isRolloutOf(record: RolloutRecord | undefined, origin: RolloutOrigin): boolean {
   return (
     record?.commit === origin.commit &&
     record.inputs === origin.inputs &&
@@ -40,7 +40,7 @@ export function hasMoved(
 
 /** Whether the record's rollout leads to the same objects and declarations, perhaps at a later commit. */
 export function hasSameContent(record: RolloutRecord | undefined, origin: RolloutOrigin): boolean {
-  if (isAt(record, origin)) return true;
+  if (isRolloutOf(record, origin)) return true;
   return (
     (record?.content ?? null) === origin.content && record?.declarations === origin.declarations
   );
@@ -99,7 +99,7 @@ export function addChanges(
   const next: RolloutRecord = {
     ...newest,
     versions: [...versions.values()],
-    ...gatherSecrets([newest, ...addedChanges]),
+    ...changedSecretsField([newest, ...addedChanges]),
     ...(startsHooks && { startedHooks: true }),
     ...(addedChanges.some((each) => each.overrodeWindow) && { overrodeWindow: true }),
   };
@@ -110,7 +110,7 @@ export function addChanges(
  * Ends the newest rollout if it is done or has failed. A crash-looping object leaves `Stalled` repeatedly,
  * so a failure and its first cause are kept until the rollout succeeds.
  */
-export function endRollout(
+export function endRolloutIfDoneOrFailed(
   records: Records,
   { isDone, cause, held, now }: RolloutProgress & { readonly now: string },
   mask: Mask,
@@ -143,7 +143,7 @@ function toMaskedLine(text: string, lengthMax: number, mask: Mask): string {
  * newest rollout; `undefined` if there is none. Use it only for a failure of the stack's own
  * objects, because `content` does not cover its children.
  */
-export function findFirstFailure(
+export function findFirstFailedCommit(
   [newest, ...earlier]: Records,
   hasChildren: boolean,
 ): string | undefined {

@@ -24,7 +24,10 @@ export interface CommitState {
  *
  * @param lengthMax The length limit of a description, in UTF-16 units.
  */
-export function describeCommits(stack: StackStatus, lengthMax: number): readonly CommitState[] {
+export function describeCommitStatuses(
+  stack: StackStatus,
+  lengthMax: number,
+): readonly CommitState[] {
   const { revision, rollback, tip } = stack;
   const verdicts = new Map<string, Verdict>();
   if (revision !== "") verdicts.set(revision, describeActiveCommit(stack));

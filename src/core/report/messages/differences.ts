@@ -3,7 +3,7 @@ import type { Difference, StackDifferences } from "../documents/difference.ts";
 import { driftIdentity } from "../documents/drift-entries.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { isOpenDrift } from "../documents/status-predicates.ts";
-import { explainCertainty, explainChange } from "./drift.ts";
+import { explainCertainty, explainDriftWithValues } from "./drift.ts";
 import { explainOutcome } from "./outcomes.ts";
 
 const UNAPPLIED_ACTIONS: ReadonlySet<string> = new Set(["apply", "recreate", "hold"]);
@@ -64,7 +64,7 @@ function describeDifference(
     state,
     open: state === "present" && isUnresolved(drift),
     words: {
-      what: explainChange(drift),
+      what: explainDriftWithValues(drift),
       where: readablePath(drift.path),
       certainty: explainCertainty(drift),
       outcome,

@@ -30,7 +30,7 @@ export function explainAction({
 }
 
 /** Describes a drift with its values: `kubectl-edit changed spec.replicas from 3 to 5`. */
-export function explainChange(drift: DriftStatus): string {
+export function explainDriftWithValues(drift: DriftStatus): string {
   const path = readablePath(drift.path);
   const who = describeWriter(drift);
   switch (drift.class) {
@@ -114,9 +114,10 @@ function explainUnknown({ class: kind, manager, operation }: DriftStatus): strin
  * Describes a drift without values, for texts with a wider audience than the report: `kubectl-edit
  * changed spec.replicas`.
  */
-export function explainEdit(drift: DriftStatus): string {
+export function explainDriftWithoutValues(drift: DriftStatus): string {
   const { class: kind, path, manager, attribution, sharedWith = [] } = drift;
-  if (kind !== "changed" && kind !== "added" && kind !== "removed") return explainChange(drift);
+  if (kind !== "changed" && kind !== "added" && kind !== "removed")
+    return explainDriftWithValues(drift);
   const isNamed = manager !== "" && attribution !== "unknown";
   const who = isNamed ? [manager, ...sharedWith].join(" or ") : "an unknown field manager";
   return `${who} ${kind} ${readablePath(path)}`;

@@ -151,7 +151,7 @@ type PathKind = "file" | "folder";
 /**
  * Explains a file system error for a path that the user gave; `undefined` for other error codes.
  */
-export function explainUnreadable(code: unknown, pathKind: PathKind): string | undefined {
+export function explainFileError(code: unknown, pathKind: PathKind): string | undefined {
   switch (code) {
     case "ENOENT":
     case "ENOTDIR":

@@ -1,5 +1,9 @@
 import { forgeOf, type StackConfig } from "../../config/agent-config.ts";
-import { type ForgeAddress, inferForge, isApiOfSource } from "../../config/values/forge-address.ts";
+import {
+  type ForgeAddress,
+  inferForge,
+  isApiOnSourceServer,
+} from "../../config/values/forge-address.ts";
 
 /** Declared here because `core` is compiled without the types of Node.js. `URL` does no I/O. */
 declare const URL: {
@@ -29,7 +33,7 @@ export function linksOf({ source }: StackConfig, root: StackConfig): LinkedStack
   if (settings === undefined) return { source };
   const { forge, api, repository } = settings;
   if (source.url === root.source.url) return { source, forge: { forge, api, repository } };
-  return isApiOfSource(source.url, settings) ? { source, forge: { forge, api } } : { source };
+  return isApiOnSourceServer(source.url, settings) ? { source, forge: { forge, api } } : { source };
 }
 
 const COMMIT_HASH = /^[0-9a-f]{7,64}$/;

@@ -238,7 +238,7 @@ export function explainClosedWindow(
 }
 
 /** `2 hot-fixes`. */
-export function countHotfixes(count: number): string {
+export function hotfixCountText(count: number): string {
   return count === 1 ? "1 hot-fix" : `${count} hot-fixes`;
 }
 

@@ -117,7 +117,7 @@ const COMMIT_TEXT_MAX = 80;
  * Makes untrusted text safe for a commit message. Characters that could form a mention, an issue
  * reference, a CI command, a trailer or a new line become `?`.
  */
-export function commitText(text: string): string {
+export function sanitizeForCommitMessage(text: string): string {
   const plain = escapeForgeCommands(text.replaceAll(/[^\w.:/=[\]-]/gu, "?"));
   return truncate(plain, COMMIT_TEXT_MAX);
 }

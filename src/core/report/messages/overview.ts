@@ -11,7 +11,7 @@ import {
   withoutReady,
 } from "../documents/status-predicates.ts";
 import { explainCause, explainHeld } from "./blockers.ts";
-import { explainChange } from "./drift.ts";
+import { explainDriftWithValues } from "./drift.ts";
 import { describeApiError, describeValidationError } from "./errors.ts";
 import { createObjectNamer, type ObjectNamer, PHASE_NAMES } from "./objects.ts";
 import { explainOrphan } from "./outcomes.ts";
@@ -195,7 +195,7 @@ function findDelay(stack: StackStatus, nameOf: ObjectNamer): string | undefined 
     .toSorted((a, b) => a.tier - b.tier);
   if (object !== undefined) return describeObject(object, nameOf);
   const drift = stack.drift.find(isOpenDrift);
-  if (drift !== undefined) return `${nameOf(drift.id)}: ${explainChange(drift)}`;
+  if (drift !== undefined) return `${nameOf(drift.id)}: ${explainDriftWithValues(drift)}`;
   const orphan = stack.orphans.find(({ action }) => action !== "keep") ?? stack.orphans[0];
   return orphan && `${nameOf(orphan.id)}: ${explainOrphan(orphan, stack)}`;
 }

@@ -1,12 +1,12 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
 import type { UnresolvedFailure } from "../../plan/inventory/stored-failure.ts";
 import {
-  commitText,
   markdownCode,
   markdownRow,
   markdownSection,
   markdownSentence,
   markdownTable,
+  sanitizeForCommitMessage,
 } from "./markdown.ts";
 
 const ROWS_MAX = 15;
@@ -34,7 +34,7 @@ export const RECOVERY_COMMENT =
   "Closing because the rollout has recovered: the cluster runs the branch's newest commit, and is healthy.";
 
 /** The texts of the pull request that restores the files of failed stacks. */
-export function describeRevert(
+export function describeRevertPullRequest(
   request: RevertRequest,
 ): Record<"title" | "body" | "message", string> {
   const { cluster, stacks, omitted, otherStacksReadingRestoredFiles } = request;
@@ -66,7 +66,7 @@ export function describeRevert(
   ];
   const messageLines = stacks.map(
     ({ stack, commit, good, stalled: [cause] }) =>
-      `${stack}: ${shortCommit(commit)} failed (${commitText(cause?.reason ?? "Stalled")}); restore the files of ${shortCommit(good)}.`,
+      `${stack}: ${shortCommit(commit)} failed (${sanitizeForCommitMessage(cause?.reason ?? "Stalled")}); restore the files of ${shortCommit(good)}.`,
   );
   return {
     title,

@@ -60,7 +60,7 @@ export function findCommitRange(
 }
 
 /** The pull request that a merge or squash commit of GitHub or Gitea names in its subject. */
-export function findPullRequest({ subject }: RolloutRecord): number | undefined {
+export function pullRequestNumberOf({ subject }: RolloutRecord): number | undefined {
   const match = /^Merge pull request #(\d{1,9}) |\(#(\d{1,9})\)(?: from \S+ into \S+)?$/.exec(
     subject,
   );

@@ -10,7 +10,12 @@ import {
   withoutReady,
 } from "../documents/status-predicates.ts";
 import { explainFailedRequests } from "./errors.ts";
-import { countHotfixes, explainRollback, explainWindow, onHoldCountsSuffix } from "./incidents.ts";
+import {
+  explainRollback,
+  explainWindow,
+  hotfixCountText,
+  onHoldCountsSuffix,
+} from "./incidents.ts";
 import { createObjectNamer } from "./objects.ts";
 
 export interface StateSummary {
@@ -29,7 +34,7 @@ export function describeState(stack: StackStatus): StateSummary {
   const parts = [
     ...(isRollbackInOutage(stack) ? [rollbackText, text] : [text, rollbackText]),
     window && explainWindow(window, stack),
-    hotfixes.length === 0 ? undefined : `${countHotfixes(hotfixes.length)} live`,
+    hotfixes.length === 0 ? undefined : `${hotfixCountText(hotfixes.length)} live`,
     suspended?.manual === true ? suspended.reason : undefined,
   ];
   return { text: parts.filter((part) => part !== undefined).join("; "), tone };

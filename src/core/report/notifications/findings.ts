@@ -4,10 +4,10 @@ import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
-import { findFirstFailure } from "../history/transitions.ts";
-import { explainEdit, explainFight } from "../messages/drift.ts";
+import { findFirstFailedCommit } from "../history/transitions.ts";
+import { explainDriftWithoutValues, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
-import { isResolved } from "../status/history.ts";
+import { isResolvedDrift } from "../status/history.ts";
 import { describeStall } from "./obstacles.ts";
 
 /**
@@ -16,7 +16,7 @@ import { describeStall } from "./obstacles.ts";
  */
 type MarkReported = (key: string) => boolean;
 
-export interface AdviceInput {
+export interface FindingsInput {
   readonly status: StackStatus;
   /** Newest first. */
   readonly rollouts: readonly RolloutRecord[];
@@ -43,7 +43,9 @@ export function listFindingKeys(
     ...(status.children?.rejected ?? []).map(({ what }) => `declaration ${what}`),
     ...unready.map(({ id, appliedRevision }) => `stall ${id} ${appliedRevision}`),
     ...status.fights.filter((each) => each.contested).map((each) => `fight ${fieldKey(each)}`),
-    ...status.drift.filter((each) => !isResolved(each)).map((each) => `drift ${fieldKey(each)}`),
+    ...status.drift
+      .filter((each) => !isResolvedDrift(each))
+      .map((each) => `drift ${fieldKey(each)}`),
   ];
 }
 
@@ -52,7 +54,7 @@ export function listFindingKeys(
  * @param drift What this pass found, which includes the drift that earlier passes left in place.
  */
 export function findUnreportedFindings(
-  input: AdviceInput,
+  input: FindingsInput,
   drift: readonly DriftStatus[],
   markReported: MarkReported,
 ): readonly Change[] {
@@ -101,8 +103,8 @@ export function findUnreportedFindings(
   return changes.filter(({ details }) => details.length > 0);
 }
 
-function mentionFirstFailedCommit({ status, rollouts }: AdviceInput): string {
-  const firstFailedCommit = findFirstFailure(rollouts, status.children !== undefined);
+function mentionFirstFailedCommit({ status, rollouts }: FindingsInput): string {
+  const firstFailedCommit = findFirstFailedCommit(rollouts, status.children !== undefined);
   return firstFailedCommit === undefined
     ? ""
     : `, which still has the change of ${shortCommit(firstFailedCommit)}`;
@@ -113,7 +115,7 @@ function adviseOnStall({
   rollouts,
   isAutomaticRollbackOn,
   explainNoRollback,
-}: AdviceInput): string {
+}: FindingsInput): string {
   const { name, rollback } = status;
   if (rollback !== undefined) return `lockstep status ${name}`;
   const [newest, ...earlier] = rollouts;
@@ -142,7 +144,7 @@ function describeDrift(
     .filter((each) => markReported(`drift ${fieldKey(each)}`) && !isHotfixDrift(each))
     // Fights get their own notification. The key of a fight over a whole object has no path.
     .filter((each) => !contestedFields.has(fieldKey(each)) && !contestedFields.has(`${each.id} `))
-    .map((each) => `${each.id}: ${explainEdit(each)} (${each.action})`);
+    .map((each) => `${each.id}: ${explainDriftWithoutValues(each)} (${each.action})`);
   const summary = `drift: ${countText(details.length, "difference")} from Git`;
   return { event: "drift", summary, details, next: `lockstep drift ${status.name}` };
 }

@@ -26,7 +26,7 @@ export function advanceOutage(before: Outage | undefined, observation: Observati
       // After a restart, a child or parent that is still starting hides the obstacle for a moment. Keep the
       // outage's start time.
       const keepsOutage =
-        assessment.kind === "waiting" && nowMs < (findDueTime(before, deadlineMs) ?? 0);
+        assessment.kind === "waiting" && nowMs < (findBlockedEventTime(before, deadlineMs) ?? 0);
       return { outage: keepsOutage ? before : undefined, changes: [] };
     }
     // Progress alone does not end a reported outage, because a crash-looping object seems to progress after
@@ -38,7 +38,8 @@ export function advanceOutage(before: Outage | undefined, observation: Observati
   }
   const { obstacles } = assessment;
   const outage = continueOutage(before, obstacles, observation);
-  if (nowMs < (findDueTime(outage, deadlineMs) ?? Infinity)) return { outage, changes: [] };
+  if (nowMs < (findBlockedEventTime(outage, deadlineMs) ?? Infinity))
+    return { outage, changes: [] };
   const isRepeat = outage.unreportedSinceMs === undefined;
   const change: Change = {
     event: "blocked",
@@ -70,7 +71,10 @@ function continueOutage(
  * When the `blocked` event is due. It is sent a second time only if the first one merely repeated other
  * events, and an unreported obstacle has appeared since.
  */
-export function findDueTime(outage: Outage | undefined, deadlineMs: number): number | undefined {
+export function findBlockedEventTime(
+  outage: Outage | undefined,
+  deadlineMs: number,
+): number | undefined {
   if (outage === undefined || outage.sent === "new") return undefined;
   const sinceMs = outage.sent === "repeat" ? outage.unreportedSinceMs : outage.sinceMs;
   return sinceMs === undefined ? undefined : sinceMs + deadlineMs;

@@ -5,7 +5,7 @@ import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus, SuspensionStatus } from "../documents/status-document.ts";
 import { isStackOff, withoutReady } from "../documents/status-predicates.ts";
-import { type AdviceInput, findUnreportedFindings, listFindingKeys } from "./findings.ts";
+import { type FindingsInput, findUnreportedFindings, listFindingKeys } from "./findings.ts";
 import {
   findHotfixChanges,
   findRollbackChange,
@@ -14,7 +14,7 @@ import {
 } from "./interventions.ts";
 import { FINDINGS_MAX, type Notified } from "./notified.ts";
 import { type AssessedStack, assessObstacles } from "./obstacles.ts";
-import { advanceOutage, describeRecovery, findDueTime } from "./outage.ts";
+import { advanceOutage, describeRecovery, findBlockedEventTime } from "./outage.ts";
 
 const DIGEST_LENGTH = 10;
 
@@ -29,7 +29,7 @@ interface Settings {
   readonly digest: Digest;
 }
 
-export interface StackView extends AssessedStack, AdviceInput {
+export interface StackView extends AssessedStack, FindingsInput {
   /** The stack's own suspension, not an inherited one. */
   readonly suspension: SuspensionStatus | undefined;
   /** Whether `onFailure` has acted on the stack itself, and not only on a child. */
@@ -54,7 +54,7 @@ export class StateChanges {
 
   /** When the `blocked` event is due, unless the stack recovers first. */
   get dueAtMs(): number | undefined {
-    return findDueTime(this.#notified.outage, this.#settings.deadlineMs);
+    return findBlockedEventTime(this.#notified.outage, this.#settings.deadlineMs);
   }
 
   /**
@@ -109,7 +109,7 @@ export class StateChanges {
       ...this.#reportFindings(view, drift),
       ...rollbackChange.filter(({ event }) => event !== "resumed"),
       ...(hasCompletePlan ? findHotfixChanges(before.hotfixes, status) : []),
-      ...this.nextOutage(view),
+      ...this.trackOutage(view),
       ...this.#reportRevertPullRequest(view),
     ];
     const rollbackEnd = hasCompletePlan ? this.#reportRollbackEnd(view, changes) : [];
@@ -120,7 +120,7 @@ export class StateChanges {
    * Returns only the `blocked` and `recovered` notifications. It is part of `next`, and is called
    * instead of it for a pass that could not read the stack's state.
    */
-  nextOutage(view: StackView): readonly Change[] {
+  trackOutage(view: StackView): readonly Change[] {
     const { status, nowMs } = view;
     const assessment = assessObstacles(view);
     const { outage, changes } = advanceOutage(this.#notified.outage, {

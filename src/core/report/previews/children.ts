@@ -56,7 +56,10 @@ export function withoutValues(review: Review): Review {
 }
 
 /** Removes from the orphans the objects that another stack takes over, and adds a note for them. */
-export function withoutMoved(review: Review, ownerOf: (id: string) => string | undefined): Review {
+export function withoutMovedOrphans(
+  review: Review,
+  ownerOf: (id: string) => string | undefined,
+): Review {
   const { orphans } = review;
   const moves = [...groupBy(orphans, ({ id }) => ownerOf(id))].flatMap(([owner, moved]) =>
     owner === undefined

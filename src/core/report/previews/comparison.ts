@@ -11,7 +11,7 @@ import { type DesiredState } from "../../plan/model/snapshot.ts";
  * Compares a pull request (`after`) with the active revision (`before`). Both are rendered with
  * placeholders for secrets.
  */
-export class Comparison {
+export class PullRequestComparison {
   /** The objects that the pull request adds, changes or removes. */
   readonly changedKeys: ReadonlySet<string>;
   readonly before: ReadonlyMap<string, Manifest>;

@@ -1,4 +1,4 @@
-import { appliedDigestOf, isSensitive } from "../../manifests/inputs/render-digest.ts";
+import { appliedDigestOf, isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import { countText } from "../../model/base/text.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
@@ -6,7 +6,7 @@ import { podTemplateOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { type OrphanPlan } from "../../plan/model/plan.ts";
 import { type Snapshot } from "../../plan/model/snapshot.ts";
-import { replacesPods } from "../../plan/result/pod-replacement.ts";
+import { templateChangeRollsPods } from "../../plan/result/pod-replacement.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { diffFields } from "../diff/fields.ts";
 import { type PredictedFailure, type Review, reviewPlan } from "../diff/review.ts";
@@ -19,7 +19,7 @@ import { listNames } from "../messages/child-names.ts";
 import { markdownCode } from "../messages/markdown.ts";
 import { isMissingPermission } from "../messages/permissions.ts";
 import { indexStatuses } from "../status/object-statuses.ts";
-import type { Comparison } from "./comparison.ts";
+import type { PullRequestComparison } from "./comparison.ts";
 import { stableBody } from "./comparison.ts";
 
 const WITHHELD_NOTICE =
@@ -40,7 +40,7 @@ interface PreviewInput {
   readonly snapshot: Pick<Snapshot, "observations" | "members">;
   /** The status of the running stack. */
   readonly current: StackStatus;
-  readonly comparison: Comparison;
+  readonly comparison: PullRequestComparison;
   readonly placeholders: SecretValues;
   /** Whether the pull request removes the stack, and with it all its live members. */
   readonly isRemoved?: boolean;
@@ -66,7 +66,7 @@ export function reviewPullRequest(input: PreviewInput): Review {
     return (
       nonMembers.has(id) ||
       comparison.holdsSecrets(id) ||
-      isSensitive(appliedDigestOf(liveObjects.get(id)))
+      isAnyDigestSensitive(appliedDigestOf(liveObjects.get(id)))
     );
   }
   const objects = planned.objects.map((each) => ({
@@ -218,7 +218,7 @@ function withGitDiff(
     live !== undefined &&
     before !== undefined &&
     !isJsonEqual(podTemplateOf(before), podTemplateOf(after)) &&
-    replacesPods(id, { live, desired: after, revertedPaths: [] }) === true;
+    templateChangeRollsPods(id, { live, desired: after, revertedPaths: [] }) === true;
   return {
     ...object,
     diff: { source: "git", fields, ...(isNew ? { isNew } : {}) },

@@ -36,7 +36,7 @@ import {
   findUnmanagedInside,
   type UnmanagedPath,
 } from "../../drift/unmanaged/unmanaged-path.ts";
-import { appliedDigestOf, isSensitive } from "../../manifests/inputs/render-digest.ts";
+import { appliedDigestOf, isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
@@ -109,7 +109,7 @@ export function describeBlame(input: BlameInput): Blame {
 }
 
 function holdsSecrets({ manifest, live }: BlameInput): boolean {
-  return isSensitive(manifest?.digest, appliedDigestOf(live));
+  return isAnyDigestSensitive(manifest?.digest, appliedDigestOf(live));
 }
 
 interface FieldContext {

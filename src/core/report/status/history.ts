@@ -43,17 +43,17 @@ export function withDriftHistory(
 ): readonly DriftStatus[] {
   const currentIdentities = new Set(current.map(driftIdentity));
   const olderResolved = previous.filter(
-    (each) => isResolved(each) && !currentIdentities.has(driftIdentity(each)),
+    (each) => isResolvedDrift(each) && !currentIdentities.has(driftIdentity(each)),
   );
-  const resolved = [...current.filter(isResolved), ...olderResolved].slice(0, DRIFTS_KEPT_MAX);
-  return [...current.filter((each) => !isResolved(each)), ...resolved];
+  const resolved = [...current.filter(isResolvedDrift), ...olderResolved].slice(0, DRIFTS_KEPT_MAX);
+  return [...current.filter((each) => !isResolvedDrift(each)), ...resolved];
 }
 
 /**
  * Whether a write reverted the drift or deliberately left a shared (`coowned`) field to its other
  * owner, so that no later pass finds it again.
  */
-export function isResolved({ action, class: driftClass }: DriftStatus): boolean {
+export function isResolvedDrift({ action, class: driftClass }: DriftStatus): boolean {
   return action === "reverted" || (action === "ignored" && driftClass === "coowned");
 }
 
@@ -104,7 +104,7 @@ function fieldKey({ id, path }: Pick<DriftStatus, "id" | "path">): string {
  * as new.
  */
 export function findFirstSeenTimes({ drift }: StackStatus): ReadonlyMap<string, string> {
-  const unresolved = drift.filter((each) => !isResolved(each));
+  const unresolved = drift.filter((each) => !isResolvedDrift(each));
   return new Map(
     unresolved.flatMap((each): [string, string][] =>
       each.seenAt === undefined ? [] : [[driftIdentity(each), each.seenAt]],

@@ -13,7 +13,7 @@ import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { mayDeclareVersion } from "../../model/object/kind-family.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import {
-  keepsDesiredState,
+  isRevertOrBookkeeping,
   listWrites,
   type ObjectPlan,
   type OrphanPlan,
@@ -24,7 +24,7 @@ import { CONFLICTS_MAX, type WriteError } from "../../plan/model/snapshot.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
 import { diffManifests } from "../diff/change.ts";
 import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
-import { maskMessage, withoutSetItem } from "../documents/redaction.ts";
+import { maskMessage, maskSetItem } from "../documents/redaction.ts";
 import type {
   DeclinedStatus,
   DriftStatus,
@@ -45,7 +45,7 @@ import {
   addRevertTime,
   findFirstSeenTimes,
   findStillContested,
-  isResolved,
+  isResolvedDrift,
   toBlockerStatus,
   toConditionStatus,
   withDriftHistory,
@@ -63,7 +63,7 @@ export type StepResult =
       readonly isOwnershipTransferred?: boolean;
     };
 
-export interface PassResult {
+export interface PassSummaryInput {
   readonly plan: Plan;
   /** The result of each step, by object key. Empty for a preview. */
   readonly results: ReadonlyMap<ObjectKey, StepResult>;
@@ -125,7 +125,7 @@ export interface PassSummary extends Pick<ObjectSummary, "positions"> {
 export class StatusSummarizer {
   readonly #objects = new ObjectStatuses();
 
-  summarize(pass: PassResult): PassSummary {
+  summarize(pass: PassSummaryInput): PassSummary {
     const objects = this.#objects.update(pass.plan.objects, pass.previous.objects, (plan, before) =>
       summarizeObject(plan, before, pass),
     );
@@ -134,7 +134,7 @@ export class StatusSummarizer {
 }
 
 function summarizeStack(
-  pass: PassResult,
+  pass: PassSummaryInput,
   { objects, positions, areSettled }: ObjectSummary,
 ): PassSummary {
   const { declined = [] } = pass;
@@ -190,18 +190,18 @@ function summarizeStack(
   };
 }
 
-function maskFight(fight: FightStatus, { secrets }: PassResult): FightStatus {
+function maskFight(fight: FightStatus, { secrets }: PassSummaryInput): FightStatus {
   // `allow` suggests rules that quote the path, so it is dropped if the path had to be masked.
   const { allow: _, ...otherFields } = fight;
   const path = secrets?.maskPath(fight.path) ?? fight.path;
   return path === fight.path ? fight : { ...otherFields, path };
 }
 
-function isDeferred(plan: ObjectPlan, pass: PassResult): boolean {
+function isDeferred(plan: ObjectPlan, pass: PassSummaryInput): boolean {
   return plan.waitsForNextPass || isRetriedSoon(plan, pass);
 }
 
-function summarizeOrphan(orphan: OrphanPlan, pass: PassResult): OrphanStatus {
+function summarizeOrphan(orphan: OrphanPlan, pass: PassSummaryInput): OrphanStatus {
   const { ref, action, reason, confirm, ownMode } = orphan;
   const id = objectKey(ref.id);
   const mode = ownMode === undefined || ownMode === "none" ? {} : { mode: ownMode };
@@ -251,7 +251,7 @@ function unappliedProtectionOf({
  */
 function describeWrites(
   plan: ObjectPlan | OrphanPlan,
-  { results, suspension }: PassResult,
+  { results, suspension }: PassSummaryInput,
 ): Pick<ObjectStatus, "writes"> {
   const isPending = suspension === undefined && !results.has(objectKey(plan.ref.id));
   const acknowledgementWrites: readonly PlannedWrite[] =
@@ -266,7 +266,7 @@ function describeWrites(
 /** Whether the change restarts pods. Only a preview runs the dry run that shows this. */
 function describeRestart(
   { restartsPods }: ObjectPlan,
-  { isPreview }: PassResult,
+  { isPreview }: PassSummaryInput,
 ): Pick<ObjectStatus, "restartsPods"> {
   return isPreview === true && restartsPods !== undefined ? { restartsPods } : {};
 }
@@ -285,7 +285,7 @@ function describeHeldDiff({
 function summarizeObject(
   plan: ObjectPlan,
   before: ObjectStatus | undefined,
-  pass: PassResult,
+  pass: PassSummaryInput,
 ): ObjectStatus {
   const id = objectKey(plan.ref.id);
   const status: ObjectStatus = {
@@ -312,7 +312,7 @@ function summarizeObject(
 }
 
 /** The applied revision after this pass. Empty for an object that was deleted for a recreate. */
-function appliedRevisionOf(plan: ObjectPlan, pass: PassResult): string {
+function appliedRevisionOf(plan: ObjectPlan, pass: PassSummaryInput): string {
   const result = resultOf(plan, pass)?.kind;
   if (result === "deleted") return "";
   return result === "written" && plan.step !== undefined
@@ -324,10 +324,11 @@ function appliedRevisionOf(plan: ObjectPlan, pass: PassResult): string {
  * The phase after this pass. A written change is rolling out. In a suspended stack it stays
  * pending, because it is not sent.
  */
-function phaseOf(plan: ObjectPlan, pass: PassResult): ObjectStatus["phase"] {
+function phaseOf(plan: ObjectPlan, pass: PassSummaryInput): ObjectStatus["phase"] {
   const { step } = plan;
   if (step === undefined) return plan.phase;
-  if (keepsDesiredState(step)) return startsRollout(plan, pass) ? "ApplyingChanges" : plan.phase;
+  if (isRevertOrBookkeeping(step))
+    return startsRollout(plan, pass) ? "ApplyingChanges" : plan.phase;
   if (pass.suspension !== undefined) return "Pending";
   return resultOf(plan, pass)?.kind === "written" ? "ApplyingChanges" : plan.phase;
 }
@@ -336,7 +337,7 @@ function phaseOf(plan: ObjectPlan, pass: PassResult): ObjectStatus["phase"] {
  * Whether a revert changed the spec of a ready object that has a controller. Its health was
  * assessed before that write, and is now outdated.
  */
-function startsRollout(plan: ObjectPlan, pass: PassResult): boolean {
+function startsRollout(plan: ObjectPlan, pass: PassSummaryInput): boolean {
   const result = resultOf(plan, pass);
   const writtenObject = result?.kind === "written" ? result.object : undefined;
   if (writtenObject === undefined || plan.phase !== "Ready" || !hasStatus(writtenObject)) {
@@ -350,7 +351,7 @@ function startsRollout(plan: ObjectPlan, pass: PassResult): boolean {
 
 function driftsOf(
   plan: ObjectPlan,
-  pass: PassResult,
+  pass: PassSummaryInput,
   firstSeenTimes: ReadonlyMap<string, string>,
 ): DriftStatus[] {
   return plan.drifts.map((planned) => {
@@ -367,13 +368,16 @@ function driftsOf(
 }
 
 /** Masks a secret that was pasted into the live value. Call it before the value is truncated. */
-function maskPastedSecret(planned: PlannedDrift, { secrets }: PassResult): PlannedDrift {
+function maskPastedSecret(planned: PlannedDrift, { secrets }: PassSummaryInput): PlannedDrift {
   const { drift } = planned;
   if (secrets?.isPasted(drift.live, drift.desired) !== true) return planned;
-  return { ...planned, drift: { ...drift, path: withoutSetItem(drift.path), live: WITHHELD } };
+  return { ...planned, drift: { ...drift, path: maskSetItem(drift.path), live: WITHHELD } };
 }
 
-function proposalCandidatesOf(plan: ObjectPlan, pass: PassResult): readonly ProposalCandidate[] {
+function proposalCandidatesOf(
+  plan: ObjectPlan,
+  pass: PassSummaryInput,
+): readonly ProposalCandidate[] {
   return plan.drifts
     .filter(({ drift }) => isReportable(drift))
     .map((planned) => withholdValues({ ...planned, action: actionOf(planned, plan, pass) }));
@@ -383,7 +387,7 @@ function proposalCandidatesOf(plan: ObjectPlan, pass: PassResult): readonly Prop
  * Whether the step was skipped or conflicted, and the next pass retries it. False after
  * `CONFLICTS_MAX` conflicts.
  */
-function isRetriedSoon(plan: ObjectPlan, pass: PassResult): boolean {
+function isRetriedSoon(plan: ObjectPlan, pass: PassSummaryInput): boolean {
   const result = resultOf(plan, pass);
   if (result?.kind === "skipped") return true;
   return result?.kind === "conflict" && plan.nextHistory.conflictCount < CONFLICTS_MAX;
@@ -396,7 +400,7 @@ function isRetriedSoon(plan: ObjectPlan, pass: PassResult): boolean {
 function actionOf(
   planned: PlannedDrift,
   plan: ObjectPlan,
-  pass: PassResult,
+  pass: PassSummaryInput,
 ): PlannedDrift["action"] {
   if (planned.action === "contested") return actionOfContested(pass);
   if (planned.action !== "reverted" || pass.results.size === 0) return planned.action;
@@ -409,7 +413,7 @@ function actionOf(
  * The outcome of contested drift. A suspended stack schedules no reverts, and its preview shows
  * what a sync would do after a resume.
  */
-function actionOfContested({ isPreview, suspension }: PassResult): PlannedDrift["action"] {
+function actionOfContested({ isPreview, suspension }: PassSummaryInput): PlannedDrift["action"] {
   if (suspension === undefined) return "contested";
   return isPreview === true ? "reverted" : "open";
 }
@@ -438,14 +442,14 @@ function withPermissionErrors(
   );
 }
 
-function errorsOf(plan: ObjectPlan, pass: PassResult): ErrorStatus[] {
+function errorsOf(plan: ObjectPlan, pass: PassSummaryInput): ErrorStatus[] {
   const result = resultOf(plan, pass);
   const error = result?.kind === "refused" ? result.error : plan.error;
   if (error === undefined || result?.kind === "written") return [];
   return [{ id: objectKey(plan.ref.id), code: error.code, message: error.message }];
 }
 
-function resultOf(plan: ObjectPlan, pass: PassResult): StepResult | undefined {
+function resultOf(plan: ObjectPlan, pass: PassSummaryInput): StepResult | undefined {
   return pass.results.size === 0 ? undefined : pass.results.get(objectKey(plan.ref.id));
 }
 
@@ -453,7 +457,7 @@ function resultOf(plan: ObjectPlan, pass: PassResult): StepResult | undefined {
  * Whether all planned writes of the object were sent. A write that a preview only plans still
  * counts as pending.
  */
-function areAllWritesDone(plan: ObjectPlan, pass: PassResult): boolean {
+function areAllWritesDone(plan: ObjectPlan, pass: PassSummaryInput): boolean {
   const isAcknowledged =
     plan.acknowledge === undefined ||
     pass.acknowledgements?.get(objectKey(plan.ref.id))?.kind === "written";
@@ -461,12 +465,12 @@ function areAllWritesDone(plan: ObjectPlan, pass: PassResult): boolean {
 }
 
 /** Keeps the unresolved drift of objects that this pass could not check. */
-function findUncheckedDrift({ plan, previous }: PassResult): readonly DriftStatus[] {
+function findUncheckedDrift({ plan, previous }: PassSummaryInput): readonly DriftStatus[] {
   const uncheckedIds = new Set<string>(
     plan.active.flatMap((each) => (each.isDriftUnknown ? [objectKey(each.ref.id)] : [])),
   );
   if (uncheckedIds.size === 0) return [];
-  return previous.drift.filter((each) => uncheckedIds.has(each.id) && !isResolved(each));
+  return previous.drift.filter((each) => uncheckedIds.has(each.id) && !isResolvedDrift(each));
 }
 
 const RESTARTS_MAX = 20;
@@ -477,7 +481,7 @@ function summarizeRestarts({
   results,
   previous,
   now,
-}: PassResult): Pick<StackStatus, "restarts"> {
+}: PassSummaryInput): Pick<StackStatus, "restarts"> {
   const restarts = plan.active.flatMap(({ ref, step }) => {
     const consumer = objectKey(ref.id);
     if (step === undefined || results.get(consumer)?.kind !== "written") return [];

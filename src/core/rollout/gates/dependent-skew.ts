@@ -28,7 +28,7 @@ type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isRecreate">;
  * @param write The write of the target.
  * @param resolvedEdge An edge that points to the target, with its dependent.
  */
-export function checkDependent(
+export function checkDowngradeRule(
   write: LoweringWrite,
   resolvedEdge: ResolvedEdge,
   paths: VersionPaths,
@@ -93,7 +93,7 @@ function checkDowngrade(
 /**
  * Whether a write may set a version below the highest that the object runs, or removes its version.
  */
-export function mayBeLower(
+export function mayLowerMaxVersion(
   { self, body, isRecreate }: LoweringWrite,
   paths: VersionPaths,
 ): boolean {
@@ -108,7 +108,7 @@ export function mayBeLower(
  * Whether a write may lower the object's lowest version for any edge, whatever the edge's `compare`
  * and `trust` settings are.
  */
-export function lowersMinVersion(write: LoweringWrite, paths: VersionPaths): boolean {
+export function mayLowerMinVersion(write: LoweringWrite, paths: VersionPaths): boolean {
   const newVersion = parseVersion(declaredVersion(write.body, paths));
   return (["status", "pods"] as const).some((trust) =>
     mayGoBelowLowestVersion(write, { compare: "full", trust }, newVersion, paths),

@@ -1,8 +1,8 @@
 import type { VersionPaths } from "../graph/declared-version.ts";
-import { checkDependent } from "./dependent-skew.ts";
+import { checkDowngradeRule } from "./dependent-skew.ts";
 import type { ResolvedEdge, SkewWrite } from "./resolved-edge.ts";
 import type { GateResult } from "./result.ts";
-import { checkTarget } from "./target-skew.ts";
+import { checkUpgradeAndRolloutRules } from "./target-skew.ts";
 
 /**
  * Enforces version skew: no write may make a dependent run a higher version than the lowest that
@@ -18,10 +18,10 @@ export function checkSkew(write: SkewWrite, paths: VersionPaths): GateResult {
   const results = [
     ...write.targets
       .filter(isSkewEdge)
-      .map((resolvedEdge) => checkTarget(write, resolvedEdge, paths)),
+      .map((resolvedEdge) => checkUpgradeAndRolloutRules(write, resolvedEdge, paths)),
     ...write.dependents
       .filter(isSkewEdge)
-      .map((resolvedEdge) => checkDependent(write, resolvedEdge, paths)),
+      .map((resolvedEdge) => checkDowngradeRule(write, resolvedEdge, paths)),
   ];
   return {
     blockers: results.flatMap((each) => each.blockers),

@@ -10,7 +10,7 @@ import {
   parseVersion,
   type Version,
 } from "../versions/version.ts";
-import { checkDependent } from "./dependent-skew.ts";
+import { checkDowngradeRule } from "./dependent-skew.ts";
 import { checkExternal } from "./external.ts";
 import { rolledOutGate } from "./gate.ts";
 import type { ResolvedEdge, SkewWrite } from "./resolved-edge.ts";
@@ -47,7 +47,7 @@ interface TargetCheck {
  * @param write The write of the dependent.
  * @param resolvedEdge An edge that starts at the dependent, with its target.
  */
-export function checkTarget(
+export function checkUpgradeAndRolloutRules(
   write: SkewWrite,
   resolvedEdge: ResolvedEdge,
   paths: VersionPaths,
@@ -239,7 +239,7 @@ function isTargetHeldByDependents(
     endpoint.change === "pending" || (endpoint.change === "none" && endpoint.isDrifted);
   if (!needsWrite || endpoint.desired === undefined || endpoint.rollout === undefined) return false;
   const targetWrite = { kind: "revert", self: endpoint, body: endpoint.desired } as const;
-  return checkDependent(targetWrite, { edge, endpoint: write.self }, paths).blockers.length > 0;
+  return checkDowngradeRule(targetWrite, { edge, endpoint: write.self }, paths).blockers.length > 0;
 }
 
 function combineResults(upgradeResult: GateResult, rolloutResult: GateResult): GateResult {

@@ -82,7 +82,7 @@ const DEFAULT_CONTAINER_ANNOTATION = "kubectl.kubernetes.io/default-container";
 export function declaredVersion(body: JsonObject, paths: VersionPaths): string | undefined {
   if (workloadFamilyOf(body) === undefined) {
     const rule = versionRuleOf(body, paths);
-    return isUnversioned(body, rule) ? undefined : versionStringAt(body, rule.declared);
+    return isVersionIgnored(body, rule) ? undefined : versionStringAt(body, rule.declared);
   }
   const pod = podTemplateOrPodOf(body);
   const location = pod === undefined ? undefined : findVersionLocation(pod);
@@ -92,12 +92,12 @@ export function declaredVersion(body: JsonObject, paths: VersionPaths): string |
 /** The running version in an object's status, as written. */
 export function reportedVersion(body: JsonObject, paths: VersionPaths): string | undefined {
   const rule = versionRuleOf(body, paths);
-  return isUnversioned(body, rule)
+  return isVersionIgnored(body, rule)
     ? undefined
     : rule.running && versionStringAt(body, rule.running);
 }
 
-export function isUnversioned(body: JsonObject, { unless }: VersionRule): boolean {
+export function isVersionIgnored(body: JsonObject, { unless }: VersionRule): boolean {
   return unless !== undefined && evaluateExpression(unless, body) === "true";
 }
 

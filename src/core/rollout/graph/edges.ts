@@ -21,7 +21,7 @@ import {
   type GraphObject,
   indexObjects,
   type ObjectSet,
-  type SetEdges,
+  type ObjectSetEdges,
 } from "./model/object-set.ts";
 import { findPodSetupEdges, findStructureEdges } from "./structure/edges.ts";
 
@@ -29,7 +29,7 @@ import { findPodSetupEdges, findStructureEdges } from "./structure/edges.ts";
 export function findEdges(
   set: ObjectSet,
   associationIndex: AssociationIndex,
-): Pick<Graph, "waves"> & SetEdges {
+): Pick<Graph, "waves"> & ObjectSetEdges {
   const associationResults = set.objects.map((object) => ({
     object,
     ...findAssociationEdges(object, associationIndex, set),

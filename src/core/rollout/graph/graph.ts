@@ -8,7 +8,7 @@ import { findEdges } from "./edges.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
 import { type Cycle, type Edge, type Graph, mergeEdges } from "./model/edge.ts";
 import type { ObjectProblem, ObjectSet } from "./model/object-set.ts";
-import { type CyclicComponent, findOrder } from "./order/tiers.ts";
+import { type CyclicComponent, findTiersAndCycles } from "./order/tiers.ts";
 import { isFoundByLabels } from "./structure/edges.ts";
 import { findUnversioned } from "./unversioned.ts";
 
@@ -73,8 +73,8 @@ function findAllEdges(
 function orderOf(
   keys: readonly ObjectKey[],
   edges: readonly Edge[],
-): ReturnType<typeof findOrder> & Pick<Graph, "edges"> {
-  const order = findOrder(keys, edges);
+): ReturnType<typeof findTiersAndCycles> & Pick<Graph, "edges"> {
+  const order = findTiersAndCycles(keys, edges);
   if (order.cyclicComponents.length === 0) return { edges, ...order };
   const componentByKey = new Map(
     order.cyclicComponents.flatMap((component) =>
@@ -89,7 +89,7 @@ function orderOf(
   });
   return requiredEdges.length === edges.length
     ? { edges, ...order }
-    : { edges: requiredEdges, ...findOrder(keys, requiredEdges) };
+    : { edges: requiredEdges, ...findTiersAndCycles(keys, requiredEdges) };
 }
 
 /**

@@ -1,5 +1,5 @@
 import { formatLocation, type Manifest, type ScopeOf } from "../../manifests/manifest.ts";
-import type { PodTemplates } from "../references/pod-references.ts";
+import type { PodTemplatePaths } from "../references/pod-references.ts";
 import type { Association } from "./associations/association-index.ts";
 import type { VersionPaths } from "./declared-version.ts";
 import { indexObjects, type ObjectSet } from "./model/object-set.ts";
@@ -15,7 +15,7 @@ export interface GraphInput {
   /** Configured version paths. By default, the built-in ones apply. */
   readonly versionPaths?: VersionPaths;
   /** Configured pod template paths of custom kinds. By default, the built-in ones apply. */
-  readonly templates?: PodTemplates;
+  readonly templates?: PodTemplatePaths;
   /**
    * Returns a kind's scope. If it is omitted or returns `undefined`, the scope is inferred from the
    * manifests and CRDs.

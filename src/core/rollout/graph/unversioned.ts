@@ -32,7 +32,7 @@ export function needsVersion({ gate, informational, externalKind }: Edge): boole
  * The objects whose running version decides a gate. Edges from sync waves and hooks do not count,
  * because they only set an order.
  */
-export function findVersionGated(edges: readonly Edge[]): ReadonlySet<ObjectKey> {
+export function findVersionCheckedKeys(edges: readonly Edge[]): ReadonlySet<ObjectKey> {
   const gatedIds = edges
     .filter(
       (edge) =>

@@ -1,6 +1,6 @@
 import type { HealthConfig } from "../../config/agent-config.ts";
 import type { VersionPaths } from "../graph/declared-version.ts";
-import { type HealthRules, indexByKind } from "../health-rule.ts";
+import { type HealthRules, indexHealthRules } from "../health-rule.ts";
 
 /** Indexes the configured `health` entries. Validation has already rejected duplicate kinds. */
 export function compileHealth(entries: readonly HealthConfig[]): {
@@ -8,7 +8,7 @@ export function compileHealth(entries: readonly HealthConfig[]): {
   readonly versionPaths: VersionPaths;
 } {
   return {
-    health: indexByKind(entries),
+    health: indexHealthRules(entries),
     versionPaths: new Map(
       entries.flatMap(({ kind, version }) => (version === undefined ? [] : [[kind, version]])),
     ),

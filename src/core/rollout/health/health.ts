@@ -1,4 +1,4 @@
-import { describeCause, describeFields } from "../../catalogue/expression/description.ts";
+import { describeDecidingFields, describeFields } from "../../catalogue/expression/description.ts";
 import {
   evaluateExpression,
   findMistypedFields,
@@ -193,7 +193,9 @@ function assessByUserRule(object: JsonObject, rule: HealthRule): Verdict {
 }
 
 function assessByCatalogueRule(object: JsonObject, rule: HealthRule): Verdict {
-  const verdict = evaluateRule(object, rule, (expression) => describeCause(expression, object));
+  const verdict = evaluateRule(object, rule, (expression) =>
+    describeDecidingFields(expression, object),
+  );
   return verdict.kind === "ok" || hasStatus(object) ? verdict : NO_STATUS;
 }
 

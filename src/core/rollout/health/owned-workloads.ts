@@ -2,8 +2,12 @@ import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { describeUnobservedGeneration, isGenerationObserved } from "../observed-generation.ts";
-import { assessTemplate } from "../owned/template-workload.ts";
-import { assessReplicaSets, findOwnedWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
+import { assessTemplateCopies } from "../owned/template-workload.ts";
+import {
+  assessReplicaSetCutover,
+  findOwnedWorkloads,
+  isOldReplicaSet,
+} from "../owned/workloads.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { findStallCause } from "./stall-cause.ts";
@@ -22,7 +26,7 @@ export function assessOwnedWorkloads(
     return waiting("Unreadable", `its workloads could not be read: ${owned.unreadable}`);
   }
   const workloads = findOwnedWorkloads(rollout);
-  const templateVerdict = assessTemplate(rollout, workloads);
+  const templateVerdict = assessTemplateCopies(rollout, workloads);
   // Until the operator has observed a new template, its workloads still reflect the old one.
   if (templateVerdict.kind === "waiting" && templateVerdict.reason === "NotObserved") {
     return templateVerdict;
@@ -33,7 +37,7 @@ export function assessOwnedWorkloads(
   return firstNotOk([
     ...verdicts.filter(({ kind }) => kind === "failed"),
     ...verdicts,
-    assessReplicaSets(workloads),
+    assessReplicaSetCutover(workloads),
     templateVerdict,
     ...owned.objects
       .filter((each) => !isBuiltInKind(each))

@@ -1,4 +1,4 @@
-import { describeProgress } from "../../catalogue/expression/description.ts";
+import { describeFieldsWithoutMessages } from "../../catalogue/expression/description.ts";
 import { canonicalText, objectAt, valueAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
@@ -49,7 +49,7 @@ export function fingerprintProgress(rollout: RolloutStatus, options: VersionOpti
   return canonicalText({
     status: PROGRESS_FIELDS.map((field) => valueAt(object, "status", field) ?? null),
     conditions: summarizeConditions(object).toSorted(),
-    rule: rule?.ready === undefined ? "" : describeProgress(rule.ready, object),
+    rule: rule?.ready === undefined ? "" : describeFieldsWithoutMessages(rule.ready, object),
     states: isBuiltInKind(object)
       ? []
       : findStateFields(objectAt(object, "status") ?? {}).map(({ text }) => text),

@@ -38,7 +38,7 @@ export function expectReaction(
 }
 
 /** Continues a wait. Returns `undefined` once a workload has changed or the wait has expired. */
-export function findAwaitedReaction(
+export function continueAwaitingReaction(
   awaitedReaction: AwaitedReaction | undefined,
   rollout: RolloutStatus,
   nowMs: number,

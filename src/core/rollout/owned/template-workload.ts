@@ -28,7 +28,7 @@ export function findTemplateWorkload(object: JsonObject): ObjectKey | undefined 
  * operator copies into the workloads that it creates. Returns `waiting` until the operator has observed
  * the original's generation and every copy is up to date.
  */
-export function assessTemplate(
+export function assessTemplateCopies(
   { object, owned }: RolloutStatus,
   workloads: readonly RolloutStatus[],
 ): Verdict {

@@ -10,7 +10,7 @@ import {
 } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { annotationOf, generationOf, idOf, uidOf } from "../../model/object/live-object.ts";
-import { controllerUidOf, findLivePods, isFinished } from "../pods/owned-pods.ts";
+import { controllerUidOf, findLivePods, isPodFinished } from "../pods/owned-pods.ts";
 import type { KindFacts, RolloutStatus } from "../rollout-status.ts";
 import { OK, type Verdict, waiting } from "../verdict.ts";
 
@@ -57,7 +57,9 @@ function isRelevantToRollout(rollout: RolloutStatus): boolean {
   const { object } = rollout;
   const family = workloadFamilyOf(object);
   if (family !== "Pod") return !isOldReplicaSet(rollout) || findLivePods(rollout).length > 0;
-  return !isFinished(object) && (textAt(object, "spec", "restartPolicy") ?? "Always") === "Always";
+  return (
+    !isPodFinished(object) && (textAt(object, "spec", "restartPolicy") ?? "Always") === "Always"
+  );
 }
 
 /**
@@ -72,7 +74,7 @@ export function isOldReplicaSet({ object }: RolloutStatus): boolean {
  * Checks the ReplicaSets that an operator manages directly. They are rolled out when each selector
  * has only the pods of one template.
  */
-export function assessReplicaSets(workloads: readonly RolloutStatus[]): Verdict {
+export function assessReplicaSetCutover(workloads: readonly RolloutStatus[]): Verdict {
   const replicaSets = workloads.filter(({ object }) => workloadFamilyOf(object) === "ReplicaSet");
   const oldReplicaSet = replicaSets.find(isOldReplicaSet);
   if (oldReplicaSet !== undefined) {

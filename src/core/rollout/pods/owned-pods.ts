@@ -7,7 +7,7 @@ import {
   valueAt,
 } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
-import { isSelected } from "../../model/object/label-index.ts";
+import { matchesLabelSelector } from "../../model/object/label-index.ts";
 import { idOf, labelOf, uidOf } from "../../model/object/live-object.ts";
 import { type VersionPaths, versionRuleOf } from "../graph/declared-version.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
@@ -20,7 +20,7 @@ import type { RolloutStatus } from "../rollout-status.ts";
  */
 export function findLivePods(rollout: RolloutStatus, paths?: VersionPaths): readonly JsonObject[] {
   return findAllOwnedPods(rollout, paths)
-    .filter((pod) => !isFinished(pod))
+    .filter((pod) => !isPodFinished(pod))
     .toSorted((a, b) => (idOf(a).name < idOf(b).name ? -1 : 1));
 }
 
@@ -56,7 +56,9 @@ function findAllOwnedPods(rollout: RolloutStatus, paths?: VersionPaths): readonl
 function selectedPods(rollout: RolloutStatus): readonly JsonObject[] {
   const selector = objectAt(rollout.object, "spec", "selector");
   if (selector === undefined) return [];
-  return rollout.pods.filter((pod) => isSelected(objectAt(pod, "metadata", "labels"), selector));
+  return rollout.pods.filter((pod) =>
+    matchesLabelSelector(objectAt(pod, "metadata", "labels"), selector),
+  );
 }
 
 function podsOfCustomKind(
@@ -117,7 +119,7 @@ function controllerOf(body: JsonObject): Json | undefined {
   );
 }
 
-export function isFinished(pod: JsonObject): boolean {
+export function isPodFinished(pod: JsonObject): boolean {
   const phase = textAt(pod, "status", "phase");
   return phase === "Succeeded" || phase === "Failed";
 }

@@ -27,7 +27,7 @@ export interface RelatedReads {
 /**
  * The extra reads that an object's health or version needs, if any.
  *
- * @param isVersionGated Whether a gate needs the object's version (`findVersionGated`). Only then are a
+ * @param isVersionGated Whether a gate needs the object's version (`findVersionCheckedKeys`). Only then are a
  * custom resource's pods read for their version. Without such a gate, Lockstep does not require their
  * image tag to match the version in the spec.
  */

@@ -11,7 +11,7 @@ import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 import { findConfigReferences } from "./config-references.ts";
 
 /** The configured pod template paths of custom kinds, by `Kind.group`. */
-export type PodTemplates = ReadonlyMap<string, readonly string[]>;
+export type PodTemplatePaths = ReadonlyMap<string, readonly string[]>;
 
 /**
  * Finds the pod specs in an object: a Pod's own, those at the usual template paths, a `podTemplate`
@@ -19,7 +19,7 @@ export type PodTemplates = ReadonlyMap<string, readonly string[]>;
  */
 export function findPodSpecs(
   { id, body }: { readonly id: ObjectId; readonly body: JsonObject },
-  templatePaths: PodTemplates,
+  templatePaths: PodTemplatePaths,
 ): readonly JsonObject[] {
   const usualSpecs =
     id.group === "" && id.kind === "Pod" ? [objectAt(body, "spec")] : findUsualSpecs(body);
@@ -75,12 +75,14 @@ export function findPodReferences(spec: JsonObject): readonly PodReference[] {
 function volumeReferences(volume: Json): readonly PodReference[] {
   return [
     namespaced("PersistentVolumeClaim", textAt(volume, "persistentVolumeClaim", "claimName")),
-    storageClass(textAt(volume, "ephemeral", "volumeClaimTemplate", "spec", "storageClassName")),
+    storageClassReference(
+      textAt(volume, "ephemeral", "volumeClaimTemplate", "spec", "storageClassName"),
+    ),
   ];
 }
 
 /** The StorageClass that a claim names. */
-export function storageClass(name: string | undefined): PodReference {
+export function storageClassReference(name: string | undefined): PodReference {
   return clusterWide("storage.k8s.io", "StorageClass", name);
 }
 

@@ -2,7 +2,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import type { ConfigReference } from "../references/config-references.ts";
 import { ABSENT, NOT_WATCHED, type RestartMark, type RestartMarks } from "./marks.ts";
-import type { ContentKeys } from "./source-view.ts";
+import type { ContentDigester } from "./source-view.ts";
 
 /** The state of a Secret or ConfigMap that a workload uses. */
 export type ConfigSourceState =
@@ -49,7 +49,7 @@ export interface MarkInputs {
   /** The workload's current marks, or `undefined` if it is about to be created. */
   readonly liveMarks: RestartMarks | undefined;
   /** `undefined` if the digest keys are unavailable. The marks are then kept. */
-  readonly keys: ContentKeys | undefined;
+  readonly keys: ContentDigester | undefined;
   /**
    * This write changes the pod template anyway, so obsolete annotations can be removed from the
    * template.

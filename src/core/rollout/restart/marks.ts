@@ -3,7 +3,7 @@ import { type FieldPath, fieldPath } from "../../drift/ownership/fields/path.ts"
 import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import { type Json, type JsonObject, objectAt } from "../../model/object/json.ts";
-import { findOwners } from "../../plan/inventory/membership.ts";
+import { findFieldOwners } from "../../plan/inventory/membership.ts";
 import type { ConfigReference } from "../references/config-references.ts";
 
 /** What a workload's annotations record about one Secret or ConfigMap (a "source"). */
@@ -132,7 +132,7 @@ function isUnownedOrLockstepOwned(
   path: FieldPath,
   managers: readonly string[],
 ): boolean {
-  const owners = findOwners(live, path);
+  const owners = findFieldOwners(live, path);
   return (
     owners.length === 0 || owners.some((owner) => managers.some((name) => isOwnEntry(owner, name)))
   );

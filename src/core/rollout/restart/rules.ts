@@ -4,7 +4,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { ROLLING_KINDS } from "../../model/object/kind-family.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
-import type { PodTemplates } from "../references/pod-references.ts";
+import type { PodTemplatePaths } from "../references/pod-references.ts";
 
 /** The `secrets` section of the configuration. */
 export interface RestartRules {
@@ -87,6 +87,8 @@ export function hasWatchLabel(source: JsonObject, agent: string): boolean {
 }
 
 /** Indexes the configured pod template paths by kind. */
-export function compileTemplates({ templates }: Pick<RestartSettings, "templates">): PodTemplates {
+export function indexPodTemplatePaths({
+  templates,
+}: Pick<RestartSettings, "templates">): PodTemplatePaths {
   return new Map(templates.map(({ kind, path }) => [kind, path]));
 }

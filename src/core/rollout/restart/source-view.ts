@@ -19,7 +19,7 @@ export interface ConfigSourceRead {
 /** The observed state of the Secrets and ConfigMaps that the stack's workloads use. */
 export interface ConfigSourceView {
   /** `undefined` if the digest keys are unavailable, so that changes cannot be detected. */
-  readonly keys: ContentKeys | undefined;
+  readonly keys: ContentDigester | undefined;
   /** Why `keys` is unavailable, or empty. */
   readonly reason: string;
   /** The watched objects. */
@@ -47,7 +47,7 @@ export function configSourceId(
  * Computes keyed digests of Secrets and ConfigMaps, so that a digest cannot be used to guess their
  * content. A digest names its key (`k1.9f86…`), so rotating the key is not a change.
  */
-export interface ContentKeys {
+export interface ContentDigester {
   /** The digest of an object's content under the newest key. */
   digest(source: JsonObject): string;
   /**

@@ -44,11 +44,11 @@ export function findConfigSources(
   templatePath: readonly string[],
   options: FindOptions,
 ): readonly UsedConfigSource[] {
-  return searchConfigSources(body, templatePath, options).used;
+  return findConfigSourcesWithOverflow(body, templatePath, options).used;
 }
 
 /** Like `findConfigSources`, but also counts the sources beyond the limit. */
-export function searchConfigSources(
+export function findConfigSourcesWithOverflow(
   body: JsonObject,
   templatePath: readonly string[],
   { imagePullSecrets }: FindOptions,

@@ -5,7 +5,7 @@ import { labelOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { podTemplatePathOf, type RestartRules, restartAnnotationOf } from "./rules.ts";
 import type { ConfigSourceView } from "./source-view.ts";
-import { searchConfigSources } from "./sources.ts";
+import { findConfigSourcesWithOverflow } from "./sources.ts";
 
 /**
  * Warns that restarts will be missed because of a failed list, an unreadable Secret or ConfigMap (a
@@ -51,7 +51,7 @@ function failedReadWarning(subject: string, failure: Parameters<typeof isDenial>
  * Warns about Secrets and ConfigMaps in Git whose `watched-by` label names another agent, which may
  * be a typo.
  */
-export function warnOfOtherAgents(
+export function warnOfWatchLabelMismatch(
   manifests: readonly Manifest[],
   agent: string,
 ): readonly Warning[] {
@@ -74,7 +74,7 @@ export function warnOfSourceLimit(
   return manifests.flatMap(({ id, body, location }): readonly Warning[] => {
     const templatePath = podTemplatePathOf(id, restarts);
     if (templatePath === undefined || restartAnnotationOf(body) === "off") return [];
-    const { unwatchedCount } = searchConfigSources(body, templatePath, restarts);
+    const { unwatchedCount } = findConfigSourcesWithOverflow(body, templatePath, restarts);
     if (unwatchedCount === 0) return [];
     const what = `${objectKey(id)} exceeds the limit of watched Secrets and ConfigMaps per workload: changes to the last ${unwatchedCount} that it references do not restart pods`;
     return [{ where: formatLocation(location), what }];

@@ -47,7 +47,7 @@ function asWaveOwner(reference: Json): WaveOwner | undefined {
  * A JSON patch that removes Wave's references to these uids and keeps all others in order. It is
  * guarded by the resourceVersion.
  */
-export function planOwnerRemoval(
+export function waveOwnerRemovalPatch(
   secretOrConfigMap: JsonObject,
   ownerUids: ReadonlySet<string>,
 ): readonly Operation[] {

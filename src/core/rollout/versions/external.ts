@@ -78,7 +78,7 @@ const VERSION_PATTERN =
   /^(\d{1,5}\.\d{1,5}\.\d{1,5}(?:-(?:alpha|beta|rc)\d{1,3})?(?:-SNAPSHOT)?)(?:\+.*)?$/;
 
 /** Where a kind reports its version. A configured entry replaces the catalogue's. */
-export function findEndpoint(
+export function findVersionEndpoint(
   kind: string,
   configuredEndpoints: readonly EndpointEntry[] = [],
 ): EndpointEntry | undefined {

@@ -7,7 +7,7 @@ import {
   declaredVersion,
   findVersionLocation,
   isScaledToZero,
-  isUnversioned,
+  isVersionIgnored,
   isVersionInPods,
   reportedVersion,
   type VersionLocation,
@@ -211,7 +211,7 @@ function readPodVersions(
 ): readonly { readonly pod: string; readonly text: string | undefined }[] {
   const rule = versionRuleOf(rollout.object, paths);
   const { container, declared: declaredVersionPath, podField } = rule;
-  const pods = isUnversioned(rollout.object, rule) ? [] : findLivePods(rollout, paths);
+  const pods = isVersionIgnored(rollout.object, rule) ? [] : findLivePods(rollout, paths);
   const image = textAt(fieldAt(rollout.object, declaredVersionPath)) ?? "";
   const containerNames = new Set(
     container === undefined

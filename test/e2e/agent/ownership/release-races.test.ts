@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { releaseObject } from "../../../../src/agent/apply/release.ts";
-import { ownershipOptions, releaseStack } from "../../../../src/agent/operations/release/stack.ts";
+import { releaseOptionsOf, releaseStack } from "../../../../src/agent/operations/release/stack.ts";
 import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
 import {
   annotationOf,
@@ -62,7 +62,7 @@ async function releaseSky(
   });
   const releasedStack = stackToRelease(stack, cluster);
   const ref = { id: { ...idOf(SKY), namespace: stack.namespace }, apiVersion: "v1" };
-  const options = { ...releasedStack.ports, ...ownershipOptions(releasedStack), isDryRun: false };
+  const options = { ...releasedStack.ports, ...releaseOptionsOf(releasedStack), isDryRun: false };
   const releaseResult = await releaseObject(ref, options);
   expect(hasInterfered).toBe(true);
   return releaseResult;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { releaseObject } from "../../../../src/agent/apply/release.ts";
-import { ownershipOptions } from "../../../../src/agent/operations/release/stack.ts";
+import { releaseOptionsOf } from "../../../../src/agent/operations/release/stack.ts";
 import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
 import {
   makeStackPair,
@@ -86,7 +86,7 @@ describeReal("An object whose ownership labels were removed", () => {
     const ref = { id: { ...idOf(SHARED), namespace: first.namespace }, apiVersion: "v1" };
     await releaseObject(ref, {
       ...releasedStack.ports,
-      ...ownershipOptions(releasedStack),
+      ...releaseOptionsOf(releasedStack),
       isDryRun: false,
     });
     expect((await second.sync()).inSync).toBe(true);

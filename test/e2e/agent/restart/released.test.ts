@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { releaseObject } from "../../../../src/agent/apply/release.ts";
-import { ownershipOptions } from "../../../../src/agent/operations/release/stack.ts";
+import { releaseOptionsOf } from "../../../../src/agent/operations/release/stack.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { stackToRelease } from "../../../support/agent/stack-to-release.ts";
@@ -59,7 +59,7 @@ async function openReleased(): Promise<TestStack> {
   );
   const releasedStack = stackToRelease(stack);
   const ref = { id: { ...idOf(WEB), namespace: stack.namespace }, apiVersion: "apps/v1" };
-  const options = { ...releasedStack.ports, ...ownershipOptions(releasedStack), isDryRun: false };
+  const options = { ...releasedStack.ports, ...releaseOptionsOf(releasedStack), isDryRun: false };
   expect(await releaseObject(ref, options)).toMatchObject({ outcome: "released" });
   expect(await baselineKeyPrefixes(stack)).toEqual([]);
   await runPasses(stack, 2);

@@ -82,7 +82,7 @@ async function adopt(
       ...reconciler.setup,
       config,
       renderers,
-      stacksOnBranch: () => (hasIdenticalStack === true ? [config] : []),
+      otherStacksOnBranch: () => (hasIdenticalStack === true ? [config] : []),
     },
     inputs: {
       helm,

@@ -3,10 +3,10 @@ import { assert, dictionary, property, string } from "fast-check";
 import { describe, expect, test } from "vitest";
 import { contentKeys } from "../../../../src/adapters/digest/digests.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import type { ContentKeys } from "../../../../src/core/rollout/restart/source-view.ts";
+import type { ContentDigester } from "../../../../src/core/rollout/restart/source-view.ts";
 
 /** Opens the keys of content digests from a Secret's `data`, where they are named `k1`, `k2`, … */
-function openKeyRing(data: JsonObject): ContentKeys {
+function openKeyRing(data: JsonObject): ContentDigester {
   const keys = contentKeys.open({ kind: "Secret", data });
   if (keys === undefined) throw new Error("no keys");
   return keys;

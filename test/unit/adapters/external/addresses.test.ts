@@ -4,7 +4,7 @@ import {
   isAllowedHost,
   isForbiddenAddress,
 } from "../../../../src/adapters/external/addresses.ts";
-import { checkExternalHost } from "../../../../src/core/config/values/network.ts";
+import { checkHostAndPort } from "../../../../src/core/config/values/network.ts";
 
 // `::ffff:`, `64:ff9b::` (NAT64) and `2002:` (6to4) addresses embed an IPv4 address.
 describe("addresses that a host name must not resolve to", () => {
@@ -100,7 +100,7 @@ describe("the host allow list", () => {
     ["https://[::ffff:127.0.0.1]/", "[::ffff:127.0.0.1]", true],
     ["https://localhost/", "127.0.0.1", false],
   ])("%s with the allow list [%s] is allowed: %s", (url, allowedHost, expected) => {
-    const checked = checkExternalHost(allowedHost);
+    const checked = checkHostAndPort(allowedHost);
     expect(checked.ok && isAllowedHost(new URL(url), [checked.value])).toBe(expected);
   });
 

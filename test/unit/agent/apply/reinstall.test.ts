@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { wasRemoved } from "../../../../src/core/plan/desired/installation.ts";
+import { wasWholeStackDeleted } from "../../../../src/core/plan/desired/installation.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
@@ -40,7 +40,7 @@ async function installStack(...objects: readonly JsonObject[]): Promise<FakeHook
 
 async function isDetectedAsRemoved(stack: FakeHookStack): Promise<boolean | undefined> {
   const { planned } = await stack.reconciler.pass({ isPreview: true });
-  return planned && wasRemoved(planned.snapshot);
+  return planned && wasWholeStackDeleted(planned.snapshot);
 }
 
 // Columns: title, whether the agent restarts, whether there is a new commit.

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { configureRecorded } from "../../../../src/core/config/children/tree.ts";
+import { childConfigFromRecord } from "../../../../src/core/config/children/tree.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { readRecordedChild } from "../../../../src/core/plan/inventory/child-record.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
@@ -19,7 +19,7 @@ function stateOf({ cluster }: Agent, name: string) {
 function recordedConfig(agent: Agent, name: string) {
   const recorded = readRecordedChild(stateOf(agent, name));
   const parent = agent.configOf("prod");
-  return recorded && parent && configureRecorded(recorded, parent, "agents");
+  return recorded && parent && childConfigFromRecord(recorded, parent, "agents");
 }
 
 const FILES = {

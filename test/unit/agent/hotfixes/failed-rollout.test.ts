@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import { describeCommits } from "../../../../src/core/report/messages/commit-status.ts";
+import { describeCommitStatuses } from "../../../../src/core/report/messages/commit-status.ts";
 import { emptyStatus } from "../../../../src/core/report/status/empty-status.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -43,7 +43,7 @@ async function runShop(settings = {}) {
       outcomes: ["web", "prod"].map((name) => recordsOf(name)[0]?.outcome),
       lastGood: ["web", "prod"].map((name) => findLastGood(recordsOf(name))?.commit),
       commitStates: ["web", "prod"].map(
-        (name) => describeCommits(agent.statusOf(name) ?? emptyStatus(name), 140)[0]?.state,
+        (name) => describeCommitStatuses(agent.statusOf(name) ?? emptyStatus(name), 140)[0]?.state,
       ),
       rolledOutNotifications: agent.notifications.filter(({ event }) => event === "rolled-out")
         .length,

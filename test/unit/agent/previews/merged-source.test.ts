@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import {
-  mergeSource,
+  openMergedSources,
   readChanges,
 } from "../../../../src/agent/previews/repository/merged-source.ts";
 
@@ -17,9 +17,9 @@ async function mergeVersions(mergeBase: string, tip: string, head: string): Prom
     readText: async (blob) => blob.replaceAll(",", "\n"),
   };
   const commits = { mergeBase: "mergeBase", tip: "tip", head: "head" };
-  const source = (await mergeSource(repository, commits, await readChanges(repository, commits)))(
-    ".",
-  );
+  const source = (
+    await openMergedSources(repository, commits, await readChanges(repository, commits))
+  )(".");
   const [entry] = await source.readRepositoryTree("head");
   return entry === undefined
     ? "-"
@@ -53,7 +53,7 @@ test("a changed file is fetched again if the clone was replaced after the change
     readBytes: async () => (fetched.has("head") ? "content" : "missing"),
   };
   const changes = new Map([["a.yaml", [undefined, { path: "a.yaml", kind: "file", oid: "new" }]]]);
-  const sourceAt = await mergeSource(
+  const sourceAt = await openMergedSources(
     repository,
     { mergeBase: "tip", tip: "tip", head: "head" },
     changes,

@@ -156,7 +156,7 @@ test("the first pass's reverts are stored even before the report branch has been
   await reconciler.restore();
   reconciler.reports.publish(revertedDrifts("a"));
   expect(reconciler.reports.files.size).toBe(0);
-  expect(reconciler.reports.storedText).toContain("ConfigMap/shop/a");
+  expect(reconciler.reports.queueToStore).toContain("ConfigMap/shop/a");
   await reconciler.reports.settle();
   await reconciler.recorder.flush();
   expect(reconciler.state.current?.content.queue).toBe("");

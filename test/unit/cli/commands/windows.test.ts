@@ -3,7 +3,7 @@ import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
 import { renderOutcome } from "../../../../src/cli/commands/rollback/output.ts";
 import { parseConfigFile } from "../../../../src/cli/context/config.ts";
 import { ConfigWatcher } from "../../../../src/cli/context/config-watcher.ts";
-import { renderClusterStatus } from "../../../../src/cli/status/overview.ts";
+import { renderStatusOrOverview } from "../../../../src/cli/status/overview.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { parseWindowSchedule } from "../../../../src/core/config/values/schedule.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
@@ -52,7 +52,7 @@ test("the overview of many stacks names a closed window and a rejected configura
     expect(agent.statusOf("web")?.lints).toEqual([]);
     const others = Array.from({ length: 9 }, (_, index) => stackStatus({ name: `s${index}` }));
     const stacks = [stackStatus({ ...agent.statusOf("prod"), closedWindow }), ...others];
-    return renderClusterStatus({ stacks }, { nowMs: 0, palette: PLAIN });
+    return renderStatusOrOverview({ stacks }, { nowMs: 0, palette: PLAIN });
   }
   const text = await render(true);
   expect(text).toContain(`prod: ${CLOSED_WINDOW_TEXT}`);

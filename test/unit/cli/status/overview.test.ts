@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { renderClusterStatus } from "../../../../src/cli/status/overview.ts";
+import { renderStatusOrOverview } from "../../../../src/cli/status/overview.ts";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
@@ -14,12 +14,12 @@ function statuses(count: number): readonly StackStatus[] {
 }
 
 function lines(stacks: readonly StackStatus[]): readonly string[] {
-  return renderClusterStatus({ stacks }, VIEW).trimEnd().split("\n");
+  return renderStatusOrOverview({ stacks }, VIEW).trimEnd().split("\n");
 }
 
 test("eight stacks are shown in full, and nine as an overview", () => {
   const few = { stacks: statuses(8) };
-  expect(renderClusterStatus(few, VIEW)).toBe(renderStatus(few, VIEW));
+  expect(renderStatusOrOverview(few, VIEW)).toBe(renderStatus(few, VIEW));
   expect(lines(statuses(9))[0]).toBe("9 stacks, 180 objects: 1 failing, 8 in sync");
 });
 
@@ -63,7 +63,7 @@ test("a long list is cut off with a count", () => {
 
 test("a stack that is named is shown in full, above the overview of the others", () => {
   const stacks = statuses(9);
-  const text = renderClusterStatus({ stacks }, VIEW, stacks[0].name);
+  const text = renderStatusOrOverview({ stacks }, VIEW, stacks[0].name);
   expect(text).toContain(`${renderStatus({ stacks: stacks.slice(0, 1) }, VIEW)}\n8 stacks, `);
 });
 

@@ -4,7 +4,7 @@ import { CATALOGUE } from "../../../../src/core/catalogue/catalogue.ts";
 import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 import { compileHealth } from "../../../../src/core/rollout/health/configured-rules.ts";
 import { assessHealth } from "../../../../src/core/rollout/health/health.ts";
-import { indexByKind } from "../../../../src/core/rollout/health-rule.ts";
+import { indexHealthRules } from "../../../../src/core/rollout/health-rule.ts";
 import { briefVerdict, rolloutStatusOf } from "../../../support/rollout/builders.ts";
 import { assessState, parseState, readStates } from "../../../support/rollout/health-states.ts";
 
@@ -44,7 +44,7 @@ test.each(STATE_FIXTURES.map((state) => [state.title, state] as const))(
 test.each(CATALOGUE.filter(({ health }) => health !== undefined))(
   "$name has ready, waiting and failed fixtures",
   ({ health = [] }) => {
-    const index = indexByKind(health);
+    const index = indexHealthRules(health);
     const labels = STATE_FIXTURES.filter(({ kind }) => index.get(kind) !== undefined).map(
       ({ expectedVerdict }) => expectedVerdict,
     );
@@ -53,7 +53,7 @@ test.each(CATALOGUE.filter(({ health }) => health !== undefined))(
 );
 
 test("every result that a rule can give has a fixture", () => {
-  const index = indexByKind(HEALTH_ENTRIES);
+  const index = indexHealthRules(HEALTH_ENTRIES);
   const testedResults = new Set(
     STATE_FIXTURES.map(
       ({ kind, expectedVerdict }) => `${index.get(kind)?.kind} ${expectedVerdict}`,

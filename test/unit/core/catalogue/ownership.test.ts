@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { readManagerEntries } from "../../../../src/core/drift/ownership/fields/manager-entry.ts";
-import { isAllowed } from "../../../../src/core/drift/ownership/rules/allow-rules.ts";
+import { isAllowedByRule } from "../../../../src/core/drift/ownership/rules/allow-rules.ts";
 import { parseKind } from "../../../../src/core/model/object/object-id.ts";
 import { ownershipRules } from "../../../support/drift/drift-finding.ts";
 import { parseTable } from "../../../support/runner/parse-table.ts";
@@ -27,6 +27,8 @@ test.each(
   const [entry] = readManagerEntries({ metadata: { managedFields } }).entries;
   const id = { ...parseKind(kind), namespace: "shop", name: "x" };
   expect(
-    [false, true].map((isSetByGit) => isAllowed(entry, { id, path, isSetByGit }, ownershipRules())),
+    [false, true].map((isSetByGit) =>
+      isAllowedByRule(entry, { id, path, isSetByGit }, ownershipRules()),
+    ),
   ).toEqual([permission !== "not write", permission === "change"]);
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { checkExternalHost } from "../../../../src/core/config/values/network.ts";
+import { checkHostAndPort } from "../../../../src/core/config/values/network.ts";
 
 describe("entries of external.allow", () => {
   test.each([
@@ -12,7 +12,7 @@ describe("entries of external.allow", () => {
     ["[FD00::5]", { host: "fd00::5", port: undefined }],
     ["4chan.example", { host: "4chan.example", port: undefined }],
   ])("%s is accepted", (text, value) => {
-    expect(checkExternalHost(text)).toEqual({ ok: true, value });
+    expect(checkHostAndPort(text)).toEqual({ ok: true, value });
   });
 
   test.each([
@@ -35,6 +35,6 @@ describe("entries of external.allow", () => {
     "[5]",
     " es.example",
   ])("%s is rejected", (text) => {
-    expect(checkExternalHost(text)).toMatchObject({ ok: false, what: "is not a valid host" });
+    expect(checkHostAndPort(text)).toMatchObject({ ok: false, what: "is not a valid host" });
   });
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { describeIssue } from "../../../../src/core/config/parsing/issues.ts";
-import { locateYaml } from "../../../../src/core/config/parsing/locations.ts";
+import { parseLocatedYaml } from "../../../../src/core/config/parsing/locations.ts";
 
 // These schemas stand in for a future configuration key without a custom error message.
 test.each([
@@ -32,7 +32,7 @@ test.each([
     message: "a has an unsupported value -> another value",
   },
 ])("zod's own messages are never shown: $message", ({ schema, text, message }) => {
-  const yaml = locateYaml(text, "a.yaml");
+  const yaml = parseLocatedYaml(text, "a.yaml");
   if (!yaml.ok) throw new Error("the test's YAML is invalid");
   const parsed = schema.safeParse(yaml.value.json);
   const problems = (parsed.error?.issues ?? []).flatMap((issue) =>

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { createCertificate } from "../../../../simulator/src/api/credentials/certificate.ts";
 import { startApiServer } from "../../../../simulator/src/api/server.ts";
 import { openClusterContext } from "../../../../simulator/test/unit/requests/cluster-context.ts";
-import { locateRepository } from "../../../../src/adapters/git/remote/location.ts";
+import { parseRepositoryUrl } from "../../../../src/adapters/git/remote/location.ts";
 import { checkSourceUrl } from "../../../../src/core/config/values/git.ts";
 import { isLoopback, LOOPBACK_HOSTS } from "../../../../src/core/config/values/network.ts";
 import { STRING_CHECKS } from "../../../../src/core/config/values/text.ts";
@@ -34,8 +34,8 @@ test("a plain HTTP repository is accepted only on loopback", () => {
   const urls = ["127.0.0.1", "[::1]", "localhost", "127.9.8.7"].map(
     (host) => `http://${host}:3000/a`,
   );
-  expect(urls.map((url) => locateRepository(url, "/").kind)).toEqual(urls.map(() => "remote"));
-  expect(() => locateRepository("http://192.168.0.1/a", "/")).toThrow("plain HTTP");
+  expect(urls.map((url) => parseRepositoryUrl(url, "/").kind)).toEqual(urls.map(() => "remote"));
+  expect(() => parseRepositoryUrl("http://192.168.0.1/a", "/")).toThrow("plain HTTP");
 });
 
 test("the configuration accepts exactly the hosts that the embedded cluster can listen on", async () => {

@@ -4,9 +4,9 @@ import { findChangeAllowance } from "../../../../src/core/drift/allowed-changes.
 import { readManagerEntries } from "../../../../src/core/drift/ownership/fields/manager-entry.ts";
 import {
   inferAllowance,
-  isAllowed,
+  isAllowedByRule,
 } from "../../../../src/core/drift/ownership/rules/allow-rules.ts";
-import { compilePattern } from "../../../../src/core/drift/ownership/rules/field-managers.ts";
+import { compileManagerPattern } from "../../../../src/core/drift/ownership/rules/field-managers.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { ownershipRules } from "../../../support/drift/drift-finding.ts";
 
@@ -23,7 +23,7 @@ const VIRTUAL_SERVICE = { apiVersion: "networking.istio.io/v1", kind: "VirtualSe
 const RULES = {
   ...ownershipRules(),
   // Field managers that count as users' tools.
-  people: [compilePattern("console")],
+  people: [compileManagerPattern("console")],
   revertPaths: ["/spec/pinned"],
 };
 
@@ -144,9 +144,9 @@ describe("catalogue rules", () => {
     (...[kind, path, manager, isAllowedToStay, annotations]) => {
       const git = { apiVersion: "v1", kind, metadata: { annotations } };
       const { entry, id } = writtenBy(git, manager, "none");
-      expect(isAllowed(entry, { id, path, git }, RULES)).toBe(isAllowedToStay);
-      expect(isAllowed(entry, { id, path, git, isSetByGit: true }, RULES)).toBe(false);
-      expect(isAllowed(entry, { id, path, git }, { ...RULES, isStrict: true })).toBe(false);
+      expect(isAllowedByRule(entry, { id, path, git }, RULES)).toBe(isAllowedToStay);
+      expect(isAllowedByRule(entry, { id, path, git, isSetByGit: true }, RULES)).toBe(false);
+      expect(isAllowedByRule(entry, { id, path, git }, { ...RULES, isStrict: true })).toBe(false);
     },
   );
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { locateYaml } from "../../../../src/core/config/parsing/locations.ts";
+import { parseLocatedYaml } from "../../../../src/core/config/parsing/locations.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 
 test.each([
@@ -12,7 +12,7 @@ test.each([
   ["\uFEFFa: 1\n", ""],
   ["a: |\n  ```\n  // note\n  \u00A0b\nc: d\u00A0e # \u00A0\n", ""],
 ])("the configuration %j gives %j", (text, expected) => {
-  const result = locateYaml(text, "f");
+  const result = parseLocatedYaml(text, "f");
   expect(result.ok ? "" : result.problems.map(({ where, what }) => `${where} ${what}`).join()).toBe(
     expected,
   );

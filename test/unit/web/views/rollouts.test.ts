@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findPullRequest } from "../../../../src/core/report/messages/rollouts.ts";
+import { pullRequestNumberOf } from "../../../../src/core/report/messages/rollouts.ts";
 import { renderHtml } from "../../../../src/web/html/serializer.ts";
 import { BAD, GOOD, ROLLBACK } from "../../../support/documents/incidents.ts";
 import { NOW_MS, objectStatus } from "../../../support/documents/status-builder.ts";
@@ -90,5 +90,5 @@ test.each([
   ['Revert "Fix the port (#12)"', undefined],
   ["Fix #12", undefined],
 ])("the pull request of the subject %s is %s", (subject, number) => {
-  expect(findPullRequest({ ...FAILED, subject })).toBe(number);
+  expect(pullRequestNumberOf({ ...FAILED, subject })).toBe(number);
 });

@@ -1,5 +1,5 @@
 import { type JsonObject, listAt } from "../../../model/object/json.ts";
-import { defaultsOf } from "../../agent-config.ts";
+import { toolChildDefaultsOf } from "../../agent-config.ts";
 import { findProjectDenial, type ProjectLimits } from "../../values/project-limits.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import {
@@ -12,7 +12,7 @@ import {
 import { findOtherCluster } from "./destination.ts";
 import { Diagnostics } from "./diagnostics.ts";
 import { mapIgnoreDifferences } from "./ignore-differences.ts";
-import { checkProject, projectId, projectNameOf } from "./project.ts";
+import { projectId, projectNameOf, resolveProjectLimits } from "./project.ts";
 import { isNamespaceManagedBySibling } from "./shared-namespace.ts";
 import { mapSources } from "./source-settings.ts";
 import { splitIntoStacks } from "./sources.ts";
@@ -25,7 +25,7 @@ import {
 } from "./sync-policy.ts";
 import { mapSyncWindows } from "./sync-windows.ts";
 import { nonEmptyAt } from "./values.ts";
-import { findPreviousWave } from "./waves.ts";
+import { findPreviousWaveStacks } from "./waves.ts";
 
 /**
  * Converts an Application to the stack `name`. An Application with several sources may have several
@@ -54,7 +54,7 @@ export function mapApplication(
   }
   const stacks = splitIntoStacks(application);
   const stack = stacks.find((each) => each.name === name) ?? { name, source: {} };
-  const project = checkProject(application, context, diagnostics);
+  const project = resolveProjectLimits(application, context, diagnostics);
   const { createNamespace, ...policy } = mapSyncPolicy(body, diagnostics);
   const declaredMetadata = namespaceMetadataOf(body);
   const namespaceMetadata =
@@ -77,7 +77,7 @@ export function mapApplication(
       context.find(projectId(projectNameOf(application))),
       diagnostics,
     ),
-    dependsOn: findPreviousWave(application, context),
+    dependsOn: findPreviousWaveStacks(application, context),
     ignore: listAt(body, "spec", "ignoreDifferences").flatMap((each) =>
       mapIgnoreDifferences(each, respectsIgnoreDifferences(body), diagnostics),
     ),
@@ -102,7 +102,7 @@ function mayCreateNamespace(
   project: ProjectLimits | undefined,
   { parent }: MappingContext,
 ): boolean {
-  const { kinds = [] } = defaultsOf(parent).allow ?? {};
+  const { kinds = [] } = toolChildDefaultsOf(parent).allow ?? {};
   const id = { group: "", kind: "Namespace", namespace: "", name };
   return (
     (kinds.length === 0 || kinds.includes("Namespace")) &&

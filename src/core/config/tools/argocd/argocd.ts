@@ -5,12 +5,12 @@ import { mapApplicationSet, nameOfApplicationSet } from "./application-set/mappi
 import { APPLICATION_FIELDS, PROJECT_FIELDS } from "./fields.ts";
 import { isInstallation } from "./installation.ts";
 import { splitIntoStacks } from "./sources.ts";
-import { findPreviousWave } from "./waves.ts";
+import { findPreviousWaveStacks } from "./waves.ts";
 
 export const ARGO_CD: Tool = {
   name: "argocd",
   title: "Argo CD",
-  tables: new Map([
+  fieldTables: new Map([
     ["Application.argoproj.io", APPLICATION_FIELDS],
     ["ApplicationSet.argoproj.io", APPLICATION_SET_FIELDS],
     ["AppProject.argoproj.io", PROJECT_FIELDS],
@@ -20,12 +20,12 @@ export const ARGO_CD: Tool = {
     { kind: "ApplicationSet", group: "argoproj.io", isOnlyKindOfGroup: false },
   ],
   isInstallation,
-  namesOf(object) {
+  stackNamesOf(object) {
     if (object.id.kind === "ApplicationSet") return [nameOfApplicationSet(object)];
     return object.id.kind === "Application" ? splitIntoStacks(object).map(({ name }) => name) : [];
   },
   map: (object, name, context) =>
     object.id.kind === "ApplicationSet"
-      ? mapApplicationSet(object, context, findPreviousWave(object, context))
+      ? mapApplicationSet(object, context, findPreviousWaveStacks(object, context))
       : mapApplication(object, name, context),
 };

@@ -5,7 +5,7 @@ import { kindKey } from "../../../model/object/object-id.ts";
 import type { StackConfig } from "../../agent-config.ts";
 import { sourceKeysOf } from "../repositories.ts";
 import { findOtherCluster } from "./destination.ts";
-import { isPublishedChart, repositoryOf, sourcesOf } from "./sources.ts";
+import { isPublishedChart, sourcesOf, urlAndRevisionOf } from "./sources.ts";
 
 /** Whether an Application's source is the folder that the stack reads, in the same repository and ref. */
 export function readsSameFolder(stack: StackConfig, source: JsonObject): boolean {
@@ -14,7 +14,7 @@ export function readsSameFolder(stack: StackConfig, source: JsonObject): boolean
     path !== undefined &&
     !isPublishedChart(source) &&
     normalizeFolder(path) === normalizeFolder(stack.source.path) &&
-    Object.keys(sourceKeysOf(repositoryOf(source), stack)).length === 0
+    Object.keys(sourceKeysOf(urlAndRevisionOf(source), stack)).length === 0
   );
 }
 

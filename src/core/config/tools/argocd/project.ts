@@ -31,7 +31,7 @@ export function projectNameOf({ body }: ToolObject): string {
  *
  * @returns the limits on its objects; `undefined` if there are none.
  */
-export function checkProject(
+export function resolveProjectLimits(
   application: ToolObject,
   context: MappingContext,
   diagnostics: Diagnostics,

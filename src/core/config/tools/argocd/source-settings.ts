@@ -14,9 +14,9 @@ import {
   isOci,
   isPublishedChart,
   referencedSourcesOf,
-  repositoryOf,
   type StackSources,
   sourcesOf,
+  urlAndRevisionOf,
 } from "./sources.ts";
 import { flagAt, isUnsetOrEmpty, nonEmptyAt } from "./values.ts";
 
@@ -97,10 +97,10 @@ function hasValuesElsewhere(
   { application, toSourceSettings }: Context,
 ): boolean {
   if (isPublishedChart(source) || isOci(source)) return false;
-  const chartLocation = toSourceSettings(repositoryOf(source));
+  const chartLocation = toSourceSettings(urlAndRevisionOf(source));
   const references = referencedSourcesOf(source, sourcesOf(application.body));
   return references.some(
-    (each) => isOci(each) || !dequal(toSourceSettings(repositoryOf(each)), chartLocation),
+    (each) => isOci(each) || !dequal(toSourceSettings(urlAndRevisionOf(each)), chartLocation),
   );
 }
 
@@ -120,7 +120,7 @@ function stackSourceOf(
     referencedSourcesOf(source, sourcesOf(application.body)),
   ]
     .flat()
-    .map((each) => (isOci(each) ? artifactOf(each) : toSourceSettings(repositoryOf(each))));
+    .map((each) => (isOci(each) ? artifactOf(each) : toSourceSettings(urlAndRevisionOf(each))));
   if (others.some((each) => !dequal(each, repository))) {
     diagnostics.fail(
       "has a chart whose values are in several Git repositories or revisions",

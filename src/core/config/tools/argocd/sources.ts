@@ -41,7 +41,7 @@ export function isPublishedChart(source: JsonObject): boolean {
 }
 
 /** Converts an Argo CD Git source to a stack's `source.url` and `source.revision`. */
-export function repositoryOf(source: JsonObject): JsonObject {
+export function urlAndRevisionOf(source: JsonObject): JsonObject {
   const revision = nonEmptyAt(source, "targetRevision") ?? "HEAD";
   return { url: textAt(source, "repoURL") ?? "", revision };
 }

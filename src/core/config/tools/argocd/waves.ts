@@ -7,7 +7,7 @@ import { splitIntoStacks } from "./sources.ts";
 import { argoAnnotationOf, syncsAutomatically } from "./sync-policy.ts";
 
 /** The stacks of the nearest earlier sync wave, among the Applications with the same parent. */
-export function findPreviousWave(
+export function findPreviousWaveStacks(
   application: ToolObject,
   { parent, siblings, memos }: MappingContext,
 ): readonly string[] {

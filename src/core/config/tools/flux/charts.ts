@@ -3,7 +3,7 @@ import type { Parsed } from "../../../model/base/problem.ts";
 import type { JsonObject } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import type { FluxDeployable } from "./deployable.ts";
-import { ifAny, refuse } from "./keys.ts";
+import { refuse, trueIfAny } from "./keys.ts";
 import {
   findSource,
   locateFolder,
@@ -11,9 +11,9 @@ import {
   refuseKind,
   type Source,
   type SourceRequest,
-  secretsOf,
+  secretRefsOf,
 } from "./sources.ts";
-import type { ChartTemplate, HelmReleaseSpec } from "./specs.ts";
+import type { HelmChartSpec, HelmReleaseSpec } from "./specs.ts";
 
 /** The keys of a stack that say where its chart is. */
 interface Chart {
@@ -58,7 +58,7 @@ function locateArtifact(request: SourceRequest): Parsed<Chart> {
   return { ok: true, value: { helm, isSuspended: spec.suspend === true } };
 }
 
-function locateInRepository(request: SourceRequest, template: ChartTemplate): Parsed<Chart> {
+function locateInRepository(request: SourceRequest, template: HelmChartSpec): Parsed<Chart> {
   const found = findSource(request);
   if (!found.ok) return found;
   const { url, suspend, type } = found.value.spec;
@@ -74,11 +74,11 @@ function locateInRepository(request: SourceRequest, template: ChartTemplate): Pa
 /** @param url The repository's URL, followed by the chart's name. */
 function addressOf(source: Source, url: string): JsonObject {
   const [, repository, name] = /^(.*)\/([^/]+)\/?$/.exec(url) ?? [];
-  const insecure = ifAny(source.spec.insecure);
-  return withoutUnset({ repository, name, insecure, ...secretsOf(source) });
+  const insecure = trueIfAny(source.spec.insecure);
+  return withoutUnset({ repository, name, insecure, ...secretRefsOf(source) });
 }
 
-function locateInGit(request: SourceRequest, template: ChartTemplate): Parsed<Chart> {
+function locateInGit(request: SourceRequest, template: HelmChartSpec): Parsed<Chart> {
   if (template.chart.endsWith(".tgz")) {
     return refuse(request.referrer, "names a packaged chart in Git", "the folder of a chart");
   }
@@ -97,13 +97,13 @@ function locateInGit(request: SourceRequest, template: ChartTemplate): Parsed<Ch
  * Converts `valuesFiles`. In Flux they are relative to the source's root, and replace the chart's
  * `values.yaml`.
  */
-function valuesFilesOf(template: ChartTemplate, prefix: string): JsonObject {
+function valuesFilesOf(template: HelmChartSpec, prefix: string): JsonObject {
   const files = [template.valuesFile ?? [], template.valuesFiles].flat();
   if (files.length === 0) return {};
   return withoutUnset({
     valuesFiles: files.map((file) => prefix + normalizeFolder(file)),
     replacesDefaultValues: true,
     versionCounter: true,
-    ignoreMissingValuesFiles: ifAny(template.ignoreMissingValuesFiles),
+    ignoreMissingValuesFiles: trueIfAny(template.ignoreMissingValuesFiles),
   });
 }

@@ -4,7 +4,7 @@ import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
 import { groupOf } from "../../../model/object/object-id.ts";
-import { defaultsOf } from "../../agent-config.ts";
+import { toolChildDefaultsOf } from "../../agent-config.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { findLeftOutReason } from "./left-out.ts";
@@ -30,7 +30,8 @@ export function commonKeysOf(deployable: FluxDeployable, isSourceSuspended: bool
   const { id } = object;
   const isSuspended = findSuspendingSetting(deployable, isSourceSuspended) !== undefined;
   const dependencies = spec.dependsOn.flatMap(
-    ({ name, namespace = id.namespace }) => findStack({ ...id, namespace, name }, context) ?? [],
+    ({ name, namespace = id.namespace }) =>
+      findStackName({ ...id, namespace, name }, context) ?? [],
   );
   return withoutUnset({
     commonMetadata: spec.commonMetadata,
@@ -68,7 +69,7 @@ function accountOf({ object, spec: { serviceAccountName } }: FluxDeployable): st
  * The name of the stack that a Kustomization or HelmRelease becomes; `undefined` if it does not run
  * here, for example because it is for another cluster.
  */
-export function findStack(id: ObjectId, context: MappingContext): string | undefined {
+export function findStackName(id: ObjectId, context: MappingContext): string | undefined {
   const object = context.peek(id);
   if (object !== undefined && findLeftOutReason(object, context) !== undefined) return undefined;
   const { parent } = context;
@@ -88,7 +89,7 @@ function declaresTopLevelStack(
 ): boolean {
   if (kind !== "Kustomization") return false;
   if (kustomization === undefined) return namespace === FLUX_SYSTEM && name === FLUX_SYSTEM;
-  const { url, path } = defaultsOf(context.parent).source;
+  const { url, path } = toolChildDefaultsOf(context.parent).source;
   const spec = readSpec(kustomization, KUSTOMIZATION_SPEC);
   if (!spec.ok || normalizeFolder(spec.value.path) !== normalizeFolder(path)) return false;
   const reference = spec.value.sourceRef;

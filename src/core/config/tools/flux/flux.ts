@@ -9,13 +9,13 @@ import { FLUX_TABLES } from "./tables.ts";
 export const FLUX: Tool = {
   name: "flux",
   title: "Flux",
-  tables: FLUX_TABLES,
+  fieldTables: FLUX_TABLES,
   declaringKinds: [
     { kind: "Kustomization", group: GROUPS.kustomize, isOnlyKindOfGroup: true },
     { kind: "HelmRelease", group: GROUPS.helm, isOnlyKindOfGroup: true },
   ],
   isInstallation,
-  namesOf: ({ id }) => [stackNameOf(id) ?? []].flat(),
+  stackNamesOf: ({ id }) => [stackNameOf(id) ?? []].flat(),
   generatedIdsOf,
   map,
 };

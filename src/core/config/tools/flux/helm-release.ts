@@ -14,7 +14,7 @@ import {
   secondsOf,
   toProgressDeadline,
 } from "./deployable.ts";
-import { ifAny } from "./keys.ts";
+import { trueIfAny } from "./keys.ts";
 import { shortenReleaseName } from "./names.ts";
 import { HELM_RELEASE_SPEC, type HelmReleaseSpec, readSpec } from "./specs.ts";
 
@@ -38,7 +38,7 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
   const keys = withoutUnset({
     source: chart.value.source,
     namespace: targetNamespace ?? object.id.namespace,
-    createNamespace: targetNamespace === undefined ? undefined : ifAny(install.createNamespace),
+    createNamespace: targetNamespace === undefined ? undefined : trueIfAny(install.createNamespace),
     helm: { ...chart.value.helm, ...helmKeysOf(release) },
     ...commonKeysOf(release, chart.value.isSuspended),
     apply: (driftDetection.mode ?? "enabled") === "enabled" ? undefined : { selfHeal: false },
@@ -93,9 +93,12 @@ function helmKeysOf({ object: { id }, spec }: FluxDeployable<HelmReleaseSpec>): 
     ),
     postRenderStrategy: spec.postRenderStrategy,
     crds: crdPoliciesOf(spec),
-    wait: ifAny(install.disableWait, upgrade.disableWait) === true ? false : undefined,
-    skipHooks: ifAny(install.disableHooks === true && upgrade.disableHooks),
-    skipSchemaValidation: ifAny(install.disableSchemaValidation, upgrade.disableSchemaValidation),
+    wait: trueIfAny(install.disableWait, upgrade.disableWait) === true ? false : undefined,
+    skipHooks: trueIfAny(install.disableHooks === true && upgrade.disableHooks),
+    skipSchemaValidation: trueIfAny(
+      install.disableSchemaValidation,
+      upgrade.disableSchemaValidation,
+    ),
   });
 }
 

@@ -2,7 +2,7 @@ import type { Parsed } from "../../../model/base/problem.ts";
 import { describeToolObject, type ToolObject } from "../tool.ts";
 
 /** `true` if any flag is set. Otherwise `undefined`, so that `withoutUnset` drops the key. */
-export function ifAny(...flags: readonly (boolean | undefined)[]): true | undefined {
+export function trueIfAny(...flags: readonly (boolean | undefined)[]): true | undefined {
   return flags.includes(true) ? true : undefined;
 }
 

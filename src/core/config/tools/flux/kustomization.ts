@@ -14,14 +14,14 @@ import {
   commonKeysOf,
   type FluxDeployable,
   findReasonToKeepObjects,
-  findStack,
+  findStackName,
   findSuspendingSetting,
   ignoreKeysOf,
   overlayKeysOf,
   secondsOf,
   toProgressDeadline,
 } from "./deployable.ts";
-import { ifAny } from "./keys.ts";
+import { trueIfAny } from "./keys.ts";
 import { isFluxGroup } from "./names.ts";
 import { locateFolder } from "./sources.ts";
 import { KUSTOMIZATION_SPEC, type KustomizationSpec, readSpec } from "./specs.ts";
@@ -43,12 +43,12 @@ export function mapKustomization(object: ToolObject, context: MappingContext): M
       namePrefix: spec.namePrefix,
       nameSuffix: spec.nameSuffix,
       components: spec.components,
-      ignoreMissingComponents: ifAny(spec.ignoreMissingComponents),
+      ignoreMissingComponents: trueIfAny(spec.ignoreMissingComponents),
       ...overlayKeysOf(spec),
     }),
     ...commonKeysOf(kustomization, folder.value.isSuspended),
     prune: spec.prune === true ? undefined : { enabled: false },
-    apply: withoutUnset({ force: ifAny(spec.force) }),
+    apply: withoutUnset({ force: trueIfAny(spec.force) }),
     gates: gatesOf(kustomization),
     ignore: ignoreKeysOf(spec.ignore),
   });
@@ -111,7 +111,7 @@ function healthChecksOf({ object, spec, context }: Kustomization): readonly Json
   return spec.healthChecks.flatMap(({ apiVersion = "apps/v1", kind, namespace, name }) => {
     const group = groupOf(apiVersion);
     if (!isFluxGroup(group)) return [withoutUnset({ apiVersion, kind, namespace, name })];
-    const stack = findStack(
+    const stack = findStackName(
       { group, kind, namespace: namespace ?? object.id.namespace, name },
       context,
     );

@@ -3,7 +3,7 @@ import { splitDigest } from "../../../manifests/render/published-chart.ts";
 import type { Parsed } from "../../../model/base/problem.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
-import { defaultsOf } from "../../agent-config.ts";
+import { toolChildDefaultsOf } from "../../agent-config.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
 import { findGitOrigin } from "./artifact-generator.ts";
@@ -94,14 +94,14 @@ function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
   const repositoryKeys = context.toSourceSettings({ url: spec.url, ...ref });
   // For the parent's repository (no `url`) and the top-level stack's, the child inherits the
   // configured credentials, so it does not need Flux's Secrets.
-  const inheritsCredentials = [undefined, defaultsOf(context.parent).source.url].includes(
+  const inheritsCredentials = [undefined, toolChildDefaultsOf(context.parent).source.url].includes(
     textAt(repositoryKeys, "url"),
   );
   const source = withoutUnset({
     ...repositoryKeys,
     ...folder,
     ignore: spec.ignore,
-    ...(!inheritsCredentials && secretsOf(found.value)),
+    ...(!inheritsCredentials && secretRefsOf(found.value)),
   });
   return { ok: true, value: { source, isSuspended: spec.suspend === true } };
 }
@@ -127,7 +127,7 @@ function locateInArtifact(request: SourceRequest, path: string): Parsed<Folder> 
     ...ociRefOf(spec),
     mediaType: spec.layerSelector.mediaType,
     insecure: spec.insecure,
-    ...secretsOf(found.value),
+    ...secretRefsOf(found.value),
   });
   const source = withoutUnset({ artifact, path, conventions: "flux", ignore: spec.ignore });
   return { ok: true, value: { source, isSuspended: spec.suspend === true } };
@@ -144,7 +144,7 @@ export function ociRefOf({ ref }: SourceSpec): SourceSpec["ref"] {
 }
 
 /** The Secrets of a source, which are in its own namespace. */
-export function secretsOf({ object, spec }: Source): JsonObject {
+export function secretRefsOf({ object, spec }: Source): JsonObject {
   const { namespace } = object.id;
   return withoutUnset({
     secretRef: spec.secretRef && { ...spec.secretRef, namespace },

@@ -137,7 +137,7 @@ export const ARTIFACT_GENERATOR_SPEC = z.object({
 });
 
 export type DeployableSpec = z.output<typeof deployable>;
-export type ChartTemplate = z.output<typeof chartTemplate>;
+export type HelmChartSpec = z.output<typeof chartTemplate>;
 export type HelmReleaseSpec = z.output<typeof HELM_RELEASE_SPEC>;
 export type FluxIgnoreRules = z.output<typeof ignoreRules>;
 export type KustomizationSpec = z.output<typeof KUSTOMIZATION_SPEC>;

@@ -13,9 +13,9 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
-import { type TextChange, withChange } from "../text/text-change.ts";
-import { overridesOf } from "./helm-values.ts";
-import { appendPatch, patchEdits } from "./overlay.ts";
+import { type ValueChange, withChange } from "../text/text-change.ts";
+import { toValuesFileChanges } from "./helm-values.ts";
+import { newPatchEdits, patchEdits } from "./overlay.ts";
 import { editSource, parseSourceText, type SourceEdit, type SourceText } from "./source-edit.ts";
 
 /** The Helm values in a rendered HelmRelease or Application. */
@@ -62,7 +62,7 @@ function locateInApplication({ id, body }: ParsedManifest, stack: string): reado
 }
 
 /** Whether a change of the values would overwrite or copy a field that was substituted from a variable. */
-export function overlapsVariable({ object, steps }: InlineValues, change: TextChange): boolean {
+export function overlapsVariable({ object, steps }: InlineValues, change: ValueChange): boolean {
   const path = [...steps, ...change.steps];
   return (
     change.kind !== "insert" &&
@@ -81,7 +81,7 @@ export function overlapsVariable({ object, steps }: InlineValues, change: TextCh
  */
 export function* inlineValuesEdits(
   inline: InlineValues,
-  change: TextChange,
+  change: ValueChange,
   files: readonly SourceText[],
   overlay: SourceText | undefined,
 ): Generator<SourceEdit> {
@@ -100,7 +100,7 @@ export function* inlineValuesEdits(
   const { kind, name } = object.id;
   const emptyPatch = { apiVersion: object.apiVersion, kind, metadata: { name } };
   for (const each of documentChanges(inline, change, emptyPatch)) {
-    yield* appendPatch(overlay, { kind, name }, withChange(emptyPatch, each));
+    yield* newPatchEdits(overlay, { kind, name }, withChange(emptyPatch, each));
   }
 }
 
@@ -115,9 +115,9 @@ function mayDefine(document: Json, { kind, name }: ObjectId): boolean {
 
 function documentChanges(
   inline: InlineValues,
-  change: TextChange,
+  change: ValueChange,
   document: Json,
-): readonly TextChange[] {
+): readonly ValueChange[] {
   const { object, steps, values } = inline;
   const listDepth = steps.findIndex((step) => typeof step === "number");
   if (listDepth >= 0 && valueAt(document, ...steps.slice(0, listDepth + 1)) === undefined) {
@@ -131,10 +131,10 @@ function documentChanges(
     return edits.map((edit) => ({ kind: "set", steps, value: edit.text }));
   }
   const hasSecrets = object.rendering?.isSensitive === true;
-  // A patch replaces a list as a whole, as a values file does, so `overridesOf` applies to both.
+  // A patch replaces a list as a whole, as a values file does, so `toValuesFileChanges` applies to both.
   const changes = haveSameListLengths(valuesInFile, values, change.steps)
     ? [change]
-    : overridesOf(change, valuesInFile ?? null, { merged: values, hasSecrets });
+    : toValuesFileChanges(change, valuesInFile ?? null, { merged: values, hasSecrets });
   return changes
     .filter((each) => !overlapsVariable(inline, each))
     .map((each) => ({ ...each, steps: [...steps, ...each.steps] }));

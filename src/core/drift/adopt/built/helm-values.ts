@@ -8,10 +8,10 @@ import {
 } from "../../../model/object/json.ts";
 import { isEmptyValue } from "../../changes.ts";
 import { formatPath } from "../../ownership/fields/path.ts";
-import { fieldEditFor, findChange } from "../changes.ts";
+import { planDocumentChange, unconditionalEdit } from "../changes.ts";
 import { followPath } from "../paths.ts";
-import { type TextChange, withChange } from "../text/text-change.ts";
-import { imagesOf, type RenderedField } from "./render-comparison.ts";
+import { type ValueChange, withChange } from "../text/text-change.ts";
+import { imageChangeOf, type RenderedField } from "./render-comparison.ts";
 import { editSource, type SourceEdit, type SourceText } from "./source-edit.ts";
 
 const DEPTH_MAX = 12;
@@ -49,7 +49,7 @@ export function* valuesChanges(
   driftedField: RenderedField,
   fileValues: Json,
   values: ChartValues,
-): Generator<TextChange> {
+): Generator<ValueChange> {
   const { id } = driftedField.object;
   const words = new Set(wordsOf(`${id.kind} ${id.name} ${formatPath(driftedField.path)}`));
   const candidates = [...nodesOf(values.merged, [])].flatMap((node) => {
@@ -64,7 +64,7 @@ export function* valuesChanges(
     ];
   });
   for (const { change } of candidates.toSorted((a, b) => b.score - a.score)) {
-    yield* overridesOf(change, fileValues, values);
+    yield* toValuesFileChanges(change, fileValues, values);
   }
 }
 
@@ -90,8 +90,8 @@ function wordsOf(text: string): readonly string[] {
 function printedValueChanges(
   driftedField: RenderedField,
   { steps, value }: ValueNode,
-): readonly TextChange[] {
-  const images = imagesOf(driftedField);
+): readonly ValueChange[] {
+  const images = imageChangeOf(driftedField);
   if (value === "" || value === null) {
     // An empty tag defaults to the chart's appVersion.
     const isTag = images !== undefined && /tag$/i.test(String(steps.at(-1)));
@@ -147,7 +147,7 @@ function copiedBlockChanges(
   { object, path, live }: RenderedField,
   node: ValueNode,
   merged: Json,
-): readonly TextChange[] {
+): readonly ValueChange[] {
   const nameWords = wordsOf(String(node.steps.at(-1)));
   return path.flatMap((element, depth) => {
     if (element.kind !== "field") return [];
@@ -157,7 +157,11 @@ function copiedBlockChanges(
       !isEmptyValue(node.value) &&
       isJsonEqual(node.value, followPath(object.body, path.slice(0, depth + 1)).value);
     if (!isNamedAlike && !isCopy) return [];
-    const change = findChange(merged, node.steps, fieldEditFor(path.slice(depth + 1), live));
+    const change = planDocumentChange(
+      merged,
+      node.steps,
+      unconditionalEdit(path.slice(depth + 1), live),
+    );
     if (typeof change === "string") return [];
     const changed = valueAt(withChange(merged, change), ...node.steps) ?? null;
     return isSameShape(node.value, changed) ? [change] : [];
@@ -176,11 +180,11 @@ function isSameShape(a: Json, b: Json): boolean {
  * Translates a change of the merged values into candidate changes of the values file. Helm merges
  * maps, replaces lists as a whole, and drops a default that is overridden with null.
  */
-export function overridesOf(
-  change: TextChange,
+export function toValuesFileChanges(
+  change: ValueChange,
   fileValues: Json,
   { merged, hasSecrets }: ChartValues,
-): readonly TextChange[] {
+): readonly ValueChange[] {
   const { steps } = change;
   const listDepth = steps.findIndex((step) => typeof step === "number");
   if (listDepth < 0 && change.kind !== "reorder") {

@@ -10,10 +10,10 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import { pointerOf } from "../../../model/object/pointer.ts";
-import { fieldEditFor, findChange, wrapInPath } from "../changes.ts";
+import { planDocumentChange, unconditionalEdit, wrapInPath } from "../changes.ts";
 import { parseEditableText } from "../text/document.ts";
-import { type TextChange, withChange } from "../text/text-change.ts";
-import { type Image, imagesOf, type RenderedField } from "./render-comparison.ts";
+import { type ValueChange, withChange } from "../text/text-change.ts";
+import { type Image, imageChangeOf, type RenderedField } from "./render-comparison.ts";
 import {
   editSource,
   parseSourceText,
@@ -80,10 +80,10 @@ function rootOf(file: SourceText): Json {
 }
 
 /** Changes to an existing `images`, `replicas` or `configMapGenerator` entry of the kustomization. */
-function existingEntryChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
-  const images = imagesOf(driftedField);
+function existingEntryChanges(driftedField: RenderedField, root: Json): readonly ValueChange[] {
+  const images = imageChangeOf(driftedField);
   if (images !== undefined) {
-    return listAt(root, "images").flatMap((entry, index): TextChange[] => {
+    return listAt(root, "images").flatMap((entry, index): ValueChange[] => {
       if (!isJsonObject(entry) || (entry["newName"] ?? entry["name"]) !== images.from.name) {
         return [];
       }
@@ -98,7 +98,7 @@ function existingEntryChanges(driftedField: RenderedField, root: Json): readonly
   );
 }
 
-function configMapLiteralChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
+function configMapLiteralChanges(driftedField: RenderedField, root: Json): readonly ValueChange[] {
   const { live, change, object } = driftedField;
   const [field, key] = change.steps;
   if (object.id.kind !== "ConfigMap" || field !== "data" || typeof live !== "string") return [];
@@ -110,8 +110,8 @@ function configMapLiteralChanges(driftedField: RenderedField, root: Json): reado
   });
 }
 
-function newEntryChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
-  const images = imagesOf(driftedField);
+function newEntryChanges(driftedField: RenderedField, root: Json): readonly ValueChange[] {
+  const images = imageChangeOf(driftedField);
   if (images !== undefined) {
     return [appendChange(root, "images", withImage({ name: images.from.name }, images))];
   }
@@ -140,7 +140,7 @@ function isReplicaCount({ change, live }: RenderedField): boolean {
 export function* patchEdits(
   overlay: SourceText,
   localFiles: readonly SourceText[],
-  changesOf: (document: Json) => readonly TextChange[],
+  changesOf: (document: Json) => readonly ValueChange[],
 ): Generator<SourceEdit> {
   function editsOf(file: SourceText): readonly SourceEdit[] {
     return file.documents.flatMap(({ value }, index) =>
@@ -161,7 +161,7 @@ export function* patchEdits(
 }
 
 /** Changes to a document that already sets the field. A document that is a list is a JSON patch. */
-function existingFieldChanges(driftedField: RenderedField, document: Json): readonly TextChange[] {
+function existingFieldChanges(driftedField: RenderedField, document: Json): readonly ValueChange[] {
   if (isJsonList(document)) {
     return document.flatMap((operation, index) =>
       driftedField.live !== undefined &&
@@ -180,14 +180,14 @@ function documentChanges(
   driftedField: RenderedField,
   document: Json,
   live: Json | undefined,
-): readonly TextChange[] {
+): readonly ValueChange[] {
   if (
     textAt(document, "kind") !== driftedField.object.id.kind ||
     !mayReferTo(driftedField, textAt(document, "metadata", "name"))
   ) {
     return [];
   }
-  const change = findChange(document, [], fieldEditFor(driftedField.path, live));
+  const change = planDocumentChange(document, [], unconditionalEdit(driftedField.path, live));
   return typeof change === "string" ? [] : [change];
 }
 
@@ -195,7 +195,7 @@ function documentChanges(
  * Candidate new patches: a merge patch, then a JSON patch. Some fields need the latter, because
  * kustomize moves the items that a merge patch names to the front of their list.
  */
-function newPatchChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
+function newPatchChanges(driftedField: RenderedField, root: Json): readonly ValueChange[] {
   const { kind, namespace } = driftedField.object.id;
   const name = nameBeforeOverlayOf(driftedField, root);
   const patches = [mergePatchOf(driftedField, name), jsonPatchOf(driftedField)].filter(
@@ -231,12 +231,16 @@ function mayReferTo({ object }: RenderedField, name: string | undefined): boolea
 }
 
 /** The edit that adds a patch to an overlay. */
-export function appendPatch(overlay: SourceText, target: Json, patch: Json): readonly SourceEdit[] {
+export function newPatchEdits(
+  overlay: SourceText,
+  target: Json,
+  patch: Json,
+): readonly SourceEdit[] {
   const entry = { target, patch: inlinePatch(renderYaml(patch)) };
   return editSource(overlay, appendChange(rootOf(overlay), "patches", entry));
 }
 
-function appendChange(root: Json, field: string, entry: Json): TextChange {
+function appendChange(root: Json, field: string, entry: Json): ValueChange {
   const { length } = listAt(root, field);
   return length === 0
     ? { kind: "set", steps: [field], value: [entry] }

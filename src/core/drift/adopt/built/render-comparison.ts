@@ -5,9 +5,9 @@ import { type ObjectId, objectKey } from "../../../model/object/object-id.ts";
 import { isEmptyValue } from "../../changes.ts";
 import { type FieldPath, parsePath } from "../../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adoption.ts";
-import { fieldEditFor, findChange } from "../changes.ts";
+import { planDocumentChange, unconditionalEdit } from "../changes.ts";
 import { followPath } from "../paths.ts";
-import { type TextChange, withChange } from "../text/text-change.ts";
+import { type ValueChange, withChange } from "../text/text-change.ts";
 
 /** A drifted field of a rendered object, and the change that would give it the live value. */
 export interface RenderedField {
@@ -15,7 +15,7 @@ export interface RenderedField {
   readonly path: FieldPath;
   readonly rendered: Json | undefined;
   readonly live: Json | undefined;
-  readonly change: TextChange;
+  readonly change: ValueChange;
 }
 
 /**
@@ -50,7 +50,7 @@ export function findRenderedField(
   // Templates often render empty values, which the server drops. So an empty value at the path of
   // an added field does not mean that Git has changed since the drift was detected.
   const isAddition = drift.class === "added" && !isEmptyValue(rendered);
-  const change = findChange(object.body, [], { path, live, desired, isAddition });
+  const change = planDocumentChange(object.body, [], { path, live, desired, isAddition });
   if (change === "not-in-file") return "already";
   return typeof change === "string" ? change : { object, path, rendered, live, change };
 }
@@ -77,7 +77,11 @@ export function compareRenders<D extends AdoptableDrift>(
     const key = objectKey(driftedField.object.id);
     const body = expectedBodies.get(key) ?? null;
     // Compute the change again, because an earlier one in this loop may have moved list items.
-    const change = findChange(body, [], fieldEditFor(driftedField.path, driftedField.live));
+    const change = planDocumentChange(
+      body,
+      [],
+      unconditionalEdit(driftedField.path, driftedField.live),
+    );
     if (typeof change === "string") continue;
     const removedFieldParent = change.kind === "remove" ? change.steps.slice(0, -1) : [];
     expectedBodies.set(key, withoutEmpty(withChange(body, change), removedFieldParent));
@@ -141,7 +145,7 @@ export interface Image {
 }
 
 /** The rendered and the live image, if the field is an image. */
-export function imagesOf({
+export function imageChangeOf({
   change,
   rendered,
   live,

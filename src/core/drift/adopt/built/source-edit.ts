@@ -4,7 +4,7 @@ import { isJsonEqual, type Json, type PathSegment } from "../../../model/object/
 import { type EditableText, parseEditableText } from "../text/document.ts";
 import { editText } from "../text/edits.ts";
 import { renderBlock } from "../text/rendering.ts";
-import { splitChange, type TextChange, withChange } from "../text/text-change.ts";
+import { splitChange, type ValueChange, withChange } from "../text/text-change.ts";
 
 const TEXT_LENGTH_MAX = 1024 * 1024;
 const DEFAULT_STYLE = { indent: 2, dashIndent: 2, quotes: "none", usesBlockScalars: true } as const;
@@ -43,7 +43,7 @@ export function parseSourceText(path: string, text: string | undefined): SourceT
  */
 export function editSource(
   file: SourceText,
-  change: TextChange,
+  change: ValueChange,
   document = 0,
 ): readonly SourceEdit[] {
   const before = file.documents[document]?.value ?? null;
@@ -59,7 +59,7 @@ export function editSource(
 
 function applyChanges(
   file: EditableText,
-  changes: readonly TextChange[],
+  changes: readonly ValueChange[],
   index: number,
 ): EditableText | undefined {
   return changes.reduce<EditableText | undefined>((editable, change) => {

@@ -1,6 +1,6 @@
 import { isMap, isSeq, LineCounter, type YAMLMap } from "yaml";
 import { convertYaml } from "../../../manifests/yaml/conversion.ts";
-import { composeDocuments } from "../../../manifests/yaml/syntax-trees.ts";
+import { parseSyntaxTreesWithoutAliasLimit } from "../../../manifests/yaml/syntax-trees.ts";
 import type { Json } from "../../../model/object/json.ts";
 import { columnOfMembers, isBlockCollection } from "./nodes.ts";
 
@@ -30,7 +30,7 @@ export interface EditableText {
 export function parseEditableText(text: string): EditableText | undefined {
   const lines = new LineCounter();
   // Aliases need no limit here, because `convertYaml` limits them in each document.
-  const parsed = composeDocuments(text, {
+  const parsed = parseSyntaxTreesWithoutAliasLimit(text, {
     merge: false,
     resolveKnownTags: false,
     keepSourceTokens: true,

@@ -1,10 +1,16 @@
 import { isMap, isSeq, type YAMLMap, type YAMLSeq } from "yaml";
 import { isJsonObject, valueAt } from "../../../model/object/json.ts";
 import type { EditableDocument, EditableText } from "./document.ts";
-import { addItem, addMember, removeMember, removeOnlyInFlow, reorderItems } from "./members.ts";
+import {
+  addItem,
+  addMember,
+  removeMemberOrItem,
+  removeOnlyInFlow,
+  reorderItems,
+} from "./members.ts";
 import { hasTag, indexOfKey, type TracedNode, traceNode } from "./nodes.ts";
 import { overrideAlias, replaceNode } from "./replacement.ts";
-import { type TextChange, withChange } from "./text-change.ts";
+import { type ValueChange, withChange } from "./text-change.ts";
 import { applySplices, type Splice } from "./text-lines.ts";
 
 /**
@@ -16,7 +22,7 @@ type EditFailure = "merged" | "no-safe-edit" | "not-in-file" | "tagged";
 export function editText(
   editable: EditableText,
   document: EditableDocument,
-  change: TextChange,
+  change: ValueChange,
 ): { readonly text: string } | EditFailure {
   const splices = findSplices(editable, document, change);
   if (typeof splices === "string") return splices;
@@ -30,7 +36,7 @@ export function editText(
 function findSplices(
   editable: EditableText,
   document: EditableDocument,
-  change: TextChange,
+  change: ValueChange,
 ): SplicesOrFailure {
   const request = { editable, document, change };
   const traced = traceNode(document.root, change.steps);
@@ -49,7 +55,7 @@ function findSplices(
 interface EditRequest {
   readonly editable: EditableText;
   readonly document: EditableDocument;
-  readonly change: TextChange;
+  readonly change: ValueChange;
 }
 
 type SplicesOrFailure = readonly Splice[] | EditFailure;
@@ -69,7 +75,7 @@ function changeNode(
     case "reorder":
       return isSeq(traced.node) ? reorderItems(traced.node, change.order, editable) : [];
     case "remove":
-      return changeParent(request, (parent, index) => removeMember(parent, index, editable));
+      return changeParent(request, (parent, index) => removeMemberOrItem(parent, index, editable));
   }
 }
 
@@ -152,7 +158,7 @@ function changeMerged(
 export function findDisjointSplices(
   editable: EditableText,
   document: EditableDocument,
-  changes: readonly TextChange[],
+  changes: readonly ValueChange[],
 ): readonly Splice[] | undefined {
   const results = changes.map((change) => findSplices(editable, document, change));
   const allSplices = results.flatMap((splices) => (typeof splices === "string" ? [] : splices));

@@ -23,9 +23,9 @@ import {
   isNonEmptyCollection,
   renderFlow,
   renderFlowMember,
+  renderIndentedJson,
   renderItem,
   renderMember,
-  renderMultilineFlow,
 } from "./rendering.ts";
 import {
   afterBreak,
@@ -172,7 +172,7 @@ function multilineValue(
   const format = flowFormatOf(editable, collection);
   if (!format.isJson || !isNonEmptyCollection(value)) return renderFlow(value, format);
   const column = columnOf(editable.text, start);
-  return renderMultilineFlow(value, {
+  return renderIndentedJson(value, {
     indent: editable.style.indent,
     column,
     eol: editable.style.eol,
@@ -183,7 +183,7 @@ function multilineValue(
  * Removes a map member or list item, including its lines and any trailing comment. It must not be
  * the only one.
  */
-export function removeMember(
+export function removeMemberOrItem(
   node: YAMLMap | YAMLSeq,
   index: number,
   editable: EditableText,

@@ -104,7 +104,7 @@ export function renderFlowMember(key: string, value: Json, format: FlowFormat): 
 }
 
 /** Renders a map or list as indented JSON. */
-export function renderMultilineFlow(
+export function renderIndentedJson(
   value: Json,
   layout: { readonly indent: number; readonly column: number; readonly eol: string },
 ): string {

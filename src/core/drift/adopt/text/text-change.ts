@@ -9,7 +9,7 @@ import {
 } from "../../../model/object/json.ts";
 
 /** One change to a document's value. `steps` are plain keys and indexes. */
-export type TextChange =
+export type ValueChange =
   /**
    * Sets a member or item, and creates any missing parent maps. An index equal to the list's length
    * appends.
@@ -25,11 +25,15 @@ export type TextChange =
       readonly order: readonly number[];
     };
 
-export function withChange(value: Json, change: TextChange): Json {
+export function withChange(value: Json, change: ValueChange): Json {
   return applyAt(value, change.steps, change);
 }
 
-function applyAt(value: Json | undefined, steps: readonly PathSegment[], change: TextChange): Json {
+function applyAt(
+  value: Json | undefined,
+  steps: readonly PathSegment[],
+  change: ValueChange,
+): Json {
   const [step, ...remainingSteps] = steps;
   if (step === undefined) return applyToValue(value, change);
   if (typeof step === "string") {
@@ -48,7 +52,7 @@ function applyAt(value: Json | undefined, steps: readonly PathSegment[], change:
   return list.toSpliced(step, 1, applyToValue(list[step], change));
 }
 
-function applyToValue(value: Json | undefined, change: TextChange): Json {
+function applyToValue(value: Json | undefined, change: ValueChange): Json {
   switch (change.kind) {
     case "set":
     case "insert":
@@ -63,7 +67,7 @@ function applyToValue(value: Json | undefined, change: TextChange): Json {
 }
 
 /** Applies changes whose indexes all refer to the original value. */
-export function withChanges(value: Json, changes: readonly TextChange[]): Json {
+export function withChanges(value: Json, changes: readonly ValueChange[]): Json {
   const removals = changes.filter(({ kind }) => kind === "remove");
   const others = changes.filter(({ kind }) => kind !== "remove");
   const changed = others.reduce(
@@ -77,7 +81,7 @@ export function withChanges(value: Json, changes: readonly TextChange[]): Json {
 /**
  * Adjusts the index of an append, so that several appends to one list do not overwrite each other.
  */
-function withAppendIndex(change: TextChange, original: Json, current: Json): TextChange {
+function withAppendIndex(change: ValueChange, original: Json, current: Json): ValueChange {
   const parentSteps = change.steps.slice(0, -1);
   const step = change.steps.at(-1);
   const oldValue = typeof step === "number" ? valueAt(original, ...parentSteps) : undefined;
@@ -97,7 +101,7 @@ function compareSteps(a: readonly PathSegment[], b: readonly PathSegment[]): num
 const SPLIT_CHANGES_MAX = 64;
 
 /** Splits a change into the smallest changes with the same effect. */
-export function splitChange(document: Json, change: TextChange): readonly TextChange[] {
+export function splitChange(document: Json, change: ValueChange): readonly ValueChange[] {
   const oldValue = valueAt(document, ...change.steps);
   if (change.kind !== "set" || oldValue === undefined) return [change];
   const minimalChanges = diffValues(oldValue, change.value, change.steps);
@@ -117,7 +121,7 @@ function diffValues(
   before: Json,
   after: Json,
   steps: readonly PathSegment[],
-): readonly TextChange[] {
+): readonly ValueChange[] {
   if (isJsonEqual(before, after)) return [];
   if (isJsonObject(before) && isJsonObject(after) && Object.keys(after).length > 0) {
     return diffMaps(before, after, steps);
@@ -132,7 +136,7 @@ function diffMaps(
   before: JsonObject,
   after: JsonObject,
   steps: readonly PathSegment[],
-): readonly TextChange[] {
+): readonly ValueChange[] {
   const changed = Object.entries(after).flatMap(([key, value]) => {
     const oldValue = valueAt(before, key);
     const memberSteps = [...steps, key];
@@ -151,7 +155,7 @@ function diffLists(
   before: readonly Json[],
   after: readonly Json[],
   steps: readonly PathSegment[],
-): readonly TextChange[] {
+): readonly ValueChange[] {
   const shorterLength = Math.min(before.length, after.length);
   const firstDifference = before.findIndex((item, index) => !isJsonEqual(item, after[index]));
   const prefixLength =

@@ -18,7 +18,7 @@ export interface MergeShape {
 }
 
 /** The shape at a path, or `undefined` if no manager's set reveals it. */
-export function shapeBelow(shape: MergeShape, path: FieldPath): MergeShape | undefined {
+export function shapeAt(shape: MergeShape, path: FieldPath): MergeShape | undefined {
   let current: MergeShape | undefined = shape;
   for (const element of path) {
     current = element.kind === "field" ? current?.fields.get(element.name) : current?.item;

@@ -6,7 +6,7 @@
 export function matchesPattern(pattern: string, pointer: string): boolean {
   // Two fast paths: most patterns have no wildcard, or already differ before it.
   const starIndex = pattern.indexOf("*");
-  if (starIndex < 0) return isAtOrBelow(pattern, pointer);
+  if (starIndex < 0) return isPathPrefixOf(pattern, pointer);
   if (!pointer.startsWith(pattern.slice(0, starIndex))) return false;
   const patternSegments = pattern.split("/");
   const pathSegments = pointer.split("/");
@@ -16,7 +16,7 @@ export function matchesPattern(pattern: string, pointer: string): boolean {
   );
 }
 
-export function isAtOrBelow(ancestor: string, pointer: string): boolean {
+export function isPathPrefixOf(ancestor: string, pointer: string): boolean {
   if (!pointer.startsWith(ancestor)) return false;
   return pointer.length === ancestor.length || pointer[ancestor.length] === "/";
 }

@@ -9,7 +9,7 @@ import { type FieldPath, fieldPath, formatPath } from "../fields/path.ts";
 import { matchesPattern } from "../fields/pattern.ts";
 import { explainAllowedAddition, type LiveAndManifest } from "./controller-fields.ts";
 import {
-  compilePattern,
+  compileManagerPattern,
   isAutomatedManager,
   type KnownManagers,
   type ManagerPattern,
@@ -59,7 +59,7 @@ export interface OwnershipRules extends KnownManagers {
  * - `own`: Lockstep's Apply entry.
  * - `subresource`: a subresource whose fields Lockstep never owns, such as `status`.
  * - `legacy`: from a client-side apply, `before-first-apply`, or an earlier name of Lockstep.
- * - `other`: foreign, unless a rule allows it (`isAllowed`).
+ * - `other`: foreign, unless a rule allows it (`isAllowedByRule`).
  */
 export type ManagerRole = "own" | "subresource" | "legacy" | "other";
 
@@ -72,7 +72,7 @@ export type ManagerRole = "own" | "subresource" | "legacy" | "other";
 const LEGACY_MANAGERS: readonly string[] = ["kubectl-client-side-apply", "before-first-apply"];
 
 export function managerRoleOf(entry: ManagerEntry, rules: OwnershipRules): ManagerRole {
-  if (!isOfMainResource(entry)) return "subresource";
+  if (!canOwnManifestFields(entry)) return "subresource";
   if (entry.subresource !== "") return "other";
   if (isOwnEntry(entry, rules.manager)) return "own";
   if (rules.renamedFrom.includes(entry.manager)) return "legacy";
@@ -84,12 +84,16 @@ export function managerRoleOf(entry: ManagerEntry, rules: OwnershipRules): Manag
  * Whether an entry can own fields that Git sets. `scale` writes the replicas, and `resize` the
  * resources of a Pod's containers. Other subresources have separate fields.
  */
-export function isOfMainResource({ subresource }: Pick<ManagerEntry, "subresource">): boolean {
+export function canOwnManifestFields({ subresource }: Pick<ManagerEntry, "subresource">): boolean {
   return ["", "scale", "resize"].includes(subresource);
 }
 
 /** Whether a configured or built-in rule lets the entry own the path on this object. */
-export function isAllowed(entry: ManagerEntry, target: RuleTarget, rules: OwnershipRules): boolean {
+export function isAllowedByRule(
+  entry: ManagerEntry,
+  target: RuleTarget,
+  rules: OwnershipRules,
+): boolean {
   return findAllowRule(entry, target, rules) !== undefined;
 }
 
@@ -220,7 +224,7 @@ const BUILT_IN_RULES: readonly AllowRule[] = [
   // release annotation.
   {
     ...controllerRule("helm"),
-    manager: compilePattern("*"),
+    manager: compileManagerPattern("*"),
     marker: "meta.helm.sh/release-name",
     paths: ["/metadata/labels/app.kubernetes.io~1managed-by"],
     reason: "Helm's release label",
@@ -234,7 +238,7 @@ const BUILT_IN_RULES: readonly AllowRule[] = [
 const CATALOGUE_RULES: readonly AllowRule[] = CATALOGUE.flatMap(({ name, ownership }) =>
   (ownership?.allow ?? []).map(({ manager, operation, kinds = [], paths = [], ...rest }) => ({
     ...rest,
-    manager: compilePattern(manager),
+    manager: compileManagerPattern(manager),
     operation,
     kinds,
     paths,

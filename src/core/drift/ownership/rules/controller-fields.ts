@@ -82,7 +82,7 @@ export function declaresNoData(manifest: JsonObject): boolean {
   const { kind } = idOf(manifest);
   return DATA_FIELDS.every((field) =>
     Object.values(objectAt(manifest, field) ?? {}).every(
-      (each) => kind === "Secret" && isPlaceholder(each),
+      (each) => kind === "Secret" && isBlankBase64(each),
     ),
   );
 }
@@ -91,7 +91,7 @@ export function declaresNoData(manifest: JsonObject): boolean {
  * Whether a value is base64 for an empty string, a newline, or the `{}` that a registry Secret
  * requires.
  */
-export function isPlaceholder(value: Json): boolean {
+export function isBlankBase64(value: Json): boolean {
   return (
     value === null || (typeof value === "string" && ["", "Cg==", "e30=", "e30K"].includes(value))
   );
@@ -158,14 +158,14 @@ function isEmptyFieldFromUpdate(entry: ManagerEntry, path: FieldPath, live: Json
     return false;
   }
   const found = resolvePath(live, path);
-  return found.kind === "found" && isEmpty(found.value);
+  return found.kind === "found" && isDeeplyEmpty(found.value);
 }
 
 /** Whether a value holds nothing but empty maps, lists and strings. */
-export function isEmpty(value: Json): boolean {
+export function isDeeplyEmpty(value: Json): boolean {
   if (isJsonList(value)) return value.length === 0;
   if (!isJsonObject(value)) return value === null || value === "";
   return Object.entries(value).every(
-    ([name, member]) => !MEANINGFUL_WHEN_EMPTY.test(name) && isEmpty(member),
+    ([name, member]) => !MEANINGFUL_WHEN_EMPTY.test(name) && isDeeplyEmpty(member),
   );
 }

@@ -6,7 +6,7 @@ export type ManagerPattern =
   | { readonly kind: "regex"; readonly pattern: RegExp };
 
 /** Compiles `name`, `prefix*` or `/regex/`. The configuration parser has validated the text. */
-export function compilePattern(text: string): ManagerPattern {
+export function compileManagerPattern(text: string): ManagerPattern {
   if (text.length > 2 && text.startsWith("/") && text.endsWith("/")) {
     return { kind: "regex", pattern: new RegExp(text.slice(1, -1)) };
   }

@@ -1,5 +1,5 @@
 import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
-import { decodeBytes, encodeBytes } from "../../../model/base/encoding.ts";
+import { decodeBase64Bytes, encodeBase64Bytes } from "../../../model/base/encoding.ts";
 import {
   canonicalText,
   isJsonEqual,
@@ -13,8 +13,8 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import {
+  extractGeneratedValues,
   fillPattern,
-  findLiveValues,
   findTextPattern,
   type TextPattern,
 } from "./generated-text.ts";
@@ -50,7 +50,7 @@ export function findGeneratedFields(
     if (isJsonEqual(firstValue, secondValue) || isReordered(firstValue, secondValue)) return [];
     if (typeof firstValue === "string" && typeof secondValue === "string") {
       const [bytes, secondBytes] = isBase64Field(first, path)
-        ? [firstValue, secondValue].map(decodeBytes)
+        ? [firstValue, secondValue].map(decodeBase64Bytes)
         : [];
       return bytes === undefined || secondBytes === undefined
         ? [{ path, pattern: findTextPattern(firstValue, secondValue), other: secondValue }]
@@ -130,7 +130,7 @@ export function keepLiveValues(object: GeneratedObject): {
     const values = liveValuesOf(field, live);
     if (pattern !== undefined && values !== undefined) {
       const text = fillPattern(pattern, values);
-      body = setField(body, path, isBase64 ? encodeBytes(text) : text);
+      body = setField(body, path, isBase64 ? encodeBase64Bytes(text) : text);
     } else if (live !== undefined) {
       if (pattern !== undefined) conflicts.push(field);
       body = setField(body, path, live);
@@ -144,7 +144,10 @@ function liveValuesOf(
   live: Json | undefined,
 ): readonly string[] | undefined {
   if (pattern === undefined || typeof live !== "string") return undefined;
-  return findLiveValues(pattern, isBase64 === true ? (decodeBytes(live) ?? "") : live);
+  return extractGeneratedValues(
+    pattern,
+    isBase64 === true ? (decodeBase64Bytes(live) ?? "") : live,
+  );
 }
 
 export function findLiveField(

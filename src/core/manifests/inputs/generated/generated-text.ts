@@ -84,7 +84,10 @@ export function generatedValues(pattern: TextPattern): readonly string[] {
 }
 
 /** The values that a live string has in place of the generated ones; `undefined` when they cannot be located in it. */
-export function findLiveValues(pattern: TextPattern, live: string): readonly string[] | undefined {
+export function extractGeneratedValues(
+  pattern: TextPattern,
+  live: string,
+): readonly string[] | undefined {
   const patternLines = new Set(pattern);
   const liveGeneratedLines =
     pattern.length === 1 ? [live] : splitLines(live).filter((line) => !patternLines.has(line));
@@ -146,8 +149,8 @@ export function keepsRemovedText(
   appliedPattern: TextPattern,
   live: string,
 ): boolean {
-  const values = findLiveValues(pattern, live) ?? [];
-  const appliedValues = findLiveValues(appliedPattern, live) ?? [];
+  const values = extractGeneratedValues(pattern, live) ?? [];
+  const appliedValues = extractGeneratedValues(appliedPattern, live) ?? [];
   return pattern
     .filter((line) => typeof line !== "string")
     .some(({ between = [] }, index) => {

@@ -1,7 +1,7 @@
 import type { Certificate, Cryptography } from "../../../model/base/cryptography.ts";
 import { fillPemBlocks, findPemBlocks, PEM } from "./embedded.ts";
 import {
-  chooseFrame,
+  chooseSurroundingText,
   type FixedTextsOf,
   type GeneratedText,
   type HoldReason,
@@ -295,7 +295,7 @@ function fillChosenBlocks(
   if (!blocks.every((block) => block !== undefined)) {
     return { ...field, holdReason: "certificate-issuer" };
   }
-  const { text, holdReason } = chooseFrame(field, PEM);
+  const { text, holdReason } = chooseSurroundingText(field, PEM);
   return {
     ...field,
     text: holdReason === undefined ? fillPemBlocks(text, blocks) : text,

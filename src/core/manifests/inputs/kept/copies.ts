@@ -1,7 +1,7 @@
 import type { Digest } from "../../../model/base/digest.ts";
 import { base64Of } from "../../../model/base/encoding.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
-import { findLiveValues, generatedValues } from "../generated/generated-text.ts";
+import { extractGeneratedValues, generatedValues } from "../generated/generated-text.ts";
 import { containsPemOrHash } from "./embedded.ts";
 import { pairItems } from "./lists.ts";
 import type { GeneratedText, ObjectText } from "./rendered-strings.ts";
@@ -26,7 +26,7 @@ export function listKeptValues(texts: readonly GeneratedText[]): readonly KeptVa
   const values = texts.flatMap((source) => {
     const { pattern = [] } = source.field;
     const [keptValues, otherValues] = [source.text, source.other].map(
-      (text) => findLiveValues(pattern, text) ?? [],
+      (text) => extractGeneratedValues(pattern, text) ?? [],
     );
     const pairs = generatedValues(pattern).flatMap((rendered, index) => {
       const value = keptValues?.[index] ?? rendered;

@@ -1,7 +1,7 @@
-import { decodeBytes, encodeBytes } from "../../../model/base/encoding.ts";
+import { decodeBase64Bytes, encodeBase64Bytes } from "../../../model/base/encoding.ts";
 
 /** A bcrypt hash, as from the template functions `bcrypt` and `htpasswd`. */
-export const HASH = /\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}/g;
+export const BCRYPT_HASH = /\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}/g;
 
 /** A certificate or private key. Its lines may be indented, or separated by `\n` in a JSON string. */
 export const PEM = /-----BEGIN (?:CERTIFICATE|[A-Z ]*PRIVATE KEY)-----[^-]+-----END [A-Z ]+-----/g;
@@ -29,10 +29,10 @@ function replaceEmbedded(
     const patternOrBase64 = new RegExp(`(${pattern.source})|${BASE64.source}`, "g");
     return layer.replace(patternOrBase64, (value, match: string | undefined, offset: number) => {
       if (match !== undefined) return replace({ value, label: labelBefore(layer, offset) });
-      const bytes = depth < DEPTH_MAX ? decodeBytes(value) : undefined;
+      const bytes = depth < DEPTH_MAX ? decodeBase64Bytes(value) : undefined;
       if (bytes === undefined) return value;
       const replaced = visit(bytes, depth + 1);
-      return replaced === bytes ? value : encodeBytes(replaced);
+      return replaced === bytes ? value : encodeBase64Bytes(replaced);
     });
   }
   return visit(text, 0);
@@ -53,7 +53,7 @@ export function findEmbedded(text: string, pattern: RegExp): readonly Embedded[]
 }
 
 export function containsPemOrHash(text: string): boolean {
-  return [PEM, HASH].some((pattern) => findEmbedded(text, pattern).length > 0);
+  return [PEM, BCRYPT_HASH].some((pattern) => findEmbedded(text, pattern).length > 0);
 }
 
 /** Replaces the matches of `pattern`, in order, with `values`. */

@@ -3,9 +3,9 @@ import type { Cryptography } from "../../../model/base/cryptography.ts";
 import type { Digest } from "../../../model/base/digest.ts";
 import { annotationOf } from "../../../model/object/live-object.ts";
 import type { KeptValue } from "./copies.ts";
-import { type Embedded, fillEmbedded, findEmbedded, HASH } from "./embedded.ts";
+import { BCRYPT_HASH, type Embedded, fillEmbedded, findEmbedded } from "./embedded.ts";
 import {
-  chooseFrame,
+  chooseSurroundingText,
   type FixedTextsOf,
   type GeneratedText,
   type HoldReason,
@@ -63,7 +63,7 @@ export async function keepHashes(
   const inputHashes = new Map<RenderedObject, string>();
   const results: GeneratedText[] = [];
   for (const generatedText of texts) {
-    const rendered = findEmbedded(generatedText.rendered, HASH);
+    const rendered = findEmbedded(generatedText.rendered, BCRYPT_HASH);
     const hashes: string[] = [];
     let holdReason: HoldReason | undefined;
     for (const hash of rendered) {
@@ -91,9 +91,9 @@ function withHashes(
   hashes: readonly string[],
   holdReason: HoldReason | undefined,
 ): GeneratedText {
-  const frame = chooseFrame(generatedText, HASH);
+  const frame = chooseSurroundingText(generatedText, BCRYPT_HASH);
   return (holdReason ?? frame.holdReason) === undefined
-    ? { ...generatedText, text: fillEmbedded(frame.text, HASH, hashes), holdReason }
+    ? { ...generatedText, text: fillEmbedded(frame.text, BCRYPT_HASH, hashes), holdReason }
     : { ...generatedText, holdReason: holdReason ?? frame.holdReason };
 }
 
@@ -105,7 +105,7 @@ function findLiveHash(
 ): string | undefined {
   const [renderedWithLabel = [], liveWithLabel = []] = [
     rendered,
-    findEmbedded(generatedText.live ?? "", HASH),
+    findEmbedded(generatedText.live ?? "", BCRYPT_HASH),
   ].map((hashes) => hashes.filter(({ label }) => label === hash.label));
   return liveWithLabel[renderedWithLabel.indexOf(hash)]?.value;
 }
@@ -154,7 +154,7 @@ async function chooseByInputs(
   const liveInputsHash = annotationOf(generatedText.object.live[0] ?? {}, CONTROL_KEYS.hashInputs);
   const haveInputsChanged =
     liveInputsHash !== undefined && !(await cryptography.matchesHash(inputsDigest, liveInputsHash));
-  const salt = findEmbedded(generatedText.rendered, HASH)[0]?.value ?? hash;
+  const salt = findEmbedded(generatedText.rendered, BCRYPT_HASH)[0]?.value ?? hash;
   const inputsHash =
     liveInputsHash === undefined || haveInputsChanged
       ? await cryptography.hashWithSaltOf(inputsDigest, salt)
@@ -175,7 +175,7 @@ class PasswordSearch {
       ({ source, rendered }) =>
         mayBePassword(rendered) &&
         !source.path.includes("metadata") &&
-        findEmbedded(source.rendered, HASH).every(({ value }) => !overlap(value, rendered)),
+        findEmbedded(source.rendered, BCRYPT_HASH).every(({ value }) => !overlap(value, rendered)),
     );
     this.#context = context;
   }

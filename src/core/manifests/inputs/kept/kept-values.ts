@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
 import type { Cryptography } from "../../../model/base/cryptography.ts";
 import type { Digest } from "../../../model/base/digest.ts";
-import { encodeBytes } from "../../../model/base/encoding.ts";
+import { encodeBase64Bytes } from "../../../model/base/encoding.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import type { Problem } from "../../../model/base/problem.ts";
 import { pathText } from "../../../model/base/text.ts";
@@ -62,7 +62,7 @@ export interface KeptValues {
  * values keep their live value. Certificates, hashes and copies are updated only if their inputs
  * changed.
  */
-export async function keepValues(
+export async function chooseGeneratedValues(
   objects: readonly RenderedObject[],
   context: Context,
 ): Promise<KeptValues> {
@@ -145,7 +145,7 @@ function toKeptObject(withLiveValues: JsonObject, texts: readonly GeneratedText[
   const textsToApply = texts.filter(({ holdReason }) => holdReason === undefined);
   const body = textsToApply.reduce(
     (result, { path, field, text }) =>
-      setField(result, path, field.isBase64 === true ? encodeBytes(text) : text),
+      setField(result, path, field.isBase64 === true ? encodeBase64Bytes(text) : text),
     withLiveValues,
   );
   const outdated = textsToApply.flatMap(({ path, live: liveText }) => {

@@ -1,5 +1,9 @@
 import { findLiveValue } from "../generated/generated-fields.ts";
-import { fillPattern, findLiveValues, generatedValues } from "../generated/generated-text.ts";
+import {
+  extractGeneratedValues,
+  fillPattern,
+  generatedValues,
+} from "../generated/generated-text.ts";
 import {
   decodeField,
   type FixedTextsOf,
@@ -53,7 +57,7 @@ export function keepListItems(
   const wholeFieldResult = resolve({ ...generatedText, live });
   if (wholeFieldResult !== undefined) return { ...generatedText, ...wholeFieldResult };
   const [liveValues, otherValues] = [live, generatedText.other].map((text) =>
-    findLiveValues(field.pattern ?? [], text),
+    extractGeneratedValues(field.pattern ?? [], text),
   );
   if (liveValues === undefined || otherValues === undefined) return generatedText;
   const lines = generatedValues(field.pattern).map((rendered, index) => {

@@ -1,4 +1,4 @@
-import { decodeBytes } from "../../../model/base/encoding.ts";
+import { decodeBase64Bytes } from "../../../model/base/encoding.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -98,7 +98,7 @@ export function findFixedTexts({ body, rendering }: Manifest): FixedTexts {
 }
 
 export function decodeField(body: JsonObject, path: readonly PathSegment[], value: string): string {
-  return (isBase64Field(body, path) ? decodeBytes(value) : undefined) ?? value;
+  return (isBase64Field(body, path) ? decodeBase64Bytes(value) : undefined) ?? value;
 }
 
 /**
@@ -106,7 +106,7 @@ export function decodeField(body: JsonObject, path: readonly PathSegment[], valu
  * caller inserts the ones to apply. If nothing else in the field is generated, the frame is the rendered
  * text, so that the number of matches and the text around them follow Git.
  */
-export function chooseFrame(
+export function chooseSurroundingText(
   generatedText: GeneratedText,
   pattern: RegExp,
 ): Pick<GeneratedText, "text" | "holdReason"> {

@@ -1,4 +1,4 @@
-import { decodeBytes } from "../../../model/base/encoding.ts";
+import { decodeBase64Bytes } from "../../../model/base/encoding.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -204,7 +204,7 @@ export function findUnfilledVariables(manifest: JsonObject, live: JsonObject): r
 /** The beginnings of expressions, escaped ones included: `${DOMAIN`, `$${HOME`. */
 function expressionsIn(object: JsonObject): readonly string[] {
   const encoded = object["kind"] === "Secret" ? stringsIn(objectAt(object, "data") ?? {}) : [];
-  const texts = [...stringsIn(object), ...encoded.map((text) => decodeBytes(text) ?? "")];
+  const texts = [...stringsIn(object), ...encoded.map((text) => decodeBase64Bytes(text) ?? "")];
   return texts.flatMap((text) => text.match(/\$?\$\{[A-Za-z_]\w*/g) ?? []);
 }
 

@@ -6,7 +6,7 @@ import { findNamespaceAndCrd } from "../../context/prerequisites.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
 import { findStackBlockers } from "../../gates/stacks.ts";
 import { holdWith, PASS } from "../rule.ts";
-import { type ApplyCheck, type ObjectSubject, ownBlocker } from "./subject.ts";
+import { type ApplyCheck, type ObjectSubject, selfBlocker } from "./subject.ts";
 
 const CRD_ORIGIN = "structure:CustomResourceDefinition";
 
@@ -40,7 +40,7 @@ function notServedBlocker(item: ObjectState, context: PlanContext): Blocker {
     crd === undefined
       ? "the cluster does not serve this kind; install its CRD, or add it to the repository"
       : `the CRD in Git does not serve ${want}`;
-  return ownBlocker(item, { reason: "NotServed", want, have });
+  return selfBlocker(item, { reason: "NotServed", want, have });
 }
 
 function servesVersion(crd: JsonObject, apiVersion: string): boolean {

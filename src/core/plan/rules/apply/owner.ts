@@ -1,5 +1,5 @@
 import { PASS } from "../rule.ts";
-import { type ApplyCheck, blockWith, type ObjectSubject, ownBlocker } from "./subject.ts";
+import { type ApplyCheck, blockWith, type ObjectSubject, selfBlocker } from "./subject.ts";
 
 /** Holds an object that belongs to another stack, unless Git takes it over. */
 export function checkOwner({ item }: ObjectSubject): ApplyCheck {
@@ -10,5 +10,5 @@ export function checkOwner({ item }: ObjectSubject): ApplyCheck {
     item.takeOver.kind === "already-used"
       ? `its removal from ${name}: lockstep.dev/take-over was already used once, and ${name} has reclaimed it`
       : `lockstep.dev/take-over: ${name} in Git, or its removal from that owner`;
-  return blockWith([ownBlocker(item, { reason: "OwnedByOther", want, have: name })], "event");
+  return blockWith([selfBlocker(item, { reason: "OwnedByOther", want, have: name })], "event");
 }

@@ -1,6 +1,6 @@
 import { isDenial } from "../../../model/base/denial.ts";
 import { PASS } from "../rule.ts";
-import { type ApplyCheck, blockWith, type ObjectSubject, ownBlocker } from "./subject.ts";
+import { type ApplyCheck, blockWith, type ObjectSubject, selfBlocker } from "./subject.ts";
 
 /**
  * Holds an object if it or its last applied commit cannot be read. That commit may be newer than
@@ -11,7 +11,7 @@ export function checkReadable({ item }: ObjectSubject): ApplyCheck {
   if (observation?.kind === "unreadable") {
     return blockWith(
       [
-        ownBlocker(item, {
+        selfBlocker(item, {
           reason: "Unreadable",
           want: "readable",
           have: observation.reason,
@@ -24,7 +24,7 @@ export function checkReadable({ item }: ObjectSubject): ApplyCheck {
   if (lastApplied.kind !== "unreachable") return PASS;
   const have = `it was last applied from commit ${lastApplied.revision.slice(0, 10)}, which cannot be read because the repository is unreachable`;
   return blockWith(
-    [ownBlocker(item, { reason: "Unreadable", want: "a known commit", have })],
+    [selfBlocker(item, { reason: "Unreadable", want: "a known commit", have })],
     "event",
   );
 }

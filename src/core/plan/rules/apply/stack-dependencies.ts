@@ -1,4 +1,4 @@
-import { findChangeBlockers } from "../../gates/stacks.ts";
+import { findStackBlockersOfChange } from "../../gates/stacks.ts";
 import { needs, PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject } from "./subject.ts";
 
@@ -9,6 +9,6 @@ export function checkStackDependencies({
   context,
 }: Omit<GateSubject, "edges">): ApplyCheck {
   if (write.kind !== "change") return PASS;
-  const { value, queries } = findChangeBlockers(item, context);
+  const { value, queries } = findStackBlockersOfChange(item, context);
   return queries.length > 0 ? needs(queries) : blockWith(value, "event");
 }

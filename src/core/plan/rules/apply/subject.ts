@@ -44,7 +44,7 @@ export function blockWith(blockers: readonly Blocker[], until: Until): ApplyChec
 }
 
 /** A blocker that names the object itself. */
-export function ownBlocker(
+export function selfBlocker(
   { manifest }: ObjectState,
   cause: Pick<Blocker, "reason" | "want" | "have" | "denied">,
 ): Blocker {

@@ -1,7 +1,7 @@
 import { listAt } from "../../../model/object/json.ts";
 import { isTerminating } from "../../../model/object/live-object.ts";
 import { PASS } from "../rule.ts";
-import { type ApplyCheck, blockWith, type ObjectSubject, ownBlocker } from "./subject.ts";
+import { type ApplyCheck, blockWith, type ObjectSubject, selfBlocker } from "./subject.ts";
 
 /** Holds an object that is being deleted. It is created again once it is gone. */
 export function checkTerminating({ item }: ObjectSubject): ApplyCheck {
@@ -9,7 +9,7 @@ export function checkTerminating({ item }: ObjectSubject): ApplyCheck {
   const finalizers = listAt(item.live, "metadata", "finalizers").map(String).join(", ");
   const have = finalizers === "" ? "it is being deleted" : `it waits for finalizers: ${finalizers}`;
   return blockWith(
-    [ownBlocker(item, { reason: "TargetTerminating", want: "gone", have })],
+    [selfBlocker(item, { reason: "TargetTerminating", want: "gone", have })],
     "event",
   );
 }

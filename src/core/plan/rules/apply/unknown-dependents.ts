@@ -1,4 +1,4 @@
-import { lowersMinVersion, mayBeLower } from "../../../rollout/gates/dependent-skew.ts";
+import { mayLowerMaxVersion, mayLowerMinVersion } from "../../../rollout/gates/dependent-skew.ts";
 import { declaredVersion } from "../../../rollout/graph/declared-version.ts";
 import { findFreshQueries } from "../../context/endpoints.ts";
 import { unlistedKindBlocker } from "../../context/unlisted-kind.ts";
@@ -16,9 +16,9 @@ const LIST_RETRY_MS = 30_000;
 export function checkUnknownDependents({ item, write, edges, context }: GateSubject): ApplyCheck {
   const paths = context.snapshot.rules.versionPaths;
   const change = { self: edges.self, ...write };
-  if (item.manifest.hook?.isTask === true || !mayBeLower(change, paths)) return PASS;
+  if (item.manifest.hook?.isTask === true || !mayLowerMaxVersion(change, paths)) return PASS;
   const queries = findFreshQueries(context, [item.ref]);
-  if (queries.length > 0 || !lowersMinVersion(change, paths)) return needs(queries);
+  if (queries.length > 0 || !mayLowerMinVersion(change, paths)) return needs(queries);
   const dependentSearch = context.snapshot.dependents.get(item.key);
   if (dependentSearch === undefined) return needs([{ type: "dependents", ref: item.ref }]);
   const want = declaredVersion(write.body, paths);

@@ -30,7 +30,7 @@ export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject
  * child, removed or not, may also keep Secrets that have the password of data that stays. Its
  * prunes wait until the state ConfigMap records those Secrets.
  */
-export function checkRemoval({ context, inputs }: PruneSubject): PruneCheck {
+export function checkChildRemoval({ context, inputs }: PruneSubject): PruneCheck {
   const { removal } = context.snapshot.family ?? {};
   const recordHold = inputs.hasUnrecordedPassword
     ? "recording that its data stays in the cluster"

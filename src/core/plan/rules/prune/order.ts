@@ -3,7 +3,7 @@ import { checkDeleteBackoff } from "./backoff.ts";
 import { checkConfirmation } from "./confirmation.ts";
 import { checkDependents } from "./dependents.ts";
 import { checkFailedLists } from "./failed-lists.ts";
-import { checkFamilyPlans, checkRemoval } from "./family.ts";
+import { checkChildRemoval, checkFamilyPlans } from "./family.ts";
 import { checkForbiddenLists } from "./forbidden-lists.ts";
 import { checkInvalidOrder } from "./invalid-order.ts";
 import { checkOtherStacks } from "./other-stacks.ts";
@@ -33,7 +33,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkRunningJob,
     checkFamilyPlans,
     checkConfirmation,
-    checkRemoval,
+    checkChildRemoval,
     checkDependents,
     checkForbiddenLists,
     checkDeleteBackoff,
@@ -55,7 +55,7 @@ export const OVERDUE_HOOK_RULES: RuleList<PruneSubject, PruneHold> = {
     checkUnparsedFiles,
     checkFamilyPlans,
     checkConfirmation,
-    checkRemoval,
+    checkChildRemoval,
     checkDeleteBackoff,
   ],
 };

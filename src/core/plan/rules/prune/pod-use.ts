@@ -9,7 +9,12 @@ import { findPrerequisites } from "../../../rollout/graph/structure/prerequisite
 import { findRollbackPods } from "../../../rollout/owned/workloads.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
 import type { Orphan } from "../../prune/dependents.ts";
-import { indexUsers, listPods, POD_USE_RECHECK_MS, USED_BY_PODS } from "../../prune/pod-use.ts";
+import {
+  findListedPods,
+  indexUsers,
+  POD_USE_RECHECK_MS,
+  USED_BY_PODS,
+} from "../../prune/pod-use.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
 
@@ -21,7 +26,7 @@ export function checkPodUse({ orphan, inputs: { orphans }, context }: PruneSubje
   const untilMs = context.snapshot.nowMs + POD_USE_RECHECK_MS;
   let user = context.snapshot.podUsers?.get(orphan.key);
   for (const id of user === undefined ? findUsedIds(orphan, orphans) : []) {
-    const { value: pods, queries } = listPods(id.namespace, orphan.ref, context);
+    const { value: pods, queries } = findListedPods(id.namespace, orphan.ref, context);
     if (pods === "unreadable") {
       const reason = `the pods in namespace ${id.namespace} cannot be listed, and may use it`;
       return holdWith({ reason }, untilMs, queries);

@@ -3,7 +3,7 @@ import { groupBy } from "../../../model/base/group-by.ts";
 import { objectAt, textAt } from "../../../model/object/json.ts";
 import { objectKey } from "../../../model/object/object-id.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
-import type { GraphObject, ObjectProblem, ObjectSet, SetEdges } from "../model/object-set.ts";
+import type { GraphObject, ObjectProblem, ObjectSet, ObjectSetEdges } from "../model/object-set.ts";
 import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
 
 const GROUP_KEY = "kapp.k14s.io/change-group";
@@ -22,7 +22,7 @@ const EDGES_MAX = 100_000;
  *
  * @see https://carvel.dev/kapp/docs/latest/apply-ordering/
  */
-export function findChangeRuleEdges(set: ObjectSet): SetEdges {
+export function findChangeRuleEdges(set: ObjectSet): ObjectSetEdges {
   const groups = findAnnotations(set, GROUP_KEY);
   const rules = findAnnotations(set, RULE_KEY);
   const membersByGroup = groupBy(groups.annotations, ({ object, text }) =>

@@ -68,7 +68,7 @@ const ORDER_KEY =
   /^(?:lockstep\.dev\/after|config\.kubernetes\.io\/depends-on|argocd\.argoproj\.io\/sync-wave|kapp\.k14s\.io\/change-(?:group|rule)(?:\..+)?)$/;
 
 /** Whether the annotation declares an ordering. */
-export function isOrderKey(key: string): boolean {
+export function isOrderAnnotation(key: string): boolean {
   return ORDER_KEY.test(key);
 }
 
@@ -79,7 +79,7 @@ export function isOrderKey(key: string): boolean {
 function warnOfTemplateAnnotations({ id, body, where }: GraphObject): readonly Warning[] {
   const annotations = objectAt(podTemplateOf(body), "metadata", "annotations") ?? {};
   return Object.keys(annotations)
-    .filter(isOrderKey)
+    .filter(isOrderAnnotation)
     .toSorted()
     .map((key) => {
       const what = `${objectKey(id)}: ${key} on the pod template has no effect; it belongs on the object itself`;

@@ -13,7 +13,7 @@ import {
   type GraphObject,
   type ObjectProblem,
   type ObjectSet,
-  type SetEdges,
+  type ObjectSetEdges,
 } from "../model/object-set.ts";
 import { annotationProblem, readAnnotation } from "./annotation.ts";
 
@@ -28,7 +28,7 @@ const EDGES_MAX = 100_000;
 /** The wave of each object. Empty if no object declares one. */
 export type Waves = ReadonlyMap<ObjectKey, number>;
 
-interface WaveEdges extends SetEdges {
+interface WaveEdges extends ObjectSetEdges {
   readonly waves: Waves;
 }
 

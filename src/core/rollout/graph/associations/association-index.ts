@@ -147,7 +147,7 @@ const listVersionGatedKinds = once(() =>
  * The kinds (`Kind.group`) whose associations can have a `lockstep` edge to the kind `target`,
  * sorted.
  */
-export function findDependentKinds(
+export function findLockstepDependentKinds(
   target: string,
   associations: readonly Association[],
 ): readonly string[] {

@@ -3,7 +3,7 @@ import { invariant } from "../../../model/base/invariant.ts";
 import type { Problem } from "../../../model/base/problem.ts";
 import { type FieldValue, findFieldValues } from "../../../model/object/field-values.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../../model/object/json.ts";
-import { isSelected, selectByLabels } from "../../../model/object/label-index.ts";
+import { matchesLabelSelector, selectByLabels } from "../../../model/object/label-index.ts";
 import {
   groupOf,
   kindKey,
@@ -199,7 +199,7 @@ function readLabels(field: ReferenceField): EdgesAndErrors {
   const targets = selectByLabels(set.labelIndexOf(association.target), selector).filter(({ id }) =>
     namespaceSelector === undefined
       ? !isSameNamespaceOnly || id.namespace === "" || id.namespace === object.id.namespace
-      : isSelected(namespaceLabels(id.namespace, set), namespaceSelector.value),
+      : matchesLabelSelector(namespaceLabels(id.namespace, set), namespaceSelector.value),
   );
   return { edges: targets.map(({ id }) => edgeTo(field, id)), errors: [] };
 }

@@ -9,7 +9,7 @@ import {
   type ObjectKey,
   objectKey,
 } from "../../../model/object/object-id.ts";
-import type { PodTemplates } from "../../references/pod-references.ts";
+import type { PodTemplatePaths } from "../../references/pod-references.ts";
 import type { Edge } from "./edge.ts";
 
 /** An object whose references are read: a manifest, or a live object. */
@@ -38,7 +38,7 @@ export interface AnnotatedEdges extends FoundEdges {
 }
 
 /** The edges, errors and warnings found in a whole set. */
-export interface SetEdges {
+export interface ObjectSetEdges {
   readonly edges: readonly Edge[];
   readonly problems: readonly ObjectProblem[];
   readonly warnings: readonly Warning[];
@@ -64,11 +64,11 @@ export interface ObjectSet {
   readonly scopeOf: ScopeOf;
   /** Whether objects of the revision are missing, because their files cannot be read. */
   readonly isPartial: boolean;
-  readonly templates: PodTemplates;
+  readonly templates: PodTemplatePaths;
 }
 
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
-const NO_TEMPLATES: PodTemplates = new Map();
+const NO_TEMPLATES: PodTemplatePaths = new Map();
 
 export function indexObjects(
   objects: readonly GraphObject[],
@@ -76,7 +76,7 @@ export function indexObjects(
   {
     isPartial = false,
     templates = NO_TEMPLATES,
-  }: { readonly isPartial?: boolean; readonly templates?: PodTemplates | undefined } = {},
+  }: { readonly isPartial?: boolean; readonly templates?: PodTemplatePaths | undefined } = {},
 ): ObjectSet {
   const keyed = objects
     .map((object) => ({ key: objectKey(object.id), object }))

@@ -17,7 +17,9 @@ interface Visit<Node> {
  *
  * @see https://doi.org/10.1137/0201010 (Tarjan 1972)
  */
-export function findComponents<Node>(graph: Successors<Node>): readonly (readonly Node[])[] {
+export function findStronglyConnectedComponents<Node>(
+  graph: Successors<Node>,
+): readonly (readonly Node[])[] {
   const visits = new Map<Node, Visit<Node>>();
   const stack: Visit<Node>[] = [];
   const components: (readonly Node[])[] = [];

@@ -1,6 +1,6 @@
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 import type { Cycle, Edge } from "../model/edge.ts";
-import { findComponents } from "./components.ts";
+import { findStronglyConnectedComponents } from "./components.ts";
 import { describeCycles } from "./cycles.ts";
 
 /** A strongly connected component of more than one object. */
@@ -19,7 +19,7 @@ export interface CyclicComponent {
  * @returns Tiers in the order of `keys`, and components sorted by first member. A component's
  * members share a tier.
  */
-export function findOrder(
+export function findTiersAndCycles(
   keys: readonly ObjectKey[],
   edges: readonly Edge[],
 ): {
@@ -35,7 +35,7 @@ export function findOrder(
   );
   const tiers = new Map<ObjectKey, number>();
   const cyclicComponents: CyclicComponent[] = [];
-  for (const component of findComponents(successors)) {
+  for (const component of findStronglyConnectedComponents(successors)) {
     const targets = component.flatMap((member) => successors.get(member) ?? []);
     // The component's own members have no tier yet, so only its outside targets count.
     const tier = targets.reduce(

@@ -175,7 +175,7 @@ export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
  * Whether the edge comes from `findPodSetupEdges`. It only sets an order: the workload can run
  * without its target.
  */
-export function isPodSetup({ origin }: Edge): boolean {
+export function isPodSetupEdge({ origin }: Edge): boolean {
   return origin === POD_SETUP_ORIGIN;
 }
 

@@ -4,8 +4,8 @@ import {
   findPodReferences,
   findPodSpecs,
   type PodReference,
-  type PodTemplates,
-  storageClass,
+  type PodTemplatePaths,
+  storageClassReference,
 } from "../../references/pod-references.ts";
 import type { Gate } from "../model/edge.ts";
 import type { GraphObject } from "../model/object-set.ts";
@@ -21,7 +21,7 @@ export interface Prerequisite {
 /** The objects that an object names in the fields of Kubernetes' own kinds, and in the pod templates of any kind. */
 export function findPrerequisites(
   object: GraphObject,
-  templates: PodTemplates,
+  templates: PodTemplatePaths,
 ): readonly Prerequisite[] {
   const findForKind = FINDERS_BY_KIND.get(kindKey(object.id));
   return [
@@ -116,12 +116,15 @@ function endpointsPrerequisites({ id }: GraphObject): readonly Prerequisite[] {
 }
 
 function claimPrerequisites(object: GraphObject): readonly Prerequisite[] {
-  return resolvePodReference(object, storageClass(textAt(object.body, "spec", "storageClassName")));
+  return resolvePodReference(
+    object,
+    storageClassReference(textAt(object.body, "spec", "storageClassName")),
+  );
 }
 
 function statefulSetPrerequisites(object: GraphObject): readonly Prerequisite[] {
   return listAt(object.body, "spec", "volumeClaimTemplates").flatMap((claim) =>
-    resolvePodReference(object, storageClass(textAt(claim, "spec", "storageClassName"))),
+    resolvePodReference(object, storageClassReference(textAt(claim, "spec", "storageClassName"))),
   );
 }
 

@@ -143,7 +143,7 @@ describe("ApiClient", () => {
     await api.client.send(WRITE);
     await api.client.send({ ...WRITE, path: `${WRITE.path}?dryRun=All` });
     const { signal } = new AbortController();
-    await api.client.open({ path: "/api/v1/pods?watch=true", idleMs: 1_000, signal });
+    await api.client.openWatch({ path: "/api/v1/pods?watch=true", idleMs: 1_000, signal });
     expect(api.client.counts()).toEqual({ reads: 2, writes: 1, watches: 1 });
   });
 
@@ -179,7 +179,7 @@ describe("ApiClient", () => {
     const { signal } = new AbortController();
     setMaxListeners(0, signal);
     const watches = Array.from({ length: 20 }, async () =>
-      api.client.open({ path: "/api/v1/pods?watch=true", idleMs: 60_000, signal }),
+      api.client.openWatch({ path: "/api/v1/pods?watch=true", idleMs: 60_000, signal }),
     );
     for (const count of [8, 16, 20]) {
       while (api.requests.length < count) await setImmediate();
@@ -192,7 +192,7 @@ describe("ApiClient", () => {
   test("does not connect a watch that was aborted before its turn", async () => {
     const api = await startScriptedApi((_, response) => sendJson(response, { body: {} }));
     const watch = { path: "/api/v1/pods?watch=true", idleMs: 1_000, signal: AbortSignal.abort() };
-    await expect(api.client.open(watch)).rejects.toThrow("aborted");
+    await expect(api.client.openWatch(watch)).rejects.toThrow("aborted");
     expect(api.client.counts().watches).toBe(0);
   });
 

@@ -22,7 +22,7 @@ test("drift with a credential is reported and stored without its value", async (
   const fake = await openProposalStack();
   await publishReverted(fake, URL_WITH_PASSWORD);
   await waitForNextPoll(fake);
-  const { storedText } = fake.reconciler.pullRequests;
+  const { proposalsToStore: storedText } = fake.reconciler.pullRequests;
   expect(fake.forge.pulls).toMatchObject([
     { state: "open", body: expect.stringContaining("holds a credential") },
   ]);

@@ -151,7 +151,7 @@ function keysOfOther(
   const registry = new StackRegistry();
   registry.add("other", other);
   const otherStacks = new OtherStacks(
-    { ...stack.setup, otherStacks: () => [{ ...other.setup.config, name: "other" }] },
+    { ...stack.setup, overlappingStacks: () => [{ ...other.setup.config, name: "other" }] },
     registry,
     async () => other.status,
   ).describe(new Set([keyFrom(orphan)]));

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { suspendStack } from "../../../../../src/agent/operations/controls.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { describeCommits } from "../../../../../src/core/report/messages/commit-status.ts";
+import { describeCommitStatuses } from "../../../../../src/core/report/messages/commit-status.ts";
 import { listIncidentNotes, noteText } from "../../../../../src/core/report/messages/incidents.ts";
 import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
 import { stackDocument } from "../../../../support/agent/child-stacks.ts";
@@ -69,7 +69,7 @@ describe("a fix that a window holds when the stack is rolled back", () => {
     expect(describeState(status).text).toMatch(
       new RegExp(`^rolled back to .*; ${fixWaitingText}$`),
     );
-    expect(describeCommits(status, 140)).toContainEqual(
+    expect(describeCommitStatuses(status, 140)).toContainEqual(
       expect.objectContaining({ commit: prod.fixCommit, state: "pending" }),
     );
     prod.cluster.requests.length = 0;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ToolObjects } from "../../../../../src/core/config/children/references.ts";
+import { ToolObjectIndex } from "../../../../../src/core/config/children/references.ts";
 
 const ID = { group: "source.example", kind: "Repository", namespace: "sources", name: "charts" };
 const TENANT = { serviceAccount: { namespace: "shop", name: "deployer" } };
@@ -15,7 +15,7 @@ function childStack(name, rights = {}, lineage = ["prod"]) {
  * see.
  */
 function findDeclarers(stacks, referrer) {
-  const objects = new ToolObjects(stacks, ({ name }) => ({
+  const objects = new ToolObjectIndex(stacks, ({ name }) => ({
     toolObjects: [{ tool: "flux", id: ID, body: {}, where: name }],
   }));
   return objects.find(ID, referrer).map(({ where }) => where);

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { checkKindSpelling } from "../../../../../src/core/config/children/misspelled-kinds.ts";
-import { toolsIn } from "../../../../../src/core/config/children/tools.ts";
+import { toolsNamed } from "../../../../../src/core/config/children/tools.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 
 function suggestionsFor(kind, from = ["flux", "argocd"]) {
-  return checkKindSpelling(manifest(`${kind}/shop/web`), toolsIn(from)).map(
+  return checkKindSpelling(manifest(`${kind}/shop/web`), toolsNamed(from)).map(
     (each) => each.expected,
   );
 }

@@ -4,7 +4,7 @@ import { TOOLS } from "../../../../../src/core/config/children/tools.ts";
 
 /** For each kind of Flux and Argo CD, the table that says how Lockstep treats each field. */
 const TABLES = Object.values(TOOLS)
-  .flatMap(({ tables }) => [...tables])
+  .flatMap(({ fieldTables }) => [...fieldTables])
   // A kind that is refused as a whole has no fields to compare.
   .filter(([, table]) => table["spec"]?.status !== "unsupported");
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isNeverStopped } from "../../../../../src/core/drift/fights/security-fields.ts";
+import { affectsSecurity } from "../../../../../src/core/drift/fights/security-fields.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 import { idFrom } from "../../../../support/plan/graph-builders.ts";
 
@@ -49,6 +49,6 @@ test.each<{
 ])(
   "reverts of $id $path continue despite onBudget: stop: $isExempt",
   ({ id, path, live, desired, isExempt }) => {
-    expect(isNeverStopped({ id: idFrom(id), path, live, desired })).toBe(isExempt);
+    expect(affectsSecurity({ id: idFrom(id), path, live, desired })).toBe(isExempt);
   },
 );

@@ -38,7 +38,7 @@ test.each([
   ["/data/image", "prod/web:2", undefined],
   ["/data/new", ["--password=hunter2"], "encrypted"],
 ])("for %s set to %j, the reason for hiding the value is %s", (path, live, reason) => {
-  expect(PRIVATE_VALUES.find(proposedDrift("x", { path, live }))).toBe(reason);
+  expect(PRIVATE_VALUES.findPrivateReason(proposedDrift("x", { path, live }))).toBe(reason);
 });
 
 test("a blocker does not quote a version that comes from a variable", () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { compilePattern } from "../../../../../src/core/drift/ownership/rules/field-managers.ts";
+import { compileManagerPattern } from "../../../../../src/core/drift/ownership/rules/field-managers.ts";
 import {
   driftIdentity,
   type ProposalCandidate,
@@ -88,7 +88,7 @@ describe("which drift is proposed", () => {
       "reverted",
     );
     expect(proposalsAfterPass([], 0, [otherManagerDrift])).toHaveLength(0);
-    const people = [compilePattern(`not-${manager.slice(0, 3)}*`)];
+    const people = [compileManagerPattern(`not-${manager.slice(0, 3)}*`)];
     expect(
       proposalsAfterPassWithRules(
         { ...RULES, people },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { RecreateEntry } from "../../../../../src/core/catalogue/schema/integration.ts";
+import type { NeverRecreateEntry } from "../../../../../src/core/catalogue/schema/integration.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { DryRunCreateResult } from "../../../../../src/core/plan/model/snapshot.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
@@ -117,7 +117,7 @@ interface Row {
   readonly live?: JsonObject;
   /** The error code with which the dry run is rejected. */
   readonly code?: string;
-  readonly neverRecreate?: readonly RecreateEntry[];
+  readonly neverRecreate?: readonly NeverRecreateEntry[];
   /** The expected action, phase and error code, separated by spaces. */
   readonly expected: string;
   readonly expectedMessage?: string;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { compilePattern } from "../../../../../src/core/drift/ownership/rules/field-managers.ts";
+import { compileManagerPattern } from "../../../../../src/core/drift/ownership/rules/field-managers.ts";
 import type { IgnoreRule } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
 import { valueAt } from "../../../../../src/core/model/object/json.ts";
 import { kindKey } from "../../../../../src/core/model/object/object-id.ts";
@@ -145,8 +145,8 @@ describe("a rule with a JSON pointer", () => {
     { path: "/data/y", manager: undefined, git: a, step: "revert" },
     { path: "", manager: undefined, git: a, step: undefined },
     { path: "", manager: undefined, git: withNewX, step: "change" },
-    { path: "", manager: compilePattern("tool"), git: a, step: undefined },
-    { path: "", manager: compilePattern("other"), git: a, step: "revert" },
+    { path: "", manager: compileManagerPattern("tool"), git: a, step: undefined },
+    { path: "", manager: compileManagerPattern("other"), git: a, step: "revert" },
   ])(
     "row %#: after an edit, ignoring '$path' leads to the step $step",
     ({ git, step, ...rule }) => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { findOtherAgent } from "../../../../../src/core/plan/policy/owner.ts";
+import { findOtherGitOpsTool } from "../../../../../src/core/plan/policy/owner.ts";
 import { configMapManifest, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
 import { rawEntry, withManagedFields } from "../../../../support/ownership/managed-object.ts";
 
@@ -26,7 +26,7 @@ const INSTANCE_LABEL_FIELDS = {
 };
 
 // Expected: `<tool that manages the object>: <command that suspends it>`.
-describe("findOtherAgent", () => {
+describe("findOtherGitOpsTool", () => {
   test.each([
     { title: "finds no tool on a plain object", live: CONFIG_MAP, expected: undefined },
     {
@@ -72,7 +72,7 @@ describe("findOtherAgent", () => {
       expected: undefined,
     },
   ])("$title", ({ live, git = CONFIG_MAP, expected }) => {
-    const found = findOtherAgent(live, git);
+    const found = findOtherGitOpsTool(live, git);
     expect(found === undefined ? undefined : `${found.name}: ${found.command}`).toBe(expected);
   });
 });

@@ -11,7 +11,7 @@ import type {
 import { slotOf, withMarks } from "../../../../../src/core/rollout/restart/marks.ts";
 import type {
   ConfigSourceView,
-  ContentKeys,
+  ContentDigester,
 } from "../../../../../src/core/rollout/restart/source-view.ts";
 import { applyObject } from "../../../../support/agent/server-side-apply.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
@@ -33,7 +33,7 @@ const WEB = manifest("Deployment.apps/shop/web", {
 const SECRET_KEY = keyFrom("Secret/shop/db");
 
 /** A fake digest of a Secret's content, which is the readable `k.<content>`. */
-const CONTENT_KEYS: ContentKeys = {
+const CONTENT_KEYS: ContentDigester = {
   digest: (object) => `k.${contentOf(object)}`,
   isSame: (object, storedDigest) => storedDigest === `k.${contentOf(object)}`,
 };

@@ -9,7 +9,10 @@ import {
 } from "../../../../../src/core/model/object/object-id.ts";
 import type { WriteStep } from "../../../../../src/core/plan/model/plan.ts";
 import type { DryRunResult } from "../../../../../src/core/plan/model/snapshot.ts";
-import { restartsPods, rollsPods } from "../../../../../src/core/plan/result/pod-replacement.ts";
+import {
+  restartsPods,
+  revertRollsPods,
+} from "../../../../../src/core/plan/result/pod-replacement.ts";
 import { configMapManifest, deployment } from "../../../../support/manifests/kube-manifests.ts";
 
 const WEB = deployment("web");
@@ -136,7 +139,7 @@ test.each([
     const id = idOf(object);
     const desired = workload(kind, git, NEW_POD);
     expect(
-      rollsPods(driftAt(id, "/spec/template/spec"), {
+      revertRollsPods(driftAt(id, "/spec/template/spec"), {
         live: object,
         desired,
         revertedPaths,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { commitText } from "../../../../../src/core/report/messages/markdown.ts";
+import { sanitizeForCommitMessage } from "../../../../../src/core/report/messages/markdown.ts";
 
 // Untrusted text must not form a mention, an issue reference, a CI command, a trailer or a new
 // line.
@@ -14,5 +14,5 @@ test.each([
   ["\u202egnp.exe", "?gnp.exe"],
   ["x".repeat(100), `${"x".repeat(79)}…`],
 ])("%j in a commit message is %j", (text, expected) => {
-  expect(commitText(text)).toBe(expected);
+  expect(sanitizeForCommitMessage(text)).toBe(expected);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
-import { describeCommits } from "../../../../../src/core/report/messages/commit-status.ts";
+import { describeCommitStatuses } from "../../../../../src/core/report/messages/commit-status.ts";
 import { childStateOf, summarizeChildren } from "../../../../../src/core/report/status/children.ts";
 import {
   blockerStatus,
@@ -29,7 +29,7 @@ const held = objectStatus("Deployment.apps/shop/web", {
 /** The commit statuses of a stack, each as `commit state description`. */
 function commitStatusLines(status: Partial<StackStatus>, maxLength = 500): readonly string[] {
   const stack = stackStatus({ revision: REVISION, tip: REVISION, objects: [ready], ...status });
-  return describeCommits(stack, maxLength).map(
+  return describeCommitStatuses(stack, maxLength).map(
     ({ commit, state, description }) => `${commit.slice(0, 4)} ${state} ${description}`,
   );
 }

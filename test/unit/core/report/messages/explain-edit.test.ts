@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { explainEdit } from "../../../../../src/core/report/messages/drift.ts";
+import { explainDriftWithoutValues } from "../../../../../src/core/report/messages/drift.ts";
 import { driftStatus } from "../../../../support/documents/status-builder.ts";
 
 test.each([
@@ -10,7 +10,7 @@ test.each([
   [{ class: "coowned" }, "kubectl-edit owns spec.replicas too"],
 ])("the drift %j is described without its values: %s", (overrides, sentence) => {
   const secret = { desired: "hunter1", live: "hunter2" };
-  expect(explainEdit(driftStatus("Deployment.apps/shop/web", { ...secret, ...overrides }))).toBe(
-    sentence,
-  );
+  expect(
+    explainDriftWithoutValues(driftStatus("Deployment.apps/shop/web", { ...secret, ...overrides })),
+  ).toBe(sentence);
 });

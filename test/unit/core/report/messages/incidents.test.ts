@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { findIncidentEvents } from "../../../../../src/agent/publish/incident-events.ts";
 import { findHold } from "../../../../../src/core/report/documents/holds.ts";
 import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
-import { describeCommits } from "../../../../../src/core/report/messages/commit-status.ts";
+import { describeCommitStatuses } from "../../../../../src/core/report/messages/commit-status.ts";
 import { listIncidentNotes, noteText } from "../../../../../src/core/report/messages/incidents.ts";
 import { assessStack } from "../../../../../src/core/report/messages/overview.ts";
 import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
@@ -208,7 +208,7 @@ describe("commit statuses", () => {
       [expect.stringMatching(/^1a2b pending .*, 2 waiting for a window/)],
     ],
   ])("%s", (_, status, expected) => {
-    const lines = describeCommits(status, 500).map(
+    const lines = describeCommitStatuses(status, 500).map(
       ({ commit, state, description }) => `${commit.slice(0, 4)} ${state} ${description}`,
     );
     expect(lines).toEqual(expected);

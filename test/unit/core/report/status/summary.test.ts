@@ -2,7 +2,10 @@ import { describe, expect, test } from "vitest";
 import type { OrphanPlan } from "../../../../../src/core/plan/model/plan.ts";
 import { NO_HISTORY } from "../../../../../src/core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
-import type { PassResult, StepResult } from "../../../../../src/core/report/status/summary.ts";
+import type {
+  PassSummaryInput,
+  StepResult,
+} from "../../../../../src/core/report/status/summary.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import {
   blockerOf,
@@ -131,7 +134,7 @@ describe("the status of one object", () => {
     );
   });
 
-  test.each<{ readonly title: string; readonly overrides: Partial<PassResult> }>([
+  test.each<{ readonly title: string; readonly overrides: Partial<PassSummaryInput> }>([
     {
       title: "a validation error in the newest commit",
       overrides: { problems: [{ where: "a", what: "b", expected: "c" }] },

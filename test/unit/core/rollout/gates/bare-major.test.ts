@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { type EdgeEndpoint } from "../../../../../src/core/rollout/edge-endpoint.ts";
-import { checkDependent } from "../../../../../src/core/rollout/gates/dependent-skew.ts";
+import { checkDowngradeRule } from "../../../../../src/core/rollout/gates/dependent-skew.ts";
 import { evaluateGate } from "../../../../../src/core/rollout/gates/gate.ts";
 import { type GateResult } from "../../../../../src/core/rollout/gates/result.ts";
-import { checkTarget } from "../../../../../src/core/rollout/gates/target-skew.ts";
+import { checkUpgradeAndRolloutRules } from "../../../../../src/core/rollout/gates/target-skew.ts";
 import { edgeBetween, endpointOf, workload } from "../../../../support/rollout/builders.ts";
 
 // A bare major version such as `8` may stand for any 8.x release. A gate whose result depends on
@@ -41,11 +41,11 @@ test.each([
 
 /**
  * The result for an object that changes its version, while the other end of its edge runs
- * `otherVersion`. Pass `checkTarget` if the object is the dependent, and `checkDependent` if it is
+ * `otherVersion`. Pass `checkUpgradeAndRolloutRules` if the object is the dependent, and `checkDowngradeRule` if it is
  * the target.
  */
 function checkVersionChange(
-  check: typeof checkTarget,
+  check: typeof checkUpgradeAndRolloutRules,
   [from, to, otherVersion]: readonly [string, string, string],
 ): string {
   const [self, endpoint] = [endpointRunning(from), endpointRunning(otherVersion)];
@@ -72,7 +72,9 @@ test.each([
 ])(
   "a dependent that changes from %s to %s while its target runs %s gives %s",
   (from, to, otherVersion, expected) => {
-    expect(checkVersionChange(checkTarget, [from, to, otherVersion])).toBe(expected);
+    expect(checkVersionChange(checkUpgradeAndRolloutRules, [from, to, otherVersion])).toBe(
+      expected,
+    );
   },
 );
 
@@ -85,6 +87,6 @@ test.each([
 ])(
   "a target that changes from %s to %s while its dependent runs %s gives %s",
   (from, to, otherVersion, expected) => {
-    expect(checkVersionChange(checkDependent, [from, to, otherVersion])).toBe(expected);
+    expect(checkVersionChange(checkDowngradeRule, [from, to, otherVersion])).toBe(expected);
   },
 );

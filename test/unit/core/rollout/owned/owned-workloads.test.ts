@@ -3,8 +3,8 @@ import { type JsonObject, objectAt } from "../../../../../src/core/model/object/
 import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
 import { findStallCause } from "../../../../../src/core/rollout/health/stall-cause.ts";
 import {
+  continueAwaitingReaction,
   expectReaction,
-  findAwaitedReaction,
 } from "../../../../../src/core/rollout/owned/operator-reaction.ts";
 import { findRollbackPods } from "../../../../../src/core/rollout/owned/workloads.ts";
 import type {
@@ -224,10 +224,12 @@ describe("after a change of the spec", () => {
   const updated = { ...THING, metadata: { ...objectAt(THING, "metadata"), generation: 3 } };
 
   test("the operator has ten seconds to update a workload", () => {
-    const reaction = findAwaitedReaction(expectReaction(before, updated), before, 0);
-    expect(findAwaitedReaction(reaction, before, 9_999)?.untilMs).toBe(10_000);
-    expect(findAwaitedReaction(reaction, before, 10_000)).toBeUndefined();
-    expect(findAwaitedReaction(reaction, rolloutOwning(THING, replicaSet("b")), 1)).toBeUndefined();
+    const reaction = continueAwaitingReaction(expectReaction(before, updated), before, 0);
+    expect(continueAwaitingReaction(reaction, before, 9_999)?.untilMs).toBe(10_000);
+    expect(continueAwaitingReaction(reaction, before, 10_000)).toBeUndefined();
+    expect(
+      continueAwaitingReaction(reaction, rolloutOwning(THING, replicaSet("b")), 1),
+    ).toBeUndefined();
   });
 
   test("there is no wait if the resource has no workloads, or only its metadata changed", () => {

@@ -11,7 +11,7 @@ import {
   type RestartMarks,
   slotOf,
 } from "../../../../../src/core/rollout/restart/marks.ts";
-import type { ContentKeys } from "../../../../../src/core/rollout/restart/source-view.ts";
+import type { ContentDigester } from "../../../../../src/core/rollout/restart/source-view.ts";
 import { digest } from "../../../../support/plan/snapshot-builder.ts";
 
 // A mark records, in annotations, which content of a Secret or ConfigMap (its source) a workload
@@ -22,7 +22,7 @@ import { digest } from "../../../../support/plan/snapshot-builder.ts";
  * Fake digest keys with readable digests: `<key>.<content>`. Only the older key `k1` and the
  * current key `k2` exist.
  */
-const KEYS: ContentKeys = {
+const KEYS: ContentDigester = {
   digest: (object) => `k2.${contentOf(object)}`,
   isSame(object, storedDigest) {
     const [key, content] = storedDigest.split(".");

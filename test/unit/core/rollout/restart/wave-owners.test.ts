@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import {
   findWaveOwners,
-  planOwnerRemoval,
+  waveOwnerRemovalPatch,
 } from "../../../../../src/core/rollout/restart/wave-owners.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
@@ -35,7 +35,7 @@ test("removes only the given owners, keeps the order of the rest, and guards by 
     WAVE_OWNER.replace("controller: false", "controller: true"),
   ];
   const source = objectOwnedBy(otherOwner, WAVE_OWNER, controllerOwner);
-  expect(planOwnerRemoval(source, new Set(["u1"]))).toEqual([
+  expect(waveOwnerRemovalPatch(source, new Set(["u1"]))).toEqual([
     {
       op: "replace",
       path: "/metadata/ownerReferences",
@@ -46,7 +46,7 @@ test("removes only the given owners, keeps the order of the rest, and guards by 
 });
 
 test("removes the list with its last owner", () => {
-  expect(planOwnerRemoval(objectOwnedBy(WAVE_OWNER), new Set(["u1"]))[0]).toEqual({
+  expect(waveOwnerRemovalPatch(objectOwnedBy(WAVE_OWNER), new Set(["u1"]))[0]).toEqual({
     op: "remove",
     path: "/metadata/ownerReferences",
   });

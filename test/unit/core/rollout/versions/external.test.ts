@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import {
-  findEndpoint,
+  findVersionEndpoint,
   readExternalVersion,
 } from "../../../../../src/core/rollout/versions/external.ts";
 
@@ -19,7 +19,7 @@ describe("the version of an external target", () => {
     ["Deployment.apps", undefined],
     ["constructor", undefined],
   ])("%s is polled at %s", (kind, path) => {
-    expect(findEndpoint(kind)?.path).toBe(path);
+    expect(findVersionEndpoint(kind)?.path).toBe(path);
   });
 
   test.each([
@@ -36,7 +36,7 @@ describe("the version of an external target", () => {
     [ES, null, undefined],
     ["Deployment.apps", { version: { number: "9.1.0" } }, undefined],
   ])("reads the version of a %s from %j", (kind, response, version) => {
-    const endpoint = findEndpoint(kind);
+    const endpoint = findVersionEndpoint(kind);
     expect(endpoint && readExternalVersion(endpoint, response)).toBe(version);
   });
 
@@ -55,13 +55,13 @@ describe("the version of an external target", () => {
     [" 9.0.0", undefined],
     [9, undefined],
   ])("only a strict version format is accepted: %j", (number, version) => {
-    const endpoint = findEndpoint(ES);
+    const endpoint = findVersionEndpoint(ES);
     expect(endpoint && readExternalVersion(endpoint, { version: { number } })).toBe(version);
   });
 });
 
 test.each([ES, "Store.example.org"])("a configured endpoint is used for %s", (kind) => {
   const entry = { kind, path: "/about", version: "builds[0].release" };
-  expect(findEndpoint(kind, [entry])).toBe(entry);
+  expect(findVersionEndpoint(kind, [entry])).toBe(entry);
   expect(readExternalVersion(entry, { builds: [{ release: "1.2.3" }] })).toBe("1.2.3");
 });

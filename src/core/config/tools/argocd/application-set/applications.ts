@@ -12,7 +12,13 @@ import {
 import type { ClusterMetadata, StackConfig } from "../../../agent-config.ts";
 import { Generators, mappingListSchema, templateOf } from "./generators.ts";
 import type { GeneratorCommit } from "./git.ts";
-import { GeneratorError, mergeDeeply, type Parameters, readAs, readYaml } from "./parameters.ts";
+import {
+  GeneratorError,
+  mergeDeeply,
+  type Parameters,
+  readYaml,
+  validateOrThrow,
+} from "./parameters.ts";
 import { type GoEngine, Templates } from "./templates.ts";
 
 const APPLICATIONS_MAX = 2_000;
@@ -50,7 +56,7 @@ export async function generateApplications(
   set: NonNullable<StackConfig["applicationSet"]>,
   { repository, cluster, engine }: GeneratorContext,
 ): Promise<GeneratedApplications> {
-  const spec = readAs(specSchema, set.spec, "spec");
+  const spec = validateOrThrow(specSchema, set.spec, "spec");
   const isStrict = spec.goTemplateOptions?.at(-1) === "missingkey=error";
   const templates = new Templates(spec.goTemplate === true ? { engine, isStrict } : undefined);
   const generators = new Generators(templates, repository, cluster);
@@ -100,7 +106,7 @@ async function fillTemplate(
     templates.fill(template, parameters),
     templates.fillText(templatePatch ?? "", parameters),
   ]);
-  const patch = readAs(
+  const patch = validateOrThrow(
     mappingListSchema.element,
     readYaml(patchText, "templatePatch") ?? {},
     "templatePatch",

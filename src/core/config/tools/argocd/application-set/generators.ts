@@ -6,7 +6,7 @@ import {
   objectAt,
   valueAt,
 } from "../../../../model/object/json.ts";
-import { isSelected } from "../../../../model/object/label-index.ts";
+import { matchesLabelSelector } from "../../../../model/object/label-index.ts";
 import type { ClusterMetadata } from "../../../agent-config.ts";
 import { type GeneratorCommit, GitGenerators, gitSchema } from "./git.ts";
 import {
@@ -14,8 +14,8 @@ import {
   GeneratorError,
   mergeDeeply,
   type Parameters,
-  readAs,
   readYaml,
+  validateOrThrow,
 } from "./parameters.ts";
 import type { Templates } from "./templates.ts";
 
@@ -108,11 +108,11 @@ export class Generators {
         "one in each entry",
       );
     }
-    const selector = readAs(selectorSchema, entry["selector"], "selector");
-    const unfilled = readAs(mappingListSchema.element, entry[kind], kind);
+    const selector = validateOrThrow(selectorSchema, entry["selector"], "selector");
+    const unfilled = validateOrThrow(mappingListSchema.element, entry[kind], kind);
     const generator = outer === undefined ? unfilled : await this.#fillFromOuter(unfilled, outer);
     const results = await this.#runKind(kind, generator, depth);
-    return results.filter((each) => isSelected(flatten(each), selector));
+    return results.filter((each) => matchesLabelSelector(flatten(each), selector));
   }
 
   async #fillFromOuter(
@@ -132,11 +132,12 @@ export class Generators {
     depth: number,
   ): Promise<readonly Parameters[]> {
     if (kind === "list") {
-      return this.#countAgainstLimit(this.#list(readAs(listSchema, generator, kind)));
+      return this.#countAgainstLimit(this.#list(validateOrThrow(listSchema, generator, kind)));
     }
-    if (kind === "clusters") return this.#clusters(readAs(clustersSchema, generator, kind));
+    if (kind === "clusters")
+      return this.#clusters(validateOrThrow(clustersSchema, generator, kind));
     if (kind === "git") {
-      const git = readAs(gitSchema, generator, kind);
+      const git = validateOrThrow(gitSchema, generator, kind);
       return this.#addValues(this.#countAgainstLimit(await this.git.run(git)), git.values);
     }
     if (kind !== "matrix" && kind !== "merge") {
@@ -149,8 +150,8 @@ export class Generators {
       throw new GeneratorError(`a ${kind} generator is nested too deeply`, "one level of nesting");
     }
     return kind === "matrix"
-      ? this.#matrix(readAs(matrixSchema, generator, kind).generators, depth + 1)
-      : this.#merge(readAs(mergeSchema, generator, kind), depth + 1);
+      ? this.#matrix(validateOrThrow(matrixSchema, generator, kind).generators, depth + 1)
+      : this.#merge(validateOrThrow(mergeSchema, generator, kind), depth + 1);
   }
 
   #list({ elements, elementsYaml }: z.output<typeof listSchema>): readonly Parameters[] {
@@ -159,14 +160,14 @@ export class Generators {
       const { values = {}, ...keys } = element;
       const path = "list.elements";
       return flatten({
-        ...readAs(stringMapSchema, keys, path),
-        values: readAs(stringMapSchema, values, `${path}.values`),
+        ...validateOrThrow(stringMapSchema, keys, path),
+        values: validateOrThrow(stringMapSchema, values, `${path}.values`),
       });
     });
     const path = "list.elementsYaml";
     return [
       ...inlineElements,
-      ...readAs(mappingListSchema, readYaml(elementsYaml ?? "", path) ?? [], path),
+      ...validateOrThrow(mappingListSchema, readYaml(elementsYaml ?? "", path) ?? [], path),
     ];
   }
 
@@ -182,7 +183,7 @@ export class Generators {
       const labels = { "argocd.argoproj.io/secret-type": "cluster", ...this.#cluster.labels };
       const metadata = { labels, ...(Object.keys(annotations).length > 0 && { annotations }) };
       const parameters = { ...LOCAL_CLUSTER, metadata };
-      if (isSelected(labels, selector)) {
+      if (matchesLabelSelector(labels, selector)) {
         selectedClusters.push(this.#templates.isGo ? parameters : flatten(parameters));
       }
     } else if (Object.keys(selector.matchLabels).length + selector.matchExpressions.length === 0) {

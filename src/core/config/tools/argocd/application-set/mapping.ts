@@ -61,7 +61,7 @@ export function mapApplicationSet(
 }
 
 /** Whether a Git generator's `url` and `revision` are the ones that the ApplicationSet's stack reads. */
-export function readsSource(stack: StackConfig, url: string, revision: string): boolean {
+export function matchesGeneratorSource(stack: StackConfig, url: string, revision: string): boolean {
   const firstSource = findSource(stack.applicationSet?.spec);
   const isFirstSource =
     firstSource?.revision === revision &&

@@ -23,7 +23,7 @@ export class GeneratorError extends Error {
 }
 
 /** Validates a value against a schema, or throws a `GeneratorError` that names `path`. */
-export function readAs<Value>(
+export function validateOrThrow<Value>(
   schema: z.ZodType<Value>,
   value: Json | undefined,
   path: string,

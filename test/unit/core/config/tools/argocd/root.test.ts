@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
-import { findNeeds, withNeeds } from "../../../../../../src/core/config/init/needs.ts";
+import {
+  findRequiredSettings,
+  withRequiredSettings,
+} from "../../../../../../src/core/config/init/needs.ts";
 import { sourceKeysOf } from "../../../../../../src/core/config/tools/repositories.ts";
 import { invariant } from "../../../../../../src/core/model/base/invariant.ts";
 import {
@@ -34,8 +37,11 @@ test("a top-level stack runs no child until it selects the same files as its roo
   expect(agent.problemsOf("draft")).toEqual([expect.stringContaining("source.directory")]);
 
   // Derive the source settings as `lockstep init` does.
-  const needs = findNeeds(agent.registry.children.tree, [], undefined);
-  const { source } = withNeeds({ source: SOURCE_WITH_CHARTS }, { ...needs, aliases: [] });
+  const needs = findRequiredSettings(agent.registry.children.tree, [], undefined);
+  const { source } = withRequiredSettings(
+    { source: SOURCE_WITH_CHARTS },
+    { ...needs, aliases: [] },
+  );
   expect((await runArgoParent(FILES, { source })).values()).toEqual({ web: "1" });
 });
 
@@ -72,7 +78,9 @@ test("init copies the settings of a generated Application for the stack's own fo
   });
   const set = applicationSet({ generators: [list({ name: "root" })], template });
   const agent = await runArgoParent({ "clusters/prod/set.yaml": set });
-  expect(findNeeds(agent.registry.children.tree, [], undefined).selfSettings).toMatchObject({
+  expect(
+    findRequiredSettings(agent.registry.children.tree, [], undefined).selfSettings,
+  ).toMatchObject({
     namespace: "argocd",
     helm: { releaseName: "root" },
   });

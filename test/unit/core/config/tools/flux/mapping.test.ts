@@ -43,7 +43,7 @@ function mapToStack(...bodies: readonly JsonObject[]) {
   }
   const [object] = siblings;
   invariant(object !== undefined, "the first object has a table");
-  const [name = ""] = FLUX.namesOf(object);
+  const [name = ""] = FLUX.stackNamesOf(object);
   const mapping = FLUX.map(object, name, {
     parent: PARENT,
     siblings,

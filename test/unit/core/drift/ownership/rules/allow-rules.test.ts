@@ -3,7 +3,7 @@ import { EMPTY_SET } from "../../../../../../src/core/drift/ownership/fields/fie
 import type { ManagerEntry } from "../../../../../../src/core/drift/ownership/fields/manager-entry.ts";
 import {
   type AllowRule,
-  isAllowed,
+  isAllowedByRule,
   managerRoleOf,
   type OwnershipRules,
 } from "../../../../../../src/core/drift/ownership/rules/allow-rules.ts";
@@ -66,7 +66,7 @@ describe("managerRoleOf", () => {
   });
 });
 
-describe("isAllowed", () => {
+describe("isAllowedByRule", () => {
   const unrestricted = { operation: undefined, kinds: [], paths: [] };
   const exact: AllowRule = { ...unrestricted, manager: { kind: "exact", text: "vpa" } };
   const prefix: AllowRule = { ...unrestricted, manager: { kind: "prefix", text: "vpa" } };
@@ -124,13 +124,13 @@ describe("isAllowed", () => {
     },
   ])("$what: $writer may write $path: $expected", ({ rule, writer, path, expected }) => {
     expect(
-      isAllowed(entry(writer), { id: id("Deployment.apps/shop/web"), path }, rules([rule])),
+      isAllowedByRule(entry(writer), { id: id("Deployment.apps/shop/web"), path }, rules([rule])),
     ).toBe(expected);
   });
 
   test("a rule for a kind does not apply to a kind of the same name in another group", () => {
     const target = { id: id("Deployment.example.org/shop/web"), path: resources };
-    expect(isAllowed(entry("vpa/Apply"), target, rules([narrow]))).toBe(false);
+    expect(isAllowedByRule(entry("vpa/Apply"), target, rules([narrow]))).toBe(false);
   });
 });
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { objectKey } from "../../../../../../src/core/model/object/object-id.ts";
 import { indexObjects } from "../../../../../../src/core/rollout/graph/model/object-set.ts";
 import { findStructureEdges } from "../../../../../../src/core/rollout/graph/structure/edges.ts";
-import type { PodTemplates } from "../../../../../../src/core/rollout/references/pod-references.ts";
+import type { PodTemplatePaths } from "../../../../../../src/core/rollout/references/pod-references.ts";
 import { formatEdge, graphObject } from "../../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../../support/runner/parse-table.ts";
 
@@ -24,7 +24,7 @@ const WORKLOADS = [
 ];
 
 /** The targets of one object, each as `<id> [<gate>]`. */
-function targetsOf(id: string, body: string, templates?: PodTemplates): string {
+function targetsOf(id: string, body: string, templates?: PodTemplatePaths): string {
   const object = graphObject(id, { extraFields: body });
   const objects = indexObjects([...TARGETS, ...WORKLOADS, object], undefined, { templates });
   const edges = findStructureEdges(objects);
