@@ -35,10 +35,7 @@ import { chooseAuthorship } from "./adapters/git/signing/commit-signer.ts";
 import { resolveSourceOptions, type SourceOptions, seedExample } from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
-import {
-  chooseCredentials,
-  PinnedKubeContexts,
-} from "./adapters/kubernetes/credentials/credentials.ts";
+import { ContextPins, chooseCredentials } from "./adapters/kubernetes/credentials/credentials.ts";
 import { createLog, createLogSink } from "./adapters/log/log.ts";
 import { createMetrics } from "./adapters/metrics/metrics.ts";
 import { Receiver } from "./adapters/notifications/receiver.ts";
@@ -112,7 +109,7 @@ let connection:
   | (ReturnType<typeof connectKubernetes> & { readonly openLeasePort: () => LeasePort })
   | undefined;
 /** Remembers the cluster's address, so that a changed kubeconfig cannot switch to another cluster. */
-const pinnedClusters = new PinnedKubeContexts();
+const pinnedContexts = new ContextPins();
 const sources = openSourcePool();
 const outputPool = new OutputPool(clock);
 const pullRequestPool = new PullRequestPool();
@@ -523,7 +520,7 @@ function connect(
     }),
     // A real cluster must keep the server address that it started with. An embedded cluster need
     // not, because another process may restart it on another port.
-    pinnedContexts: kubeconfig === undefined ? pinnedClusters : undefined,
+    pinnedContexts: kubeconfig === undefined ? pinnedContexts : undefined,
     manager,
     namespace,
     holder: `${hostname()}_${process.pid}_${randomBytes(4).toString("hex")}`,

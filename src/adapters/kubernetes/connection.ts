@@ -8,9 +8,9 @@ import type { LogPort } from "../../ports/log-port.ts";
 import { KubernetesCluster } from "./cluster.ts";
 import { CredentialCache } from "./credentials/cache.ts";
 import {
+  type ContextPins,
   type CredentialSource,
   loadCredentials,
-  type PinnedKubeContexts,
 } from "./credentials/credentials.ts";
 import type { HostProcess } from "./credentials/exec-plugin.ts";
 import { Discovery } from "./discovery/discovery.ts";
@@ -25,7 +25,7 @@ export interface ConnectOptions {
    * Remembers which context and API server each kubeconfig first selected. It outlives the
    * connection, so that a configuration reload stays on the same cluster.
    */
-  readonly pinnedContexts?: PinnedKubeContexts | undefined;
+  readonly pinnedContexts?: ContextPins | undefined;
   /** Field manager (`agent.name`). */
   readonly manager: string;
   /** The agent's own namespace, where its Leases are. */

@@ -176,7 +176,8 @@ export class MemberKinds {
    * Warns about the kinds in a snapshot's `listFailed` that have left Git, and so may have unseen
    * orphans. Kinds that are not served are left out, because their API may never return.
    */
-  findUnseenOrphanWarnings(listFailed: Snapshot["listFailed"]): readonly Warning[] {
+  findUnseenOrphanWarnings({ listFailed, rules }: Snapshot): readonly Warning[] {
+    if (!rules.prune.isEnabled) return [];
     const { unservedKinds } = this.findListFailures();
     return [...listFailed]
       .filter(([kind]) => !this.#kindsInGit.includes(kind) && !unservedKinds.has(kind))

@@ -455,11 +455,7 @@ export class Reconciler {
     }
     const rawExecution = await executor.execute(
       planned.plan,
-      {
-        scope: planned.index.scope,
-        stacks,
-        rollouts: async () => this.rollouts.prepareHistoryToStore(planned),
-      },
+      { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
       () =>
         mayWrite &&
         isLeader() &&

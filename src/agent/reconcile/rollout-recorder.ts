@@ -95,7 +95,7 @@ export class RolloutRecorder {
   }
 
   /** The history to store before the plan's steps, or `undefined` if the stored one needs no change. */
-  async prepareHistoryToStore({ plan, snapshot }: PlannedPass): Promise<string | undefined> {
+  async prepare({ plan, snapshot }: PlannedPass): Promise<string | undefined> {
     const { records } = this;
     const children = this.#deps.children.listRolloutChildren(this.#deps.setup.config);
     const ownChanges = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];

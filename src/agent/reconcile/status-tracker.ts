@@ -170,22 +170,15 @@ export class StatusTracker {
     execution: Execution,
     isPreview: boolean,
   ): Omit<PassSummary, "status"> {
-    const {
-      cache,
-      errors,
-      planning,
-      pullRequests: { pullRequestState },
-      setup,
-      source,
-    } = this.#deps;
+    const { cache, errors, planning, pullRequests, setup, source } = this.#deps;
+    const { pullRequestState } = pullRequests;
     const { plan } = execution;
     const nowMs = setup.ports.clock.now();
     this.#lastComparedAt = timeText(nowMs);
     const cacheErrors = cache.findErrors();
     const staleWarnings = cache.kinds.findStaleWatchWarnings();
-    const orphanWarnings = snapshot.rules.prune.isEnabled
-      ? cache.kinds.findUnseenOrphanWarnings(snapshot.listFailed)
-      : [];
+    const orphanWarnings = cache.kinds.findUnseenOrphanWarnings(snapshot);
+    const hasCompleteLists = staleWarnings.length + orphanWarnings.length === 0;
     const { status: summarized, ...summary } = this.#summarizer.summarize({
       ...execution,
       isPreview,
@@ -243,10 +236,7 @@ export class StatusTracker {
       ...source.pins.status,
       ...this.#deps.failures.status,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
-      inSync:
-        status.inSync &&
-        staleWarnings.length + orphanWarnings.length === 0 &&
-        this.#isUpToDate(plan.revision),
+      inSync: status.inSync && hasCompleteLists && this.#isUpToDate(plan.revision),
     });
     this.#updateWithFamily();
     return summary;

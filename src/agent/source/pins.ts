@@ -301,8 +301,9 @@ export class Pins {
         : {},
     );
     if (!isWritten) return false;
-    if (updatedRollback !== undefined)
+    if (updatedRollback !== undefined) {
       return updatedRollback.seen?.isHeld === true || rollback.seen?.isHeld === true;
+    }
     this.#setup.ports.log.info(`commit ${shortCommit(tip)} ends the rollback`, {
       stack: this.#name,
       commit: tip,

@@ -73,8 +73,9 @@ async function runAgent(
   });
   function applyConfig(): void {
     const { config: newConfig, stacks } = watcher.current;
-    if (!isDeepStrictEqual({ ...newConfig, stacks: [] }, { ...config, stacks: [] }))
+    if (!isDeepStrictEqual({ ...newConfig, stacks: [] }, { ...config, stacks: [] })) {
       restart.abort();
+    }
     manager.setStacks(newConfig.stacks, stacks);
     manager.setConfigRejected(watcher.isRejected);
   }

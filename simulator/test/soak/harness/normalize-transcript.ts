@@ -156,8 +156,9 @@ function withoutListVersion(value: JsonObject): JsonObject {
   const isBookmark = textAt(metadata, "annotations", "k8s.io/initial-events-end") !== undefined;
   const hasListVersion =
     isBookmark || (typeof kind === "string" && (kind.endsWith("List") || kind === "Table"));
-  if (!hasListVersion || !isJsonObject(metadata) || metadata["resourceVersion"] === undefined)
+  if (!hasListVersion || !isJsonObject(metadata) || metadata["resourceVersion"] === undefined) {
     return value;
+  }
   return { ...value, metadata: { ...metadata, resourceVersion: "" } };
 }
 

@@ -274,7 +274,7 @@ function defaultKubeconfigFiles({ environment, home }: KubeconfigLocations): rea
  * Keeps the process on the context and API server that a kubeconfig first selected. The file is read
  * again to renew credentials, and `kubectl config use-context` may have rewritten it by then.
  */
-export class PinnedKubeContexts {
+export class ContextPins {
   readonly #firstSelectionBySource = new Map<string, Pick<Credentials, "context" | "server">>();
 
   /** @throws {ClusterError} `no-cluster` when the context now names another server. */

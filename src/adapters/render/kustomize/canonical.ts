@@ -104,8 +104,9 @@ function write(value: Json): string {
     const fields = Object.entries(value).map(([key, child]) => `${write(key)}: ${write(child)}`);
     return `{${fields.join(", ")}}`;
   }
-  if (typeof value === "string" && withoutUnquotedMark(value) !== value)
+  if (typeof value === "string" && withoutUnquotedMark(value) !== value) {
     return withoutUnquotedMark(value);
+  }
   return JSON.stringify(value).replace(
     CHARACTERS_TO_ESCAPE,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,

@@ -165,8 +165,9 @@ async function validateStacks(
     context.stdout(renderJson(problems.length > 0 ? { stacks: [], ...result } : result));
   } else {
     showValidationResult({ ...result, warnings }, stacks.length, context);
-    if (applications)
+    if (applications) {
       context.stdout(paintLines(applicationSummaryLines(applications), context.palette));
+    }
   }
   return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
 }

@@ -65,8 +65,9 @@ export function findRemoval(snapshot: Snapshot): Removal {
   const [subject] = unreadableRef === undefined ? listFailed.keys() : [objectKey(unreadableRef.id)];
   if (subject !== undefined) return { kind: "unknown", subject };
   const unreadRefs = refs.filter((_, index) => presences[index] === "unread");
-  if (unreadRefs.length === 0)
+  if (unreadRefs.length === 0) {
     return { kind: staysDeleted(snapshot) ? "stays-deleted" : "certain" };
+  }
   return { kind: "unconfirmed", queries: unreadRefs.map(queryFor) };
 }
 

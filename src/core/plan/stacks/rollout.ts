@@ -84,8 +84,9 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   const tooNewKeys = blockersOnThisStack
     .filter(({ reason }) => reason === "VersionAhead")
     .map(({ to }) => to);
-  if (tooNewKeys.length === 0)
+  if (tooNewKeys.length === 0) {
     return createStackWait(status.name, ...explainUnfinished(dependency));
+  }
   return {
     ...createStackWait(status.name, "RollingOut", `its downgrade follows that of ${tooNewKeys[0]}`),
     exempt: findObjectsToDowngradeFirst(tooNewKeys, graph),

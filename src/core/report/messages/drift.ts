@@ -116,8 +116,9 @@ function explainUnknown({ class: kind, manager, operation }: DriftStatus): strin
  */
 export function explainDriftWithoutValues(drift: DriftStatus): string {
   const { class: kind, path, manager, attribution, sharedWith = [] } = drift;
-  if (kind !== "changed" && kind !== "added" && kind !== "removed")
+  if (kind !== "changed" && kind !== "added" && kind !== "removed") {
     return explainDriftWithValues(drift);
+  }
   const isNamed = manager !== "" && attribution !== "unknown";
   const who = isNamed ? [manager, ...sharedWith].join(" or ") : "an unknown field manager";
   return `${who} ${kind} ${readablePath(path)}`;

@@ -38,8 +38,9 @@ export function advanceOutage(before: Outage | undefined, observation: Observati
   }
   const { obstacles } = assessment;
   const outage = continueOutage(before, obstacles, observation);
-  if (nowMs < (findBlockedEventTime(outage, deadlineMs) ?? Infinity))
+  if (nowMs < (findBlockedEventTime(outage, deadlineMs) ?? Infinity)) {
     return { outage, changes: [] };
+  }
   const isRepeat = outage.unreportedSinceMs === undefined;
   const change: Change = {
     event: "blocked",

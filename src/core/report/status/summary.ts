@@ -327,8 +327,9 @@ function appliedRevisionOf(plan: ObjectPlan, pass: PassSummaryInput): string {
 function phaseOf(plan: ObjectPlan, pass: PassSummaryInput): ObjectStatus["phase"] {
   const { step } = plan;
   if (step === undefined) return plan.phase;
-  if (isRevertOrBookkeeping(step))
+  if (isRevertOrBookkeeping(step)) {
     return startsRollout(plan, pass) ? "ApplyingChanges" : plan.phase;
+  }
   if (pass.suspension !== undefined) return "Pending";
   return resultOf(plan, pass)?.kind === "written" ? "ApplyingChanges" : plan.phase;
 }

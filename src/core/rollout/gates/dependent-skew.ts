@@ -37,8 +37,9 @@ export function checkDowngradeRule(
   const versionString = declaredVersion(write.body, paths);
   const newVersion = parseVersion(versionString);
   const maxVersion = maxVersionOf(endpoint, dependentOptions(paths));
-  if (maxVersion.kind === "absent" || !mayGoBelowLowestVersion(write, edge, newVersion, paths))
+  if (maxVersion.kind === "absent" || !mayGoBelowLowestVersion(write, edge, newVersion, paths)) {
     return OPEN;
+  }
   if (endpoint.observation === "unreadable") {
     return gateOfVerdict(edge, endpoint, assessPresence(endpoint), versionString);
   }

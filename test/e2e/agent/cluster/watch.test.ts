@@ -54,8 +54,9 @@ describeReal("ClusterPort on a real API server", () => {
         cluster.watch(
           { ...CONFIG_MAPS, namespace, labelSelector: `${label}=set-${index}` },
           (key) => {
-            if (key !== undefined)
+            if (key !== undefined) {
               notifications.push(`${index}: ${namesIn(stackWatches[index]).join()}`);
+            }
           },
         ),
       );

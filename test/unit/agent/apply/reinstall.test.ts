@@ -179,16 +179,6 @@ test("a stack whose only object is deleted counts as uninstalled if an earlier r
 });
 
 describe("with apply.selfHeal: false, a stack whose objects were all deleted", () => {
-  async function installAndEmpty(...commits: readonly JsonObject[][]): Promise<FakeHookStack> {
-    const stack = new FakeHookStack(["apply: { selfHeal: false }"]);
-    for (const objects of commits) {
-      stack.commit(...objects);
-      await stack.sync();
-    }
-    stack.emptyNamespace();
-    return stack;
-  }
-
   test.each([
     ["an object", [...HOOKS, app(2)]],
     ["a hook", [SETUP, SEED, app(1)]],
@@ -231,3 +221,13 @@ describe("with apply.selfHeal: false, a stack whose objects were all deleted", (
     expect(await stack.sync()).toEqual(INSTALL_WRITES.toSpliced(2, 0, "+secrets/login"));
   });
 });
+
+async function installAndEmpty(...commits: readonly JsonObject[][]): Promise<FakeHookStack> {
+  const stack = new FakeHookStack(["apply: { selfHeal: false }"]);
+  for (const objects of commits) {
+    stack.commit(...objects);
+    await stack.sync();
+  }
+  stack.emptyNamespace();
+  return stack;
+}

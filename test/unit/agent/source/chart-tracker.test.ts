@@ -187,15 +187,13 @@ test.each([
   ["git+https://b.example/c", "1.x", "oci://a.example", "1.1.0", false],
   // A mirror that lags must not cause a downgrade.
   ["oci://b.example", "1.x", "oci://a.example", "1.1.0", true],
-])(
-  "whether %s at %s keeps the version of %s at %s is %s",
-  (repository, version, appliedRepository, appliedVersion, isKept) => {
-    const applied = { repository: appliedRepository, name: "web", version: appliedVersion };
-    expect(findVersionToKeep({ repository, name: "web", version }, applied)).toBe(
-      isKept ? appliedVersion : undefined,
-    );
-  },
-);
+])("whether %s at %s keeps the version of %s at %s is %s", (...row) => {
+  const [repository, version, appliedRepository, appliedVersion, isKept] = row;
+  const applied = { repository: appliedRepository, name: "web", version: appliedVersion };
+  expect(findVersionToKeep({ repository, name: "web", version }, applied)).toBe(
+    isKept ? appliedVersion : undefined,
+  );
+});
 
 test("a range that excludes the applied version downgrades", async () => {
   const agent = await restartWithNewest(new FakeRegistry(), "1.0.0", ">=1.0.0, <1.1.0");

@@ -128,8 +128,9 @@ function holdForRemovedText(
 ): GeneratedText {
   const { object, field, live } = text;
   const appliedDigest = appliedDigestOf(object.live[0]);
-  if (object.access !== "writable" || live === undefined || appliedDigest === undefined)
+  if (object.access !== "writable" || live === undefined || appliedDigest === undefined) {
     return text;
+  }
   const manifest = earlierManifests.find(({ digest }) => digest === appliedDigest);
   if (manifest === undefined) return text;
   const applied = toGenerated({ manifest, live: object.live });

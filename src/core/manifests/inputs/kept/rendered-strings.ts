@@ -122,8 +122,9 @@ export function chooseSurroundingText(
   // Prefer the live text for certificates, so that a difference in white space causes no write.
   const isLiveTextUsable =
     hasSameCount && generatedText.holdReason === undefined && pattern === PEM;
-  if (frame === otherFrame && !isLiveTextUsable)
+  if (frame === otherFrame && !isLiveTextUsable) {
     return { text: generatedText.rendered, holdReason: undefined };
+  }
   return {
     text: generatedText.text,
     holdReason: hasSameCount ? generatedText.holdReason : "mixed-text",

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { PinnedKubeContexts } from "../../../../../src/adapters/kubernetes/credentials/credentials.ts";
+import { ContextPins } from "../../../../../src/adapters/kubernetes/credentials/credentials.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "lockstep-pins-"));
 afterAll(async () => rm(folder, { recursive: true, force: true }));
@@ -19,9 +19,9 @@ users: [{name: u, user: {${user}}}]
 `;
 }
 
-/** `PinnedKubeContexts` remembers the context and server of its first load. It is unrelated to revision pins. */
-async function startOnDev(): Promise<PinnedKubeContexts> {
-  const pins = new PinnedKubeContexts();
+/** `ContextPins` remembers the context and server of its first load. It is unrelated to revision pins. */
+async function startOnDev(): Promise<ContextPins> {
+  const pins = new ContextPins();
   await writeFile(file, kubeconfig());
   await pins.load(SOURCE);
   return pins;
@@ -54,7 +54,7 @@ test("a context named in the configuration is used", async () => {
 test("a kubeconfig and its token file may be UTF-16", async () => {
   await writeFile(file, `\uFEFF${kubeconfig({ user: "tokenFile: token" })}`, "utf16le");
   await writeFile(join(folder, "token"), "\uFEFFabc\r\n", "utf16le");
-  expect((await new PinnedKubeContexts().load(SOURCE)).headers).toEqual({
+  expect((await new ContextPins().load(SOURCE)).headers).toEqual({
     authorization: "Bearer abc",
   });
 });

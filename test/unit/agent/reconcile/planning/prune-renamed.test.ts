@@ -115,14 +115,6 @@ describe("a stack that is renamed", () => {
 });
 
 describe("a transient error in reading what a renamed stack stored under its old name", () => {
-  function failOnce({ cluster }: FakeStack, id: string): void {
-    cluster.onRequest = (line) => {
-      if (line !== `read ${id}`) return;
-      cluster.onRequest = () => undefined;
-      throw new ClusterError("throttled", "busy");
-    };
-  }
-
   test("does not lose the suspension", async () => {
     const store = await installStore(C_ONLY);
     await suspendStack(store.reconciler, { reason: "look", until: "" });
@@ -147,3 +139,11 @@ describe("a transient error in reading what a renamed stack stored under its old
     await expect(search).rejects.toMatchObject({ code: "throttled" });
   });
 });
+
+function failOnce({ cluster }: FakeStack, id: string): void {
+  cluster.onRequest = (line) => {
+    if (line !== `read ${id}`) return;
+    cluster.onRequest = () => undefined;
+    throw new ClusterError("throttled", "busy");
+  };
+}

@@ -103,16 +103,6 @@ describe("only a fresh read opens a gate", () => {
 });
 
 describe("a change waits for an earlier sync wave, although the wave between has a pending object", () => {
-  function inWave(wave: number, id: string, options: ManifestOptions): Manifest {
-    const annotations = { ...options.annotations, "argocd.argoproj.io/sync-wave": String(wave) };
-    return manifest(id, { ...options, annotations });
-  }
-
-  function settings(wave: number, value: number, options: ManifestOptions = {}): Manifest {
-    const extraFields = `data: { value: "${value}" }`;
-    return inWave(wave, `ConfigMap/shop/wave-${wave}`, { extraFields, ...options });
-  }
-
   const HELD_BY_FIRST_WAVE = /^hold ConfigMap\/shop\/wave-2: ConfigMap\/shop\/wave-0 RollingOut/;
 
   test.each([
@@ -133,13 +123,6 @@ describe("a change waits for an earlier sync wave, although the wave between has
   });
 
   test("that runs a version in the required range", () => {
-    function stackAt(value: number): readonly [Manifest, Manifest, Manifest] {
-      return [
-        settings(0, value),
-        inWave(1, "Elasticsearch/shop/es", { spec: `{ version: 9.1.0, count: ${value} }` }),
-        settings(2, value, { after: "Elasticsearch.elasticsearch.k8s.elastic.co/es@>=9.1" }),
-      ];
-    }
     const [first, between, last] = stackAt(1);
     const live = [appliedAt(first), runningAt(between, OLD_COMMIT, "9.1.0"), appliedAt(last)];
     const snapshot = snapshotOf({ git: stackAt(2), before: stackAt(1), live });
@@ -160,4 +143,22 @@ function web(count: number): Manifest {
 function historyAfterFirstPass(options: SnapshotOptions): Snapshot["history"] {
   const { plan, snapshot } = planWithQueryResults(snapshotOf(options));
   return historyAfterPass(plan, new Map(), snapshot);
+}
+
+function inWave(wave: number, id: string, options: ManifestOptions): Manifest {
+  const annotations = { ...options.annotations, "argocd.argoproj.io/sync-wave": String(wave) };
+  return manifest(id, { ...options, annotations });
+}
+
+function settings(wave: number, value: number, options: ManifestOptions = {}): Manifest {
+  const extraFields = `data: { value: "${value}" }`;
+  return inWave(wave, `ConfigMap/shop/wave-${wave}`, { extraFields, ...options });
+}
+
+function stackAt(value: number): readonly [Manifest, Manifest, Manifest] {
+  return [
+    settings(0, value),
+    inWave(1, "Elasticsearch/shop/es", { spec: `{ version: 9.1.0, count: ${value} }` }),
+    settings(2, value, { after: "Elasticsearch.elasticsearch.k8s.elastic.co/es@>=9.1" }),
+  ];
 }

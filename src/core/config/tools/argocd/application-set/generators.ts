@@ -134,8 +134,9 @@ export class Generators {
     if (kind === "list") {
       return this.#countAgainstLimit(this.#list(validateOrThrow(listSchema, generator, kind)));
     }
-    if (kind === "clusters")
+    if (kind === "clusters") {
       return this.#clusters(validateOrThrow(clustersSchema, generator, kind));
+    }
     if (kind === "git") {
       const git = validateOrThrow(gitSchema, generator, kind);
       return this.#addValues(this.#countAgainstLimit(await this.git.run(git)), git.values);
