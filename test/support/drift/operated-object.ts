@@ -97,7 +97,7 @@ export class OperatedObject {
     return admin().get(this.target);
   }
 
-  /** The explanations that `blame` gives for the owners of a path. */
+  /** What `lockstep blame` says about each owner of a path or, if it has none, why it is unmanaged. */
   async explainOwners(path: string): Promise<string> {
     const result = await blameObject(this.stack.reconciler, idOf(await this.live()));
     if (result.kind !== "found") throw new Error(`blame answers ${result.kind}`);

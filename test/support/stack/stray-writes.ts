@@ -44,7 +44,7 @@ function isDigestKeysCreate(
   { namespace, verb, resource, body }: AuditEntry,
   agentNamespace: string,
 ): boolean {
-  // An audit entry without a body is assumed to be for the digest keys.
+  // A create that RBAC denies is logged without its body. Assume that it was for the digest keys.
   const metadataText =
     body === undefined ? "lockstep-digest-keys" : JSON.stringify(body["metadata"]);
   return (

@@ -21,8 +21,8 @@ export class TrackedSnapshot {
   readonly #otherStackCopies = new Map<keyof OtherStackLists, unknown>();
 
   /**
-   * @param findRetainedManifest Manifests of earlier commits that take precedence over the
-   * snapshot's.
+   * @param findRetainedManifest Finds a manifest that the planner kept in memory from a previously
+   * active revision. It is tried before the snapshot's `earlierManifests`.
    */
   constructor(
     snapshot: Snapshot,
@@ -158,6 +158,7 @@ export class TrackedSnapshot {
     return this.#trackedOtherStacks(otherStacks);
   }
 
+  /** `sources` (the Secrets and ConfigMaps that workloads use), with its maps tracked by object key. */
   readonly #trackedSources = memoize(
     ({ sources }: Snapshot): Snapshot["sources"] =>
       sources && {
@@ -223,8 +224,9 @@ function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
 }
 
 function withoutLiveState(otherStacks: readonly OtherStack[]): unknown {
-  // Reading `rollouts` or `pruneBlockersByOrphan` counts as `UNTRACKED`, so they need no comparison.
-  // `referring` is only read together with `rollouts`.
+  // Whatever reads `rollouts` or `pruneBlockersByOrphan` runs again for every plan (`UNTRACKED`), so
+  // they need no comparison. A stack's `referring` holds some of the keys of its `rollouts`, and is
+  // only read together with them.
   const omittedFields = {
     rollouts: undefined,
     referring: undefined,

@@ -24,7 +24,7 @@ const PLANTED = {
   notBase64: "planted=not=base64",
   inUrl: "planted-in-a-url",
   bearer: "planted-as-bearer",
-  inHook: "planted-in-a-hook",
+  inGitHook: "planted-in-a-hook",
   token: GIT_TOKEN,
 };
 
@@ -65,11 +65,11 @@ async function changeSensitiveValues(stack: TestStack): Promise<void> {
   await untilWatchDelivers(stack, login, links);
 }
 
-/** Makes the repository reject pushes with a message that contains credentials. */
+/** Makes a Git pre-receive hook reject pushes with a message that contains credentials. */
 async function refuseReports(
   repository: Awaited<ReturnType<typeof hostRepository>>,
 ): Promise<void> {
-  await repository.refusePushes(`see https://bot:${PLANTED.inHook}@wiki.example/ ${GIT_TOKEN}`);
+  await repository.refusePushes(`see https://bot:${PLANTED.inGitHook}@wiki.example/ ${GIT_TOKEN}`);
 }
 
 /** All of the agent's output as one text. */

@@ -97,7 +97,7 @@ test("the removal of a field that an allowed manager owned is reverted", async (
 
 // A receipt is a stored digest that spares an unchanged object its dry run after a restart.
 test.each(["null", "not receipts"])(
-  "stored receipts of `%s` cause one dry run per object, on the first restart only",
+  "missing or corrupt receipts (`receipts: %s`) cause one dry run per object, on the first restart only",
   async (value) => {
     const fake = await install();
     edit(fake, STATE, `data: { receipts: ${value} }`);
@@ -112,6 +112,7 @@ test("changed ownership rules invalidate the receipts", async () => {
   expect(await restartAndListDryRuns(await install(), ALLOW_TUNER)).toEqual(["a", "b"]);
 });
 
+// The agent creates its digest keys only once a workload uses a Secret or ConfigMap.
 test("without a digest key, nothing derived from a Secret is stored", async () => {
   const fake = await install({ "db.yaml": SECRET });
   // A receipt has ten characters, and only the two ConfigMaps have one.
@@ -119,7 +120,7 @@ test("without a digest key, nothing derived from a Secret is stored", async () =
   expect(await restartAndListDryRuns(fake)).toEqual(["db"]);
 });
 
-test("a hook's Job gets no receipt, because the agent would have to remove it after a restart", async () => {
+test("a hook's Job gets no receipt, because it is never checked for drift", async () => {
   const job = manifest("Job.batch/shop/migrate", {
     annotations: { "helm.sh/hook": "post-install" },
     spec: "template: { spec: { containers: [{ name: job, image: job }] } }",
