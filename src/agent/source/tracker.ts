@@ -54,6 +54,7 @@ interface Deps extends PinDeps, SourceLink {
 export type ActiveRevision = LoadedRevision["checkout"];
 
 interface RejectedTip {
+  /** Emptied to render the tip again, while `problems` are still reported. */
   readonly commit: string;
   readonly problems: readonly Problem[];
   /** Set if the errors may go away without a new commit. */
@@ -139,7 +140,7 @@ export class SourceTracker {
     return this.#tip;
   }
 
-  /** Like `tip`, but `reset` clears it only if the stack was in sync at that commit. */
+  /** Like `tip`, but it survives `reset` unless the stack was in sync at it: it may still need applying. */
   get lastSeenTip(): string {
     return this.#lastSeenTip;
   }
@@ -172,6 +173,7 @@ export class SourceTracker {
     return this.#rejectedTip?.problems ?? this.chart.problems;
   }
 
+  /** Also true while no tip has been fetched, or no chart version is known. */
   get isTipRejected(): boolean {
     return (this.#rejectedTip?.commit ?? "") === this.#tip || this.chart.isUnresolved;
   }
@@ -238,9 +240,7 @@ export class SourceTracker {
     }
   }
 
-  /**
-   * Fetches the tip. An error leaves the active revision in place. @returns whether the tip moved.
-   */
+  /** Fetches the tip. An error leaves the active revision in place. @returns whether the tip moved. */
   async fetch(): Promise<boolean> {
     const epoch = this.#epoch;
     this.recheckLookups();
@@ -374,8 +374,8 @@ export class SourceTracker {
   }
 
   /**
-   * The manifests that were applied at a commit. `wantedDigests` maps each object to its digest, if
-   * it has one.
+   * The manifests that were applied at a commit. `wantedDigests` has the digest that each object's
+   * manifest must match; `undefined` accepts any.
    */
   async readEarlierManifests(
     commit: string,
@@ -400,17 +400,17 @@ export class SourceTracker {
     // Read the state first, so that a stored rollback is known before the parent passes a commit on to its
     // children.
     if (declaresChildren(this.#setup.config)) await this.#deps.state.read();
-    const hasOutdatedScopes = await this.#isUnknownKindServed();
-    if (hasOutdatedScopes && !this.pins.isPinned) await this.#reloadActive();
+    const mustRecheckKindScopes = await this.#isUnknownKindServed();
+    if (mustRecheckKindScopes && !this.pins.isPinned) await this.#reloadActive();
     await this.#loadNewest();
     const wasPinned = this.pins.isPinned;
     const choice = await this.pins.choose(
       this.#newestValid,
-      hasOutdatedScopes ? undefined : this.#active,
+      mustRecheckKindScopes ? undefined : this.#active,
     );
     if (wasPinned && choice.pin === undefined && epoch === this.#epoch) {
-      // The pin has ended. Render the tip again, because its Helm revision must follow the pinned one, and
-      // its lookups may be stale.
+      // The pin has ended. Render the tip again, because its Helm revision must be numbered after the
+      // pinned one, and its lookups may be stale. If that fails, the pinned revision stays active.
       this.#newestValid = this.#active;
       await this.#loadNewest(true);
     }
@@ -423,11 +423,9 @@ export class SourceTracker {
     );
   }
 
-  /**
-   * Renders the tip if needed. If there is then no valid revision, falls back to the one that the cluster
-   * records.
-   */
+  /** Renders the tip if needed. Without a valid revision, falls back to the one that the cluster records. */
   async #loadNewest(isForced = false): Promise<void> {
+    // `invalid` is about this stack's declaration. `isWaiting`: it refers to an object not read yet.
     const { problems, isWaiting } = this.#setup.config.parent?.invalid ?? {};
     if (problems === undefined && !isForced && this.#isTipRendered()) {
       // The branch may have been reset from a rejected commit back to this valid one.

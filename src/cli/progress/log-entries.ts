@@ -63,6 +63,7 @@ export function logPass(
   logRejection(log, pass);
   logFindings(log, pass);
   logObjects(log, pass, deniedIds);
+  // Incident notes describe rollbacks, deployment windows, hot-fixes and the like.
   for (const note of findNew(
     listIncidentNotes(next),
     previous && listIncidentNotes(previous),
@@ -133,6 +134,7 @@ function logObjects(
     if ((previous === undefined && phase === "Ready") || deniedIds.has(id)) continue;
     const reasons = [
       ...(cause === undefined ? [] : [explainCause(cause)]),
+      // `String` names each target by its full id.
       ...blockers.map((each) => explainHeld(each, String)),
     ];
     const message = reasons.join("; ") || `entered phase ${phase}`;

@@ -261,6 +261,7 @@ describeReal("an upgrade of a running agent, under the roles of its release", ()
       expect(await observe(namespace)).toEqual({ ...before, jobs: [expect.any(String)] });
       expect(await shop.pullRequests()).toEqual(["#1 open"]);
       expect(await shop.readProposal()).toContain("level: debug");
+      // The report branch has only been appended to. Its commits are listed newest first.
       expect((await shop.reportCommits()).slice(-reportCommits.length)).toEqual(reportCommits);
     },
   );

@@ -51,10 +51,10 @@ function checkDependent(
   }
   // An unmanaged object that is not in Git does not block the delete.
   if (desiredSpec === undefined && !isMember(other)) return [];
-  const desiredRevision = desiredSpec === undefined ? undefined : revisionText(desiredSpec);
+  const desiredTemplate = desiredSpec === undefined ? undefined : revisionText(desiredSpec);
   // The delete is excused if the agent could have seen any state without the dependency.
   const isInUse = statesSinceRead(other).every((each) =>
-    dependsOnTarget(each, index, desiredRevision),
+    dependsOnTarget(each, index, desiredTemplate),
   );
   return isInUse ? [`before o${other.identity.index}, which depends on it`] : [];
 }
@@ -66,9 +66,10 @@ function checkDependent(
 function dependsOnTarget(
   state: ObjectState,
   target: number,
-  desiredRevision: string | undefined,
+  desiredTemplate: string | undefined,
 ): boolean {
   if (state.isGone) return false;
-  const isUsedByPods = state.revision === desiredRevision && state.oldTargets.includes(target);
+  // `revision` identifies the live pod template, not a Git commit.
+  const isUsedByPods = state.revision === desiredTemplate && state.oldTargets.includes(target);
   return isUsedByPods || state.targets.includes(target);
 }

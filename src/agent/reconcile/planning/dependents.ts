@@ -108,14 +108,14 @@ async function findMemberSearches(
       name: "",
       labelSelector: APPLY_SET_KEYS.id,
     });
-    const configuredSetIds = new Set([
+    const knownApplySetIds = new Set([
       ...state.applySetIds,
       ...visibleStacks.map((other) => setup.idsOf(other).applySetId),
     ]);
     // Only Lockstep reads `lockstep.dev/after`, so the ApplySets of other tools are ignored.
     const otherInstallationKinds = stateConfigMaps
       .filter((each) => applySetToolOf(each) === "lockstep")
-      .filter((each) => !configuredSetIds.has(labelOf(each, APPLY_SET_KEYS.id) ?? ""))
+      .filter((each) => !knownApplySetIds.has(labelOf(each, APPLY_SET_KEYS.id) ?? ""))
       .flatMap((each) => readStoredState(each).scope.kinds);
     const fallbackKinds = [...WORKLOAD_KINDS, ...(state.current?.content.scope.kinds ?? [])];
     const searches: Search[] = [

@@ -57,10 +57,12 @@ interface SourceOptions {
   readonly helm: HelmSettings;
   readonly kustomize?: KustomizeSettings | undefined;
   readonly conventions?: ToolName | undefined;
+  /** Argo CD's `source.directory` settings, which filter the files. */
   readonly directory?: DirectorySettings | undefined;
   readonly defaultNamespace: string;
   readonly sourceIgnore?: string | undefined;
   readonly childPaths?: ReadonlySet<string> | undefined;
+  /** The chart comes from a repository or registry, so only its values files are in Git. */
   readonly isChartOnly?: boolean | undefined;
 }
 
@@ -215,6 +217,7 @@ async function warnOfDefaultRules(
   for (const entry of stackEntries) {
     const { path } = entry;
     const rule = rules.get(path);
+    // Only the default rules have no `where`.
     if (rule === undefined || rule.where !== undefined || !hasManifestExtension(entry)) continue;
     if (
       entry.kind !== "file" ||
@@ -236,6 +239,7 @@ async function isSkippedBuild(
   { path, entry, published }: SelectedFile,
   options: SourceOptions,
 ): Promise<boolean> {
+  // A published chart comes from a repository or registry, and has no file in Git.
   if (published !== undefined) return false;
   if (options.conventions !== "argocd" || isWithin(normalizeFolder(options.path), folderOf(path))) {
     return false;
@@ -259,6 +263,7 @@ async function readText({ oid }: TreeEntry, source: SourceOptions["source"]): Pr
   return decodeText(await source.readBytes(oid)).text;
 }
 
+/** Returns one entry if a file that no renderer reads may define objects, and otherwise none. */
 async function inspectUnrenderedFile(
   file: SelectedFile,
   { source, cache }: SourceOptions,
@@ -273,7 +278,7 @@ async function inspectUnrenderedFile(
     if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
     reason = error.message;
   }
-  // `fault` is why the file cannot be read. Such a file blocks pruning.
+  // `fault` is why its objects, if any, are not rendered. Such a file blocks pruning.
   const skippedInputs = reason === undefined ? [] : [{ where: file.path, fault: reason }];
   cache.inspectedFiles.set(key, skippedInputs);
   return skippedInputs;

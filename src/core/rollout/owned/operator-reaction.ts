@@ -31,6 +31,7 @@ export function expectReaction(
   beforeWrite: RolloutStatus | undefined,
   appliedObject: JsonObject,
 ): AwaitedReaction | undefined {
+  // `owned` is what the operator runs for the custom resource.
   if (beforeWrite?.owned === undefined) return undefined;
   const fingerprint = fingerprintWorkloads(beforeWrite);
   const isNewSpec = generationOf(appliedObject) !== generationOf(beforeWrite.object);

@@ -49,6 +49,7 @@ test("the overview of many stacks names a closed window and a rejected configura
   async function render(isRejected: boolean): Promise<string> {
     agent.manager.setConfigRejected(isRejected);
     await agent.clock.advance(10_000);
+    // `prod` is the parent and `web` its child. Only the parent warns of the rejected configuration.
     expect(agent.statusOf("web")?.lints).toEqual([]);
     const others = Array.from({ length: 9 }, (_, index) => stackStatus({ name: `s${index}` }));
     const stacks = [stackStatus({ ...agent.statusOf("prod"), closedWindow }), ...others];
@@ -61,6 +62,7 @@ test("the overview of many stacks names a closed window and a rejected configura
 });
 
 test("if a closed window holds a change, the output says that the rollback ends when the window opens", () => {
+  // Unlike `closedWindow`, `window` is set only while a change is held.
   const stacks = [stackStatus({ window: { ...closedWindow, mayOverride: false } })];
   const rollback = { to: "aaa", from: "bbb", since: "", reason: "" };
   const document = { name: "shop", outcome: "rolled-back", rollback, stacks };
@@ -99,7 +101,7 @@ test("the error for a range of days that wraps around says what to write", () =>
   expect(parseWindowSchedule("0 22 * * 5-7,0-1").ok).toBe(true);
 });
 
-test("the error for a wrapping range with a step suggests no ranges without that step", () => {
+test("the error for a wrapping range with a step does not suggest ranges that drop the step", () => {
   const error = JSON.stringify(parseWindowSchedule("0 22-2/2 * * *"));
   expect(error).toContain("cannot wrap around");
   expect(error).not.toContain("22-23,0-2");

@@ -61,6 +61,7 @@ describe("fights in the state ConfigMap", () => {
       })).map((edit) => ({ ...edit, atMs: edit.atMs + index }));
       return [
         `ConfigMap/shop/c${index}`,
+        // Only the last three objects get the long paths and the later times.
         index >= 497 ? simulateFight(edits, HOUR_MS).fights : fights,
       ] as const;
     });
@@ -77,6 +78,7 @@ describe("fights in the state ConfigMap", () => {
   test("limit an object with long path and manager names, so that it does not crowd out others", () => {
     const [first] = fights.paths.values();
     if (first === undefined) throw new Error("the fixture has no fight");
+    // JSON escapes each quote, which doubles the stored size of these names.
     const managers = Array.from({ length: 10 }, (_, index) => '"'.repeat(118 + index));
     const recentMs = Array.from({ length: 99 }, (_, index) => first.lastMs - index);
     const longFight = { ...first, managers, recentMs, lastMs: first.lastMs + 1 };

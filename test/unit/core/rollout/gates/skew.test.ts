@@ -20,7 +20,7 @@ import {
 } from "../../../../support/rollout/skew-cases.ts";
 
 // `spec` and `status` are an object's version in the live spec and in the status (`none` omits it).
-// `RED` is a status with red health.
+// `RED` is a status with red health. `PENDING_UPGRADE` is 8.19.2 live and 9.1.0 in Git.
 describe("unknownVersion: allow", () => {
   const edgeOverrides = { unknownVersion: "allow" } as const;
   test.each<[string, EdgeEndpoint, string]>([
@@ -62,6 +62,7 @@ describe("checkSkew checks every edge", () => {
     const edge = edgeBetween({ dependent, target, gate: { kind: "lockstep" } }, overrides);
     return { edge, endpoint: target };
   }
+  // An Elasticsearch outside the cluster, described by a Secret. Its version is "serverless".
   const serverless: ResolvedEdge = {
     ...edgeTo(endpointOf(rolloutStatusOf(liveObject("Secret/n/s"))), {
       externalKind: "Elasticsearch.elasticsearch.k8s.elastic.co",
