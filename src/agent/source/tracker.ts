@@ -343,8 +343,8 @@ export class SourceTracker {
       });
     if (renderWithEdits?.result.ok !== true) return true;
     if (this.#active === active) {
-      const revision = { ...active.checkout, ...renderWithEdits.result.value };
-      const loaded = { ...active, revision, release: renderWithEdits.release };
+      const checkout = { ...active.checkout, ...renderWithEdits.result.value };
+      const loaded = { ...active, checkout, release: renderWithEdits.release };
       if (this.#newestValid === active) this.#newestValid = loaded;
       this.#setActive(loaded);
     }
