@@ -44,7 +44,7 @@ const PROTECTION_FINALIZER = "kubernetes.io/pvc-protection";
 const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
 
 /**
- * Provisions and expands volumes, and binds claims to them.
+ * Provisions volumes and binds claims to them.
  * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/
  */
 export function claimController(timings: Timings): Controller {
@@ -56,7 +56,7 @@ export function claimController(timings: Timings): Controller {
       const claim = view.get(location);
       if (claim === undefined) return NO_WRITES;
       if (isTerminating(claim)) return { writes: removeProtection(claim, view) };
-      if (textAt(claim, "status", "phase") === "Bound") return { writes: expand(claim, view) };
+      if (textAt(claim, "status", "phase") === "Bound") return NO_WRITES;
       return bind(claim, view, timings);
     },
   };
@@ -93,20 +93,6 @@ function isUsedByPod(claim: JsonObject, view: ClusterView): boolean {
   return view
     .list(PODS, namespace)
     .some((pod) => !isFinished(pod) && claimNamesOf(pod).includes(name));
-}
-
-/** Grows a CSI volume and its claim to the requested size. Other volumes have no resizer. */
-function expand(claim: JsonObject, view: ClusterView): readonly Write[] {
-  const size = quantityNanos(textAt(claim, "status", "capacity", "storage") ?? "");
-  const name = textAt(claim, "spec", "volumeName") ?? "";
-  const volume = view.get({ ...VOLUMES, namespace: "", name });
-  const isCsi = objectAt(volume, "spec", "csi") !== undefined;
-  if (volume === undefined || !isCsi || size >= requestedStorage(claim)) return [];
-  const capacity = { storage: textAt(claim, "spec", "resources", "requests", "storage") ?? "" };
-  return [
-    mergePatch(volume, { spec: { capacity } }),
-    ...writeStatus(claim, { ...objectAt(claim, "status"), capacity }),
-  ];
 }
 
 function bind(claim: JsonObject, view: ClusterView, timings: Timings): ReconcileResult {

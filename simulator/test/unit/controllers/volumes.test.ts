@@ -101,21 +101,3 @@ test("a claim that a pod uses stays until the pod is gone", () => {
   cluster.timers.advance(2_000);
   expect(cluster.get(CLAIM)).toBeUndefined();
 });
-
-test("a provisioned claim and its volume grow to a raised request", () => {
-  const cluster = openControllerFixture();
-  const storageClass = {
-    apiVersion: "storage.k8s.io/v1",
-    kind: "StorageClass",
-    metadata: { name: "expandable" },
-    provisioner: "example.com/disk",
-    allowVolumeExpansion: true,
-  };
-  cluster.create(storageClass, claim({ storageClassName: "expandable" }));
-  cluster.timers.advance(2_000);
-  cluster.patch(CLAIM, { spec: { resources: { requests: { storage: "5Gi" } } } });
-  cluster.timers.advance(2_000);
-  expect(textAt(cluster.get(CLAIM), "status", "capacity", "storage")).toBe("5Gi");
-  expect(textAt(cluster.list(VOLUMES)[0], "spec", "capacity", "storage")).toBe("5Gi");
-  expect(cluster.internalErrors).toEqual([]);
-});

@@ -9,7 +9,6 @@ import {
 } from "../../model/object/json.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
-import { parseQuantity } from "../../model/object/quantity.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import {
   conditionOf,
@@ -86,8 +85,9 @@ const VOLUME_CHANGE_CONDITIONS: readonly string[] = [
 ];
 
 /**
- * A PersistentVolumeClaim is ready when it is bound and has finished any resize. It has failed if
- * its volume is lost.
+ * A PersistentVolumeClaim is ready when it is bound and reports no resize. It has failed if its
+ * volume is lost. Its capacity is not compared with the request, because some provisioners accept a
+ * larger request and never update the capacity.
  *
  * @see
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
@@ -105,20 +105,7 @@ function assessClaim(rollout: RolloutStatus): Verdict {
     changeConditionType === undefined
       ? OK
       : waiting("RollingOut", formatCondition(object, changeConditionType));
-  return firstNotOk([assessResize(object), changeVerdict, assessCapacity(object)]);
-}
-
-/**
- * Waits until a claim has grown, also before a resizer has set a condition. A claim without a StorageClass
- * cannot grow, and may have been bound by hand to a volume with a smaller nominal size.
- */
-function assessCapacity(claim: JsonObject): Verdict {
-  const capacity = textAt(claim, "status", "capacity", "storage");
-  const request = textAt(claim, "spec", "resources", "requests", "storage");
-  const isTooSmall = (parseQuantity(capacity) ?? Infinity) < (parseQuantity(request) ?? 0);
-  return isTooSmall && (textAt(claim, "spec", "storageClassName") ?? "") !== ""
-    ? waiting("RollingOut", `it has ${capacity} of the requested ${request}`)
-    : OK;
+  return firstNotOk([assessResize(object), changeVerdict]);
 }
 
 /** Fails a claim whose resize is infeasible, such as `NodeResizeInfeasible`. */

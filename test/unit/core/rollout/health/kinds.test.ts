@@ -58,11 +58,6 @@ describe("verdicts by kind, and where kstatus differs", () => {
     PersistentVolume/x | {status: {phase: Failed, message: cannot be recycled}} | Current | failed: phase Failed: cannot be recycled
     PersistentVolume/x | {} | Current | NotReady: phase unknown, neither Available nor Bound
     PersistentVolumeClaim/n/x | {status: {phase: Bound, capacity: {storage: 1Gi}}} | = | ok
-    PersistentVolumeClaim/n/x | {spec: {storageClassName: fast, resources: {requests: {storage: 50Gi}}}, status: {phase: Bound, capacity: {storage: 10Gi}}} | Current | RollingOut: it has 10Gi of the requested 50Gi
-    PersistentVolumeClaim/n/x | {spec: {storageClassName: fast, resources: {requests: {storage: 1024Mi}}}, status: {phase: Bound, capacity: {storage: 1Gi}}} | = | ok
-    PersistentVolumeClaim/n/x | {spec: {storageClassName: fast, resources: {requests: {storage: 500Mi}}}, status: {phase: Bound, capacity: {storage: 1Gi}}} | = | ok
-    PersistentVolumeClaim/n/x | {spec: {storageClassName: "", resources: {requests: {storage: 50Gi}}}, status: {phase: Bound, capacity: {storage: 10Gi}}} | = | ok
-    PersistentVolumeClaim/n/x | {spec: {storageClassName: fast, resources: {requests: {storage: 50Gi}}}, status: {phase: Bound, capacity: {storage: 10Gi}, allocatedResourceStatuses: {storage: NodeResizeInfeasible}}} | Current | failed: it cannot be resized: NodeResizeInfeasible
     PersistentVolumeClaim/n/x | {status: {phase: Pending}} | = | NotReady: phase Pending, not Bound
     PersistentVolumeClaim/n/x | {status: {phase: Lost}} | InProgress | failed: phase Lost: its volume is gone
     PersistentVolumeClaim/n/x | {status: {phase: Bound, conditions: [{type: FileSystemResizePending, status: "True", message: waits for a pod}]}} | Current | RollingOut: FileSystemResizePending is True: waits for a pod
