@@ -27,8 +27,6 @@ export type ChangedStacks = ReadonlySet<string> | "pending" | "unknown";
 export interface CompareOptions {
   /** Whether to ignore the commit id that `helm.versionSuffix` appends to a chart's version. */
   readonly ignoresSuffix?: boolean;
-  /** Whether to ignore the mode annotation of a manifest that has a digest. */
-  readonly ignoresMode?: boolean;
 }
 
 /** Compares the children that share the stack's commits. */
@@ -69,7 +67,6 @@ export class Comparer {
       after.commit,
       after.inputs,
       options.ignoresSuffix,
-      options.ignoresMode === true,
     ].join();
     if (before.commit === after.commit && before.inputs === after.inputs) return NO_DIFFERENCE;
     const { clock } = this.#setup.ports;
@@ -113,7 +110,7 @@ export class Comparer {
       if (before === "unknown" || after === "unknown") return "unknown";
       const { name } = this.#setup.config;
       if (before === "invalid") return new Set([name]);
-      const directlyChanged = haveSameContent(before, after, options.ignoresMode)
+      const directlyChanged = haveSameContent(before, after)
         ? []
         : [name, ...findChildrenWithChangedDeclaration(before, after)];
       const changedChildren = await this.#deps.compareChildren(

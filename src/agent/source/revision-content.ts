@@ -40,11 +40,11 @@ export function mayContainSecret({ secrets = [], problems = [] }: ToolObject): b
 }
 
 /** Whether two checkouts have the same objects and declarations, wherever in the files they are. */
-export function haveSameContent(a: Checkout, b: Checkout, ignoresMode = false): boolean {
+export function haveSameContent(a: Checkout, b: Checkout): boolean {
   const [before, after] = [a.desired.manifests, b.desired.manifests];
   return (
     before.length === after.length &&
-    before.every((each, index) => isSameManifest(each, after[index], ignoresMode)) &&
+    before.every((each, index) => isSameManifest(each, after[index])) &&
     dequal(toolBodiesOf(a), toolBodiesOf(b)) &&
     findChildrenWithChangedDeclaration(a, b).length === 0
   );
@@ -83,12 +83,11 @@ function toolBodiesOf({ declarations }: Checkout): ReadonlyMap<string, ToolObjec
  * Compares manifests by digest, which ignores the generated values that differ in each render. The digest
  * also ignores the mode annotation, which is therefore compared separately.
  */
-function isSameManifest(a: Manifest, b: Manifest | undefined, ignoresMode: boolean): boolean {
+function isSameManifest(a: Manifest, b: Manifest | undefined): boolean {
   if (a === b || b === undefined) return a === b;
   if (a.digest === undefined || b.digest === undefined) return dequal(a.body, b.body);
   return (
     a.digest === b.digest &&
-    (ignoresMode ||
-      annotationOf(a.body, CONTROL_KEYS.mode) === annotationOf(b.body, CONTROL_KEYS.mode))
+    annotationOf(a.body, CONTROL_KEYS.mode) === annotationOf(b.body, CONTROL_KEYS.mode)
   );
 }

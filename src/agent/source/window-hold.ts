@@ -13,7 +13,6 @@ import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import {
   type ChangedStacks,
   type CommitWithInputs,
-  type CompareOptions,
   type Comparer,
   isKnownUnchanged,
 } from "./comparer.ts";
@@ -88,29 +87,46 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
   return { kind: "held", begunRollout, difference, status };
 }
 
+interface Comparison {
+  readonly begunRollout: CommitWithInputs | undefined;
+  readonly difference: ChangedStacks;
+}
+
 async function compareWithBegunRollout(
   candidate: Candidate,
   newest: RolloutRecord | undefined,
   deps: Deps,
-): Promise<{
-  readonly begunRollout: CommitWithInputs | undefined;
-  readonly difference: ChangedStacks;
-}> {
+): Promise<Comparison> {
   const { config } = deps.setup;
-  const { revision } = (await deps.state.read()).content;
   // For a stack without children, compare with the digest in the rollout's record, which saves rendering
-  // that commit. The digest omits the mode of a manifest that depends on inputs, so it cannot show that a
-  // new commit with inputs is unchanged.
-  const hasSameDigest = !declaresChildren(config) && newest?.content === candidate.contentDigest();
-  if (hasSameDigest && (candidate.inputs === undefined || candidate.commit === revision)) {
-    return { begunRollout: newest, difference: new Set() };
+  // that commit.
+  if (!declaresChildren(config) && newest?.content === candidate.contentDigest()) {
+    return compareModes(candidate, deps);
   }
-  // A change of such a mode gets no rollout record, so the recorded commit has the modes that are in effect.
-  const begunRollout = await findBegunRollout(newest, deps, { ignoresMode: hasSameDigest });
+  const begunRollout = await findBegunRollout(newest, deps);
   const difference = begunRollout
     ? await deps.comparer.compare(begunRollout, candidate)
     : new Set([config.name]);
   return { begunRollout, difference };
+}
+
+/**
+ * The content digest omits the mode of a manifest that depends on inputs, and a change of that mode
+ * begins no rollout. So a new commit with the same inputs is compared with the recorded commit. If
+ * that commit is lost, the equal digest decides.
+ */
+async function compareModes(
+  candidate: Candidate,
+  { state, inputs, comparer }: Deps,
+): Promise<Comparison> {
+  const unchanged = { begunRollout: undefined, difference: new Set<string>() };
+  const { revision } = (await state.read()).content;
+  if (candidate.inputs === undefined || revision === "") return unchanged;
+  const applied = await inputs.readLastApplied();
+  const recorded = { commit: revision, inputs: applied && (await inputs.idOf(applied.options)) };
+  if (recorded.inputs !== candidate.inputs) return unchanged;
+  const difference = await comparer.compare(recorded, candidate);
+  return difference === "unknown" ? unchanged : { begunRollout: recorded, difference };
 }
 
 /**
@@ -197,7 +213,6 @@ function isStillPendingFor(
 async function findBegunRollout(
   newest: RolloutRecord | undefined,
   { state, inputs, comparer }: Deps,
-  options: CompareOptions,
 ): Promise<CommitWithInputs | undefined> {
   const { revision } = (await state.read()).content;
   if (newest === undefined) {
@@ -212,7 +227,7 @@ async function findBegunRollout(
   }
   if (revision === "" || newest.trigger === "rollback") return newest;
   const recorded = { commit: revision, inputs: newest.inputs };
-  const difference = await comparer.compare(newest, recorded, options);
+  const difference = await comparer.compare(newest, recorded);
   // The comparison fails if a force-push removed the commit of an old rollout. The recorded commit
   // is then used, if it has rolled out completely.
   const succeededButIsIncomparable = difference === "unknown" && newest.outcome === "succeeded";

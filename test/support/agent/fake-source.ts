@@ -56,6 +56,11 @@ export class FakeSource implements SourcePort {
     return this.tip;
   }
 
+  /** Removes a commit, as a force-push does. */
+  loseCommit(commit: string): void {
+    this.#trees.delete(commit);
+  }
+
   async readTree(commit: string): Promise<readonly TreeEntry[]> {
     await this.#recordRequest(`tree ${commit.slice(0, 7)}`);
     const tree = this.#trees.get(commit);

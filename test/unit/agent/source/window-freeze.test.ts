@@ -20,8 +20,8 @@ const OPENS_AT = "2026-10-25T03:00:00.000Z";
 
 /** Runs a stack of the ConfigMaps `a` and `b`, in sync at value 1, just before the freeze. */
 async function startBeforeFreeze(settings: readonly string[] = []) {
-  const config = [`windows: [${JSON.stringify(FREEZE)}]`, ...settings];
-  let fake = openFakeStack({ config });
+  const windows = `windows: [${JSON.stringify(FREEZE)}]`;
+  let fake = openFakeStack({ config: [windows, ...settings] });
   const { clock, cluster, source } = fake;
   async function advanceTo(time: string): Promise<void> {
     await clock.advance(Date.parse(time) - clock.now());
@@ -42,6 +42,7 @@ async function startBeforeFreeze(settings: readonly string[] = []) {
   return {
     clock,
     cluster,
+    source,
     firstCommit,
     advanceTo,
     push,
@@ -53,9 +54,9 @@ async function startBeforeFreeze(settings: readonly string[] = []) {
       cluster.put(editObject(live, "kubectl-edit", { data: { x: "edited" } }));
       await clock.advance(5000);
     },
-    async restart(): Promise<void> {
+    async restart(newSettings = settings): Promise<void> {
       await running.stop();
-      fake = openFakeStack({ config, reuseFrom: fake });
+      fake = openFakeStack({ config: [windows, ...newSettings], reuseFrom: fake });
       running = runFakeStack(fake);
       await clock.advance(5000);
     },
@@ -150,4 +151,25 @@ test("the mode that a rendered manifest got before a freeze stays in effect, alt
   expect([agent.values(), agent.stack().status.window]).toEqual(["edited 1", undefined]);
   await agent.push("1", "Enforce a");
   expect([agent.values(), agent.stack().status.window?.opensAt]).toEqual(["edited 1", OPENS_AT]);
+});
+
+test("a freeze does not hold an unchanged commit after a force-push has removed the recorded one", async () => {
+  const agent = await startBeforeFreeze(RENDERED);
+  await agent.advanceTo("2026-10-24T23:00:00Z");
+  agent.source.loseCommit(agent.firstCommit);
+  await agent.push("1", "Rewrite history");
+  await agent.restart();
+  await agent.editA();
+  expect([agent.values(), agent.stack().status.window]).toEqual(["1 1", undefined]);
+});
+
+test("a freeze does not hold an unchanged commit after a variable was renamed", async () => {
+  const agent = await startBeforeFreeze(["substitute: { vars: { OLD: '2' } }"]);
+  await agent.push("${OLD}");
+  await agent.restart(["substitute: { vars: { NEW: '2' } }"]);
+  await agent.push("${NEW}");
+  await agent.advanceTo("2026-10-24T23:00:00Z");
+  await agent.push("${NEW}", "Change nothing");
+  await agent.editA();
+  expect([agent.values(), agent.stack().status.window]).toEqual(["2 2", undefined]);
 });
