@@ -131,8 +131,8 @@ function extractValue(
     : undefined;
   if (afterPrefix[value.length] !== after.charAt(0)) return beforeSuffix;
   // A value of the rendered length can be located even if Git has changed the text after it. If the
-  // suffix is intact, extra text before it is part of a longer password, unless it is a `key=value`.
-  const hasRemovedOption = /[A-Za-z_]{2}\w*["']?\s?[:=]/.test(
+  // suffix is intact, extra text before it is part of a longer password, unless it is a `key=value` or a flag.
+  const hasRemovedOption = /\w{2}["']? ?[:=]| --?[A-Za-z]/.test(
     beforeSuffix?.slice(value.length) ?? "",
   );
   return beforeSuffix === undefined || hasRemovedOption

@@ -259,10 +259,13 @@ test("a longer password is not cut at a separator where the rendered one ends", 
   expect(release.read("app", "config")).toBe(edited);
 });
 
-test("an option that Git removes between a password and other text is removed", async () => {
+test.each([
+  ["password=%;encrypt=true;timeout=30", ";encrypt=true"],
+  ["--requirepass % --appendonly yes --port 6379", " --appendonly yes"],
+])("in %j, Git can remove the option %j after the password", async (text, option) => {
   const release = new GeneratedRelease();
-  await release.sync(chartWithText("password=%;encrypt=true;timeout=30"));
+  await release.sync(chartWithText(text));
   const live = release.read("app", "config");
-  await release.sync(chartWithText("password=%;timeout=30"));
-  expect(release.read("app", "config")).toBe(live.replace(";encrypt=true", ""));
+  await release.sync(chartWithText(text.replace(option, "")));
+  expect(release.read("app", "config")).toBe(live.replace(option, ""));
 });
