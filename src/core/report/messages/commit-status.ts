@@ -83,7 +83,9 @@ function describeActiveCommit(stack: StackStatus): Verdict {
       : { state: "success", text: `rolled out ${shortCommit(revision)}` };
   const verdict = stack.children ? withChildren(ownVerdict, stack.children) : ownVerdict;
   // A success is final, so it waits for the prunes. A rollback or hot-fix holds orphans on purpose.
-  const isPruning = !isOnHold && stack.orphans.some(({ action }) => action !== "keep");
+  const isPruning =
+    !isOnHold &&
+    (stack.rollout === "pruning" || stack.orphans.some(({ action }) => action !== "keep"));
   return verdict.state === "success" && isPruning
     ? { state: "pending", text: `waiting to prune; ${verdict.text}` }
     : verdict;

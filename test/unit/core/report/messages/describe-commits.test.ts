@@ -89,6 +89,10 @@ describe("commit statuses", () => {
     expect(commitStatusLines({ inSync: false, orphans })).toEqual([`c0ff ${expected} at c0ffee0`]);
   });
 
+  test("orphans of a kind that cannot be listed keep the status pending", () => {
+    expect(commitStatusLines({ inSync: false, rollout: "pruning" })[0]).toMatch(/^c0ff pending /);
+  });
+
   test("a held prune does not hide the failure of a child", () => {
     const orphans = [{ id: "ConfigMap/shop/old", action: "hold", reason: "" }];
     const child = childStateOf("db", stackStatus({ inSync: false, rollout: "incomplete" }));
