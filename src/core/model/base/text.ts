@@ -52,11 +52,7 @@ const QUOTED_LENGTH_MAX = 100;
 /** Quotes user input for a message, escaping control characters and shortening long text. */
 export function quoted(text: string): string {
   const excerpt = text.length > QUOTED_LENGTH_MAX ? cutAt(text, QUOTED_LENGTH_MAX) : text;
-  return JSON.stringify(excerpt).replace(/[\p{Cc}\p{Cf}]/gu, escapeOf);
-}
-
-function escapeOf(character: string): string {
-  return `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, "0")}`;
+  return JSON.stringify(excerpt).replace(/[\p{Cc}\p{Cf}]/gu, escapeInvisible);
 }
 
 /** Formats a path in dotted form: `spec.containers[0].env` or `metadata.labels["a.b/c"]`. */

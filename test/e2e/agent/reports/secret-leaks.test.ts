@@ -30,7 +30,7 @@ const PLANTED = {
 
 const LOGIN = secret("login", { password: base64(PLANTED.inGit) });
 const LINKS = configMapManifest("links", { wiki: "https://wiki.example/" });
-/** Two Secrets that the server rejects with errors that quote their values. */
+/** Two Secrets that the server rejects. Its error for the first quotes the value. */
 const INVALID_SECRETS = [
   secret("wrong-type", { token: [PLANTED.wrongType] }),
   secret("not-base64", { token: PLANTED.notBase64 }),

@@ -13,3 +13,7 @@ test("quoting long text splits no surrogate pair", () => {
   expect(quoted(`a${"😀".repeat(50)}`)).toBe(`"a${"😀".repeat(49)}…"`);
   expect(quoted("😀".repeat(51))).toBe(`"${"😀".repeat(50)}…"`);
 });
+
+test("quoting escapes an invisible character above U+FFFF in braces", () => {
+  expect(quoted("a\u200B\u{E0041}")).toBe(String.raw`"a\u200b\u{e0041}"`);
+});
