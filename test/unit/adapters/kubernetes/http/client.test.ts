@@ -36,7 +36,7 @@ describe("ApiClient", () => {
       "watch",
       async (client) => {
         const { signal } = new AbortController();
-        return (await client.open({ path: "/api", idleMs: 60_000, signal })).response.status;
+        return (await client.openWatch({ path: "/api", idleMs: 60_000, signal })).response.status;
       },
     ],
   ])(
