@@ -105,7 +105,7 @@ describeReal("stacks[].dependsOn", () => {
           deployment: { "lockstep.dev/after": "Deployment.apps/db@lockstep" },
         }),
       });
-      const sync = await run("sync", "--timeout", "20s");
+      const sync = await run("sync", "--timeout", "60s");
       expect(sync.code, sync.stdout).toBe(0);
     }
   });

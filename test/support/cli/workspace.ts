@@ -60,7 +60,7 @@ export async function openWorkspace(): Promise<Workspace> {
     async reset(commit) {
       await git(repository, ["update-ref", "refs/heads/main", commit]);
     },
-    close: async () => rm(folder, { recursive: true, force: true }),
+    close: async () => rm(folder, { recursive: true, force: true, maxRetries: 5 }),
   };
   await workspace.configure();
   return workspace;
