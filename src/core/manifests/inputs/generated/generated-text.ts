@@ -83,6 +83,11 @@ export function generatedValues(pattern: TextPattern): readonly string[] {
   return pattern.flatMap((line) => (typeof line === "string" ? [] : [line.value]));
 }
 
+export function hasOneGeneratedValue(pattern: TextPattern): boolean {
+  const [first, ...others] = pattern.filter((line) => typeof line !== "string");
+  return first !== undefined && others.length === 0 && (first.between ?? []).length === 0;
+}
+
 /** The values that a live string has in place of the generated ones; `undefined` when they cannot be located in it. */
 export function extractGeneratedValues(
   pattern: TextPattern,

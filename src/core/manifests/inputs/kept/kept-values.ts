@@ -15,7 +15,12 @@ import {
   keepLiveValues,
   setField,
 } from "../generated/generated-fields.ts";
-import { keepsRemovedText } from "../generated/generated-text.ts";
+import {
+  extractGeneratedValues,
+  fillPattern,
+  hasOneGeneratedValue,
+  keepsRemovedText,
+} from "../generated/generated-text.ts";
 import { appliedDigestOf } from "../render-digest.ts";
 import { keepCertificates } from "./certificates.ts";
 import {
@@ -72,7 +77,7 @@ export async function chooseGeneratedValues(
     .map((text) =>
       containsPemOrHash(text.rendered)
         ? text
-        : keepListItems(holdForRemovedText(text, context.earlierManifests), context.fixedTexts),
+        : keepListItems(withoutRemovedText(text, context.earlierManifests), context.fixedTexts),
     );
   const withSharedValues = propagateKeptValues(
     propagatePasswordEdits(withListItems, context.writerOf),
@@ -119,10 +124,11 @@ function toTexts(
 }
 
 /**
- * Holds a field whose generated value would keep fixed text that Git has removed. Only the last
- * applied manifest can tell such text from a part of a longer password.
+ * Corrects a field whose generated value would keep fixed text that Git has removed. Only the last
+ * applied manifest can tell such text from a part of a longer password. A field with several
+ * generated values is held instead, because they may not correspond to the applied ones.
  */
-function holdForRemovedText(
+function withoutRemovedText(
   text: GeneratedText,
   earlierManifests: readonly Manifest[],
 ): GeneratedText {
@@ -137,9 +143,14 @@ function holdForRemovedText(
   // List items may have moved, so the field is found by its live value instead of its path.
   const liveField = findLiveField(toGenerated(object), field);
   const appliedField = applied.fields.find((each) => findLiveField(applied, each) === liveField);
-  return keepsRemovedText(field.pattern ?? [], appliedField?.pattern ?? [], live)
-    ? { ...text, holdReason: "mixed-text" }
-    : text;
+  const [pattern, appliedPattern] = [field.pattern ?? [], appliedField?.pattern ?? []];
+  if (!keepsRemovedText(pattern, appliedPattern, live)) return text;
+  const values = extractGeneratedValues(appliedPattern, live);
+  const isSingleValue = [pattern, appliedPattern].every(hasOneGeneratedValue);
+  if (!isSingleValue || values === undefined) return { ...text, holdReason: "mixed-text" };
+  // Later steps extract the generated value from `live` again, so it is corrected too.
+  const corrected = fillPattern(pattern, values);
+  return { ...text, text: corrected, live: corrected };
 }
 
 function toKeptObject(withLiveValues: JsonObject, texts: readonly GeneratedText[]): KeptObject {

@@ -204,21 +204,16 @@ describe.each(["0123456789ab", "short", "longer than the rendered one, x=y!"])(
       ["level=info\npassword=%;ssl=off\n", "level=info\npassword=%\n"],
       ["password=%\nssl=off", "password=%"],
       ["%@database", "%"],
-      ["host=db password=%", "password=%"],
       ["auth: Bearer %", "auth: %"],
       ["password=%", "%"],
-    ])("changing %j to %j is held until the live field has the new form", async (before, after) => {
+    ])("changing %j to %j keeps the password", async (before, after) => {
       const release = new GeneratedRelease();
       await release.sync(chartWithText(before));
       release.edit("app", "config", before.replace("%", password));
       expect(await release.sync(chartWithText(before))).toEqual(UNCHANGED);
-      expect(await release.sync(chartWithText(after))).toEqual({
-        written: [],
-        held: { app: expect.stringContaining("mixes a generated value with text that changed") },
-      });
-      release.edit("app", "config", after.replace("%", password));
       expect(await release.sync(chartWithText(after))).toEqual({ written: ["app"], held: {} });
       expect(release.read("app", "config")).toBe(after.replace("%", password));
+      expect(await release.sync(chartWithText(after))).toEqual(UNCHANGED);
     });
   },
 );
@@ -268,4 +263,32 @@ test.each([
   const live = release.read("app", "config");
   await release.sync(chartWithText(text.replace(option, "")));
   expect(release.read("app", "config")).toBe(live.replace(option, ""));
+});
+
+test("removing the last option of a connection string keeps its password equal to the original", async () => {
+  const release = new GeneratedRelease();
+  await release.sync(chartWithOptions(";Timeout=9"));
+  const password = release.read("db", "password");
+  expect(await release.sync(chartWithOptions(""))).toEqual({ written: ["app"], held: {} });
+  expect(release.read("db", "password")).toBe(password);
+  expect(release.read("app", "dsn")).toBe(`Server=db;Password=${password}`);
+});
+
+function chartWithOptions(options: string): Chart {
+  return () => {
+    const password = randomPassword();
+    return { db: { password }, app: { dsn: `Server=db;Password=${password}${options}` } };
+  };
+}
+
+test("removing text from a field with two generated lines holds it until the live field has the new form", async () => {
+  const release = new GeneratedRelease();
+  const after = chartWithText("token=%\npassword=%");
+  await release.sync(chartWithText("token=%\npassword=% ssl=off"));
+  expect(await release.sync(after)).toEqual({
+    written: [],
+    held: { app: expect.stringContaining("mixes a generated value with text that changed") },
+  });
+  release.edit("app", "config", release.read("app", "config").replace(" ssl=off", ""));
+  expect(await release.sync(after)).toEqual({ written: ["app"], held: {} });
 });
