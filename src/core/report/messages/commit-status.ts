@@ -83,11 +83,11 @@ function describeActiveCommit(stack: StackStatus): Verdict {
       : { state: "success", text: `rolled out ${shortCommit(revision)}` };
   const verdict = stack.children ? withChildren(ownVerdict, stack.children) : ownVerdict;
   // A success is final, so it waits for the prunes. A rollback or hot-fix holds orphans on purpose.
-  const isPruning =
-    !isOnHold &&
-    (stack.rollout === "pruning" || stack.orphans.some(({ action }) => action !== "keep"));
+  const orphan = stack.orphans.find(({ action }) => action !== "keep");
+  const isPruning = !isOnHold && (stack.rollout === "pruning" || orphan !== undefined);
+  const reason = (orphan?.reason ?? "") === "" ? "" : `: ${orphan?.reason}`;
   return verdict.state === "success" && isPruning
-    ? { state: "pending", text: `waiting to prune; ${verdict.text}` }
+    ? { state: "pending", text: `waiting to prune${reason}; ${verdict.text}` }
     : verdict;
 }
 

@@ -80,7 +80,10 @@ describe("commit statuses", () => {
   });
 
   test.each([
-    [{ action: "hold", confirm: REVISION }, "pending waiting to prune; out of sync"],
+    [
+      { action: "hold", confirm: REVISION, reason: "prune limit exceeded" },
+      "pending waiting to prune: prune limit exceeded; out of sync",
+    ],
     [{ action: "hold" }, "pending waiting to prune; out of sync"],
     [{ action: "prune" }, "pending waiting to prune; out of sync"],
     [{ action: "keep" }, "success out of sync"],
