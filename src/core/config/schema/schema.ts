@@ -325,7 +325,7 @@ const stack = section({
     .array(text(STRING_CHECKS.stackName))
     .default([])
     .describe(
-      "Earlier names, not used by another stack. Their objects move to this stack, or are pruned if Git lacks them.",
+      "Earlier names, not used by another stack. Their objects move to this stack, or are pruned if Git lacks them. Update the roles first.",
     ),
   source: sourceConfig,
   namespace: dnsLabel.default("default").describe("Namespace for objects that specify none."),
