@@ -26,7 +26,9 @@ test("sync applies children and grandchildren, or one child, and status finds th
   expect(plan.stderr).not.toMatch(/new commit.*"web"/);
 
   await rename(repository, `${repository}.away`);
-  expect(await runJson("status")).toMatchObject({ code: 0, names: ALL });
+  const status = await runJson("status");
+  expect(Object.values(status.stacks).filter(({ inSync }) => !inSync)).toEqual([]);
+  expect(status).toMatchObject({ code: 0, names: ALL });
   expect(await runJson("status team")).toMatchObject({ code: 0, names: ["db", "team"] });
 }, 60_000);
 
