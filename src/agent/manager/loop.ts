@@ -226,12 +226,14 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
   return { ...outcome, status: stack.status };
 }
 
-/** @returns `undefined` if the stack was stopped while it waited for a slot. */
+/** @returns `undefined` if the stack was stopped while it waited for its turn or a slot. */
 async function passWithSlot(
   stack: Reconciler,
   { signal, slots }: RunOptions,
 ): Promise<PassOutcome | undefined> {
   await stack.setup.ports.clock.takeTurn?.();
+  // In a pass after the stop, a parent would record its stopping children as not in sync.
+  if (signal.aborted) return undefined;
   if (slots === undefined) return stack.pass();
   // Read the state first, so that the stacks that start together share the requests.
   await stack.restore().catch((error: unknown) => {

@@ -273,3 +273,18 @@ test("a child's source error is checked again on its parent's schedule", async (
   await agent.clock.advance(10_000);
   expect(shownInSync(agent)).toEqual(["prod", "team", "db"]);
 });
+
+test("a parent stays in sync if the agent stops while its next pass waits for a turn", async () => {
+  const agent = await runParent(FILES);
+  const prod = agent.stackOf("prod");
+  const turn = new Trigger();
+  const turnTaken = turn.wait();
+  Object.assign(agent.clock, { takeTurn: async () => turnTaken });
+  prod?.queue.requestPass();
+  await agent.clock.advance(100);
+  const stopped = agent.stop();
+  await agent.clock.advance(1);
+  turn.fire();
+  await stopped;
+  expect(await prod?.state.readStatus()).toMatchObject({ inSync: true });
+});
