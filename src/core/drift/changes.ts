@@ -249,7 +249,7 @@ function writersOf(analysis: DriftAnalysis, change: Change): readonly ManagerEnt
   const owners = possibleWritersOf(analysis, change.path);
   if (owners.length === 0 || atomicEdits.length === 0) return owners;
   const context = { id, rules, object: { live, git: analysis.git ?? {} } };
-  // An explicit rule allows the whole value, whoever wrote it. So earlier writers count only if the
+  // An explicit rule allows the whole value, for any writer. So earlier writers count only if the
   // owners are allowed without a rule.
   const isAllowanceInferred = owners.every((entry) => {
     const by = findChangeAllowance(entry, change, context)?.by;

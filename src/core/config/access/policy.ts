@@ -16,7 +16,7 @@ const STATE_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Read `stacks` anew on each use, because stacks are added and removed while a policy is in use.
+ * Read `stacks` again on each use, because stacks are added and removed while a policy is in use.
  */
 type PolicyConfig = Pick<AgentConfig, "agent" | "stacks">;
 

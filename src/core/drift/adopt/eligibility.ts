@@ -55,7 +55,7 @@ export function isBuilt({ location, rendering }: Manifest): boolean {
 
 /**
  * Returns `rendered` if the field overlaps one that is substituted from a variable, and `generated`
- * if it overlaps one that a template generates anew on each render.
+ * if it overlaps one that a template regenerates on each render.
  */
 export function findComputedFieldReason(
   { body, rendering }: Manifest,

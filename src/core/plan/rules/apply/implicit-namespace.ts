@@ -4,7 +4,7 @@ import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
 /**
- * Skips the write of the Namespace that `createNamespace` asks for if it exists, whoever owns it.
+ * Skips the write of the Namespace that `createNamespace` asks for if it exists, under any owner.
  */
 export function checkImplicitNamespace({ item, context }: ObjectSubject): ApplyCheck {
   const { manifest, live } = item;
