@@ -177,7 +177,7 @@ export class MemberKinds {
    * orphans. Kinds that are not served are left out, because their API may never return.
    */
   findUnseenOrphanWarnings({ listFailed, rules }: Snapshot): readonly Warning[] {
-    if (!rules.prune.isEnabled) return [];
+    if (listFailed.size === 0 || !rules.prune.isEnabled) return [];
     const { unservedKinds } = this.findListFailures();
     return [...listFailed]
       .filter(([kind]) => !this.#kindsInGit.includes(kind) && !unservedKinds.has(kind))

@@ -122,11 +122,18 @@ async function compareModes(
   const unchanged = { begunRollout: undefined, difference: new Set<string>() };
   const { revision } = (await state.read()).content;
   if (candidate.inputs === undefined || revision === "") return unchanged;
-  const applied = await inputs.readLastApplied();
-  const recorded = { commit: revision, inputs: applied && (await inputs.idOf(applied.options)) };
+  const recorded = await withLastAppliedInputs(revision, inputs);
   if (recorded.inputs !== candidate.inputs) return unchanged;
   const difference = await comparer.compare(recorded, candidate);
   return difference === "unknown" ? unchanged : { begunRollout: recorded, difference };
+}
+
+async function withLastAppliedInputs(
+  commit: string,
+  inputs: Deps["inputs"],
+): Promise<CommitWithInputs> {
+  const applied = await inputs.readLastApplied();
+  return { commit, inputs: applied && (await inputs.idOf(applied.options)) };
 }
 
 /**
@@ -222,8 +229,7 @@ async function findBegunRollout(
     const hasAppliedNothing =
       objects.length > 0 && objects.every((each) => each.appliedRevision === "");
     if (revision === "" || hasAppliedNothing) return undefined;
-    const applied = await inputs.readLastApplied();
-    return { commit: revision, inputs: applied && (await inputs.idOf(applied.options)) };
+    return withLastAppliedInputs(revision, inputs);
   }
   if (revision === "" || newest.trigger === "rollback") return newest;
   const recorded = { commit: revision, inputs: newest.inputs };
