@@ -3,7 +3,12 @@ import type { Digest } from "../../model/base/digest.ts";
 import { canonicalText, type JsonObject, objectAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import type { Manifest } from "../manifest.ts";
-import { setField, withoutGeneratedValues } from "./generated/generated-fields.ts";
+import {
+  type GeneratedField,
+  setField,
+  withoutGeneratedValues,
+} from "./generated/generated-fields.ts";
+import { fillPattern, findDigestPattern, generatedValues } from "./generated/generated-text.ts";
 
 /**
  * The digest prefix of an object that holds secret values. It marks the live object as sensitive,
@@ -26,7 +31,7 @@ export interface Digests {
 export function withDigest(manifest: Manifest, digests: Digests): Manifest {
   const { body, rendering } = manifest;
   if (rendering === undefined) return manifest;
-  const stableBody = withoutGeneratedValues(body, rendering.generated);
+  const stableBody = withoutGeneratedValues(body, rendering.generated.map(withDigestPattern));
   const { [CONTROL_KEYS.mode]: _, ...annotations } =
     objectAt(stableBody, "metadata", "annotations") ?? {};
   const text = canonicalText(setField(stableBody, ["metadata", "annotations"], annotations));
@@ -34,6 +39,13 @@ export function withDigest(manifest: Manifest, digests: Digests): Manifest {
     ? SECRET_PREFIX + digests.keyed(text).slice(-DIGEST_LENGTH)
     : digests.plain(text).slice(-DIGEST_LENGTH);
   return { ...manifest, digest };
+}
+
+function withDigestPattern(field: GeneratedField): GeneratedField {
+  const { pattern, other } = field;
+  if (pattern === undefined || other === undefined) return field;
+  const rendered = fillPattern(pattern, generatedValues(pattern));
+  return { ...field, pattern: findDigestPattern(rendered, other) };
 }
 
 /** The digest of the manifest that was last applied to a live object. */

@@ -21,11 +21,14 @@ export type TextPattern = readonly Line[];
  */
 const LINE = /(?:-----BEGIN [A-Z ]+-----[^-]*-----END [A-Z ]+-----|[^\n])*\n?/g;
 
-/**
- * Matches the fixed text before a generated value, which must end with a key and its separator. Any
- * other common prefix may be coincidence, or part of a timestamp.
- */
-const FIXED_PREFIX = /^[^\n]*[A-Za-z_]{2}\w?["']?(?: ?[:=>] ?| )/;
+/** Matches text up to its last key of letters and the separator after it, such as `password=` or `Bearer `. */
+const UP_TO_LETTER_KEY = /^[^\n]*[A-Za-z_]{2}\w?["']?(?: ?[:=>] ?| )/;
+
+/** Matches text up to its last key of any kind and the separator after it, such as `app-01:`. */
+const UP_TO_ANY_KEY = /^[^\n]*\w["']? ?[:=>] ?/;
+
+/** Matches a time of day. Its hour looks like a key, but changes between renders. */
+const TIME_OF_DAY = /\d\d?:\d\d(?:\W|Z|[AP]M|$)/;
 
 /**
  * Matches the fixed text after a generated value: a separator and at least three characters. A
@@ -33,11 +36,40 @@ const FIXED_PREFIX = /^[^\n]*[A-Za-z_]{2}\w?["']?(?: ?[:=>] ?| )/;
  */
 const FIXED_SUFFIX = /[@&;,"'< ].{3,}$/s;
 
+/** Chooses the fixed text before a generated value, from the start of a line that both renders share. */
+type PrefixRule = (commonPrefix: string, line: string) => string;
+
 /** Compares a string from two renders of a chart. The parts that differ are the generated ones. */
 export function findTextPattern(first: string, second: string): TextPattern {
+  return compareTexts(first, second, upToLastKey);
+}
+
+/**
+ * The pattern that goes into a manifest's digest. It accepts only keys of letters, and must not
+ * change: digests are stored in the cluster, and a new one would run the chart's hooks again.
+ */
+export function findDigestPattern(first: string, second: string): TextPattern {
+  return compareTexts(first, second, upToLastLetterKey);
+}
+
+/** Fixed text must end with a key, because any other common prefix may be coincidence. */
+function upToLastKey(commonPrefix: string, line: string): string {
+  const beforeTime = commonPrefix.slice(0, TIME_OF_DAY.exec(line)?.index);
+  const [upToAnyKey = ""] = UP_TO_ANY_KEY.exec(beforeTime) ?? [];
+  const upToLetterKey = upToLastLetterKey(commonPrefix);
+  return upToAnyKey.length > upToLetterKey.length ? upToAnyKey : upToLetterKey;
+}
+
+function upToLastLetterKey(commonPrefix: string): string {
+  return UP_TO_LETTER_KEY.exec(commonPrefix)?.[0] ?? "";
+}
+
+function compareTexts(first: string, second: string, findPrefix: PrefixRule): TextPattern {
   const lines = splitLines(first);
   const otherLines = splitLines(second);
-  const pattern = lines.map((line, index) => compareLines(line, otherLines[index] ?? ""));
+  const pattern = lines.map((line, index) =>
+    compareLines(line, otherLines[index] ?? "", findPrefix),
+  );
   const hasFixedText = pattern.some(
     (line) => (typeof line === "string" ? line : line.before + line.after).trim() !== "",
   );
@@ -53,7 +85,7 @@ function splitLines(text: string): readonly string[] {
   return [...lines.map((line) => line.replace(/\n$/, "")), ...(text.endsWith("\n") ? [""] : [])];
 }
 
-function compareLines(line: string, other: string): Line {
+function compareLines(line: string, other: string, findPrefix: PrefixRule): Line {
   if (line === other) return line;
   let prefixLength = 0;
   while (line[prefixLength] === other[prefixLength]) prefixLength += 1;
@@ -62,8 +94,7 @@ function compareLines(line: string, other: string): Line {
   while (suffixLength < suffixMax && line.at(-suffixLength - 1) === other.at(-suffixLength - 1)) {
     suffixLength += 1;
   }
-  const [before = ""] =
-    FIXED_PREFIX.exec(line.slice(0, prefixLength).replace(/-----BEGIN .*/s, "")) ?? [];
+  const before = findPrefix(line.slice(0, prefixLength).replace(/-----BEGIN .*/s, ""), line);
   const [after = ""] =
     FIXED_SUFFIX.exec(line.slice(line.length - suffixLength).replace(/^.*-----/s, "")) ?? [];
   const [value = "", otherValue = ""] = [line, other].map((each) =>

@@ -196,6 +196,22 @@ function chartWithText(text: string): Chart {
   return () => ({ app: { config: text.replaceAll("%", randomPassword) } });
 }
 
+test.each(["app", "app01", "app-1", "u", "1001"])(
+  "a URL is held when Git changes its user name %s, until the live URL has the new one",
+  async (user) => {
+    const release = new GeneratedRelease();
+    await release.sync(chartWithText(`pg://${user}:p%@database`));
+    const renamed = chartWithText(`pg://${user}2:p%@database`);
+    expect(await release.sync(renamed)).toEqual({
+      written: [],
+      held: { app: expect.stringContaining("mixes a generated value with text that changed") },
+    });
+    release.edit("app", "config", `pg://${user}2:kept@database`);
+    expect((await release.sync(renamed)).held).toEqual({});
+    expect(release.read("app", "config")).toBe(`pg://${user}2:kept@database`);
+  },
+);
+
 describe.each(["0123456789ab", "short", "longer than the rendered one, x=y!"])(
   "with the live password %j",
   (password) => {

@@ -5,6 +5,7 @@ import {
   keepLiveValues,
   withoutGeneratedValues,
 } from "../../../../../src/core/manifests/inputs/generated/generated-fields.ts";
+import { withDigest } from "../../../../../src/core/manifests/inputs/render-digest.ts";
 import { withRenderingInfo } from "../../../../../src/core/manifests/inputs/rendering.ts";
 import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
@@ -39,6 +40,14 @@ test.each<[string, Json, Json, Json, Json]>([
     "2025-03-04 11:12:13 UTC",
     "2025-03-04 11:12:13 UTC",
   ],
+  [
+    "a timestamp after a word",
+    "built-2026-01-02T10:00:01Z",
+    "built-2026-01-02T10:00:02Z",
+    "built-2025-03-04T11:12:13Z",
+    "built-2025-03-04T11:12:13Z",
+  ],
+  ["a time in which the minute changed", "3:04PM", "3:05PM", "9:30AM", "9:30AM"],
   [
     "a file whose other lines changed",
     "a=2\nb=1\nkey=AAA\n",
@@ -111,6 +120,23 @@ test.each(["hex", "base64", "latin1"] as const)(
     }
   },
 );
+
+// Columns: a string with `%` for its generated value, and what release 3eaf4ae digests of it.
+test.each([
+  ["pg://app:%@database", "pg://app:@database"],
+  ["https://app01:%@database", "https:@database"],
+  ["KEY_01=%\n", ""],
+])("the stored digest of %j stays valid after an upgrade", (text, digested) => {
+  const [body, secondBody] = ["AAA", "BBB"].map((value) => ({ x: text.replace("%", value) }));
+  const rendering = { generated: findGeneratedFields(body, secondBody) };
+  const digestedTexts = [];
+  function plain(digestedText) {
+    digestedTexts.push(JSON.parse(digestedText).x);
+    return "";
+  }
+  withDigest({ body, rendering }, { plain });
+  expect(digestedTexts).toEqual([digested]);
+});
 
 function renderTwice(apiVersion: string, kind: string) {
   const [text = "", secondText = ""] = ["db-init-x1", "db-init-y2"].map((name) =>
