@@ -168,6 +168,8 @@ const object = z.object({
   mode: mode.exactOptional(),
   /** Where the mode is set: on the object, for its kind or for the stack. */
   modeFrom: z.enum(["object", "kind", "stack"]).exactOptional(),
+  /** What sets the object's mode, if it is not Lockstep's annotation. For display. */
+  modeSetBy: z.string().exactOptional(),
   /**
    * A protection against deletion (a label or annotation) that is in Git and not yet on the live
    * object.

@@ -327,8 +327,8 @@ const MODE_TEXTS = {
 /**
  * Explains a mode that is set on the object or for its kind: `mode observe (set by annotation): …`.
  */
-export function explainMode({ mode, modeFrom }: ObjectStatus): string | undefined {
+export function explainMode({ mode, modeFrom, modeSetBy }: ObjectStatus): string | undefined {
   if (mode === undefined || modeFrom === undefined || modeFrom === "stack") return undefined;
-  const origin = modeFrom === "object" ? "set by annotation" : "set for its kind";
+  const origin = modeFrom === "object" ? `set by ${modeSetBy ?? "annotation"}` : "set for its kind";
   return `mode ${mode} (${origin}): ${MODE_TEXTS[mode]}`;
 }

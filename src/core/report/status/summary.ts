@@ -507,10 +507,11 @@ function describeHandling({
   mode,
   skip,
   step,
-}: ObjectPlan): Pick<ObjectStatus, "mode" | "modeFrom" | "skip" | "releases"> {
+}: ObjectPlan): Pick<ObjectStatus, "mode" | "modeFrom" | "modeSetBy" | "skip" | "releases"> {
   const isDefaultMode = mode.mode === "enforce" && mode.origin === "stack";
   return {
     ...(isDefaultMode ? {} : { mode: mode.mode, modeFrom: mode.origin }),
+    ...(mode.mark === undefined ? {} : { modeSetBy: mode.mark }),
     ...(skip === undefined
       ? {}
       : { skip: { label: skip.label, by: skip.by, at: skip.at, until: skip.until } }),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { requestSync } from "../../../../src/agent/operations/controls.ts";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
+import { describeState, explainMode } from "../../../../src/core/report/messages/stack-state.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
@@ -82,6 +82,15 @@ describe("apply.selfHeal: false", () => {
     });
     await agent.push(objectFile("web", "2"));
     expect(liveValue(agent, "web")).toBe("2");
+  });
+
+  test("the status of a deleted object names the setting that leaves it deleted", async () => {
+    const agent = await runParent(files);
+    agent.cluster.remove("ConfigMap/shop/web");
+    await agent.clock.advance(10_000);
+    expect(agent.statusOf("web")?.objects.map(explainMode)).toEqual([
+      "mode observe (set by apply.selfHeal: false): drift is reported, but no changes are applied",
+    ]);
   });
 
   test.each([
