@@ -82,6 +82,7 @@ export class ObjectHistoryStore {
       for (const object of status.objects) {
         this.#update(object.id, () => ({
           appliedRevision: object.appliedRevision,
+          appliedDigest: object.appliedDigest,
           ownMode: ownModeOf(object),
           unappliedMark: object.unappliedMark,
         }));

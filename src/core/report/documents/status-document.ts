@@ -164,6 +164,11 @@ const object = z.object({
   blockers: z.array(blockerSchema),
   /** The commit that was last applied to the object; empty if none was. */
   appliedRevision: z.string(),
+  /**
+   * The `lockstep.dev/rendered` annotation of an object that `apply.selfHeal: false` leaves deleted.
+   * After a restart, it shows whether the object's manifest has changed.
+   */
+  appliedDigest: z.string().exactOptional(),
   /** Absent for `enforce`. */
   mode: mode.exactOptional(),
   /** Where the mode is set: on the object, for its kind or for the stack. */

@@ -3,6 +3,7 @@ import {
   type ProposalCandidate,
   withholdValues,
 } from "../../drift/proposals/proposal.ts";
+import { isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import type { SkippedInput } from "../../manifests/manifest.ts";
 import { WITHHELD } from "../../model/base/credential-names.ts";
@@ -12,6 +13,7 @@ import type { Problem } from "../../model/base/problem.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { mayDeclareVersion } from "../../model/object/kind-family.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { NO_SELF_HEAL } from "../../plan/model/mode.ts";
 import {
   isRevertOrBookkeeping,
   listWrites,
@@ -304,11 +306,28 @@ function summarizeObject(
     ...describeHandling(plan),
     ...unappliedProtectionOf(plan.nextHistory),
     appliedRevision: appliedRevisionOf(plan, pass),
+    ...digestOfDeleted(plan),
     ...(plan.takesOver.length > 0 ? { takesOver: plan.takesOver } : {}),
     ...(plan.cause === undefined ? {} : { cause: maskMessage(plan.cause) }),
   };
   const hasMessages = plan.cause !== undefined || plan.conditions.length + plan.blockers.length > 0;
   return hasMessages ? (pass.secrets?.maskMessages(status) ?? status) : status;
+}
+
+/**
+ * The applied digest of an object that is left deleted. A Secret's digest is left out unless it is
+ * keyed, because a reader of the status could guess the values from it.
+ */
+function digestOfDeleted({
+  ref,
+  mode,
+  nextHistory,
+}: ObjectPlan): Pick<ObjectStatus, "appliedDigest"> {
+  const { appliedDigest } = nextHistory;
+  if (mode.mark !== NO_SELF_HEAL || appliedDigest === undefined) return {};
+  return kindKey(ref.id) !== "Secret" || isAnyDigestSensitive(appliedDigest)
+    ? { appliedDigest }
+    : {};
 }
 
 /** The applied revision after this pass. Empty for an object that was deleted for a recreate. */

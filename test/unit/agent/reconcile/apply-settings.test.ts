@@ -2,7 +2,14 @@ import { describe, expect, test } from "vitest";
 import { requestSync } from "../../../../src/agent/operations/controls.ts";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { describeState, explainMode } from "../../../../src/core/report/messages/stack-state.ts";
+import {
+  CHART,
+  CHART_RENDERER,
+  SOURCE_WITH_CHARTS,
+} from "../../../support/agent/chart-renderer.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -22,6 +29,12 @@ function objectFile(name: string, value: string): Record<string, string> {
 function child(name: string, spec: JsonObject, folder = "clusters/prod"): Record<string, string> {
   const document = stackDocument(name, { source: { path: `stacks/${name}` }, ...spec });
   return { [`${folder}/${name}.yaml`]: document, ...objectFile(name, "1") };
+}
+
+/** The declaration of the child `db`, whose chart puts `x` into a ConfigMap. */
+function chartChild(x: string): Record<string, string> {
+  const helm = { chart: CHART, releaseName: "db", values: { x } };
+  return { "clusters/prod/db.yaml": stackDocument("db", { helm, apply: { selfHeal: false } }) };
 }
 
 function withHealthChecks(...healthChecks: readonly JsonObject[]): JsonObject {
@@ -83,6 +96,27 @@ describe("apply.selfHeal: false", () => {
     await agent.push(objectFile("web", "2"));
     expect(liveValue(agent, "web")).toBe("2");
   });
+
+  test.each(["push", "restart"] as const)(
+    "a deleted object of a chart stays deleted after restarts, until its values change at a %s",
+    async (change) => {
+      const manager = runFakeManager();
+      manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
+      const agent = await runParent(chartChild("1"), { source: SOURCE_WITH_CHARTS }, manager);
+      expect(agent.has("ConfigMap/shop/db")).toBe(true);
+      agent.cluster.remove("ConfigMap/shop/db");
+      await agent.clock.advance(10_000);
+      expect(agent.has("ConfigMap/shop/db")).toBe(false);
+      await agent.restart();
+      await agent.restart();
+      expect([agent.has("ConfigMap/shop/db"), agent.statusOf("db")?.inSync]).toEqual([
+        false,
+        false,
+      ]);
+      await agent[change](chartChild("2"));
+      expect([agent.has("ConfigMap/shop/db"), agent.statusOf("db")?.inSync]).toEqual([true, true]);
+    },
+  );
 
   test("the status of a deleted object names the setting that leaves it deleted", async () => {
     const agent = await runParent(files);

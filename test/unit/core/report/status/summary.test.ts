@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { LEFT_DELETED } from "../../../../../src/core/plan/model/mode.ts";
 import type { OrphanPlan } from "../../../../../src/core/plan/model/plan.ts";
 import { NO_HISTORY } from "../../../../../src/core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
@@ -157,6 +158,23 @@ describe("the status of one object", () => {
     });
     expect(appliedRevisions).toEqual([planOf().revision, OLD_COMMIT]);
   });
+
+  test.each([
+    [ID, "0a1b", "0a1b"],
+    ["Secret/shop/a", "secret-0a1b", "secret-0a1b"],
+    ["Secret/shop/a", "0a1b", undefined],
+  ])(
+    "the deleted %s with digest %s has the digest %s in its status",
+    (id, appliedDigest, shown) => {
+      const plan = objectPlan(id, {
+        mode: LEFT_DELETED,
+        nextHistory: { ...NO_HISTORY, appliedDigest },
+      });
+      expect(summarizePass(passResultOf(planOf(plan))).status.objects[0]?.appliedDigest).toBe(
+        shown,
+      );
+    },
+  );
 
   test("a revert that conflicted is left for the next pass to report", () => {
     const reported = (["written", "conflict", "skipped"] as const).map((kind) => {
