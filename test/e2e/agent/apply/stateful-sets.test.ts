@@ -47,6 +47,8 @@ async function openWithVolumes(
     metadata: { name },
     provisioner: "kubernetes.io/no-provisioner",
     allowVolumeExpansion: canExpand,
+    // With immediate binding, a pod can stay unschedulable after its claim is bound.
+    volumeBindingMode: "WaitForFirstConsumer",
   });
   for (const index of [0, 1]) {
     await admin().create({
