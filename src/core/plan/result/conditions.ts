@@ -23,6 +23,7 @@ import { findHotfixRequest } from "../policy/hotfix-request.ts";
 import { findPruneAnnotationError } from "../policy/keep.ts";
 import { findOtherGitOpsTool } from "../policy/owner.ts";
 import type { Decision } from "./decision.ts";
+import { compareWithGit, isAdopted } from "./drifts.ts";
 import type { PhaseDecision } from "./phase.ts";
 import { describeRestart } from "./restarts.ts";
 
@@ -38,7 +39,7 @@ export function describeConditions(
   return [
     ...scaledToZeroConditions(versions),
     ...overrideConditions(decision),
-    ...driftConditions(decision),
+    ...driftConditions(item, decision),
     ...outdatedConditions(item),
     ...unknownDriftConditions(item, decision),
     ...skipConditions(item, snapshot.rules),
@@ -205,11 +206,14 @@ function unknownDriftConditions(
   return [{ type: "Drifted", message }];
 }
 
-function driftConditions(decision: Decision): readonly Condition[] {
-  const valueDrifts = decision.drift.found.filter(
-    ({ category, drift }) =>
-      category === "value" && !isLastAppliedAnnotationPath(drift.path) && !isOwnAnnotation(drift),
-  );
+function driftConditions(item: ObjectState, decision: Decision): readonly Condition[] {
+  const valueDrifts = decision.drift.found
+    .filter(
+      ({ category, drift }) =>
+        category === "value" && !isLastAppliedAnnotationPath(drift.path) && !isOwnAnnotation(drift),
+    )
+    .filter((each) => !isAdopted(each, decision, item))
+    .map((each) => compareWithGit(each, item));
   const [first] = valueDrifts;
   if (first === undefined) return [];
   const more = valueDrifts.length > 1 ? ` and ${valueDrifts.length - 1} more` : "";

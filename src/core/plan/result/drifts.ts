@@ -99,7 +99,7 @@ function isReleaseMarker({ category, drift }: FoundDrift, { lastApplied }: Objec
  * is being applied or the object is not enforced: a held object is still reverted to the last
  * applied state.
  */
-function isAdopted(
+export function isAdopted(
   { drift, parsedPath: path, category }: FoundDrift,
   { step }: Decision,
   item: ObjectState,
@@ -114,7 +114,7 @@ function isAdopted(
  * Describes drift against the current manifest if the object is not enforced. Its last applied
  * state may be long outdated, and the manifest is what adopting the drift would edit.
  */
-function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift {
+export function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift {
   const gitBody = findGitBaseline(item);
   if (found.category !== "value" || gitBody === undefined) return found;
   const { drift, parsedPath: path } = found;

@@ -71,6 +71,28 @@ describe("a commit that adopts a live edit", () => {
     ]);
   });
 
+  test.each([
+    { git: "2", edits: ["3", "2"], messages: [] },
+    { git: "1", edits: ["3", "1"], messages: [] },
+    { git: "2", edits: ["3"], messages: ["data.x is changed"] },
+  ])(
+    "in mode observe, with $git in Git and the edits $edits, has the Drifted conditions $messages",
+    ({ git, edits, messages }) => {
+      const applied = settingsInObserveMode("1");
+      const edited = edits.reduce(
+        (object, x) => editObject(object, "kubectl-edit", { data: { x } }),
+        appliedAt(applied, OLD_COMMIT),
+      );
+      const { plan } = planWithQueryResults(
+        snapshotOf({ git: [settingsInObserveMode(git)], before: [applied], live: [edited] }),
+      );
+      expect(plan.objects[0]?.drifts).toHaveLength(messages.length);
+      expect(plan.objects[0]?.conditions).toEqual(
+        messages.map((message) => ({ type: "Drifted", message })),
+      );
+    },
+  );
+
   test("is the baseline for later drift in mode observe", () => {
     const [edited] = live;
     const editedAgain = editObject(edited ?? {}, "kubectl-edit", { data: { x: "3" } });
