@@ -70,7 +70,8 @@ async function create(name: string, labels: JsonObject = {}): Promise<void> {
   expect(response.status).toBe(201);
 }
 
-// Columns: title, token. `<first half>` is a placeholder, because the cluster has not started yet.
+// Columns: title, token. `<first half>` stands for half of the real token, which is unknown until
+// the cluster starts.
 test.each([
   ["no token", ""],
   ["a wrong token", "0".repeat(64)],
@@ -181,6 +182,7 @@ test("the server shuts down despite an open watch and an idle connection", async
   const watch = watchLines(server, `${CONFIG_MAPS_PATH}?watch=true&resourceVersion=0`);
   // Wait until the watch has started.
   await watch.untilCount(0);
+  // A paused socket may not notice that the server has closed it.
   idle.resume();
   await server.close();
   await watch.ended;
@@ -217,7 +219,7 @@ async function flood(server: EmbeddedCluster): Promise<void> {
   }
 }
 
-test("input that is neither TLS nor HTTP does not affect the server", async () => {
+test("plain HTTP or stray bytes on the TLS port do not affect the server", async () => {
   const { hostname, port } = new URL(cluster.url);
   for (const text of ["GET / HTTP/1.1\r\n\r\n", "\u0000\u0001\u0002"]) {
     await new Promise<void>((resolve) => {

@@ -11,8 +11,10 @@ import type { RunningStack } from "./running-stack.ts";
 /** How many children render at once. */
 const CONCURRENCY = 4;
 
-interface Commits extends CompareOptions {
+interface Comparison extends CompareOptions {
+  /** The id of the parent's earlier commit. */
   readonly before: string;
+  /** The parent's later commit, rendered. */
   readonly after: Checkout;
   /** The parent's active revision, which declares the children that are running now. */
   readonly active: Checkout | undefined;
@@ -26,14 +28,17 @@ interface Deps {
 }
 
 /**
- * The children whose content differs between two commits of their parent. A child cannot be
- * rendered for the comparison if it is not running, or if its declaration in `after` has different
- * paths. Such a child counts as changed if any file under its declared paths has changed.
+ * The children whose content differs between two commits of their parent. Each child that may have
+ * changed is rendered at both commits. Rendering cannot decide for a child that has no active
+ * revision, or for which `after` declares other paths than `active` does. Such a child counts as
+ * changed if any file under its declared paths has changed.
  *
+ * @returns `pending` while the parent has no active revision or a child is starting or stopping.
+ * `unknown` if no change was found, but a child could not be compared.
  * @throws {SourceError}
  */
 export async function compareChildren(
-  { before, after, active, ...options }: Commits,
+  { before, after, active, ...options }: Comparison,
   children: readonly StackConfig[],
   { running, isInTransition, source }: Deps,
 ): Promise<ChangedStacks> {
@@ -49,14 +54,14 @@ export async function compareChildren(
   }
   const treeBefore = await source.readRepositoryTree(before);
   const changes = new TreeChanges(treeBefore, await source.readRepositoryTree(revision));
-  // A child's footprint (the paths that it reads) is known only for the active commit. A change between
-  // that commit and `before` may have added paths.
+  // A child's footprint (the paths that it reads) is known only for the active commit. If one of
+  // those files differs at `before`, the child may read other paths there, so it must be rendered.
   const changesSinceActive = new TreeChanges(
     await source.readRepositoryTree(active.desired.revision),
     treeBefore,
   );
   const activeDeclarations = declarationsByName(active);
-  const childrenWithChangedFiles = [...declarationsAfter].flatMap(([name, each]) => {
+  const unrenderableChangedChildren = [...declarationsAfter].flatMap(([name, each]) => {
     const paths = pathsInDeclaration(each);
     const hasRendered = running(name)?.source.active !== undefined;
     const canRender =
@@ -66,11 +71,12 @@ export async function compareChildren(
   const results = await pLimit(CONCURRENCY).map(declaredChildren, async (config) => {
     const child = running(config.name)?.source;
     if (child?.active === undefined) return new Set<string>();
+    // If the footprint is unknown, assume that the child reads the whole repository.
     const { footprint = ["."] } = child.active;
-    const isTouched =
+    const mayHaveChanged =
       declaresChildren(config) ||
       [changes, changesSinceActive].some((each) => each.touches(footprint));
-    if (!isTouched) return new Set<string>();
+    if (!mayHaveChanged) return new Set<string>();
     const result = await child.pins.comparer.compareCommits(before, revision, options);
     return typeof result === "string" || result.size === 0
       ? result
@@ -78,7 +84,7 @@ export async function compareChildren(
   });
   if (results.includes("pending")) return "pending";
   const names = [
-    ...childrenWithChangedFiles,
+    ...unrenderableChangedChildren,
     ...results.flatMap((each) => (typeof each === "string" ? [] : [...each])),
   ];
   return names.length === 0 && results.includes("unknown") ? "unknown" : new Set(names);
@@ -88,6 +94,8 @@ export async function compareChildren(
 function isStarting(child: RunningStack | undefined): boolean {
   if (child === undefined) return false;
   const { source, status } = child;
+  // `refusals` are API, Git or forge errors. `held-by-parent` only means that the child is waiting
+  // for a commit from its parent.
   const isBlocked =
     source.pins.isPinned ||
     status.problems.length > 0 ||

@@ -7,9 +7,13 @@ import { explainLostCommit } from "../../core/report/messages/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 
+/**
+ * `lost`: the commit is invalid, missing or unverified, or cannot be rendered. `unreachable`: a
+ * temporary failure, as defined by `isOutage`.
+ */
 export type EarlierManifests = ReadonlyMap<ObjectKey, Manifest> | "lost" | "unreachable";
 
-interface Reader {
+interface Deps {
   readonly setup: StackSetup;
   readonly inputs: StackInputs;
   readonly readManifests: (inputs: InputOptions) => Promise<readonly Manifest[]>;
@@ -17,20 +21,20 @@ interface Reader {
 
 /**
  * Reads the manifests that were applied at a commit. The commit is rendered with the active
- * inputs, then with earlier ones, until each object has the wanted digest.
+ * inputs, then with earlier ones, until each object has the wanted digest. An object without a
+ * match is left out of the result.
  * @param commit Untrusted, because it comes from an annotation.
- * @param wantedDigests By object; `undefined` accepts any digest.
- * @returns `lost` if Git no longer has the commit, and `unreachable` during an outage or with a full disk.
+ * @param wantedDigests The digest that each object's manifest must have; `undefined` accepts any.
  */
 export async function readEarlierManifests(
   commit: string,
   wantedDigests: ReadonlyMap<ObjectKey, string | undefined>,
-  { setup, ...reader }: Reader,
+  { setup, ...deps }: Deps,
 ): Promise<EarlierManifests> {
   if (!isValidRevisionId(setup.config.source, commit)) return "lost";
   const foundManifests = new Map<ObjectKey, Manifest>();
-  async function search(inputs: InputOptions): Promise<void> {
-    const manifests = await reader.readManifests(inputs);
+  async function renderAndCollect(inputs: InputOptions): Promise<void> {
+    const manifests = await deps.readManifests(inputs);
     for (const [key, digest] of wantedDigests) {
       const manifest = foundManifests.has(key) ? undefined : manifests[indexOfKey(manifests, key)];
       if (manifest !== undefined && (digest ?? manifest.digest) === manifest.digest) {
@@ -38,25 +42,25 @@ export async function readEarlierManifests(
       }
     }
   }
-  let isInGit = false;
+  let hasReadTree = false;
   try {
     await setup.ports.source.readTree(commit);
-    isInGit = true;
-    await search(reader.inputs.activeOptions);
+    hasReadTree = true;
+    await renderAndCollect(deps.inputs.activeOptions);
     const mayNeedEarlierInputs =
       setup.config.substitute !== undefined ||
       [...wantedDigests.values()].some((digest) => digest !== undefined);
     if (!mayNeedEarlierInputs || foundManifests.size === wantedDigests.size) return foundManifests;
-    for (const inputs of await reader.inputs.readHistory()) {
-      await search(inputs);
+    for (const inputs of await deps.inputs.readHistory()) {
+      await renderAndCollect(inputs);
       if (foundManifests.size === wantedDigests.size) break;
     }
     return foundManifests;
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
-    if (!isInGit && (await lacksStackPath(setup, commit, error))) return "lost";
-    const result = isOutage(error, isInGit) ? "unreachable" : "lost";
-    const cause = isInGit
+    if (!hasReadTree && (await lacksStackPath(setup, commit, error))) return "lost";
+    const result = isOutage(error, hasReadTree) ? "unreachable" : "lost";
+    const cause = hasReadTree
       ? `cannot render the previously applied commit ${shortCommit(commit)}: ${error.message}`
       : explainLostCommit(commit, result);
     const message =
@@ -72,12 +76,12 @@ export async function readEarlierManifests(
 }
 
 /**
- * Whether the error is temporary: a full disk, or a Git server that cannot be reached. Other
- * failures to render do not count. For example, a registry that only the earlier commit uses may be
- * gone permanently, and must not block the newer commit.
+ * Whether the error is temporary: the work folder cannot be written, as when the disk is full, or
+ * the Git server cannot be reached. Other failures to render do not count. For example, a registry
+ * that only the earlier commit uses may be gone permanently, and must not block the newer commit.
  */
-function isOutage({ code, retry }: SourceError, isInGit: boolean): boolean {
-  return code === "no-work-folder" || (retry === "after-wait" && !isInGit);
+function isOutage({ code, retry }: SourceError, hasReadTree: boolean): boolean {
+  return code === "no-work-folder" || (retry === "after-wait" && !hasReadTree);
 }
 
 /** The revision of an OCI artifact is a SHA-256 digest, and that of a Git source is a commit id. */

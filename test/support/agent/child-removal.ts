@@ -4,11 +4,12 @@ import { stackDocument } from "./child-stacks.ts";
 import type { FakeManager } from "./fake-manager.ts";
 import { configMapText } from "./fake-stack.ts";
 
-/** The settings that let a child stack declare children of its own. */
+/** The settings that let a child stack declare children of its own, as `Stack` documents. */
 export const PARENT = { children: { from: ["lockstep"] } };
-/** The change that deletes the declaration of the child `db`. */
+/** The file changes of a commit that deletes the declaration of the child `db`. */
 export const WITHOUT_DB = { "clusters/prod/db.yaml": null };
 export const CLAIM = "{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data } }";
+/** Its trailer names `prod`, the parent stack that `runParent` starts. */
 export const CONFIRM_PRUNE_COMMIT_MESSAGE = "Remove it\n\nLockstep-Confirm-Prune: prod";
 
 /** The live object with this id, or an empty object if it is absent. */

@@ -9,20 +9,21 @@ const run = promisify(execFile);
 export interface SshKeyFile {
   /** The path of the private key. */
   readonly path: string;
+  /** The path of the allowed-signers file. */
   readonly allowedSigners: string;
 }
 
 /**
  * Generates a key pair, and adds it to the folder's allowed-signers file.
- * @param options Arguments for `ssh-keygen`, such as `-t ed25519`.
+ * @param keygenArgs Arguments for `ssh-keygen`, such as `-t ed25519`.
  */
 export async function makeSshKey(
   folder: string,
-  options: readonly string[],
+  keygenArgs: readonly string[],
   { email = "lockstep@demo", passphrase = "" } = {},
 ): Promise<SshKeyFile> {
-  const path = join(folder, `key-${options.join("")}`);
-  await run("ssh-keygen", ["-q", ...options, "-N", passphrase, "-C", "test", "-f", path]);
+  const path = join(folder, `key-${keygenArgs.join("")}`);
+  await run("ssh-keygen", ["-q", ...keygenArgs, "-N", passphrase, "-C", "test", "-f", path]);
   const allowedSigners = join(folder, "allowed-signers");
   await appendFile(
     allowedSigners,
@@ -32,8 +33,8 @@ export async function makeSshKey(
 }
 
 /**
- * Git's verdict on a commit's signature, with the signer's name: `G` good, `U` unknown signer, `B`
- * bad, `N` none.
+ * Returns the status of a commit's signature and the signer, such as `G lockstep@demo`. The status
+ * is `G` (good), `U` (unknown signer), `B` (bad) or `N` (unsigned).
  */
 export async function verifyCommit(
   repository: string,

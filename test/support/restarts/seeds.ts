@@ -1,16 +1,17 @@
 import { suiteSize } from "../runner/soak.ts";
 
-/** The number of seeds whose event sequences share one stack. Stacks run concurrently. */
+/** Each seed generates a sequence of events. This many run in one stack; stacks run in parallel. */
 const SEEDS_PER_STACK = 5;
 /**
- * The default seeds. The sample covers two stacks: one runs the agent's loop throughout, and the
- * other runs single passes and watches all Secrets.
+ * The default seeds. Outside soak runs they fill two stacks, which `generateScenario` sets up
+ * differently: in one the agent runs continuously, and in the other it runs one pass at a time and
+ * watches all Secrets.
  */
 const DEFAULT_RANGE = suiteSize({ sample: "115-124", soak: "30-129" });
 
 /**
- * The seeds to run, grouped by stack. `RESTART_SEED=17` or `RESTART_SEEDS=400-499` overrides the
- * default.
+ * The seeds to run, grouped by stack; `group` is the stack's number. `RESTART_SEED=17` or
+ * `RESTART_SEEDS=400-499` overrides the default.
  */
 export function scenarioSeeds(): readonly (readonly [group: number, seeds: readonly number[]])[] {
   // oxlint-disable-next-line node/no-process-env -- the only way to pass an option through `npx vitest`

@@ -29,9 +29,9 @@ const IMMUTABLE_FIELDS = [
 ];
 
 /**
- * Validates the metadata of an update. The real server validates metadata several times, in generic code
- * and in each kind's code, and reports an error once for each time. This function repeats the errors in
- * the same way.
+ * Validates the metadata of an update. The real server validates metadata several times, in generic
+ * code and in each kind's code, and repeats an error for each validation that finds it. This
+ * function repeats the errors in the same way.
  */
 export function checkMetadataUpdate(
   next: JsonObject,
@@ -41,7 +41,7 @@ export function checkMetadataUpdate(
   const { resource } = call;
   const metadata = objectAt(next, "metadata") ?? {};
   const updateErrors = [
-    ...changeErrors(metadata, objectAt(live, "metadata") ?? {}),
+    ...forbiddenChangeErrors(metadata, objectAt(live, "metadata") ?? {}),
     ...labelAnnotationAndOwnerErrors(metadata),
   ];
   const genericErrors = [
@@ -50,7 +50,7 @@ export function checkMetadataUpdate(
     ...finalizerErrors(metadata),
     ...updateErrors,
   ];
-  if (genericErrors.length === 0 && (resource.isCustom || hasValidMetadata(next, resource))) {
+  if (genericErrors.length === 0 && (resource.isCustom || passesCreateChecks(next, resource))) {
     return [];
   }
   const finalizerNameErrors = unqualifiedFinalizerErrors(metadata, resource);
@@ -66,11 +66,14 @@ export function checkMetadataUpdate(
   ];
 }
 
-function hasValidMetadata(object: JsonObject, resource: Resource): boolean {
+function passesCreateChecks(object: JsonObject, resource: Resource): boolean {
   return checkMetadata(object, resource).length === 0;
 }
 
-function changeErrors(metadata: JsonObject, liveMetadata: JsonObject): readonly FieldError[] {
+function forbiddenChangeErrors(
+  metadata: JsonObject,
+  liveMetadata: JsonObject,
+): readonly FieldError[] {
   return [
     ...newFinalizerErrors(metadata, liveMetadata),
     ...IMMUTABLE_FIELDS.flatMap((field): readonly FieldError[] => {
@@ -110,13 +113,13 @@ function newFinalizerErrors(metadata: JsonObject, liveMetadata: JsonObject): rea
  * checks that all kinds get.
  */
 interface MetadataCheckCounts {
-  /** The number of times that the checks for updated metadata, such as immutable fields, run. */
+  /** How many times it runs the checks for an update, such as those of immutable fields. */
   readonly updateCheckCount: number;
-  /** The number of times that the checks for a new object's metadata run. */
+  /** How many times it runs the checks for a new object. */
   readonly createCheckCount: number;
 }
 
-/** The kinds whose updates also run the metadata checks for a new object, and how many times they do. */
+/** The kinds whose updates also run the metadata checks for a new object, and how many times. */
 const CREATE_CHECK_COUNTS: ReadonlyMap<string, number> = new Map([
   ...[
     "ConfigMap",
@@ -157,8 +160,8 @@ const KINDS_WITHOUT_METADATA_CHECK: ReadonlySet<string> = new Set([
 const KINDS_WITHOUT_METADATA_CHECK_ON_STATUS: ReadonlySet<string> = new Set(["CronJob.batch"]);
 
 /**
- * How many times kube-apiserver 1.34 validates the metadata of an update. The numbers were found by
- * counting repeated causes in its errors.
+ * How many times kube-apiserver 1.34 validates the metadata of an update, beyond the generic
+ * checks. The numbers come from counting repeated entries in `details.causes` of its errors.
  */
 function metadataCheckCountsOf({ resource, subresource }: ObjectCall): MetadataCheckCounts {
   const kind = groupKind(resource);

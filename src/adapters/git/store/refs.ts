@@ -12,13 +12,13 @@ export interface GitRef {
   /** The full name, such as `refs/tags/v1.0.0`. */
   readonly ref: string;
   readonly oid: string;
-  /** The commit of an annotated tag, if the server named it. */
+  /** The commit that an annotated tag points to, if the server listed it. */
   readonly peeled?: string | undefined;
 }
 
 /**
- * Lists the refs for a full ref name, or for a namespace ending in `/`. It may return other refs
- * with the same prefix.
+ * Lists the ref with a full name, or the refs under a prefix such as `refs/tags/`. For a full name,
+ * it may also return other refs that start with that name.
  */
 type ListRefs = (prefix: string) => Promise<readonly GitRef[]>;
 
@@ -58,8 +58,8 @@ export async function findRef(
 }
 
 /**
- * Whether a revision is a semver range. As in Argo CD, a partial version such as `1.2` is a branch
- * or tag name instead. Source: `MaxVersion` in Argo CD's util/versions.
+ * Whether a revision is a semver range. As in Argo CD, a plain version, even a partial one such as
+ * `1.2`, is a branch or tag name instead. Source: `MaxVersion` in Argo CD's util/versions.
  */
 function isRange(revision: string): boolean {
   return (
@@ -69,34 +69,34 @@ function isRange(revision: string): boolean {
 
 /** The error for a ref that `findRef` did not find. Its message lists some existing refs. */
 export async function missingRefError(
-  where: string,
+  repository: string,
   sourceRef: SourceRef,
   listRefs: ListRefs,
 ): Promise<SourceError> {
   const { branch, tag, semver, revision } = sourceRef;
   if (revision !== undefined) {
-    const message = `${where}: revision ${revision} matches no branch or tag; a commit needs all 40 digits`;
+    const message = `${repository}: revision ${revision} matches no branch or tag; a commit needs all 40 digits`;
     return new SourceError("not-found", message);
   }
-  const namespace = (tag ?? semver) === undefined ? HEADS : TAGS;
-  const names = (await listRefs(namespace))
-    .map(({ ref }) => ref.slice(namespace.length))
+  const refPrefix = (tag ?? semver) === undefined ? HEADS : TAGS;
+  const names = (await listRefs(refPrefix))
+    .map(({ ref }) => ref.slice(refPrefix.length))
     .toSorted();
   const moreSuffix =
     names.length > NAMES_SHOWN_MAX ? `, and ${names.length - NAMES_SHOWN_MAX} more` : "";
   const nameList = names.slice(0, NAMES_SHOWN_MAX).join(", ") + moreSuffix;
-  if (namespace === TAGS) {
+  if (refPrefix === TAGS) {
     const cause = tag === undefined ? `no tag matches ${semver}` : `tag ${tag} not found`;
     return new SourceError(
       "no-such-tag",
-      `${where}: ${cause}; existing tags: ${nameList || "none"}`,
+      `${repository}: ${cause}; existing tags: ${nameList || "none"}`,
     );
   }
   return new SourceError(
     "no-such-branch",
     names.length === 0
-      ? `${where}: the repository is empty; push a commit to branch ${branch}`
-      : `${where}: branch ${branch} not found; existing branches: ${nameList}`,
+      ? `${repository}: the repository is empty; push a commit to branch ${branch}`
+      : `${repository}: branch ${branch} not found; existing branches: ${nameList}`,
   );
 }
 

@@ -16,12 +16,13 @@ export interface HelmRecord {
   readonly revision: number;
   /** Its objects, without hooks. */
   readonly ids: readonly ObjectId[];
-  /** For `helm.versionCounter`: the number that ends its chart's version, as in `1.2.3+4`. */
+  /** The build number of the chart (4 in `1.2.3+4`). Set only with `helm.versionCounter`. */
   readonly counter?: number | undefined;
 }
 
 /**
- * Returns `undefined` if Helm has no record, or if the stack may not list Helm's Secrets.
+ * Reads the newest revision from Helm's release Secrets, ignoring superseded and uninstalled ones.
+ * Returns `undefined` if there is none, or if the stack may not list those Secrets.
  *
  * @throws {ClusterError}
  * @see https://github.com/helm/helm/blob/v4.2.0/pkg/storage/driver/secrets.go
@@ -54,7 +55,10 @@ export async function readHelmRecord(
   };
 }
 
-/** Helm stores a release as gzipped JSON in base64. `undefined` for a damaged record. */
+/**
+ * Helm stores a release as gzipped JSON in base64, and the Secret's `data` adds a second layer of
+ * base64. Returns `undefined` for a damaged record.
+ */
 function decodeRelease(secret: JsonObject): Json | undefined {
   const encoded = Buffer.from(textAt(secret, "data", "release") ?? "", "base64").toString();
   try {
@@ -71,7 +75,10 @@ function readIds(release: Json | undefined): readonly ObjectId[] {
   return (parsed.ok ? parsed.value.manifests : parsed.readableManifests).map(({ id }) => id);
 }
 
-/** Warns of the objects that `helm upgrade` would delete. Lockstep prunes only what it has applied. */
+/**
+ * Warns of objects in Helm's last revision that the chart no longer renders. `helm upgrade` would
+ * delete them, but Lockstep leaves them, because it prunes only what it has applied.
+ */
 export function warnOfDroppedObjects(
   recordedIds: readonly ObjectId[],
   manifests: readonly Manifest[],

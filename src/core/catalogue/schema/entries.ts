@@ -20,7 +20,8 @@ export function compilePath(text: string): ExpressionPath {
 
 /**
  * The wildcard patterns that match a `Kind.group`, most specific first. For `Kind.a.io`, they are
- * `Kind.*.a.io`, `Kind.*.io`, `*.a.io` and `*.io`.
+ * `Kind.*.a.io`, `Kind.*.io`, `*.a.io` and `*.io`. A pattern covers the group after its `*` and all
+ * subdomains of that group.
  */
 export function kindPatternsOf(key: string): readonly string[] {
   const { kind, group } = parseKind(key);

@@ -23,10 +23,12 @@ export function readHelmValues(node: unknown): {
   const copy = node.clone();
   visit(isNode(copy) ? copy : null, {
     Scalar(position, scalar) {
-      // Discard the YAML 1.2 reading of the scalar, so that its text is parsed by Helm's rules.
+      // The `yaml` package parsed the scalar as YAML 1.2. Restore its text, so that it is parsed
+      // again by Helm's rules.
       scalar.value = scalar.source;
       const parsed = parseTaggedScalar(scalar);
-      // `rounded` is set for an integer beyond 2^53, which a manifest rejects but Helm rounds.
+      // `rounded` is set for an integer beyond 2^53. Lockstep rejects such an integer in a
+      // manifest, but Helm rounds it.
       if (position === "key" || parsed.kind !== "refused" || parsed.rounded === undefined) return;
       scalar.value = parsed.rounded.toExponential();
       delete scalar.tag;
@@ -34,6 +36,7 @@ export function readHelmValues(node: unknown): {
     },
   });
   const { value, problems } = convertYaml(copy, ALIASED_LENGTH_MAX);
+  // Ignore harmless problems, such as a key that is repeated with the same value.
   return { value, problems: problems.filter(({ isHarmless }) => isHarmless !== true) };
 }
 

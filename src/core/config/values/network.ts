@@ -34,14 +34,14 @@ const HOST_AND_PORT =
   /^(?:\[(?<ipv6>[0-9A-Fa-f.]*:[0-9A-Fa-f:.]{1,44})\]|(?<name>[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?))(?::(?<port>[1-9]\d{0,4}))?$/;
 const DOTTED_QUAD = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.|$)){4}$/;
 /**
- * Matches a host whose last part is a number. Resolvers read it as an IPv4 address, also in forms
- * such as `0x7f.1`.
+ * Matches a host whose last part is a number. Resolvers treat such a host as an IPv4 address, even
+ * in a form such as `0x7f.1`.
  */
 const NUMERIC_END = /(?:^|\.)(?:\d+|0[xX][0-9A-Fa-f]*)$/;
 
 /**
- * Validates an entry of `external.allow`: a host with an optional port. Patterns and unusual IP
- * notations are rejected.
+ * Validates a host with an optional port, such as an entry of `external.allow` or the host of a
+ * URL. Wildcards and unusual IP notations are rejected.
  */
 export function checkHostAndPort(text: string): Checked<RemoteHost> {
   const { ipv6 = "", name = "", port } = HOST_AND_PORT.exec(text)?.groups ?? {};
@@ -70,13 +70,13 @@ export function checkHostPattern(text: string): Checked<RemoteHost> {
 
 /** Returns a valid host name or IPv4 address unchanged, and otherwise the empty string. */
 function validHostOrEmpty(name: string): string {
-  const isName = NUMERIC_END.test(name) ? DOTTED_QUAD.test(name) : !name.includes("..");
-  return isName ? name : "";
+  const isValid = NUMERIC_END.test(name) ? DOTTED_QUAD.test(name) : !name.includes("..");
+  return isValid ? name : "";
 }
 
 /**
- * Validates the URL of a notification receiver. Errors never quote it, because its path is often a
- * secret.
+ * Validates a webhook URL that notifications are sent to. Errors never quote it, because its path
+ * is often a secret.
  */
 export function checkReceiverUrl(text: string): Checked<string> {
   const urlPattern =

@@ -4,7 +4,10 @@ import type { Problem } from "../../model/base/problem.ts";
 export class RenderError extends Error {
   override readonly name = "RenderError";
   readonly problem: Problem;
-  /** Whether the same commit may render later, for example once a key or a program is available. */
+  /**
+   * Whether a retry of the same commit may succeed, for example once a decryption key or the helm
+   * binary is available.
+   */
   readonly isTransient: boolean;
 
   constructor(problem: Problem, options: { readonly isTransient?: boolean } = {}) {

@@ -1,4 +1,7 @@
-/** Lockstep's labels and annotations, and the membership label of ApplySet (KEP-3659). */
+/**
+ * Lockstep's labels and annotations, and the label that makes an object a member of an ApplySet
+ * (KEP-3659). docs/reference/annotations.md describes the ones that users set.
+ */
 export const CONTROL_KEYS = {
   after: "lockstep.dev/after",
   version: "lockstep.dev/version",
@@ -17,25 +20,28 @@ export const CONTROL_KEYS = {
   /** Annotation on every applied object: the commit from which it was last applied. */
   revision: "lockstep.dev/revision",
   /**
-   * Annotation on an object whose manifest depends on more than the commit: the digest of that
-   * manifest.
+   * Annotation with the digest of the object's manifest. It is set if the manifest depends on
+   * inputs outside the commit, such as variables.
    */
   rendered: "lockstep.dev/rendered",
-  /** Annotation on an object of a stack whose `source.path` has changed: the path that it was applied from. */
+  /**
+   * Annotation with the `source.path` from which the object was applied. It is set only if that is
+   * not the stack's original path.
+   */
   sourcePath: "lockstep.dev/source-path",
   /**
-   * Annotation with a hash of the chart's inputs. It is set if the object holds a salted password
-   * hash, and Lockstep does not know the password.
+   * Annotation that identifies the chart's inputs, on an object with a salted hash of a password
+   * that Lockstep does not know. The live salted hash is kept until those inputs change.
    */
   hashInputs: "lockstep.dev/hash-inputs",
   /**
-   * Annotation on a Secret or ConfigMap: a JSON list of the field managers that wrote its data while its
-   * manifest in Git had none.
+   * Annotation on a Secret or ConfigMap: a JSON list of the field managers that wrote its data
+   * while its manifest in Git had none.
    */
   filledBy: "lockstep.dev/filled-by",
   /**
-   * Annotation on a chart's CRD that someone else installed. Lockstep never prunes such a CRD, or removes or
-   * restricts any part of it.
+   * Annotation on a chart's CRD that someone else installed. Lockstep does not prune such a CRD,
+   * and does not apply an update that removes or restricts a part of it.
    */
   shared: "lockstep.dev/shared",
   /** Label on every applied object: the ApplySet's id. */
@@ -43,18 +49,21 @@ export const CONTROL_KEYS = {
 } as const;
 
 /**
- * Prefixes of the keys that record a workload's Secrets and ConfigMaps. The suffix identifies one
- * of them.
+ * Prefixes of the labels and annotations that track the Secrets and ConfigMaps that a workload
+ * uses. The rest of the key identifies the Secret or ConfigMap.
  */
 export const CONTROL_PREFIXES = {
   /**
-   * Annotation with the digest of the Secret or ConfigMap that later changes are compared with. It
-   * is on the workload, because an annotation on the pod template would restart the pods.
+   * Annotation with the baseline digest of the Secret or ConfigMap, used to detect a change. It is
+   * on the workload, because an annotation on the pod template would restart the pods.
    */
   seen: "lockstep.dev/seen-",
-  /** Annotation on the pod template. Changing it restarts the pods. */
+  /** Annotation on the pod template, with the digest that caused the last restart. */
   content: "lockstep.dev/content-",
-  /** Label on the workload, with the uid of the Secret or ConfigMap as its suffix. */
+  /**
+   * Label on the workload. Its key ends with the uid of the Secret or ConfigMap, so that a label
+   * selector can find the workloads that use it.
+   */
   source: "source.lockstep.dev/",
 } as const;
 

@@ -11,25 +11,26 @@ import {
 import { type PlanContext, type Queried, requestQueries } from "../context/plan-context.ts";
 import type { Query } from "../model/plan.ts";
 
-/** The cached result of a target outside the cluster, with the query that refreshes it. */
+/** The last poll result for a target outside the cluster, with a query if it needs a new poll. */
 export interface ExternalLookup extends Queried<ExternalResult | undefined> {
   readonly target: ExternalTarget;
 }
 
 /**
- * Looks up the external target of an edge. The edge points at the Secret that says how to reach the target.
- * The target is queried if there is no result, or if the Secret has changed since. An unreadable Secret does
- * not prevent the query, because a Secret that cannot be watched may still be readable by name.
+ * Looks up the external target of an edge. The edge points at the Secret that says how to reach the
+ * target. A query is returned if the target has not been polled, or if the Secret has changed since
+ * the last poll and that poll is no longer fresh. An unreadable Secret does not prevent the query,
+ * because a Secret that cannot be watched may still be readable by name.
  *
  * @returns `undefined` if the edge has no external target, or its Secret does not exist.
  */
 export function findExternal(context: PlanContext, edge: Edge): ExternalLookup | undefined {
-  const target = targetOf(edge);
-  const observation = context.snapshot.observations.get(objectKey(edge.target));
-  if (target === undefined || observation === undefined) return undefined;
-  if (observation.kind === "absent" || observation.kind === "not-served") return undefined;
+  const target = externalTargetOf(edge);
+  const secret = context.snapshot.observations.get(objectKey(edge.target));
+  if (target === undefined || secret === undefined) return undefined;
+  if (secret.kind === "absent" || secret.kind === "not-served") return undefined;
   const status = context.snapshot.external.get(externalKey(target));
-  const needsQuery = status === undefined || isOutdated(status, observation);
+  const needsQuery = status === undefined || isOutdated(status, secret);
   return {
     target,
     value: status?.result,
@@ -37,7 +38,7 @@ export function findExternal(context: PlanContext, edge: Edge): ExternalLookup |
   };
 }
 
-/** Records that the plan depends on these targets, so that the agent polls them, and requests their queries. */
+/** Adds these targets and their queries to the plan. The agent keeps polling such targets. */
 export function requestExternals(context: PlanContext, lookups: readonly ExternalLookup[]): void {
   for (const { target, queries } of lookups) {
     context.externalTargets.set(externalKey(target), target);
@@ -45,19 +46,19 @@ export function requestExternals(context: PlanContext, lookups: readonly Externa
   }
 }
 
-/** Queries for the external targets of these edges whose results come from the cache. */
+/** Returns a query for each external target whose last poll is too old to open a gate. */
 export function findFreshExternalQueries(
   context: PlanContext,
   edges: readonly Edge[],
 ): readonly Query[] {
   return edges
-    .flatMap((edge) => targetOf(edge) ?? [])
+    .flatMap((edge) => externalTargetOf(edge) ?? [])
     .filter((target) => context.snapshot.external.get(externalKey(target))?.freshness === "cache")
     .map((target) => ({ type: "external", ...target }));
 }
 
-/** An edge's `externalKind` is the kind of a target outside the cluster, or empty. */
-function targetOf({ target, externalKind }: Edge): ExternalTarget | undefined {
+/** Returns `undefined` if the edge's target is in the cluster. */
+function externalTargetOf({ target, externalKind }: Edge): ExternalTarget | undefined {
   if (externalKind === "") return undefined;
   return { ref: { id: target, apiVersion: "v1" }, kind: externalKind };
 }

@@ -13,9 +13,10 @@ import { holdsData } from "./data-loss.ts";
 const STORAGE_FIELD = /^(?:storage|persistence|persistentVolume|volumeClaim)/i;
 
 /**
- * Whether a rollback must not delete the object, because it may hold data. No user committed such a delete, so
- * the check is cautious: a custom resource outside the catalogue counts if it requests storage, or if a
- * finalizer shows that its operator would delete something too.
+ * Whether a rollback is active and the object may hold data. The rollback must then neither delete
+ * it nor change it in a way that loses data. A rollback deletes objects that nobody removed from
+ * Git, so the check is cautious: besides the kinds known to hold data, any custom resource counts
+ * if it requests storage or has a finalizer, with which its operator may delete data.
  */
 export function isSparedByRollback(
   live: JsonObject,

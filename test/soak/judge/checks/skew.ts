@@ -11,14 +11,17 @@ import {
 } from "../evidence/objects.ts";
 import { type Verdict, type Violation, violationBy } from "../verdict.ts";
 
-/** One examined case: its violations, if any. */
+/** The violations found in one comparison of a dependent with its target. Empty if it passed. */
 type Case = readonly Violation[];
 
 /**
  * Checks that a dependent never runs a higher version than the lowest version of its target, the
  * Deployment that it depends on. A Deployment counts as running the versions of its pods and also
  * that of its template, because a pod may start from the template at any time. Only the agent
- * changes images during a run, so no skew is excused.
+ * changes images during a run, so any skew is the agent's fault.
+ *
+ * Concurrent requests have no known order. `cluster.possibly` returns the objects that may have
+ * matched during a write, and `cluster.certainly` those that matched throughout it.
  */
 export function checkSkew({ cluster }: Pick<Evidence, "cluster">): Verdict {
   const [upgrades, downgrades, podStarts]: [Case[], Case[], Case[]] = [[], [], []];
@@ -27,19 +30,21 @@ export function checkSkew({ cluster }: Pick<Evidence, "cluster">): Verdict {
     if (object?.kind !== "Deployment") continue;
     const before = cluster.objectBefore(write);
     if (before !== undefined && versionOf(before) === versionOf(object)) continue;
+    // A write is an upgrade if it is newer than the previous template and all pods, and a downgrade
+    // if it is older than all of them. A new Deployment without pods counts as both.
     const running = cluster.possibly(namespace, write, (pod) => isPodOf(pod, object));
     if (before !== undefined) running.push(before);
     if (running.every((each) => isNewer(object, each))) {
-      upgrades.push(...judgeUpgrade(cluster, write, object));
+      upgrades.push(...checkUpgrade(cluster, write, object));
     }
     if (running.every((each) => isNewer(each, object))) {
-      downgrades.push(...judgeDowngrade(cluster, write, object));
+      downgrades.push(...checkDowngrade(cluster, write, object));
     }
   }
   for (const namespace of cluster.namespaces()) {
     for (const key of cluster.keys(namespace).filter((each) => each.startsWith("pods/"))) {
       const write = cluster.changes(namespace, key).find(({ state }) => exists(state))?.write;
-      if (write?.object !== undefined) podStarts.push(...judgePod(cluster, write, write.object));
+      if (write?.object !== undefined) podStarts.push(...checkPod(cluster, write, write.object));
     }
   }
   return {
@@ -53,7 +58,8 @@ export function checkSkew({ cluster }: Pick<Evidence, "cluster">): Verdict {
   };
 }
 
-function judgeUpgrade(cluster: Cluster, write: Write, dependent: KubeObject): readonly Case[] {
+/** Checks that the target exists, and has no template or pod that is older than the dependent. */
+function checkUpgrade(cluster: Cluster, write: Write, dependent: KubeObject): readonly Case[] {
   const key = targetOf(dependent);
   if (key === undefined) return [];
   const states = cluster.statesDuring(write.namespace, key, write);
@@ -65,12 +71,15 @@ function judgeUpgrade(cluster: Cluster, write: Write, dependent: KubeObject): re
   const older = cluster.certainly(
     write.namespace,
     write,
-    (each) => isPartOf(each, target) && isNewer(dependent, each),
+    (each) => isDeploymentOrItsPod(each, target) && isNewer(dependent, each),
   );
-  return [older.slice(0, 1).map((each) => violationBy(write, `${change} while ${describe(each)}`))];
+  return [
+    older.slice(0, 1).map((each) => violationBy(write, `${change} while ${versionText(each)}`)),
+  ];
 }
 
-function judgeDowngrade(cluster: Cluster, write: Write, target: KubeObject): readonly Case[] {
+/** Checks that no dependent has a template or a pod that is newer than the target. */
+function checkDowngrade(cluster: Cluster, write: Write, target: KubeObject): readonly Case[] {
   const change = `lowered to ${versionOf(target)}`;
   return cluster
     .certainly(write.namespace, write, (each) => targetOf(each) === write.key)
@@ -79,15 +88,18 @@ function judgeDowngrade(cluster: Cluster, write: Write, target: KubeObject): rea
         .certainly(
           write.namespace,
           write,
-          (each) => isPartOf(each, dependent) && isNewer(each, target),
+          (each) => isDeploymentOrItsPod(each, dependent) && isNewer(each, target),
         )
         .slice(0, 1)
-        .map((each) => violationBy(write, `${change} while ${describe(each)}`)),
+        .map((each) => violationBy(write, `${change} while ${versionText(each)}`)),
     );
 }
 
-/** Catches skew that no single write explains, such as a pod that starts late from an earlier template. */
-function judgePod(cluster: Cluster, write: Write, pod: KubeObject): readonly Case[] {
+/**
+ * Compares a new pod with the pods at the other end of the dependency. This finds skew that does
+ * not show when a Deployment is written, such as a pod that starts late from an earlier template.
+ */
+function checkPod(cluster: Cluster, write: Write, pod: KubeObject): readonly Case[] {
   const { namespace } = write;
   const deployments = cluster.certainly(namespace, write, ({ kind }) => kind === "Deployment");
   return deployments.flatMap((dependent) => {
@@ -100,15 +112,15 @@ function judgePod(cluster: Cluster, write: Write, pod: KubeObject): readonly Cas
     );
     const change = `started at ${versionOf(pod)}`;
     return [
-      skewed.slice(0, 1).map((each) => violationBy(write, `${change} while ${describe(each)}`)),
+      skewed.slice(0, 1).map((each) => violationBy(write, `${change} while ${versionText(each)}`)),
     ];
   });
 }
 
-function isPartOf(object: KubeObject, deployment: KubeObject): boolean {
+function isDeploymentOrItsPod(object: KubeObject, deployment: KubeObject): boolean {
   return keyOf(object) === keyOf(deployment) || isPodOf(object, deployment);
 }
 
-function describe(object: KubeObject): string {
+function versionText(object: KubeObject): string {
   return `${keyOf(object)} is at ${versionOf(object)}`;
 }

@@ -6,7 +6,7 @@ import { type Journal, parseJournal } from "./journal.ts";
 import { collect, readJsonLines } from "./lines.ts";
 import { type Repository, readRepository } from "./repository.ts";
 
-/** What happened in a soak run, according to its journal, the audit log and Git. */
+/** What happened in a soak run, according to its `journal.jsonl`, the audit log and Git. */
 export interface Evidence {
   readonly journal: Journal;
   readonly cluster: Cluster;
@@ -30,7 +30,7 @@ export async function readEvidence(folder: string): Promise<Evidence> {
   };
 }
 
-/** The stack whose state ConfigMap or inputs Secret a write is for. */
+/** If a write is to a stack's state ConfigMap or inputs Secret, returns the stack's name. */
 export function stackOfState(write: Write, run: RunEntry): string | undefined {
   if (write.namespace !== run.agentNamespace) return undefined;
   const match = /^(?:configmaps\/lockstep-(.+)|secrets\/lockstep-(.+)-inputs)$/.exec(write.key);
@@ -39,8 +39,8 @@ export function stackOfState(write: Write, run: RunEntry): string | undefined {
 
 /**
  * Drops the content of Events and state ConfigMaps, which make up most of the log and would not fit
- * in memory. A state ConfigMap keeps its `revision`, and gets that revision as `inSyncAt` if its
- * status says that the stack is in sync.
+ * in memory. Of a state ConfigMap's data, only `revision` is kept. If its status says that the
+ * stack is in sync, the key `inSyncAt` is added for the checks. It holds that revision, not a time.
  */
 export function shrink(write: Write, run: RunEntry): Write {
   const { object } = write;

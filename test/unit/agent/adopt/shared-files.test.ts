@@ -10,7 +10,7 @@ test.each([
   ["other", "/app/values.yaml", true],
   ["other", "values.yaml", false],
 ])(
-  "another stack at %s uses a published chart with the values file %s; app/values.yaml counts as shared: %s",
+  "another stack at %s, with a chart from a Helm repository and the values file %s, shares app/values.yaml: %s",
   async (path, file, isShared) => {
     const { config } = openFakeStack().reconciler.setup;
     const chart = { repository: "https://charts.example", name: "web", version: "1.0.0" };
@@ -20,15 +20,17 @@ test.each([
       helm: { ...config.helm, chart, valuesFiles: [file] },
     };
     const files = await SharedFiles.read([], new FakeSource(), [otherStack]);
+    // `helm.chart` is the placeholder folder for a chart that is not in the stack's repository.
     expect(files.isFileShared("app/values.yaml", "helm.chart/Chart.yaml")).toBe(isShared);
   },
 );
 
+// A parent skips its child's folder, unless the parent's own path is that folder or inside it.
 test.each([
   [".", false],
   ["apps/web", true],
 ])(
-  "a child's folder apps/web counts as shared with its parent only if the parent's path is within it (parent at %s, shared: %s)",
+  "a parent stack at the path %s shares the chart of its child stack at apps/web: %s",
   async (path, isShared) => {
     const { config } = openFakeStack().reconciler.setup;
     const parent = { ...config, source: { ...config.source, path } };

@@ -12,27 +12,28 @@ const HOOKS = [
   hookJob("notify", helmHook("post-upgrade", "hook-succeeded")),
 ];
 
-/** An event is an object's name when it is applied, or `<name> done` when its Job completes. */
-const UPGRADE_EVENTS = ["migrate", "migrate done", "app", "notify", "notify done"];
-const EXPECTED_EVENTS = [
+/** The log of one upgrade: `<name>` for each apply, and `<name> done` when a Job completes. */
+const UPGRADE_LOG = ["migrate", "migrate done", "app", "notify", "notify done"];
+/** The install, followed by two upgrades. */
+const EXPECTED_LOG = [
   "migrate",
   "migrate done",
   "setup",
   "setup done",
   "app",
-  ...UPGRADE_EVENTS,
-  ...UPGRADE_EVENTS,
+  ...UPGRADE_LOG,
+  ...UPGRADE_LOG,
 ];
 
-function finishJobs({ cluster }: FakeStack, events: string[]): void {
+function finishJobs({ cluster }: FakeStack, log: string[]): void {
   for (const [key, job] of cluster.objects) {
     if (job["kind"] !== "Job" || job["status"] !== undefined) continue;
-    events.push(`${key.split("/").at(-1)} done`);
+    log.push(`${key.split("/").at(-1)} done`);
     cluster.put({ ...job, status: { conditions: [{ type: "Complete", status: "True" }] } });
   }
 }
 
-/** Runs one pass. If the agent is killed, returns a new one without its in-memory state. */
+/** Runs one pass. If the agent is killed, returns a new agent on the same cluster and Git. */
 async function passOrRestart(fake: FakeStack): Promise<FakeStack> {
   try {
     await fake.reconciler.source.fetch();
@@ -45,19 +46,19 @@ async function passOrRestart(fake: FakeStack): Promise<FakeStack> {
 }
 
 /**
- * Commits versions 1, 2 and 1 again. The agent is killed just before write number `killAt`; 0 never
- * kills it.
+ * Installs version 1, upgrades to 2, and goes back to 1 with a new commit. The agent is killed just
+ * before write number `killAt`, or never if `killAt` is 0.
  */
-async function runScenario(killAt: number): Promise<{ events: string[]; writes: number }> {
+async function runScenario(killAt: number): Promise<{ log: string[]; writes: number }> {
   let fake = openFakeStack();
-  const log = { events: new Array<string>(), writes: 0 };
+  const result = { log: new Array<string>(), writes: 0 };
   fake.cluster.onRequest = (line) => {
     if (!/^(?:apply|delete) /.test(line)) return;
-    log.writes += 1;
-    if (log.writes === killAt) throw KILL_ERROR;
-    // Writes of the state ConfigMap (`lockstep-<stack>`) are not events.
+    result.writes += 1;
+    if (result.writes === killAt) throw KILL_ERROR;
+    // Writes of the state ConfigMap (`lockstep-<stack>`) are not logged.
     if (line.startsWith("apply") && !line.includes("lockstep-")) {
-      log.events.push(line.replace(/.*\//, ""));
+      result.log.push(line.replace(/.*\//, ""));
     }
   };
   for (const version of ["1", "2", "1"]) {
@@ -69,24 +70,23 @@ async function runScenario(killAt: number): Promise<{ events: string[]; writes: 
     for (let pass = 0; pass < 12; pass += 1) {
       fake = await passOrRestart(fake);
       if (pass > 0 && fake.reconciler.status.inSync) break;
-      if (pass % 2 === 1) finishJobs(fake, log.events);
+      // Jobs finish after every second pass, so some passes see them still running.
+      if (pass % 2 === 1) finishJobs(fake, result.log);
     }
     expect(fake.reconciler.status.inSync).toBe(true);
   }
-  return log;
+  return result;
 }
 
 it("runs each hook once and in order, no matter at which write the agent is killed", async () => {
-  const { events, writes } = await runScenario(0);
-  expect(events).toEqual(EXPECTED_EVENTS);
+  const { log, writes } = await runScenario(0);
+  expect(log).toEqual(EXPECTED_LOG);
   for (let killAt = 1; killAt <= writes; killAt += 1) {
-    expect((await runScenario(killAt)).events, `killed at write ${killAt}`).toEqual(
-      EXPECTED_EVENTS,
-    );
+    expect((await runScenario(killAt)).log, `killed at write ${killAt}`).toEqual(EXPECTED_LOG);
   }
 });
 
-it("does not report a hook that its policy deletes as removed from Git", async () => {
+it("reports a hook deleted by its delete policy as finished, not as removed from Git", async () => {
   const fake = openFakeStack();
   fake.source.commit({
     "job.json": JSON.stringify(hookJob("a", argoHook("PreSync", "HookSucceeded"))),

@@ -32,7 +32,7 @@ test.each([
   ["no stacks", emptyPage(), "No stacks"],
   ["one stack", heldPage(), "elastic: 1a2b3c4 is rolling out, 3 of 8 objects ready, 4 held"],
   ["several stacks", newStacksPage(), "1 of 3 stacks in sync, 1 failing"],
-])("the summary of %s", (_, document, text) => {
+])("the page title and the screen reader text summarize %s", (_, document, text) => {
   expect(renderRoute(document, HOME, new Memos()).title).toBe(`${text} – Lockstep`);
   // The class `unseen` marks text for screen readers only.
   expect(textOfClass(document, "unseen")[0]).toBe(text);
@@ -54,7 +54,7 @@ describe("the header of a stack", () => {
     ]);
   });
 
-  test("shows a newer commit that is not active, and a mode that writes nothing", () => {
+  test("shows a newer commit that is not active, and observe mode", () => {
     const status = stackStatus({
       tip: "ffffffffffff",
       objects: [objectStatus("ConfigMap/shop/a")],
@@ -72,7 +72,7 @@ describe("the header of a stack", () => {
   });
 });
 
-test("every stack without objects explains what to do", () => {
+test("a stack without objects says why it has none", () => {
   expect(textOfClass(newStacksPage(), "empty")).toEqual([
     "Loading",
     "Lockstep is fetching branch main of https://git.example/team/stack and listing the objects in the cluster. They appear here when both are done.",
@@ -83,7 +83,7 @@ test("every stack without objects explains what to do", () => {
   ]);
 });
 
-test("errors come first, worded as in the terminal", () => {
+test("API errors, invalid manifests and cycles are listed as errors to fix", () => {
   expect(textOfClass(stalledPage(), "faults")).toEqual([
     "3 errors to fix",
     'Error Deployment.apps/elastic/web: deployments.apps "web" is forbidden: User "system:serviceaccount:lockstep-system:lockstep" cannot patch resource "deployments" in API group "apps" (forbidden); grant the account this permission',
@@ -171,6 +171,7 @@ test("drift shows the manager, the change, the time, the attribution and the out
     "reverted field manager unknown",
     'Deployment/elastic/web: argocd changed spec.strategy.type from "Recreate" to "RollingUpdate"',
     "ignored by a rule 1d ago Update according to managedFields",
+    // Restarts, orphans and manifest warnings use the same CSS class.
     "restarted 1 consumer because Secret/elastic/users changed, 3m ago: Deployment/elastic/web",
     "ConfigMap/elastic/old-settings: no longer in Git, kept: pruning is not built yet",
     "elastic/web.yaml:12:5 the autoscaler of this Deployment owns replicas; leave them out",
@@ -185,7 +186,7 @@ test.each([
   ["skipped", "quiet"],
   ["failed", "bad"],
   ["contested", "bad"],
-])("drift that is %s has the colour tone %s", (action, tone) => {
+])("drift with the action %j is coloured as %j", (action, tone) => {
   const page = renderPage(shopPage({ drift: [driftStatus("ConfigMap/shop/a", { action })] }));
   const [list] = withClass(page, "entries");
   expect(JSON.stringify(list?.children[0])).toContain(`"data-tone":"${tone}"`);
@@ -210,7 +211,7 @@ describe("reverted drift", () => {
     );
   });
 
-  test("is not collapsed up to five entries, and has no note if nothing was reverted", () => {
+  test("is not collapsed with five entries, and has no note if nothing was reverted", () => {
     const pageWithFiveReverts = renderPage(
       shopPage({ drift: [openDrift, ...revertedDrifts.slice(0, 5)] }),
     );
@@ -220,9 +221,9 @@ describe("reverted drift", () => {
     );
   });
 
-  test("shows when a removal was seen, since the cluster records no time for it", () => {
-    const removal = driftStatus("ConfigMap/shop/a", { class: "missing", at: "", seenAt: ago(60) });
-    expect(textOfClass(shopPage({ drift: [removal] }), "entry-facts")[0]).toContain("seen 1m ago");
+  test("shows when a deletion was noticed, since the cluster records no time for it", () => {
+    const deleted = driftStatus("ConfigMap/shop/a", { class: "missing", at: "", seenAt: ago(60) });
+    expect(textOfClass(shopPage({ drift: [deleted] }), "entry-facts")[0]).toContain("seen 1m ago");
   });
 });
 

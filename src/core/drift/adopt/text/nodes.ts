@@ -14,8 +14,8 @@ import type { PathSegment } from "../../../model/object/json.ts";
 import { beforeBreak, columnOf } from "./text-lines.ts";
 
 /** The syntax tokens around a map member (a key and its value) or a list item. */
-interface MemberTokens {
-  /** The tokens before it: an indicator, a comma, an anchor or comments. */
+interface EntryTokens {
+  /** The tokens before it, such as a dash, a `?`, a comma, an anchor or comments. */
   readonly before: readonly CST.SourceToken[];
   /** The tokens between key and value. Empty for a list item. */
   readonly between: readonly CST.SourceToken[];
@@ -36,7 +36,7 @@ const PREFIX_TOKENS: ReadonlySet<string> = new Set([
 ]);
 
 /** The tokens of each member, in the order of `map.items`. */
-export function memberTokensOf(map: YAMLMap): readonly MemberTokens[] {
+export function memberTokensOf(map: YAMLMap): readonly EntryTokens[] {
   return map.items.map(({ srcToken }) => ({
     before: srcToken?.start ?? [],
     between: srcToken?.sep ?? [],
@@ -44,9 +44,10 @@ export function memberTokensOf(map: YAMLMap): readonly MemberTokens[] {
 }
 
 /** The tokens of each item, in the order of `seq.items`. */
-export function itemTokensOf(seq: YAMLSeq): readonly MemberTokens[] {
+export function itemTokensOf(seq: YAMLSeq): readonly EntryTokens[] {
   const token = seq.srcToken;
   if (token === undefined || !("items" in token)) return [];
+  // A trailing comma or comment has an entry in `token.items`, but none in `seq.items`.
   const items = token.items.filter(
     ({ start, value }) => value !== undefined || start.some(({ type }) => PREFIX_TOKENS.has(type)),
   );
@@ -54,10 +55,10 @@ export function itemTokensOf(seq: YAMLSeq): readonly MemberTokens[] {
 }
 
 /**
- * The offset after a value's colon or dash, anchor and tag. Returns `undefined` if it has none of
- * these.
+ * The offset after the last colon, dash, anchor or tag that precedes a value. Returns `undefined`
+ * if there is none.
  */
-export function prefixEnd({ before, between }: MemberTokens): number | undefined {
+export function prefixEnd({ before, between }: EntryTokens): number | undefined {
   const last = [...before, ...between].findLast(({ type }) => PREFIX_TOKENS.has(type));
   return last === undefined ? undefined : last.offset + last.source.length;
 }
@@ -93,10 +94,12 @@ export function spanOf(text: string, node: unknown): TextRange | undefined {
   return { start, end: endOf(text, node, node.items.length - 1) ?? end };
 }
 
+/** The start offset of the map member or list item at `index`. */
 export function startOf(node: YAMLMap | YAMLSeq, index: number): number | undefined {
   return isMap(node) ? memberStart(node, index) : itemStart(node, index);
 }
 
+/** The end offset of the map member or list item at `index`. */
 export function endOf(text: string, node: YAMLMap | YAMLSeq, index: number): number | undefined {
   return isMap(node) ? memberEnd(text, node, index) : itemEnd(text, node, index);
 }
@@ -117,7 +120,7 @@ export function itemEnd(text: string, seq: YAMLSeq, index: number): number | und
   );
 }
 
-/** The start offset of a map member: its key, or an anchor or indicator before the key. */
+/** The start offset of a map member: its key, or an anchor, tag or `?` before the key. */
 export function memberStart(map: YAMLMap, index: number): number | undefined {
   const { before = [] } = memberTokensOf(map)[index] ?? {};
   const prefixToken = before.find(
@@ -147,7 +150,7 @@ export function columnOfMembers(text: string, node: unknown): number {
 export interface NodeInParent {
   readonly node: unknown;
   /** `undefined` for the root of a document. */
-  readonly tokens: MemberTokens | undefined;
+  readonly tokens: EntryTokens | undefined;
   /** The node is inside a flow collection. */
   readonly isInFlow: boolean;
   /** `undefined` for the root of a document. */
@@ -192,10 +195,10 @@ export function traceNode(root: unknown, steps: readonly PathSegment[]): TracedN
 
 /** The index of a key in `map.items`, or -1. */
 export function indexOfKey(map: YAMLMap, name: PathSegment): number {
-  return map.items.findIndex(({ key }) => !isMergeKey(key) && nameOf(key) === name);
+  return map.items.findIndex(({ key }) => !isMergeKey(key) && keyNameOf(key) === name);
 }
 
-function nameOf(key: unknown): string | undefined {
+function keyNameOf(key: unknown): string | undefined {
   return isScalar(key) ? keyText(parseTaggedScalar(key)) : undefined;
 }
 

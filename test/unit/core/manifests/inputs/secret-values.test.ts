@@ -9,21 +9,21 @@ test.each([
   ["in base64 with other text", btoa("user:p@ss/1"), true],
   ["truncated and in upper case", "CORRECT-HORSE", true],
   ["a short secret as a whole word", "pin=x7", true],
-  ["a checksum that may be of a secret", "ab".repeat(32), true],
+  ["any checksum, since it may be the hash of a secret", "ab".repeat(32), true],
   ["a short secret inside a longer word", "nginx7", false],
   ["an image digest", `web@sha256:${"ab".repeat(32)}`, false],
-])("%s: %j contains a secret: %s", (_, text, isFound) => {
+])("%s: occursIn(%j) is %s", (_, text, isFound) => {
   expect(secrets.occursIn({ list: [{ text }] })).toBe(isFound);
 });
 
-test("messages are masked even where a server truncated the value, but ids are not", () => {
+test("masks whole and truncated secrets in messages, and leaves ids unchanged", () => {
   const masked = secrets.maskMessages([
     { id: "p@ss/1", message: `bad "${LONG_SECRET.slice(0, 20)}…" and p@ss/1` },
   ]);
   expect(masked).toEqual([{ id: "p@ss/1", message: 'bad "(secret)…" and (secret)' }]);
 });
 
-test("masking a list returns unchanged items as they are, and caches its results", () => {
+test("masking a list keeps the same object for an item without secrets, and caches results", () => {
   const values = new SecretValues(["hunter2-hunter2"]);
   const items = [{ message: "ready" }, { message: "bad hunter2-hunter2" }];
   const masked = values.maskEach(items);

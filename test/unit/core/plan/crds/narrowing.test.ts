@@ -26,7 +26,7 @@ test.each([
   ["nullable: true", "nullable: false", "the nullable rule"],
   [PRESERVES_UNKNOWN_FIELDS, "", "the x-kubernetes-preserve-unknown-fields rule"],
   ["", "x-kubernetes-validations: [{rule: x}]", "the x-kubernetes-validations rule"],
-])("{%s} is narrowed by {%s}, and not the other way round", (wide, narrow, what) => {
+])("changing {%s} to {%s} narrows the CRD, but the reverse does not", (wide, narrow, what) => {
   expect(findNarrowing(crdWithField(wide), crdWithField(narrow))).toContain(what);
   expect(findNarrowing(crdWithField(narrow), crdWithField(wide))).toBeUndefined();
 });
@@ -37,12 +37,12 @@ test.each([
   ["pattern: x", "pattern: z"],
   ["x-kubernetes-list-type: set", "x-kubernetes-list-type: atomic"],
   [PRESERVES_UNKNOWN_FIELDS, `${PRESERVES_UNKNOWN_FIELDS}, properties: {b: {type: string}}`],
-])("{%s} and {%s} narrow each other", (one, other) => {
+])("a change between {%s} and {%s} narrows the CRD in either direction", (one, other) => {
   expect(findNarrowing(crdWithField(one), crdWithField(other))).toBeDefined();
   expect(findNarrowing(crdWithField(other), crdWithField(one))).toBeDefined();
 });
 
-test("descriptions, order and the empty values that the server drops do not count", () => {
+test("descriptions, enum order and empty values that the server drops do not narrow the CRD", () => {
   const stored = crdWithField("description: x, enum: [p, q]");
   const written = crdWithField("enum: [q, p], required: [], nullable: false, default: null");
   expect([findNarrowing(stored, written), findNarrowing(written, stored)]).toEqual([
@@ -60,6 +60,6 @@ test.each([
   ["names: {shortNames: [r]}", "", "spec.names.shortNames"],
   ["scope: Cluster", "scope: Namespaced", "spec.scope"],
   ["conversion: {webhook: {clientConfig: {service: {name: a}}}}", "", "spec.conversion"],
-])("the spec {%s} is narrowed by {%s}", (before, after, what) => {
+])("changing the spec from {%s} to {%s} narrows the CRD", (before, after, what) => {
   expect(findNarrowing(yaml(`spec: {${before}}`), yaml(`spec: {${after}}`))).toContain(what);
 });

@@ -15,8 +15,9 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 
-// `query <type> <id>` is a query that the planner sends. In plan lines, a blocker is
-// `<target> <reason> actual<required`.
+// In plan lines, `query rollout` asks for a fresh read of an object and its pods, and
+// `query object` for the object alone. A blocker is `<target> <reason> actual<required`, where the
+// last `<` is only a separator.
 
 describe("only a fresh read opens a gate", () => {
   const options: SnapshotOptions = {
@@ -26,14 +27,14 @@ describe("only a fresh read opens a gate", () => {
   };
   const history = historyAfterFirstPass(options);
 
-  test("if the cache shows it open, target and dependent are read once and nothing is written yet", () => {
+  test("if the gate is open in the cache, target and dependent are each read once before any write", () => {
     expect(planLines(planPass(snapshotOf({ ...options, history })))).toEqual([
       "query rollout Elasticsearch/shop/es",
       "query rollout Kibana/shop/kb",
     ]);
   });
 
-  test("if fresh reads show it open, the write needs no further query", () => {
+  test("if fresh reads show that the gate is open, the write needs no further query", () => {
     const fresh = ["Elasticsearch/shop/es", "Kibana/shop/kb"];
     expect(planLines(planPass(snapshotOf({ ...options, history, fresh })))).toEqual([
       "keep Elasticsearch/shop/es [Ready]",
@@ -41,7 +42,7 @@ describe("only a fresh read opens a gate", () => {
     ]);
   });
 
-  test("if the cache shows it closed, nothing is read", () => {
+  test("if the gate is closed in the cache, nothing is read", () => {
     const closedGate: SnapshotOptions = {
       ...options,
       live: [
@@ -74,7 +75,7 @@ describe("only a fresh read opens a gate", () => {
     );
   });
 
-  test("a target that this pass also writes is read for its running version", () => {
+  test("a target's running version comes from a fresh read, even if this pass writes the target", () => {
     const bothChanged = snapshotOf({
       git: [elasticsearchWithCount(2), web(2)],
       before: [elasticsearchWithCount(1), web(1)],
@@ -102,30 +103,30 @@ describe("only a fresh read opens a gate", () => {
   });
 });
 
-describe("a change waits for an earlier sync wave, although the wave between has a pending object", () => {
+describe("sync wave 2 waits for wave 0, even if wave 1 has an object with a pending change", () => {
   const HELD_BY_FIRST_WAVE = /^hold ConfigMap\/shop\/wave-2: ConfigMap\/shop\/wave-0 RollingOut/;
 
   test.each([
     ["observed", { annotations: { "lockstep.dev/mode": "observe" } }],
     ["skipped", { labels: { "lockstep.dev/skip-reconciliation": "true" } }],
-  ])("that is %s and already matches Git", (_, options) => {
-    const between = settings(1, 1, options);
+  ])("the object in wave 1 is %s and already matches Git", (_, options) => {
+    const between = configMapInWave(1, 1, options);
     const snapshot = snapshotOf({
-      git: [settings(0, 2), between, settings(2, 2)],
-      before: [settings(0, 1), between, settings(2, 1)],
+      git: [configMapInWave(0, 2), between, configMapInWave(2, 2)],
+      before: [configMapInWave(0, 1), between, configMapInWave(2, 1)],
       live: [
-        appliedAt(settings(0, 1)),
+        appliedAt(configMapInWave(0, 1)),
         applyObject(undefined, between.body, "admin"),
-        appliedAt(settings(2, 1)),
+        appliedAt(configMapInWave(2, 1)),
       ],
     });
     expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(HELD_BY_FIRST_WAVE);
   });
 
-  test("that runs a version in the required range", () => {
-    const [first, between, last] = stackAt(1);
+  test("the object in wave 1 already runs a version in the required range", () => {
+    const [first, between, last] = threeWaves(1);
     const live = [appliedAt(first), runningAt(between, OLD_COMMIT, "9.1.0"), appliedAt(last)];
-    const snapshot = snapshotOf({ git: stackAt(2), before: stackAt(1), live });
+    const snapshot = snapshotOf({ git: threeWaves(2), before: threeWaves(1), live });
     expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(HELD_BY_FIRST_WAVE);
   });
 });
@@ -139,7 +140,10 @@ function web(count: number): Manifest {
   return manifest("Deployment.apps/shop/web", { after, spec: `{ replicas: ${count} }` });
 }
 
-/** The history after a first pass over the same state, so that no drift query remains. */
+/**
+ * The history after a first pass over the same state. With it, the planner asks for no dry runs to
+ * check for drift.
+ */
 function historyAfterFirstPass(options: SnapshotOptions): Snapshot["history"] {
   const { plan, snapshot } = planWithQueryResults(snapshotOf(options));
   return historyAfterPass(plan, new Map(), snapshot);
@@ -150,15 +154,16 @@ function inWave(wave: number, id: string, options: ManifestOptions): Manifest {
   return manifest(id, { ...options, annotations });
 }
 
-function settings(wave: number, value: number, options: ManifestOptions = {}): Manifest {
+function configMapInWave(wave: number, value: number, options: ManifestOptions = {}): Manifest {
   const extraFields = `data: { value: "${value}" }`;
   return inWave(wave, `ConfigMap/shop/wave-${wave}`, { extraFields, ...options });
 }
 
-function stackAt(value: number): readonly [Manifest, Manifest, Manifest] {
+/** One object in each of the waves 0 to 2. A different `value` changes all three. */
+function threeWaves(value: number): readonly [Manifest, Manifest, Manifest] {
   return [
-    settings(0, value),
+    configMapInWave(0, value),
     inWave(1, "Elasticsearch/shop/es", { spec: `{ version: 9.1.0, count: ${value} }` }),
-    settings(2, value, { after: "Elasticsearch.elasticsearch.k8s.elastic.co/es@>=9.1" }),
+    configMapInWave(2, value, { after: "Elasticsearch.elasticsearch.k8s.elastic.co/es@>=9.1" }),
   ];
 }

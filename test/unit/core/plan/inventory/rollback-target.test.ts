@@ -6,8 +6,10 @@ import {
 import type { RolloutRecord } from "../../../../../src/core/report/documents/rollout-record.ts";
 
 /**
- * Parses rollouts, newest first. `a1/x` is commit `a1` with the inputs `x`, `a1!` failed, and `<a1`
- * is a rollback to `a1`. Inputs are the settings, variables and chart versions used for rendering.
+ * Parses a list of rollouts, newest first:
+ * - `a1` is a successful rollout of commit `a1`, and `a1!` a failed one.
+ * - `<a1` is a rollback to `a1`.
+ * - `a1/x` was rendered with the inputs `x` (settings, variables and chart versions).
  */
 function recordsOf(history: string): RolloutRecord[] {
   return (history.match(/\S+/g) ?? []).map((word, index, words) => {
@@ -35,16 +37,16 @@ const activeRollback = { to: "b1", from: "c1", fromInputs: "y", since: "", reaso
 
 describe("the target of a rollback", () => {
   it.each([
-    ["skips failed rollouts", "c1! b1! a1", "a1"],
+    ["is not a failed rollout", "c1! b1! a1", "a1"],
     ["is the previous rollout if the current one succeeded", "c1 b1 a1", "b1"],
     ["is not an earlier rollout of the same commit", "b1! c1! b1 a1", "a1"],
-    ["is not a commit that was rolled back from", "c1! <a1! b1 a1", "a1"],
-    ["may be a commit that was resumed after a rollback", "c1! b1 <a1 b1 a1", "b1"],
+    ["is not a commit that an earlier rollback undid", "c1! <a1! b1 a1", "a1"],
+    ["may be a commit that was undone and then rolled out again", "c1! b1 <a1 b1 a1", "b1"],
   ])("%s", (_title, history, to) => {
     expect(choose(history)).toMatchObject({ kind: "chosen", rollback: { to } });
   });
 
-  it("skips a rollout with the same content as the current one, if content is compared", () => {
+  it("is not a rollout with the same manifests as the current one, if digests are compared", () => {
     const contents = ["x", "y", "x", "z"];
     const records = recordsOf("d1 c1! b1 a1").map((each, index) => ({
       ...each,
@@ -56,7 +58,7 @@ describe("the target of a rollback", () => {
     expect(choose("", { records })).toMatchObject({ rollback: { to: "b1" } });
   });
 
-  it("may differ only in its inputs", () => {
+  it("may be the current commit with earlier inputs", () => {
     expect(choose("a1/y! a1/x", { isAutomatic: true })).toMatchObject({
       rollback: { to: "a1", toInputs: "x", from: "a1", fromInputs: "y", automatic: true },
       undone: [{ number: 2 }],
@@ -74,14 +76,14 @@ describe("the target of a rollback", () => {
     },
   );
 
-  it("can move further back, and the rollback keeps the commit that it started from", () => {
+  it("can move further back without changing the rollback's `from` commit", () => {
     expect(choose("<b1 c1/y b1 a1", { current: activeRollback, to: "a" })).toMatchObject({
       rollback: { to: "a1", from: "c1", fromInputs: "y" },
     });
   });
 
   it.each(["f", "b1"])(
-    "--to %s is refused, and names the history limit, once older rollouts are dropped",
+    "is refused for --to %s, with a message that the history is truncated",
     (to) => {
       const records = recordsOf("c1 b1! a1 f1").slice(0, 3);
       expect(choose("", { records, to })).toMatchObject({

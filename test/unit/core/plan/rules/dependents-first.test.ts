@@ -43,24 +43,27 @@ function wave(number: number): ManifestOptions {
   return { annotations: { "argocd.argoproj.io/sync-wave": String(number) } };
 }
 
-/** Gives a Deployment one ready pod, which runs 2.0.0 until its controller has seen the rollback. */
+/**
+ * Adds one ready pod to a Deployment. The pod has the Deployment's template once the controller has
+ * observed it. Until then, it has the template from before the rollback (2.0.0).
+ */
 function withPod(rollout: RolloutStatus): RolloutStatus {
   const { object } = rollout;
   const { name } = idOf(object);
   const isObserved = valueAt(object, "status", "observedGeneration") === 1;
   const template = objectAt(isObserved ? object : app(name, "2.0.0").body, "spec", "template");
   const replicaSet = {
-    ...ownedBy(uidOf(object), "ReplicaSet"),
+    ...ownedObject(uidOf(object), "ReplicaSet"),
     spec: { template: template ?? {} },
   };
   const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
-  const pod = { ...template, ...ownedBy("ReplicaSet", "Pod"), status };
+  const pod = { ...template, ...ownedObject("ReplicaSet", "Pod"), status };
   return { ...rollout, replicaSets: [replicaSet], pods: [pod] };
 }
 
-/** An object of this kind, controlled by the object with this uid. Its own uid is its kind. */
-function ownedBy(uid: string, kind: string): JsonObject {
-  const ownerReferences = [{ uid, controller: true }];
+/** An object with a controller reference to `ownerUid`. For brevity, `kind` is also its uid. */
+function ownedObject(ownerUid: string, kind: string): JsonObject {
+  const ownerReferences = [{ uid: ownerUid, controller: true }];
   return {
     apiVersion: "v1",
     kind,
@@ -77,10 +80,12 @@ function liveWithStatus(
 }
 
 /**
- * Takes a stack from 2.0.0 to 1.0.0, and returns the names that each pass writes: a space separates
- * passes, `+` joins the writes of one pass, and `.` is a pass without writes. A workload starts
- * with its `initialStatuses` entry, is rolling out in the pass after its write, and then gets its
- * `finalStatuses` entry. Both default to ready.
+ * Takes a stack from 2.0.0 to 1.0.0, and returns the order of the writes. `a+b . c` means that the
+ * first pass writes `a` and `b`, the second nothing, and the third `c`. Passes after the last write
+ * are left out.
+ *
+ * A workload starts with the status in `initialStatuses`. It is rolling out in the pass after its
+ * write, and then gets the status in `finalStatuses`. Both default to ready.
  */
 function rollBack(
   stack: StackAtVersion,
@@ -94,6 +99,7 @@ function rollBack(
     readonly finalStatuses?: Readonly<Record<string, JsonObject>>;
   } = {},
 ): string {
+  // `git` is the state to return to, and `before` is the last applied state.
   const [git, before] = [stack("1.0.0"), stack("2.0.0")];
   const live = new Map(
     before.map((each) => [
@@ -101,7 +107,9 @@ function rollBack(
       liveWithStatus(each, OLD_COMMIT, initialStatuses[each.id.name]),
     ]),
   );
-  const [planner, base, passes] = [checkedPlanner(), snapshotOf({ git }), new Array<string>()];
+  const planner = checkedPlanner();
+  const { memos } = snapshotOf({ git });
+  const passes: string[] = [];
   let history: Snapshot["history"] = new Map();
   let written: readonly Manifest[] = [];
   for (let pass = 0; pass < 10; pass += 1) {
@@ -113,14 +121,16 @@ function rollBack(
       fresh: [...live.keys()],
     });
     const rollouts = new Map([...current.rollouts].map(([key, each]) => [key, withPod(each)]));
-    const input = { ...current, rollouts, memos: base.memos, isRollback };
+    const input = { ...current, rollouts, memos, isRollback };
     const { plan, snapshot } = planWithQueryResults(input, {}, planner);
     history = historyAfterPass(plan, new Map(), snapshot);
+    // The objects that the previous pass wrote finish rolling out.
     for (const each of written) {
       live.set(keyOf(each.body), liveWithStatus(each, NEW_COMMIT, finalStatuses[each.id.name]));
     }
     const writtenKeys = plan.objects.flatMap(({ step }) => (step ? objectKey(step.ref.id) : []));
     written = git.filter(({ id }) => writtenKeys.includes(objectKey(id)));
+    // The objects that this pass writes start rolling out: no controller has observed them yet.
     for (const each of written) {
       live.set(keyOf(each.body), liveWithStatus(each, NEW_COMMIT, { observedGeneration: 0 }));
     }
@@ -157,12 +167,12 @@ describe("a rollback", () => {
 
   test.each<[string, StackAtVersion, string]>([
     [
-      "keeps that order with lockstep gates",
+      "rolls back dependents first across an @lockstep gate",
       (v) => [app("db", v), app("api", v, after("db@lockstep")), app("web", v, after("api"))],
       "web . api . db",
     ],
     [
-      "reverses a lockstep gate if the dependent's version does not change",
+      "rolls back an @lockstep dependent first even if its version does not change",
       (v) => [app("api", v), app("web", "1.0.0", { ...after("api@lockstep"), labels: { v } })],
       "web . api",
     ],
@@ -181,7 +191,7 @@ describe("a rollback", () => {
       "db",
     ],
     [
-      "does not wait for a dependent that is only observed",
+      "does not wait for a dependent in observe mode",
       (v) => [
         app("db", v),
         app("api", v, { ...after("db"), annotations: { "lockstep.dev/mode": "observe" } }),
@@ -189,7 +199,7 @@ describe("a rollback", () => {
       "db",
     ],
     [
-      "does not deadlock with a range gate",
+      "does not deadlock with a gate on a version range",
       (v) => [
         app("db", v),
         manifest("ConfigMap/shop/flags", { ...after("db@<2"), extraFields: `data: {v: "${v}"}` }),
@@ -201,7 +211,7 @@ describe("a rollback", () => {
     expect(rollBack(stack)).toBe(order);
   });
 
-  test("waits for a dependent that stalled on the bad commit", () => {
+  test("waits for a dependent that was already stalled before the rollback", () => {
     expect(rollBack(threeTiers, { initialStatuses: { web: STALLED } })).toBe("web . api . db");
   });
 
@@ -215,7 +225,7 @@ describe("a rollback", () => {
     );
   });
 
-  test("does not wait for an indirect dependent that a stalled object holds", () => {
+  test("does not wait for an indirect dependent that is itself held by a stalled target", () => {
     expect(rollBack(withUnchangedApi, { initialStatuses: { api: STALLED } })).toBe(". db");
   });
 });

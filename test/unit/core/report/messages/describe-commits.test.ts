@@ -35,13 +35,13 @@ function commitStatusLines(status: Partial<StackStatus>, maxLength = 500): reado
 }
 
 describe("commit statuses", () => {
-  test("a stack in sync gives its commit the state success", () => {
+  test("the commit status is success if the stack is in sync", () => {
     expect(commitStatusLines({ inSync: true })).toEqual([
       expect.stringMatching(/^c0ff success in sync at c0ffee\w* \(1 object\)$/),
     ]);
   });
 
-  test("a held stack is pending, with the tier, the object, its target and the reason", () => {
+  test("a held object makes the status pending, and is named with its tier, target and reason", () => {
     const [line] = commitStatusLines({ inSync: false, objects: [ready, held] });
     expect(line).toMatch(/^c0ff pending c0ffee\w* is rolling out, 1 of 2 objects ready, 1 held; /);
     expect(line).toContain(
@@ -59,7 +59,7 @@ describe("commit statuses", () => {
     expect(line).toBe("beef failure not applied: a.yaml:1:1: https://(credentials)@h is no id");
   });
 
-  test("a stalled or rejected object is a failure", () => {
+  test("a stalled object, or one with an API error, makes the status a failure", () => {
     const stalled = { ...ready, phase: "Stalled" as const };
     expect(commitStatusLines({ inSync: false, objects: [stalled] })[0]).toMatch(
       /^c0ff failure stalled at/,
@@ -92,7 +92,8 @@ describe("commit statuses", () => {
     expect(commitStatusLines({ inSync: false, orphans })).toEqual([`c0ff ${expected} at c0ffee0`]);
   });
 
-  test("orphans of a kind that cannot be listed keep the status pending", () => {
+  test("the status is pending while the stack is pruning, even with no known orphans", () => {
+    // This happens when a kind that may have orphans cannot be listed.
     expect(commitStatusLines({ inSync: false, rollout: "pruning" })[0]).toMatch(/^c0ff pending /);
   });
 
@@ -123,6 +124,7 @@ describe("commit statuses", () => {
       expect.stringContaining("c0ff success"),
       "beef failure not applied: web.yaml:3:1: no such field, and 1 more error",
     ]);
+    // Without an active commit, only the invalid one gets a status.
     expect(commitStatusLines({ revision: "", tip: TIP, problems, objects: [] })).toHaveLength(1);
   });
 

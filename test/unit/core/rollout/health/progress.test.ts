@@ -23,7 +23,7 @@ function withCondition(fields: string): RolloutStatus {
 
 describe("fingerprintProgress", () => {
   const midRollout = deploymentWith([OLD, NEW]);
-  const withRestarts = {
+  const afterPodRestarts = {
     ...midRollout,
     pods: midRollout.pods.map((pod) => ({ ...pod, status: { phase: "Running", restarts: 7 } })),
   };
@@ -48,7 +48,7 @@ describe("fingerprintProgress", () => {
       "changed",
     ],
     [
-      "the generation is observed",
+      "observedGeneration increases",
       kibana("{observedGeneration: 1}"),
       kibana("{observedGeneration: 2}"),
       "changed",
@@ -66,19 +66,16 @@ describe("fingerprintProgress", () => {
       withCondition(`status: "True", lastUpdateTime: b, message: b`),
       "unchanged",
     ],
-    ["only a pod's restart count changes", midRollout, withRestarts, "unchanged"],
+    ["only a pod's restart count changes", midRollout, afterPodRestarts, "unchanged"],
     [
       "only the count of failures changes",
       kibana("{failed: 1}"),
       kibana("{failed: 2}"),
       "unchanged",
     ],
-  ])(
-    "the progress fingerprint changes only on progress: %s",
-    (_name, ...[before, after, expected]) => {
-      const options = { paths: new Map(), trust: "status" } as const;
-      const isSame = fingerprintProgress(before, options) === fingerprintProgress(after, options);
-      expect(isSame ? "unchanged" : "changed").toBe(expected);
-    },
-  );
+  ])("detects whether there is progress when %s", (_name, ...[before, after, expected]) => {
+    const options = { paths: new Map(), trust: "status" } as const;
+    const isSame = fingerprintProgress(before, options) === fingerprintProgress(after, options);
+    expect(isSame ? "unchanged" : "changed").toBe(expected);
+  });
 });
