@@ -141,39 +141,22 @@ describe("a source over HTTPS", () => {
   });
 
   test.each([
-    { failure: "a reset", status: undefined, code: "unreachable" },
-    { failure: "503", status: 503, code: "unreachable" },
-    { failure: "429", status: 429, code: "unreachable" },
-    { failure: "400", status: 400, code: "lost-commit" },
-  ])(
-    "after $failure for a fetch by id, a commit of the branch is found, and any other causes $code",
-    async ({ status, code }) => {
-      const { folder, url } = await fixture.makeRepository();
-      const base = await commitFiles(folder, { files: { a: "0" } });
-      const sideCommit = await commitFiles(folder, {
-        branch: "side",
-        from: base,
-        files: { a: "1" },
-      });
-      await commitFiles(folder, { files: { a: "2" } });
-      const source = fixture.openSource(url);
-      await source.findTip();
-      function failNextFetch(): void {
-        fixture.server.intercept = (request, response) => {
-          if (request.method !== "POST") return false;
-          fixture.server.intercept = () => false;
-          if (status === undefined) response.destroy();
-          else response.writeHead(status).end();
-          return true;
-        };
-      }
-      failNextFetch();
-      expect(await readFileAt(source, base, "a")).toBe("0");
-      failNextFetch();
-      await expect(source.readTree(sideCommit)).rejects.toMatchObject({ code });
-      expect(await readFileAt(source, sideCommit, "a")).toBe("1");
-    },
-  );
+    ["a connection reset", (response) => response.destroy()],
+    ["HTTP 503", (response) => response.writeHead(503).end()],
+  ])("a commit outside the branch is not lost after %s for its first fetch", async (_, fail) => {
+    const { folder, url } = await fixture.makeRepository();
+    const base = await commitFiles(folder, { files: { a: "0" } });
+    const sideCommit = await commitFiles(folder, { branch: "side", from: base, files: { a: "1" } });
+    const source = fixture.openSource(url);
+    await source.findTip();
+    fixture.server.intercept = (request, response) => {
+      if (request.method !== "POST") return false;
+      fixture.server.intercept = () => false;
+      fail(response);
+      return true;
+    };
+    expect(await readFileAt(source, sideCommit, "a")).toBe("1");
+  });
 
   test.each([
     {

@@ -17,7 +17,6 @@ import { hasCommit } from "../store/commit-format.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
 import { findRef, type GitRef, HEADS, missingRefError, peelRef, TAGS } from "../store/refs.ts";
-import { RefusalError } from "../transport/server-message.ts";
 import { type GitTransport, isomorphicGitUrl } from "../transport/transport.ts";
 import { findRemoteTip, listRemoteRefs, withHeadSymref } from "./advertised-refs.ts";
 import { fetchIfExists, translateGitError } from "./errors.ts";
@@ -287,7 +286,7 @@ export class RemoteClone {
     const bytesMax = limits.cloneBytesMax;
     if (await this.#hasCommit(commit)) return;
     if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
-    const outage = await this.#tryFetchById(commit);
+    await this.#tryFetchById(commit);
     if (await this.#hasCommit(commit)) return;
     const tag = (await listRemoteRefs(this.#remoteForListingRefs(), TAGS)).find(
       ({ peeled }) => peeled === commit,
@@ -303,8 +302,9 @@ export class RemoteClone {
         if (await this.#hasCommit(commit)) return;
       }
     }
-    // The server may still have the commit outside the history that was searched.
-    if (outage !== undefined) throw outage;
+    // The first attempt may have failed only because of a brief outage.
+    await this.#tryFetchById(commit);
+    if (await this.#hasCommit(commit)) return;
     const searchedSuffix =
       found === undefined ? "" : ` or in the last ${this.#fetchedDepth} commits of ${found.ref}`;
     throw new SourceError(
@@ -370,23 +370,21 @@ export class RemoteClone {
   }
 
   /**
-   * Tries to fetch a commit by its id. Returns the `unreachable` error of an outage instead of
-   * throwing it, because a server that fails such a fetch may still serve the commit through a ref.
+   * Tries to fetch a commit by its id, and ignores `unreachable`. Servers reject such a fetch in
+   * many ways that look like an outage; a real outage also fails the caller's next fetch.
    */
-  async #tryFetchById(commit: string): Promise<SourceError | undefined> {
+  async #tryFetchById(commit: string): Promise<void> {
     try {
       await this.#fetch({
         remoteRef: commit,
         depth: 1,
         bytesMax: this.#options.limits.cloneBytesMax,
       });
-      return undefined;
     } catch (error) {
       const translatedError = translateGitError(error, this.#errorContext());
       if (!(translatedError instanceof SourceError) || translatedError.code !== "unreachable") {
         throw error;
       }
-      return translatedError instanceof RefusalError ? undefined : translatedError;
     }
   }
 

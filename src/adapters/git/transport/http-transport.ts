@@ -13,12 +13,7 @@ import { maskCredentials } from "../../http/credential-mask.ts";
 import { translateNetworkError } from "../../http/network-errors.ts";
 import type { HttpResponse } from "../../http/response.ts";
 import type { ServerSecrets } from "../../http/server-secrets.ts";
-import {
-  findErrorPacket,
-  formatServerMessage,
-  RefusalError,
-  serverError,
-} from "./server-message.ts";
+import { findErrorPacket, formatServerMessage, serverError } from "./server-message.ts";
 import { bodyFrom, bytesOf, type GitTransport, type RequestLimits } from "./transport.ts";
 
 interface HttpAccess extends NetworkSettings {
@@ -226,9 +221,7 @@ function loginAdvice({ secrets }: HttpAccess): string {
 function statusError(status: number, serverText: string, access: HttpAccess): SourceError {
   function error(code: SourceError["code"], cause: string, advice?: string): SourceError {
     const message = `${access.url}: ${cause} (HTTP ${status}${serverText === "" ? "" : `: ${serverText}`})`;
-    const isRefusal = status >= 400 && status < 500 && status !== 408 && status !== 429;
-    const ErrorClass = isRefusal ? RefusalError : SourceError;
-    return new ErrorClass(code, advice === undefined ? message : `${message}; ${advice}`);
+    return new SourceError(code, advice === undefined ? message : `${message}; ${advice}`);
   }
   const unsetVariableAdvice =
     access.readToken === undefined && access.tokenEnv !== undefined

@@ -5,9 +5,6 @@ const QUOTE_LENGTH_MAX = 500;
 /** Only responses up to this size are searched for an error. Larger ones are packs. */
 const SCANNED_BYTES_MAX = 1024 * 1024;
 
-/** The server declined a request. Its code alone may not tell that from an outage. */
-export class RefusalError extends SourceError {}
-
 /**
  * A server's text as one short, printable line. The caller must mask it first, because masking would
  * miss a credential that the truncation has cut in half.
@@ -53,5 +50,5 @@ export function serverError(
   }
   const isDenied =
     isFirstRequest && /denied|read.only|not (?:allowed|authorized)|permission/i.test(maskedMessage);
-  return new RefusalError(isDenied ? "forbidden" : "unreachable", message);
+  return new SourceError(isDenied ? "forbidden" : "unreachable", message);
 }
