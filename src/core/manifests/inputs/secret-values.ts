@@ -137,7 +137,7 @@ export class SecretValues {
 
   /** A copy of plain data with its message fields masked. Ids and codes are unchanged. */
   maskMessages<Data extends object>(data: Data): Data {
-    if (this.#fragments.size === 0 && this.#processSecrets?.known.isEmpty !== false) return data;
+    if (this.#hasNothingToMask()) return data;
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only strings are replaced, by strings
     return this.#maskField(data, "") as Data;
   }
@@ -145,7 +145,11 @@ export class SecretValues {
   /** Like `maskMessages`, but memoised for each item and list. */
   maskEach<Item extends object>(items: readonly Item[]): readonly Item[] {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- masking keeps the type of each item
-    return this.#fragments.size === 0 ? items : (this.#maskList(items) as readonly Item[]);
+    return this.#hasNothingToMask() ? items : (this.#maskList(items) as readonly Item[]);
+  }
+
+  #hasNothingToMask(): boolean {
+    return this.#fragments.size === 0 && this.#processSecrets?.known.isEmpty !== false;
   }
 
   readonly #maskList = memoize((items: readonly object[]): readonly object[] =>

@@ -12,6 +12,12 @@ knownSecrets.addSecret("billing", {
 knownSecrets.addValues("billing", new Set(["from/a/sops/file"]));
 const secrets = new SecretValues([], { known: knownSecrets, stack: "shop" });
 
+test("a stack without secrets masks those of other stacks in a list of statuses", () => {
+  expect(secrets.maskEach([{ version: { running: ["from/a/sops/file"] } }])).toEqual([
+    { version: { running: ["(secret)"] } },
+  ]);
+});
+
 // `isPasted(live, desired)` says whether a live value contains a secret that Git does not show.
 // Such a value is withheld from all output.
 test.each([
