@@ -193,15 +193,15 @@ test("a client that does not read its watch is disconnected", async () => {
   const server = await start();
   const { hostname, port } = new URL(server.url);
   const path = `${CONFIG_MAPS_PATH}?watch=true`;
-  const isDisconnected = new Promise<boolean>((resolve, reject) => {
+  const statusAtDisconnect = new Promise((resolve, reject) => {
     const request = get({ ...requestOptions(server, path), host: hostname, port }, (response) => {
       response.pause();
-      response.on("close", () => resolve(true));
+      response.on("close", () => resolve(response.statusCode));
       void flood(server).then(() => response.resume(), reject);
     });
-    request.on("error", () => resolve(true));
+    request.on("error", () => resolve(request.res?.statusCode));
   });
-  expect(await isDisconnected).toBe(true);
+  expect(await statusAtDisconnect).toBe(200);
   await server.close();
 });
 

@@ -113,7 +113,7 @@ export function driftPage(): PageDocument {
             {
               id: "ConfigMap/elastic/old-settings",
               action: "skip",
-              reason: "pruning is not built yet",
+              reason: "pruning is off",
             },
           ],
           lints: [

@@ -173,7 +173,7 @@ test("drift shows the manager, the change, the time, the attribution and the out
     "ignored by a rule 1d ago Update according to managedFields",
     // Restarts, orphans and manifest warnings use the same CSS class.
     "restarted 1 consumer because Secret/elastic/users changed, 3m ago: Deployment/elastic/web",
-    "ConfigMap/elastic/old-settings: no longer in Git, kept: pruning is not built yet",
+    "ConfigMap/elastic/old-settings: no longer in Git, kept: pruning is off",
     "elastic/web.yaml:12:5 the autoscaler of this Deployment owns replicas; leave them out",
   ]);
 });

@@ -56,7 +56,7 @@ test("a status document conforms to the schema", () => {
           }),
         ],
         drift: [driftStatus("Deployment.apps/shop/web", { sharedWith: ["k9s"] })],
-        orphans: [{ id: "ConfigMap/shop/old", action: "skip", reason: "pruning is not built yet" }],
+        orphans: [{ id: "ConfigMap/shop/old", action: "skip", reason: "pruning is off" }],
         problems: [{ where: "a.yaml:1:1", what: "it is broken", expected: "YAML" }],
       }),
     ],

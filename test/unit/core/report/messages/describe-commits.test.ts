@@ -112,7 +112,7 @@ describe("commit statuses", () => {
       /^c0ff success out of sync at c0ffee\w* with 1 unresolved difference/,
     );
     const refusals = [{ id: "", code: "unreachable", message: "the drift report is queued" }];
-    expect(commitStatusLines({ inSync: false, refusals })[0]).not.toMatch(/failed|error/);
+    expect(commitStatusLines({ inSync: false, refusals })[0]).toMatch(/^c0ff success /);
   });
 
   test("an invalid newer commit fails with its first error, and the active commit keeps its status", () => {

@@ -25,7 +25,10 @@ describe("fingerprintProgress", () => {
   const midRollout = deploymentWith([OLD, NEW]);
   const afterPodRestarts = {
     ...midRollout,
-    pods: midRollout.pods.map((pod) => ({ ...pod, status: { phase: "Running", restarts: 7 } })),
+    pods: midRollout.pods.map((pod) => ({
+      ...pod,
+      status: { phase: "Running", containerStatuses: [{ restartCount: 7 }] },
+    })),
   };
   test.each<[string, RolloutStatus, RolloutStatus, "changed" | "unchanged"]>([
     [
