@@ -29,9 +29,9 @@ interface Deps {
 
 /**
  * The children whose content differs between two commits of their parent. Each child that may have
- * changed is rendered at both commits. Rendering cannot decide for a child that has no active
- * revision, or for which `after` declares other paths than `active` does. Such a child counts as
- * changed if any file under its declared paths has changed.
+ * changed is rendered at both commits. That is not enough if the child has no active revision, or
+ * if its declared paths differ between the parent's active commit and the later one. Such a child
+ * counts as changed if any file under its declared paths has changed.
  *
  * @returns `pending` while the parent has no active revision or a child is starting or stopping.
  * `unknown` if no change was found, but a child could not be compared.
@@ -54,9 +54,10 @@ export async function compareChildren(
   }
   const treeBefore = await source.readRepositoryTree(before);
   const changes = new TreeChanges(treeBefore, await source.readRepositoryTree(revision));
-  // A child's footprint (the paths that it reads) is known only for the active commit. If one of
-  // those files differs at `before`, the child may read other paths there, so it must be rendered.
-  const changesSinceActive = new TreeChanges(
+  // A child's footprint (the paths that it reads) is known only for the active commit. If a file in
+  // it differs between the active commit and `before`, the footprint may not be valid for `before`,
+  // so the child must be rendered.
+  const changesFromActiveToBefore = new TreeChanges(
     await source.readRepositoryTree(active.desired.revision),
     treeBefore,
   );
@@ -75,7 +76,7 @@ export async function compareChildren(
     const { footprint = ["."] } = child.active;
     const mayHaveChanged =
       declaresChildren(config) ||
-      [changes, changesSinceActive].some((each) => each.touches(footprint));
+      [changes, changesFromActiveToBefore].some((each) => each.touches(footprint));
     if (!mayHaveChanged) return new Set<string>();
     const result = await child.pins.comparer.compareCommits(before, revision, options);
     return typeof result === "string" || result.size === 0

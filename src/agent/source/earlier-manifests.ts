@@ -8,8 +8,8 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 
 /**
- * `lost`: the commit is invalid, missing or unverified, or cannot be rendered. `unreachable`: a
- * temporary failure, as defined by `isOutage`.
+ * `lost`: the commit is invalid, missing or unverified, or cannot be rendered. `unreachable`: the
+ * Git server or the work folder is temporarily unavailable.
  */
 export type EarlierManifests = ReadonlyMap<ObjectKey, Manifest> | "lost" | "unreachable";
 
@@ -21,8 +21,8 @@ interface Deps {
 
 /**
  * Reads the manifests that were applied at a commit. The commit is rendered with the active
- * inputs, then with earlier ones, until each object has the wanted digest. An object without a
- * match is left out of the result.
+ * inputs (such as Helm values and variables), then with earlier ones, until each object has the
+ * wanted digest. An object without a match is left out of the result.
  * @param commit Untrusted, because it comes from an annotation.
  * @param wantedDigests The digest that each object's manifest must have; `undefined` accepts any.
  */
@@ -59,7 +59,7 @@ export async function readEarlierManifests(
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
     if (!hasReadTree && (await lacksStackPath(setup, commit, error))) return "lost";
-    const result = isOutage(error, hasReadTree) ? "unreachable" : "lost";
+    const result = isTemporaryFailure(error, hasReadTree) ? "unreachable" : "lost";
     const cause = hasReadTree
       ? `cannot render the previously applied commit ${shortCommit(commit)}: ${error.message}`
       : explainLostCommit(commit, result);
@@ -76,11 +76,12 @@ export async function readEarlierManifests(
 }
 
 /**
- * Whether the error is temporary: the work folder cannot be written, as when the disk is full, or
- * the Git server cannot be reached. Other failures to render do not count. For example, a registry
- * that only the earlier commit uses may be gone permanently, and must not block the newer commit.
+ * Whether the work folder cannot be written, as when the disk is full, or the Git server cannot be
+ * reached. The planner blocks the affected objects until such a failure ends. Other render failures
+ * do not count, because they may never end: a registry that only the earlier commit uses may be
+ * gone permanently.
  */
-function isOutage({ code, retry }: SourceError, hasReadTree: boolean): boolean {
+function isTemporaryFailure({ code, retry }: SourceError, hasReadTree: boolean): boolean {
   return code === "no-work-folder" || (retry === "after-wait" && !hasReadTree);
 }
 

@@ -9,7 +9,7 @@ export const PARENT = { children: { from: ["lockstep"] } };
 /** The file changes of a commit that deletes the declaration of the child `db`. */
 export const WITHOUT_DB = { "clusters/prod/db.yaml": null };
 export const CLAIM = "{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data } }";
-/** Its trailer names `prod`, the parent stack that `runParent` starts. */
+/** A commit message that confirms pruning in `prod`, the parent stack that `runParent` starts. */
 export const CONFIRM_PRUNE_COMMIT_MESSAGE = "Remove it\n\nLockstep-Confirm-Prune: prod";
 
 /** The live object with this id, or an empty object if it is absent. */

@@ -1,11 +1,11 @@
 import { suiteSize } from "../runner/soak.ts";
 
-/** Each seed generates a sequence of events. This many run in one stack; stacks run in parallel. */
+/** Each seed generates a sequence of events. Several share a stack, and stacks run in parallel. */
 const SEEDS_PER_STACK = 5;
 /**
- * The default seeds. Outside soak runs they fill two stacks, which `generateScenario` sets up
- * differently: in one the agent runs continuously, and in the other it runs one pass at a time and
- * watches all Secrets.
+ * The default seeds; `soak` is for `npm run test:soak`. The sample covers two stacks that
+ * `generateScenario` sets up differently. In one, the agent runs continuously. In the other, the
+ * test triggers each pass, and the agent watches all Secrets.
  */
 const DEFAULT_RANGE = suiteSize({ sample: "115-124", soak: "30-129" });
 

@@ -113,13 +113,13 @@ function newFinalizerErrors(metadata: JsonObject, liveMetadata: JsonObject): rea
  * checks that all kinds get.
  */
 interface MetadataCheckCounts {
-  /** How many times it runs the checks for an update, such as those of immutable fields. */
+  /** How many times it runs the checks of an update, such as those of immutable fields. */
   readonly updateCheckCount: number;
-  /** How many times it runs the checks for a new object. */
+  /** How many times it runs the checks of a create. */
   readonly createCheckCount: number;
 }
 
-/** The kinds whose updates also run the metadata checks for a new object, and how many times. */
+/** The kinds whose updates also run the metadata checks of a create, and how many times. */
 const CREATE_CHECK_COUNTS: ReadonlyMap<string, number> = new Map([
   ...[
     "ConfigMap",

@@ -17,8 +17,8 @@ export interface GitRef {
 }
 
 /**
- * Lists the ref with a full name, or the refs under a prefix such as `refs/tags/`. For a full name,
- * it may also return other refs that start with that name.
+ * Given a prefix such as `refs/tags/`, lists the refs under it. Given a full name, lists that ref,
+ * and possibly others that start with the name.
  */
 type ListRefs = (prefix: string) => Promise<readonly GitRef[]>;
 
@@ -33,6 +33,7 @@ export async function findRef(
   async function findByName(name: string): Promise<GitRef | undefined> {
     return (await listRefs(name)).find(({ ref }) => ref === name);
   }
+  // Like Argo CD's `targetRevision`, `revision` may be `HEAD`, a branch, a tag or a semver range.
   const { revision } = sourceRef;
   if (revision !== undefined) {
     const highest = isRange(revision)

@@ -16,13 +16,16 @@ export interface HelmRecord {
   readonly revision: number;
   /** Its objects, without hooks. */
   readonly ids: readonly ObjectId[];
-  /** The build number of the chart (4 in `1.2.3+4`). Set only with `helm.versionCounter`. */
+  /**
+   * The counter that Flux appends to a chart's version (4 in `1.2.3+4`). Set only with
+   * `helm.versionCounter`.
+   */
   readonly counter?: number | undefined;
 }
 
 /**
  * Reads the newest revision from Helm's release Secrets, ignoring superseded and uninstalled ones.
- * Returns `undefined` if there is none, or if the stack may not list those Secrets.
+ * Returns `undefined` if there is none, or if the stack is not allowed to list those Secrets.
  *
  * @throws {ClusterError}
  * @see https://github.com/helm/helm/blob/v4.2.0/pkg/storage/driver/secrets.go
@@ -46,6 +49,7 @@ export async function readHelmRecord(
   if (newest === undefined) return undefined;
   const release = decodeRelease(newest.secret);
   const version = textAt(release, "chart", "metadata", "version") ?? "";
+  // With `helm.versionSuffix`, a hash precedes the counter: `1.2.3+<hash>.4`.
   const [, counter] = /\+(?:\w+\.)?(\d{1,9})$/.exec(version) ?? [];
   const hasCounter = stack.helm.versionCounter === true && counter !== undefined;
   return {

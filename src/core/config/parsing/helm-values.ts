@@ -28,7 +28,7 @@ export function readHelmValues(node: unknown): {
       scalar.value = scalar.source;
       const parsed = parseTaggedScalar(scalar);
       // `rounded` is set for an integer beyond 2^53. Lockstep rejects such an integer in a
-      // manifest, but Helm rounds it.
+      // manifest, but Helm rounds it. Rewrite it in exponent notation, which is parsed as a float.
       if (position === "key" || parsed.kind !== "refused" || parsed.rounded === undefined) return;
       scalar.value = parsed.rounded.toExponential();
       delete scalar.tag;
@@ -40,7 +40,10 @@ export function readHelmValues(node: unknown): {
   return { value, problems: problems.filter(({ isHarmless }) => isHarmless !== true) };
 }
 
-/** Writes configuration as YAML. It quotes every string that Helm would read as something else. */
+/**
+ * Writes configuration as YAML. It quotes every string that Helm would otherwise read as a boolean,
+ * number, null or merge key.
+ */
 export function stringifyConfig(config: unknown, options: ToStringOptions = {}): string {
   const document = new Document(config, { compat: "yaml-1.1", aliasDuplicateObjects: false });
   visit(document, {

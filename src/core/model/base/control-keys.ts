@@ -30,8 +30,8 @@ export const CONTROL_KEYS = {
    */
   sourcePath: "lockstep.dev/source-path",
   /**
-   * Annotation that identifies the chart's inputs, on an object with a salted hash of a password
-   * that Lockstep does not know. The live salted hash is kept until those inputs change.
+   * Annotation that identifies a chart's inputs. A chart may render a salted hash of a password
+   * that Lockstep cannot find. The live object then keeps its salted hash until the inputs change.
    */
   hashInputs: "lockstep.dev/hash-inputs",
   /**
@@ -54,8 +54,8 @@ export const CONTROL_KEYS = {
  */
 export const CONTROL_PREFIXES = {
   /**
-   * Annotation with the baseline digest of the Secret or ConfigMap, used to detect a change. It is
-   * on the workload, because an annotation on the pod template would restart the pods.
+   * Annotation with the digest of the last known content, used to detect a change. It is in the
+   * workload's own metadata, because an annotation on the pod template would restart the pods.
    */
   seen: "lockstep.dev/seen-",
   /** Annotation on the pod template, with the digest that caused the last restart. */

@@ -17,12 +17,15 @@ export interface ExternalLookup extends Queried<ExternalResult | undefined> {
 }
 
 /**
- * Looks up the external target of an edge. The edge points at the Secret that says how to reach the
- * target. A query is returned if the target has not been polled, or if the Secret has changed since
- * the last poll and that poll is no longer fresh. An unreadable Secret does not prevent the query,
- * because a Secret that cannot be watched may still be readable by name.
+ * Looks up the external target of an edge. For such an edge, `edge.target` is the Secret with the
+ * target's URL and credentials.
  *
- * @returns `undefined` if the edge has no external target, or its Secret does not exist.
+ * A target that has not been polled gets a query. This holds even if the Secret is unreadable,
+ * because a Secret that cannot be watched may still be readable by name. A changed Secret causes
+ * another query once the last poll is too old to open a gate.
+ *
+ * @returns `undefined` if the edge has no external target, or if its Secret is absent or not in
+ * the snapshot.
  */
 export function findExternal(context: PlanContext, edge: Edge): ExternalLookup | undefined {
   const target = externalTargetOf(edge);
@@ -30,7 +33,7 @@ export function findExternal(context: PlanContext, edge: Edge): ExternalLookup |
   if (target === undefined || secret === undefined) return undefined;
   if (secret.kind === "absent" || secret.kind === "not-served") return undefined;
   const status = context.snapshot.external.get(externalKey(target));
-  const needsQuery = status === undefined || isOutdated(status, secret);
+  const needsQuery = status === undefined || needsPollForChangedSecret(status, secret);
   return {
     target,
     value: status?.result,
@@ -63,7 +66,7 @@ function externalTargetOf({ target, externalKind }: Edge): ExternalTarget | unde
   return { ref: { id: target, apiVersion: "v1" }, kind: externalKind };
 }
 
-function isOutdated(status: ExternalStatus, secret: Observation): boolean {
+function needsPollForChangedSecret(status: ExternalStatus, secret: Observation): boolean {
   if (status.freshness === "fresh" || secret.kind !== "present") return false;
   return status.secretVersion !== resourceVersionOf(secret.object);
 }

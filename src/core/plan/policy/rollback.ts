@@ -14,9 +14,11 @@ const STORAGE_FIELD = /^(?:storage|persistence|persistentVolume|volumeClaim)/i;
 
 /**
  * Whether a rollback is active and the object may hold data. The rollback must then neither delete
- * it nor change it in a way that loses data. A rollback deletes objects that nobody removed from
- * Git, so the check is cautious: besides the kinds known to hold data, any custom resource counts
- * if it requests storage or has a finalizer, with which its operator may delete data.
+ * it nor change it in a way that loses data.
+ *
+ * The check is cautious, because the newest commit may still declare what a rollback would prune.
+ * Besides the kinds known to hold data, it covers any custom resource that requests storage or has
+ * a finalizer. An operator may use its finalizer to delete data.
  */
 export function isSparedByRollback(
   live: JsonObject,

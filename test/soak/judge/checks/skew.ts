@@ -11,17 +11,20 @@ import {
 } from "../evidence/objects.ts";
 import { type Verdict, type Violation, violationBy } from "../verdict.ts";
 
-/** The violations found in one comparison of a dependent with its target. Empty if it passed. */
+/**
+ * One comparison of a dependent with its target, counted in `Verdict.cases`. It holds the
+ * violations that were found, and is empty if the comparison passed.
+ */
 type Case = readonly Violation[];
 
 /**
- * Checks that a dependent never runs a higher version than the lowest version of its target, the
- * Deployment that it depends on. A Deployment counts as running the versions of its pods and also
- * that of its template, because a pod may start from the template at any time. Only the agent
- * changes images during a run, so any skew is the agent's fault.
+ * Checks that no Deployment runs a newer version than the oldest that its target runs. The target
+ * is the Deployment on which it has an `@lockstep` gate. A Deployment counts as running the
+ * versions of its pods and of its template, because a pod may start from the template at any time.
+ * Only the agent changes images during a run, so any skew is the agent's fault.
  *
  * Concurrent requests have no known order. `cluster.possibly` returns the objects that may have
- * matched during a write, and `cluster.certainly` those that matched throughout it.
+ * matched a predicate during a write, and `cluster.certainly` those that matched it throughout.
  */
 export function checkSkew({ cluster }: Pick<Evidence, "cluster">): Verdict {
   const [upgrades, downgrades, podStarts]: [Case[], Case[], Case[]] = [[], [], []];
@@ -30,8 +33,8 @@ export function checkSkew({ cluster }: Pick<Evidence, "cluster">): Verdict {
     if (object?.kind !== "Deployment") continue;
     const before = cluster.objectBefore(write);
     if (before !== undefined && versionOf(before) === versionOf(object)) continue;
-    // A write is an upgrade if it is newer than the previous template and all pods, and a downgrade
-    // if it is older than all of them. A new Deployment without pods counts as both.
+    // A write is an upgrade if its version is newer than those of the previous template and all
+    // pods, and a downgrade if it is older than all. A new Deployment without pods counts as both.
     const running = cluster.possibly(namespace, write, (pod) => isPodOf(pod, object));
     if (before !== undefined) running.push(before);
     if (running.every((each) => isNewer(object, each))) {
@@ -43,6 +46,7 @@ export function checkSkew({ cluster }: Pick<Evidence, "cluster">): Verdict {
   }
   for (const namespace of cluster.namespaces()) {
     for (const key of cluster.keys(namespace).filter((each) => each.startsWith("pods/"))) {
+      // The first write that shows the pod counts as its start.
       const write = cluster.changes(namespace, key).find(({ state }) => exists(state))?.write;
       if (write?.object !== undefined) podStarts.push(...checkPod(cluster, write, write.object));
     }
@@ -96,8 +100,9 @@ function checkDowngrade(cluster: Cluster, write: Write, target: KubeObject): rea
 }
 
 /**
- * Compares a new pod with the pods at the other end of the dependency. This finds skew that does
- * not show when a Deployment is written, such as a pod that starts late from an earlier template.
+ * Compares a new pod of a dependent with the pods of its target, or a new pod of a target with the
+ * pods of its dependents. This finds skew that does not show when a Deployment is written, such as
+ * a pod that starts late from an earlier template.
  */
 function checkPod(cluster: Cluster, write: Write, pod: KubeObject): readonly Case[] {
   const { namespace } = write;

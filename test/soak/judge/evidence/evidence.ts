@@ -48,7 +48,8 @@ export function shrink(write: Write, run: RunEntry): Write {
   if (object?.kind !== "ConfigMap" || stackOfState(write, run) === undefined) return write;
   const revision = object.data?.["revision"] ?? "";
   const status = JSON.parse(object.data?.["status.json"] || "{}").stacks?.[0];
-  // `lockstep status` shows "in sync" only if the status is for the ConfigMap's own `revision`.
+  // `revision` is the last good commit. `lockstep status` shows "in sync" only if the status is for
+  // that commit.
   const isInSync = status?.inSync === true && status.revision === revision;
   const data = { revision, ...(isInSync && { inSyncAt: revision }) };
   return { ...write, object: { ...object, data } };

@@ -10,7 +10,7 @@ test.each([
   ["other", "/app/values.yaml", true],
   ["other", "values.yaml", false],
 ])(
-  "another stack at %s, with a chart from a Helm repository and the values file %s, shares app/values.yaml: %s",
+  "if another stack at %s uses a Helm repository's chart with the values file %s, isFileShared(app/values.yaml) is %s",
   async (path, file, isShared) => {
     const { config } = openFakeStack().reconciler.setup;
     const chart = { repository: "https://charts.example", name: "web", version: "1.0.0" };
@@ -20,17 +20,19 @@ test.each([
       helm: { ...config.helm, chart, valuesFiles: [file] },
     };
     const files = await SharedFiles.read([], new FakeSource(), [otherStack]);
-    // `helm.chart` is the placeholder folder for a chart that is not in the stack's repository.
+    // The second argument is this stack's chart. `helm.chart` is the placeholder folder for a chart
+    // that is not in the stack's repository.
     expect(files.isFileShared("app/values.yaml", "helm.chart/Chart.yaml")).toBe(isShared);
   },
 );
 
-// A parent skips its child's folder, unless the parent's own path is that folder or inside it.
+// A parent stack does not read the files in its child's folder, unless the parent's own path is
+// that folder or inside it.
 test.each([
   [".", false],
   ["apps/web", true],
 ])(
-  "a parent stack at the path %s shares the chart of its child stack at apps/web: %s",
+  "if a child stack is at apps/web and its parent is at %s, isBuildShared for the child's chart is %s",
   async (path, isShared) => {
     const { config } = openFakeStack().reconciler.setup;
     const parent = { ...config, source: { ...config.source, path } };

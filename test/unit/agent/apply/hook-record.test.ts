@@ -14,7 +14,7 @@ const HOOKS = [
 
 /** The log of one upgrade: `<name>` for each apply, and `<name> done` when a Job completes. */
 const UPGRADE_LOG = ["migrate", "migrate done", "app", "notify", "notify done"];
-/** The install, followed by two upgrades. */
+/** The install, followed by two upgrades: the return to version 1 counts as an upgrade too. */
 const EXPECTED_LOG = [
   "migrate",
   "migrate done",
@@ -52,13 +52,13 @@ async function passOrRestart(fake: FakeStack): Promise<FakeStack> {
 async function runScenario(killAt: number): Promise<{ log: string[]; writes: number }> {
   let fake = openFakeStack();
   const result = { log: new Array<string>(), writes: 0 };
-  fake.cluster.onRequest = (line) => {
-    if (!/^(?:apply|delete) /.test(line)) return;
+  fake.cluster.onRequest = (request) => {
+    if (!/^(?:apply|delete) /.test(request)) return;
     result.writes += 1;
     if (result.writes === killAt) throw KILL_ERROR;
     // Writes of the state ConfigMap (`lockstep-<stack>`) are not logged.
-    if (line.startsWith("apply") && !line.includes("lockstep-")) {
-      result.log.push(line.replace(/.*\//, ""));
+    if (request.startsWith("apply") && !request.includes("lockstep-")) {
+      result.log.push(request.replace(/.*\//, ""));
     }
   };
   for (const version of ["1", "2", "1"]) {
@@ -78,7 +78,7 @@ async function runScenario(killAt: number): Promise<{ log: string[]; writes: num
   return result;
 }
 
-it("runs each hook once and in order, no matter at which write the agent is killed", async () => {
+it("runs each hook once and in order, even if the agent is killed at any write", async () => {
   const { log, writes } = await runScenario(0);
   expect(log).toEqual(EXPECTED_LOG);
   for (let killAt = 1; killAt <= writes; killAt += 1) {

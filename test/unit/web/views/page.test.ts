@@ -54,7 +54,7 @@ describe("the header of a stack", () => {
     ]);
   });
 
-  test("shows a newer commit that is not active, and observe mode", () => {
+  test("shows the observe mode, and a newer commit that is not active", () => {
     const status = stackStatus({
       tip: "ffffffffffff",
       objects: [objectStatus("ConfigMap/shop/a")],
@@ -93,7 +93,7 @@ test("API errors, invalid manifests and cycles are listed as errors to fix", () 
 });
 
 describe("tiers", () => {
-  test("are in order, each with its count", () => {
+  test("are in order, each with its count of ready objects", () => {
     expect(textOfClass(heldPage(), "tier-head")).toEqual([
       "Tier 0",
       "1 of 1 ready",
@@ -144,13 +144,14 @@ describe("tiers", () => {
     ]);
   });
 
-  test("at most 2,000 objects get cards, and those that are not ready come first", () => {
+  test("at most 2,000 objects get cards, and those that are not ready are chosen first", () => {
     const objects = Array.from({ length: 2500 }, (_, index) =>
       objectStatus(`ConfigMap/shop/c${index}`, {
         phase: index < 2400 ? "Ready" : "ApplyingChanges",
       }),
     );
     const page = renderPage(shopPage({ objects }));
+    // The page labels the group `moving` as "In progress".
     expect(
       withClass(page, "card").filter((each) => each.attributes["data-group"] === "moving"),
     ).toHaveLength(100);
@@ -200,8 +201,9 @@ describe("reverted drift", () => {
 
   test("is collapsed beyond the newest five, with a note on how long it is kept", () => {
     const page = renderPage(shopPage({ drift: [openDrift, ...revertedDrifts] }));
-    const lists = withClass(page, "entries").map((each) => each.children.length);
-    expect(lists).toEqual([6, 3]);
+    // Of the nine entries, the open one and five reverted ones are shown. Three are collapsed.
+    const listLengths = withClass(page, "entries").map((each) => each.children.length);
+    expect(listLengths).toEqual([6, 3]);
     expect(withClass(page, "older").map((each) => [each.tag, pageLines(each)[0]])).toEqual([
       ["details", "3 older"],
     ]);
@@ -228,6 +230,7 @@ describe("reverted drift", () => {
 });
 
 test("a fight shows the managers, and whether reverts continue", () => {
+  // The first two lines are a drift entry, which uses the same CSS class.
   expect(textOfClass(fightPage(), "entries").slice(2)).toEqual([
     "Deployment/elastic/web: k9s and kubectl-scale changed spec.replicas 7 times",
     "Contested: further reverts are rate-limited last 12s ago first 8m ago",
@@ -248,7 +251,7 @@ test("a fight shows the managers, and whether reverts continue", () => {
   ]);
 });
 
-test("the history shows what each pass did, and counts the idle passes", () => {
+test("the list of passes shows what each did, and counts the idle ones", () => {
   const passes = [
     // `quietPasses` counts the idle passes that followed. `refused` counts failed writes.
     passRecord({ at: ago(5), quietPasses: 12 }),

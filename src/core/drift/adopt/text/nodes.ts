@@ -91,6 +91,7 @@ export function spanOf(text: string, node: unknown): TextRange | undefined {
   if (start === end) return undefined;
   if (isBlockScalar(node)) return { start, end: beforeBreak(text, end) };
   if (!isBlockCollection(node)) return { start, end };
+  // The parser's range of a block collection may include a trailing comment and line break.
   return { start, end: endOf(text, node, node.items.length - 1) ?? end };
 }
 
@@ -158,8 +159,8 @@ export interface NodeInParent {
 }
 
 /**
- * The result of following a path through the syntax tree. `depth` is the number of steps that were
- * followed.
+ * The result of following a path through the syntax tree. If the end of the path was not reached,
+ * `depth` is the number of steps that were followed.
  */
 export type TracedNode =
   | ({ readonly kind: "node" } & NodeInParent)
@@ -183,8 +184,8 @@ export function traceNode(root: unknown, steps: readonly PathSegment[]): TracedN
     if (isAlias(node)) return { kind: "alias", depth, ...current };
     const next = childOf(current, step);
     if (next === undefined) {
-      const isMerged = isMap(node) && node.items.some(({ key }) => isMergeKey(key));
-      return isMerged
+      const hasMergeKey = isMap(node) && node.items.some(({ key }) => isMergeKey(key));
+      return hasMergeKey
         ? { kind: "merged", map: node, depth, ...current }
         : { kind: "missing", depth, ...current };
     }

@@ -23,7 +23,7 @@ test("masks whole and truncated secrets in messages, and leaves ids unchanged", 
   expect(masked).toEqual([{ id: "p@ss/1", message: 'bad "(secret)…" and (secret)' }]);
 });
 
-test("masking a list keeps the same object for an item without secrets, and caches results", () => {
+test("maskEach returns an item without secrets as it is, and caches its results", () => {
   const values = new SecretValues(["hunter2-hunter2"]);
   const items = [{ message: "ready" }, { message: "bad hunter2-hunter2" }];
   const masked = values.maskEach(items);

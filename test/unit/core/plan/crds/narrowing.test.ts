@@ -42,7 +42,7 @@ test.each([
   expect(findNarrowing(crdWithField(other), crdWithField(one))).toBeDefined();
 });
 
-test("descriptions, enum order and empty values that the server drops do not narrow the CRD", () => {
+test("a CRD is not narrowed by a change of description or enum order, or by an empty value that the server drops", () => {
   const stored = crdWithField("description: x, enum: [p, q]");
   const written = crdWithField("enum: [q, p], required: [], nullable: false, default: null");
   expect([findNarrowing(stored, written), findNarrowing(written, stored)]).toEqual([

@@ -16,8 +16,8 @@ import {
 import { es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 
 // In plan lines, `query rollout` asks for a fresh read of an object and its pods, and
-// `query object` for the object alone. A blocker is `<target> <reason> actual<required`, where the
-// last `<` is only a separator.
+// `query object` for the object alone. A `hold` line names the blocking object, the reason and two
+// values. `9.1.0<8.19.2` means "found 9.1.0, wanted 8.19.2"; the `<` is only a separator.
 
 describe("only a fresh read opens a gate", () => {
   const options: SnapshotOptions = {
@@ -67,8 +67,10 @@ describe("only a fresh read opens a gate", () => {
       live: [runningAt(es("9.1.0"), OLD_COMMIT, "9.1.0")],
       observations: { "Kibana/shop/kb": { kind: "absent" } },
     };
-    const freshObjects = [runningAt(kb("9.1.0"), OLD_COMMIT, "9.1.0")];
-    const { queries, lines } = planWithQueryResults(snapshotOf(downgrade), { live: freshObjects });
+    const uncachedObjects = [runningAt(kb("9.1.0"), OLD_COMMIT, "9.1.0")];
+    const { queries, lines } = planWithQueryResults(snapshotOf(downgrade), {
+      live: uncachedObjects,
+    });
     expect(queries).toContain("query object Kibana/shop/kb");
     expect(lines[0]).toBe(
       "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
@@ -103,11 +105,12 @@ describe("only a fresh read opens a gate", () => {
   });
 });
 
-describe("sync wave 2 waits for wave 0, even if wave 1 has an object with a pending change", () => {
-  const HELD_BY_FIRST_WAVE = /^hold ConfigMap\/shop\/wave-2: ConfigMap\/shop\/wave-0 RollingOut/;
+// The graph has edges only between neighbouring waves, so the planner must add the edge to wave 0.
+describe("sync wave 2 waits for wave 0, even if its gate on wave 1 is open", () => {
+  const HELD_BY_WAVE_0 = /^hold ConfigMap\/shop\/wave-2: ConfigMap\/shop\/wave-0 RollingOut/;
 
   test.each([
-    ["observed", { annotations: { "lockstep.dev/mode": "observe" } }],
+    ["in observe mode", { annotations: { "lockstep.dev/mode": "observe" } }],
     ["skipped", { labels: { "lockstep.dev/skip-reconciliation": "true" } }],
   ])("the object in wave 1 is %s and already matches Git", (_, options) => {
     const between = configMapInWave(1, 1, options);
@@ -120,14 +123,14 @@ describe("sync wave 2 waits for wave 0, even if wave 1 has an object with a pend
         appliedAt(configMapInWave(2, 1)),
       ],
     });
-    expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(HELD_BY_FIRST_WAVE);
+    expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(HELD_BY_WAVE_0);
   });
 
-  test("the object in wave 1 already runs a version in the required range", () => {
+  test("the object in wave 1 already runs a version in the range that wave 2 requires", () => {
     const [first, between, last] = threeWaves(1);
     const live = [appliedAt(first), runningAt(between, OLD_COMMIT, "9.1.0"), appliedAt(last)];
     const snapshot = snapshotOf({ git: threeWaves(2), before: threeWaves(1), live });
-    expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(HELD_BY_FIRST_WAVE);
+    expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(HELD_BY_WAVE_0);
   });
 });
 
@@ -141,8 +144,8 @@ function web(count: number): Manifest {
 }
 
 /**
- * The history after a first pass over the same state. With it, the planner asks for no dry runs to
- * check for drift.
+ * What the planner remembers about each object after one pass over this state. With it, the next
+ * pass needs no dry runs to check for drift.
  */
 function historyAfterFirstPass(options: SnapshotOptions): Snapshot["history"] {
   const { plan, snapshot } = planWithQueryResults(snapshotOf(options));

@@ -38,8 +38,8 @@ const activeRollback = { to: "b1", from: "c1", fromInputs: "y", since: "", reaso
 describe("the target of a rollback", () => {
   it.each([
     ["is not a failed rollout", "c1! b1! a1", "a1"],
-    ["is the previous rollout if the current one succeeded", "c1 b1 a1", "b1"],
-    ["is not an earlier rollout of the same commit", "b1! c1! b1 a1", "a1"],
+    ["is the previous rollout even if the current one succeeded", "c1 b1 a1", "b1"],
+    ["is not an earlier rollout of the current commit", "b1! c1! b1 a1", "a1"],
     ["is not a commit that an earlier rollback undid", "c1! <a1! b1 a1", "a1"],
     ["may be a commit that was undone and then rolled out again", "c1! b1 <a1 b1 a1", "b1"],
   ])("%s", (_title, history, to) => {
@@ -47,10 +47,10 @@ describe("the target of a rollback", () => {
   });
 
   it("is not a rollout with the same manifests as the current one, if digests are compared", () => {
-    const contents = ["x", "y", "x", "z"];
+    const digests = ["x", "y", "x", "z"];
     const records = recordsOf("d1 c1! b1 a1").map((each, index) => ({
       ...each,
-      content: contents[index] ?? "",
+      content: digests[index] ?? "",
     }));
     expect(choose("", { records, comparesContent: true })).toMatchObject({
       rollback: { to: "a1" },
@@ -65,7 +65,7 @@ describe("the target of a rollback", () => {
     });
   });
 
-  // `--to` takes a prefix of a commit, in upper or lower case.
+  // The active rollback is to `b1`. `B` names it too, because `--to` takes a prefix in any case.
   it.each([undefined, "b1", "B"])(
     "stays the same if a second rollback is requested with --to %s",
     (to) => {
@@ -76,12 +76,13 @@ describe("the target of a rollback", () => {
     },
   );
 
-  it("can move further back without changing the rollback's `from` commit", () => {
+  it("can move further back, and still records the commit that was first rolled back", () => {
     expect(choose("<b1 c1/y b1 a1", { current: activeRollback, to: "a" })).toMatchObject({
       rollback: { to: "a1", from: "c1", fromInputs: "y" },
     });
   });
 
+  // The oldest rollout, `f1`, is no longer stored, and the only stored rollout of `b1` failed.
   it.each(["f", "b1"])(
     "is refused for --to %s, with a message that the history is truncated",
     (to) => {

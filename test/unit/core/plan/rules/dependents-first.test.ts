@@ -44,8 +44,8 @@ function wave(number: number): ManifestOptions {
 }
 
 /**
- * Adds one ready pod to a Deployment. The pod has the Deployment's template once the controller has
- * observed it. Until then, it has the template from before the rollback (2.0.0).
+ * Adds one ready pod to a Deployment. Until the controller has observed the Deployment, the pod has
+ * the template from before the rollback (2.0.0). After that, it has the current template.
  */
 function withPod(rollout: RolloutStatus): RolloutStatus {
   const { object } = rollout;
@@ -57,7 +57,8 @@ function withPod(rollout: RolloutStatus): RolloutStatus {
     spec: { template: template ?? {} },
   };
   const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
-  const pod = { ...template, ...ownedObject("ReplicaSet", "Pod"), status };
+  const replicaSetUid = "ReplicaSet";
+  const pod = { ...template, ...ownedObject(replicaSetUid, "Pod"), status };
   return { ...rollout, replicaSets: [replicaSet], pods: [pod] };
 }
 
@@ -82,7 +83,7 @@ function liveWithStatus(
 /**
  * Takes a stack from 2.0.0 to 1.0.0, and returns the order of the writes. `a+b . c` means that the
  * first pass writes `a` and `b`, the second nothing, and the third `c`. Passes after the last write
- * are left out.
+ * are left out. With `isRollback: false`, the same change is planned as an ordinary commit.
  *
  * A workload starts with the status in `initialStatuses`. It is rolling out in the pass after its
  * write, and then gets the status in `finalStatuses`. Both default to ready.
@@ -198,6 +199,8 @@ describe("a rollback", () => {
       ],
       "db",
     ],
+    // `db` waits for `web`, which waits for `flags`, which waits for `db` to run a version below 2.
+    // The first pass finds that `web` is blocked, and `db` then stops waiting for it.
     [
       "does not deadlock with a gate on a version range",
       (v) => [
@@ -225,7 +228,8 @@ describe("a rollback", () => {
     );
   });
 
-  test("does not wait for an indirect dependent that is itself held by a stalled target", () => {
+  test("does not wait for an indirect dependent if a stalled workload holds it", () => {
+    // The first pass finds that `api` holds `web`, and `db` then stops waiting for `web`.
     expect(rollBack(withUnchangedApi, { initialStatuses: { api: STALLED } })).toBe(". db");
   });
 });

@@ -72,7 +72,7 @@ describe("commit statuses", () => {
   test.each([
     [true, "pending"],
     [false, "failure"],
-  ])("an unmet health check with isProgressing %s gives the state %s", (isProgressing, state) => {
+  ])("if an unmet health check has isProgressing=%s, the status is %s", (isProgressing, state) => {
     const healthChecks = [{ target: "stack db", message: "it is not ready", isProgressing }];
     expect(commitStatusLines({ inSync: false, healthChecks })).toEqual([
       `c0ff ${state} c0ffee0 waits for the health check of stack db: it is not ready`,
@@ -97,7 +97,7 @@ describe("commit statuses", () => {
     expect(commitStatusLines({ inSync: false, rollout: "pruning" })[0]).toMatch(/^c0ff pending /);
   });
 
-  test("a held prune does not hide the failure of a child", () => {
+  test("a failed child stack makes the status a failure, even while a prune is held", () => {
     const orphans = [{ id: "ConfigMap/shop/old", action: "hold", reason: "" }];
     const child = childStateOf("db", stackStatus({ inSync: false, rollout: "incomplete" }));
     const children = summarizeChildren([{ ...child, isProgressing: false }], []);

@@ -17,7 +17,7 @@ function kibana(statusYaml: string): RolloutStatus {
   });
 }
 
-function withCondition(fields: string): RolloutStatus {
+function deploymentWithCondition(fields: string): RolloutStatus {
   return deploymentWith([OLD], `{conditions: [{type: Progressing, ${fields}}]}`);
 }
 
@@ -59,14 +59,14 @@ describe("fingerprintProgress", () => {
     ["the health changes", kibana("{health: red}"), kibana("{health: green}"), "changed"],
     [
       "a condition changes",
-      withCondition(`status: "True"`),
-      withCondition(`status: "False"`),
+      deploymentWithCondition(`status: "True"`),
+      deploymentWithCondition(`status: "False"`),
       "changed",
     ],
     [
       "only a condition's time and message change",
-      withCondition(`status: "True", lastUpdateTime: a, message: a`),
-      withCondition(`status: "True", lastUpdateTime: b, message: b`),
+      deploymentWithCondition(`status: "True", lastUpdateTime: a, message: a`),
+      deploymentWithCondition(`status: "True", lastUpdateTime: b, message: b`),
       "unchanged",
     ],
     ["only a pod's restart count changes", midRollout, afterPodRestarts, "unchanged"],
@@ -76,7 +76,7 @@ describe("fingerprintProgress", () => {
       kibana("{failed: 2}"),
       "unchanged",
     ],
-  ])("detects whether there is progress when %s", (_name, ...[before, after, expected]) => {
+  ])("changes only with progress: %s", (_name, ...[before, after, expected]) => {
     const options = { paths: new Map(), trust: "status" } as const;
     const isSame = fingerprintProgress(before, options) === fingerprintProgress(after, options);
     expect(isSame ? "unchanged" : "changed").toBe(expected);
