@@ -42,8 +42,8 @@ function isDeletable({ isMember, mode, skipStatus }: ObjectState): boolean {
 }
 
 /**
- * Why no orphan may be pruned yet: the previous version of the application is in use until all hook Jobs and
- * Pods, other than post hooks, have completed.
+ * Names the hook that pruning waits for, if any. The previous version of the application is in use
+ * until all hook Jobs and Pods, other than post hooks, have completed.
  */
 export function explainPruneWaitForHook(context: PlanContext): string | undefined {
   const unfinishedHook = listHooks(context).find(
@@ -62,8 +62,8 @@ function selectHook(key: ObjectKey, { states }: PlanContext): Hook | undefined {
 }
 
 /**
- * The id of a running Job or Pod that a delete would interrupt. One whose pods cannot start does not count,
- * but only after a fresh read has confirmed that.
+ * Returns the object's id if it is a running Job or Pod, which a delete would interrupt. It stops
+ * counting as running once a fresh read confirms that none of its pods can start.
  */
 export function findActiveTask(
   key: ObjectKey,

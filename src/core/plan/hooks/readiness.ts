@@ -22,7 +22,7 @@ export function withoutReadinessWaits(
   if (!isHelmPostHook(item)) return edges;
   const { nowMs, rules } = context.snapshot;
   return edges.map((edge) => {
-    if (!isReadinessWait(edge.origin, edge.target, context)) return edge;
+    if (!waitsForMainObject(edge.origin, edge.target, context)) return edge;
     const stuckAtMs =
       item.hook?.isInstall === true ? findStuckTime(edge.target, context) : undefined;
     const isWaitOver = rules.startsPostHooksAtOnce === true || nowMs >= (stuckAtMs ?? Infinity);
@@ -30,7 +30,10 @@ export function withoutReadinessWaits(
   });
 }
 
-/** Explains a Helm post hook's wait for unready objects, and says when it ends by itself. */
+/**
+ * Explains a Helm post hook's wait for unready objects. During an install, `untilMs` is when the
+ * first of them counts as stuck.
+ */
 export function describeReadinessWait(
   item: ObjectState,
   blockers: readonly Blocker[],
@@ -38,7 +41,7 @@ export function describeReadinessWait(
 ): { readonly condition: Condition; readonly untilMs?: number } | undefined {
   if (!isHelmPostHook(item)) return undefined;
   const stuckTimesMs = blockers
-    .filter(({ origin, to, gate }) => gate !== "exists" && isReadinessWait(origin, to, context))
+    .filter(({ origin, to, gate }) => gate !== "exists" && waitsForMainObject(origin, to, context))
     .flatMap(({ to }) => findStuckTime(to, context) ?? []);
   if (stuckTimesMs.length === 0) return undefined;
   if (item.hook?.isInstall !== true) {
@@ -54,7 +57,7 @@ function isHelmPostHook({ manifest: { hook } }: ObjectState): boolean {
   return hook?.tool === "helm" && hook.phase === "post";
 }
 
-function isReadinessWait(origin: string, target: ObjectId, { states }: PlanContext): boolean {
+function waitsForMainObject(origin: string, target: ObjectId, { states }: PlanContext): boolean {
   return origin === "hook:post" && states.get(objectKey(target))?.manifest.hook === undefined;
 }
 

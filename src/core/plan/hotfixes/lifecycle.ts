@@ -81,7 +81,7 @@ export function nextChangeAtMs(record: HotfixRecord, clock: HotfixClock): number
   return Math.min(...timesMs.filter((each) => each > clock.nowMs));
 }
 
-/** The record after an observation. `undefined` once nothing is left to do or show. */
+/** Updates a record with an observation. Returns `undefined` when it is time to drop the record. */
 export function advanceHotfix(
   previous: HotfixRecord,
   observation: HotfixObservation,
@@ -113,7 +113,10 @@ function afterEnd(
     : undefined;
 }
 
-/** Decides whether to open or close a pull request. The decision is stored before the forge is called. */
+/**
+ * Decides whether to open (`isProposed`) or close (`isWithdrawn`) a pull request. The decision is
+ * stored before the forge is called.
+ */
 function withPullRequestIntent(record: HotfixRecord, nowMs: number): HotfixRecord {
   const needsPullRequest = record.edits > 0 && nowMs < record.untilMs;
   if (record.isProposed !== true) {
@@ -139,7 +142,7 @@ function withPullRequest(
   if (pullRequest.state === "merged") {
     return { ...withFinishedPullRequest, mergedAtMs: record.mergedAtMs ?? nowMs };
   }
-  // `isWithdrawn`: Lockstep closed the pull request itself. If a user closed it, the hot-fix ends.
+  // If Lockstep did not withdraw the pull request, a user closed it, which ends the hot-fix.
   if (record.isWithdrawn !== true) {
     return { ...withFinishedPullRequest, end: { atMs: nowMs, why: "closed" } };
   }

@@ -37,7 +37,7 @@ export type HotfixRecord = Readonly<z.output<typeof recordSchema>>;
 /** The value of the key `hotfixes` in the state ConfigMap. Both fields are sorted oldest first. */
 export interface StoredHotfixes {
   readonly records: readonly HotfixRecord[];
-  /** The hot-fix annotations that were acted on: when each one was written, by its fingerprint. */
+  /** Maps the fingerprint of each hot-fix annotation that was acted on to its write time. */
   readonly requests: ReadonlyMap<string, string>;
 }
 
@@ -65,7 +65,7 @@ export function serializeHotfixes({ records, requests }: StoredHotfixes): string
     records.filter(({ end }) => end !== undefined).slice(0, -HOTFIXES_MAX),
   );
   return JSON.stringify({
-    // Parsing fixes the order of the keys, so that equal records give equal text.
+    // Parsing puts the keys in a fixed order, so that equal records give equal text.
     records: records
       .filter((each) => !oldestEnded.has(each))
       .map((each) => recordSchema.parse(each)),
@@ -123,11 +123,11 @@ export function applyHotfixAnnotation(
   nowMs: number,
 ): StoredHotfixes {
   if (!isNewRequest(request, stored.requests)) return stored;
-  const atMs = (findActiveHotfix(stored, request.id)?.sinceMs ?? nowMs) + HOTFIX_MS_MAX;
+  const latestEndMs = (findActiveHotfix(stored, request.id)?.sinceMs ?? nowMs) + HOTFIX_MS_MAX;
   const resultAsRequested = applyHotfixRequest(stored, request, nowMs);
   const result =
     "refusal" in resultAsRequested
-      ? applyHotfixRequest(stored, { ...request, end: { atMs } }, nowMs)
+      ? applyHotfixRequest(stored, { ...request, end: { atMs: latestEndMs } }, nowMs)
       : resultAsRequested;
   const requests = new Map(stored.requests);
   // Delete first, so that the request moves to the end of the map as the newest one.

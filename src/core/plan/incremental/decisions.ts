@@ -67,7 +67,7 @@ export class DecisionTable {
     }
   }
 
-  /** The objects whose plan has expired, and the undecided ones, whose expiry is not known yet. */
+  /** The objects whose plan has expired, and the invalidated ones, whose expiry is unknown. */
   findExpired(nowMs: number): readonly Entry[] {
     const expired = [...this.#dirty];
     for (const [entry, expiryMs] of this.#expiriesMs) if (expiryMs <= nowMs) expired.push(entry);
@@ -148,16 +148,16 @@ export class DecisionTable {
     );
     // These plans depend on the current time, so they are recomputed whenever time passes:
     // - A history update may contain the current time.
-    // - A hook's `requeueAtMs` may hold its delete time, and so hide another timer.
+    // - A hook's `requeueAtMs` may be its delete time even if another timer ends earlier.
     // - A hot-fix annotation is valid only before the time that it names.
-    // - A failed list is retried 30 s from now.
+    // - The retry time of a failed list is relative to the current time.
     const live = entry.stateWithRestarts?.live;
     const dependsOnNow =
       hasNewHistory ||
       entry.manifest.hook !== undefined ||
       (live !== undefined && annotationOf(live, CONTROL_KEYS.hotfix) !== undefined) ||
       plan.blockers.some(isUnlistedKindBlocker) ||
-      isRateLimited(plan, snapshot);
+      isInRateLimitWindow(plan, snapshot);
     const expiryMs = dependsOnNow ? snapshot.nowMs : findExpiry(plan, snapshot);
     setOrDelete(this.#expiriesMs, entry, expiryMs === Infinity ? undefined : expiryMs);
   }
@@ -193,7 +193,7 @@ function findExpiry(
  * Whether a fight or a restart is within its rate-limit window, during which its budget changes
  * continuously. `whole` counts for the object as a whole, not for one path.
  */
-function isRateLimited(
+function isInRateLimitWindow(
   { nextHistory: { fights, restarts } }: ObjectPlan,
   { rules, nowMs }: Snapshot,
 ): boolean {

@@ -23,7 +23,7 @@ export interface Entry {
   initialState: ObjectState | undefined;
   /** `initialState`, plus the progress of a hook. */
   stateWithHooks: ObjectState | undefined;
-  /** `stateWithHooks`, plus restarts. Only objects later in the order see it. */
+  /** `stateWithHooks`, plus restarts. Objects earlier in planning order do not see it. */
   stateWithRestarts: ObjectState | undefined;
   plan: ObjectPlan | undefined;
 }
@@ -37,7 +37,7 @@ export class Entries {
   readonly #byKey = new Map<string, Entry>();
   /** By the revision that the live object was applied from. */
   readonly #byAppliedRevision = new Index<Entry>();
-  /** Objects whose desired state is not applied yet. */
+  /** Objects with a pending change, or without a known last applied state. */
   readonly #pending = new Set<Entry>();
   #inManifestOrder: readonly Entry[] = [];
   #inPlanningOrder: readonly Entry[] = [];
@@ -163,6 +163,7 @@ export class Entries {
       (key) => this.get(String(key))?.key ?? [],
     );
     for (const entry of this.#byAppliedRevision.get(revision)) {
+      // A manifest with a digest depends on more than the commit.
       if (entry.manifest.digest === undefined) {
         entry.retainedManifest = { revision, manifest: entry.manifest };
       }
@@ -179,8 +180,8 @@ function appliedRevisionOf(state: ObjectState | undefined): string | undefined {
 }
 
 /**
- * The keys whose entries differ between two graphs. Every map and set of the graph is compared, so
- * a new field needs no change here.
+ * The keys whose entries differ between two graphs. Every top-level map and set except `tiers` is
+ * compared, including any that is added later.
  */
 function findGraphChanges(before: Graph, after: Graph): Set<unknown> {
   if (before === after) return new Set();

@@ -51,9 +51,7 @@ export class StateTable {
     return this.#hookState;
   }
 
-  /**
-   * The queries whose results show whether all of the stack's objects were deleted, which starts a reinstall.
-   */
+  /** The queries needed to confirm that the whole stack was deleted from the cluster. */
   get removalQueries(): readonly Query[] {
     return this.#reinstall.kind === "unconfirmed" ? this.#reinstall.queries : [];
   }
@@ -93,13 +91,14 @@ export class StateTable {
   }
 
   /**
-   * Rebuilds a state that still names an earlier revision, before the object is replanned. Such
-   * states exist because a commit rebuilds only those of the objects that it affects.
+   * Rebuilds the object's state if it still names an earlier revision. A new revision invalidates
+   * only the objects that it affects.
    */
   refreshRevision(entry: Entry): void {
     if (entry.initialState?.wanted.revision !== this.#desired?.revision) this.#rebuildState(entry);
   }
 
+  /** Rebuilds `initialState`, and returns whether that changed `stateWithHooks`. */
   #rebuildState(entry: Entry): boolean {
     const unmanagedInputs = this.#unmanagedInputs;
     invariant(

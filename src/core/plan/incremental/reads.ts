@@ -2,8 +2,8 @@ import { Index } from "../../model/base/collections.ts";
 import { haveSameItems } from "../../model/base/memoize.ts";
 
 /**
- * Something that a computation can read: an object key (which stands for all data about that object), the name
- * of a snapshot field, or a function passed to `PlanContext.computeOncePerPlan`.
+ * Something that a computation can read, such as an object key (for all data about that object),
+ * the name of a snapshot field, or a function passed to `PlanContext.computeOncePerPlan`.
  */
 export type Input = string | object;
 
@@ -122,8 +122,8 @@ export class TrackedMap<Key extends string, Value> implements ReadonlyMap<Key, V
 }
 
 /**
- * The object that a key is about. The key of a query result has several lines, one of which is the
- * object key.
+ * Extracts the object key from a map key. The map key of a query result has several lines, one of
+ * which is the object key.
  */
 export function subjectOf(key: string): string | undefined {
   return key.includes("\n") ? key.split("\n").find((line) => line.includes("/")) : key;

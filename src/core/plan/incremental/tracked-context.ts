@@ -26,7 +26,7 @@ export const BEFORE_ALL = -1;
 
 /**
  * A `Selection` that is no longer read would collect stale keys without limit. It is dropped once
- * they outnumber the stack's objects by this many.
+ * their count exceeds the number of manifests plus members by more than this.
  */
 const STALE_KEYS_MAX = 1_000;
 
@@ -132,7 +132,7 @@ export class TrackedContext implements PlanContext {
 
   reuse<Value>(cacheKey: object, inputs: readonly unknown[], compute: () => Value): Value {
     const cached = this.#reusableResults.get(cacheKey);
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made it
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- each cache key is used for one type of value
     if (cached !== undefined && haveSameItems(cached.inputs, inputs)) return cached.value as Value;
     const value = compute();
     this.#reusableResults.set(cacheKey, { inputs, value });
@@ -255,8 +255,8 @@ class Selection<Value> {
     if (stale.size > 0) this.#stale = new Set();
     for (const key of stale) {
       const { value, inputs } = log.record(key, () => select(key));
-      // A selector that read other objects runs again every time, because those reads are not
-      // tracked.
+      // Only a change of the object itself invalidates its value, so a selector that read any other
+      // input runs again every time.
       if (inputs.length > 0) this.#stale.add(key);
       if (dequal(value, this.#values.get(key))) continue;
       setOrDelete(this.#values, key, value);

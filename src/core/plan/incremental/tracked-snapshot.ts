@@ -8,8 +8,9 @@ import type { Input, ReadLog } from "./reads.ts";
 import { TrackedMap, UNTRACKED } from "./reads.ts";
 
 /**
- * The snapshot as planning rules see it: every read is logged. A field that is not listed in `#keyedFields` or
- * `commonFields` is compared by value between plans, so a new field is handled correctly without a change here.
+ * The snapshot as planning rules see it: reads are logged, except those of `commonFields`. A field
+ * that is in neither `commonFields` nor `#keyedFields` is compared by value between plans, so a new
+ * field needs no change here.
  */
 export class TrackedSnapshot {
   readonly view: Snapshot;
@@ -48,7 +49,10 @@ export class TrackedSnapshot {
     return this.#snapshot;
   }
 
-  /** Whether something changed that every object depends on. */
+  /**
+   * Whether a full plan is needed: the clock went back, an ignore rule expired or a setting
+   * changed.
+   */
   isOutdatedBy(next: Snapshot): boolean {
     const { nowMs, rules } = this.#snapshot;
     return (

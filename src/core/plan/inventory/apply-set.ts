@@ -41,7 +41,6 @@ export function scopeOf(ids: readonly ObjectId[], parentNamespace: string): Appl
   };
 }
 
-/** The union of two scopes, which is stored before new members are created. */
 export function unionScopes(a: ApplySetScope, b: ApplySetScope): ApplySetScope {
   return {
     kinds: sortedSet([...a.kinds, ...b.kinds]),

@@ -8,7 +8,7 @@ export const CHILD_LABELS = { parent: "lockstep.dev/child-of", root: "lockstep.d
 /** The key of `ChildRecord.settings` in the state ConfigMap. */
 export const CHILD_SETTINGS_KEY = "child.json";
 
-/** What a child's state ConfigMap says about it, so that it can be found and pruned without Git. */
+/** Stored in a child's state ConfigMap, so that the child can be found and pruned without Git. */
 export interface ChildRecord {
   readonly parent: string;
   /** The child's topmost ancestor, which is a stack in the configuration file. */
@@ -30,8 +30,8 @@ export function readRecordedChild(stateConfigMap: JsonObject): RecordedChild | u
     labelOf(stateConfigMap, CHILD_LABELS.parent),
     labelOf(stateConfigMap, CHILD_LABELS.root),
   ];
-  // Check the name too: a tenant may write a ConfigMap with these labels, but not one whose name has this
-  // prefix.
+  // Check the name too: a tenant can set these labels, but cannot use this name prefix in the
+  // agent's namespace.
   const prefix = stackObjectName("");
   const { name } = idOf(stateConfigMap);
   if (parent === undefined || root === undefined || !name.startsWith(prefix)) return undefined;

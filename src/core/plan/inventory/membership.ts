@@ -47,11 +47,12 @@ export function findFieldOwners(live: JsonObject, path: FieldPath): readonly Man
   return readManagerEntries(live).entries.filter(({ fields }) => hasPath(fields, path));
 }
 
+/** The manager's Apply entry in `managedFields`. */
 export function ownEntryOf(live: JsonObject, manager: string): ManagerEntry | undefined {
   return readManagerEntries(live).entries.find((each) => isOwnEntry(each, manager));
 }
 
-/** Whether our Apply entry owns the path, so that no other client has overwritten its value. */
+/** Whether our Apply entry owns the path. If it does, no other client has changed the value. */
 export function isOwnPath(live: JsonObject, path: FieldPath, manager: string): boolean {
   return findFieldOwners(live, path).some((entry) => isOwnEntry(entry, manager));
 }
