@@ -13,14 +13,14 @@ const RECEIPT_LENGTH = 10;
 const RECEIPTS_MAX = 50_000;
 
 /**
- * Records that a dry run found no drift between a live object and its desired state. `ownedDigest`
- * identifies the live values that Lockstep owned at that time.
+ * Records that a live object matched its desired state, as shown by a drift check or a write.
+ * `ownedDigest` identifies the live values that Lockstep owned at that time.
  */
 export interface Verification {
   readonly uid: string;
   /**
-   * `keyed`: the object holds secret values, so its receipt is salted with a secret. `none`: it gets no
-   * receipt, for example because other managers own some of its desired fields.
+   * `keyed`: the object may hold secret values, so its receipt is salted with a secret. `none`: it
+   * gets no receipt, for example because other managers own some of its desired fields.
    */
   readonly receipt?: "keyed" | "none" | undefined;
   readonly verified: { readonly desiredHash: string; readonly ownedDigest: string } | undefined;
@@ -92,8 +92,8 @@ export class Receipts {
   }
 
   /**
-   * Updates an object's receipt, or removes it for `undefined`. A drifted object keeps its receipt,
-   * which matches again after the revert.
+   * Updates an object's receipt, or removes it if `verification` is `undefined`. An unverified
+   * object keeps its receipt, which matches again once any drift is reverted.
    */
   update(key: ObjectKey, verification: Verification | undefined): void {
     if (verification !== undefined && verification.verified === undefined) return;
@@ -109,8 +109,7 @@ export class Receipts {
   #receiptOf(verification: Verification, secret: string | undefined): string | undefined {
     const { uid, verified } = verification;
     const salt = { plain: "", keyed: secret, none: undefined }[verification.receipt ?? "plain"];
-    // If Lockstep owns no field, `ownedDigest` is empty and would stay so through any edit. Give no receipt
-    // then.
+    // An empty `ownedDigest` means that Lockstep owns no field, so a receipt would match any edit.
     if (salt === undefined || verified === undefined || verified.ownedDigest === "") {
       return undefined;
     }

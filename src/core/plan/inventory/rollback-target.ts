@@ -57,8 +57,8 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   if (newest === undefined) {
     return refuse("no-earlier-commit", `stack ${stack} has no recorded rollout to return to`);
   }
-  // `from` is the revision that is rolled back. A rollback ends when a new commit differs from it,
-  // so a second rollback keeps the `from` of the first.
+  // `from` is the revision to undo. A second rollback keeps the `from` of the first, because new
+  // commits are compared with `from` to decide whether the rollback ends.
   const from = current === undefined ? newest : revisionOf(current.from, current.fromInputs);
   const target =
     to === undefined
@@ -89,9 +89,9 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
 }
 
 /**
- * Why a stack cannot be rolled back automatically if its namespace or path has changed since
- * `target`. A rollback renders the old commit with the current namespace and path. It would apply
- * objects that no commit declared, and prune those that `target` had deployed.
+ * Describes a change of the stack's namespace or path since `target`, if any. Such a change
+ * rules out a rollback, which renders the old commit with the current namespace and path. It would
+ * apply objects that no commit declared, and prune those that `target` had deployed.
  */
 export function explainNamespaceOrPathChange({
   target,

@@ -5,10 +5,7 @@ import { type RolloutRecord, rolloutRecordSchema } from "../../report/documents/
 
 export const ROLLOUTS_MAX = 20;
 
-/**
- * The maximum number of rollouts that are kept in the state ConfigMap because they are not yet on the report
- * branch.
- */
+/** The state ConfigMap keeps up to this many rollouts that are not yet on the report branch. */
 export const UNREPORTED_MAX = 100;
 
 const BYTES_MAX = 150_000;
@@ -19,8 +16,8 @@ export function parseRollouts(text = ""): readonly RolloutRecord[] {
 }
 
 /**
- * Serializes the newest rollouts as one line of JSON each. The last two good rollouts are always kept, because
- * a rollback from the newer one returns to the older one.
+ * Serializes the newest rollouts as one line of JSON each. The last two good rollouts are kept
+ * however old they are, because a rollback from the newer one returns to the older one.
  *
  * @param unreportedCount How many of the newest rollouts are not yet on the report branch.
  */
@@ -45,10 +42,10 @@ export function reportedRolloutsMarkerOf(records: readonly RolloutRecord[]): str
   return newest === undefined ? "" : `${newest.number} ${newest.outcome}`;
 }
 
-/** How many rollouts have ended, or changed their outcome, since `reportedRolloutsMarkerOf` returned `mark`. */
-export function countUnreported(records: readonly RolloutRecord[], mark = ""): number {
-  const [numberText, reportedOutcome] = mark.split(" ");
-  // A mark above the newest rollout number is from a history that has since been deleted, so ignore it.
+/** How many rollouts have ended, or changed their outcome, since `marker` was stored. */
+export function countUnreported(records: readonly RolloutRecord[], marker = ""): number {
+  const [numberText, reportedOutcome] = marker.split(" ");
+  // Ignore a marker above the newest rollout number: it is from a history that has been deleted.
   const lastReportedNumber =
     Number(numberText) <= (records[0]?.number ?? 0) ? Number(numberText) : 0;
   return records.filter(
@@ -61,7 +58,7 @@ export function countUnreported(records: readonly RolloutRecord[], mark = ""): n
 
 export type Revision = Pick<RolloutRecord, "commit" | "inputs" | "content">;
 
-interface Exclusions {
+interface GoodRolloutOptions {
   /** The revision that is about to be rolled back, and so cannot be the target. */
   readonly from?: Revision;
   /**
@@ -74,15 +71,15 @@ interface Exclusions {
 /** The newest rollout that succeeded and was not rolled back later. */
 export function findLastGood(
   records: readonly RolloutRecord[],
-  exclusions: Exclusions = {},
+  options: GoodRolloutOptions = {},
 ): RolloutRecord | undefined {
-  return listGood(records, exclusions)[0];
+  return listGood(records, options)[0];
 }
 
 /** One rollout for each good pair of commit and inputs, newest first. */
 function listGood(
   records: readonly RolloutRecord[],
-  { from, comparesContent }: Exclusions = {},
+  { from, comparesContent }: GoodRolloutOptions = {},
 ): readonly RolloutRecord[] {
   function keysOf({ commit, inputs, content }: Revision): readonly string[] {
     return [`${commit} ${inputs}`, ...(comparesContent === true && content ? [content] : [])];

@@ -16,7 +16,7 @@ import {
 import { fitReceipts } from "./receipts.ts";
 import { isSameStatusText } from "./stored-status.ts";
 
-/** The keys that are stored as they are, and left out while they are empty. */
+/** The optional text fields of `StoredState`. Each is stored under its own name, unless empty. */
 const OPTIONAL_TEXT_KEYS = [
   "rollouts",
   "reportedRollouts",
@@ -39,8 +39,8 @@ export interface StoredState {
    */
   readonly confirmedPrune: string;
   /**
-   * The commit that `lockstep sync` asked the leader of a manually synced stack to apply, until that sync
-   * ends.
+   * For a manually synced stack, the commit that `lockstep sync` asked the leader to apply. It is
+   * cleared when that sync ends.
    */
   readonly requestedSync?: string | undefined;
   /** Set while the stack is suspended. */
@@ -68,11 +68,14 @@ export interface StoredState {
   readonly child?: ChildRecord | undefined;
   /** For a child stack, the namespace, mode and path that `revision` was applied with (`appliedSettingsKey`). */
   readonly target?: string | undefined;
-  /** The path from which the objects without `lockstep.dev/source-path` were applied (`describeSourcePath`). */
+  /**
+   * The stack's first recorded path (`describeSourcePath`). Objects without the annotation
+   * `lockstep.dev/source-path` were applied from it.
+   */
   readonly firstPath?: string | undefined;
   /**
-   * The Secrets that are not pruned, as object keys, because they may hold the passwords of data that a child has
-   * left in the cluster.
+   * The object keys of Secrets that must not be pruned. They may hold the passwords for data that a
+   * child has left in the cluster.
    */
   readonly keptSecrets?: readonly string[] | undefined;
   /** The latest rollouts (`parseRollouts`). */
@@ -188,10 +191,10 @@ function pickOptionalTexts(
 const DATA_BYTES_MAX = 1_000_000;
 
 /** Adds as many `receipts` as still fit. They only save dry runs, so all other data comes first. */
-function withReceipts(text: string, data: JsonObject): JsonObject {
+function withReceipts(allReceipts: string, data: JsonObject): JsonObject {
   const sizes = Object.values(data).map((each) => (typeof each === "string" ? utf8Size(each) : 0));
   const receipts = fitReceipts(
-    text,
+    allReceipts,
     sizes.reduce((room, size) => room - size, DATA_BYTES_MAX),
   );
   return receipts === "" ? data : { ...data, receipts };
@@ -328,8 +331,8 @@ function isSameSuspension(a: Suspension | undefined, b: Suspension | undefined):
 }
 
 /**
- * Records a revision. A prune confirmation is cleared when its revision is replaced. A confirmation for
- * another commit is kept, because that commit may not be fetched yet.
+ * Records a revision, and clears a prune confirmation for the revision that it replaces. A
+ * confirmation for any other commit is kept, because that commit may not be fetched yet.
  */
 export function withRevision(
   state: StoredState,

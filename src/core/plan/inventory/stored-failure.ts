@@ -6,7 +6,7 @@ import type { ReadonlyOutput } from "../../report/documents/schema-types.ts";
 const failureSchema = rolloutRecordSchema
   .pick({ number: true, commit: true, subject: true, author: true, held: true, versions: true })
   .extend({
-    /** Identifies what was rolled out, so that an unrelated commit does not make it a new failure. */
+    /** Identifies what was rolled out, so that an unrelated commit is not a new failure. */
     content: z.string(),
     /** The last good commit. Absent if the history has none. */
     good: z.string().exactOptional(),

@@ -77,8 +77,8 @@ export function readFights(text: string): ReadonlyMap<string, ObjectFights> {
 function toStoredObject(id: string, { whole, paths }: ObjectFights): readonly StoredObjectFights[] {
   if (whole === undefined) return [];
   const newest = [...paths]
-    // Skip the items of set lists (`/[=value]`): their paths contain the value, which may be a
-    // credential. The object's own count remains.
+    // Skip the items of lists with `listType: set`: their paths (`/[=value]`) contain the value,
+    // which may be a credential. Their reverts still count in `whole`.
     .filter(([path]) => !path.includes("/[="))
     .toSorted(([a, left], [b, right]) => right.lastMs - left.lastMs || compareText(a, b))
     .slice(0, PATHS_MAX)

@@ -26,8 +26,8 @@ const storedRollbackSchema = rollbackSchema.omit({ inheritedFrom: true }).extend
   toInputs: z.string().exactOptional(),
   fromInputs: z.string().exactOptional(),
   /**
-   * `commit` and `inputs` were the newest when the leader first saw the rollback, and may be newer
-   * than `from`. Later checks update only `baseline` and `isHeld`.
+   * The tip and its inputs when the leader first saw the rollback. They may be newer than `from`.
+   * Later checks update only `baseline` and `isHeld`.
    */
   seen: z
     .object({

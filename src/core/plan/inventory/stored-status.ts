@@ -19,17 +19,17 @@ const STATUS_BYTES_MAX = 600_000;
 const OBJECT_BYTES_MIN = 140;
 
 /**
- * Serializes the status for the state ConfigMap. If it is too large, ready objects are dropped
- * first, then whole lists. The next pass recomputes what was dropped, except for the times at which each
- * state began.
+ * Serializes the status for the state ConfigMap. If it is too large, ready objects and minor lists
+ * are dropped first, then the main lists. Returns "" if it still does not fit. The next pass
+ * recomputes what was dropped, except for the times at which each state began.
  */
 export function renderStatusText(status: StackStatus): string {
   if (status.objects.length * OBJECT_BYTES_MIN <= STATUS_BYTES_MAX) {
     const fullText = serializeStatus(status);
     if (fitsLimit(fullText)) return fullText;
   }
-  // `leftOut`: skipped files. `declined`: proposals that users declined. `refusals`: errors of the
-  // whole stack.
+  // `leftOut`: skipped files. `declined`: proposals that users declined. `refusals`: errors from
+  // the API server, Git or the forge.
   const { leftOut: _, declined: __, ...baseStatus } = status;
   const unreadyObjects = withoutReady(status.objects).filter(({ phase }) => phase !== "Ready");
   const reducedStatuses: readonly StackStatus[] = [

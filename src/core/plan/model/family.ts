@@ -1,7 +1,4 @@
-/**
- * What a stack's prunes depend on in the rest of its family. A family is a configured stack and all
- * its descendants.
- */
+/** The facts about a stack's family that decide whether the stack may prune. */
 export interface FamilyPrunes {
   /**
    * The stack on which the user confirms the combined prunes: the highest ancestor at the same
@@ -12,15 +9,13 @@ export interface FamilyPrunes {
   readonly otherOrphans: number;
   /** The number of objects in the other stacks, for the percentage of the prune limit. */
   readonly otherMembers: number;
-  /**
-   * The name of a stack of the family that has not planned its commit yet. If set, the counts may be too low.
-   */
+  /** Names another stack that has not planned its commit yet. If set, the counts may be too low. */
   readonly unplanned: string | undefined;
   /** Set for a child that its parent no longer declares. */
   readonly removal: ChildRemoval | undefined;
   /**
-   * The Secrets that the state ConfigMap records as not to be pruned, because they may hold the password of
-   * data that stays in the cluster.
+   * The Secrets that must not be pruned, as recorded in the state ConfigMap. They may hold the
+   * passwords for data that stays in the cluster.
    */
   readonly keptSecrets?: readonly string[];
   /** Whether prunes wait until `keptSecrets` is stored. Not set in a preview, which stores nothing. */

@@ -2,7 +2,7 @@
 export interface HotfixView {
   /** The state of each object's hot-fix. `ended`: the object's edits are still to be reverted. */
   readonly objects: ReadonlyMap<string, "active" | "ended">;
-  /** Maps the `fingerprint` of each `AnnotatedRequest` that was acted on to its `at` time. */
+  /** The `at` time of each handled `AnnotatedRequest`, by `fingerprint`. */
   readonly requests: ReadonlyMap<string, string>;
 }
 

@@ -15,8 +15,8 @@ export interface ChosenMode {
   readonly mode: Mode;
   readonly origin: "object" | "kind" | "stack";
   /**
-   * For messages, what sets the mode in place of Lockstep's annotation: another tool's label or
-   * annotation, `apply.selfHeal: false`, or a rollback.
+   * What set the mode, worded for messages: another tool's label or annotation,
+   * `apply.selfHeal: false`, or a rollback. Absent for Lockstep's annotation and configured modes.
    */
   readonly mark?: string;
 }
@@ -26,7 +26,7 @@ export interface ModeRules {
   readonly mode: Mode;
   /** By kind key (`Deployment.apps`). */
   readonly modes: ReadonlyMap<string, Mode>;
-  /** For a child, its parent's mode. No annotation gives an object a stronger one. */
+  /** The strongest mode that an annotation may set, such as the mode of a child's parent. */
   readonly modeMax?: Mode;
 }
 
@@ -39,8 +39,8 @@ export function modeRulesOf({ mode, modes, parent }: StackConfig): ModeRules {
 }
 
 /**
- * Chooses an object's mode. The most specific wins: the object's annotation, then its kind's, then
- * the stack's. A stack in mode `off` overrides all. An invalid annotation is ignored here, and
+ * Chooses an object's mode. The most specific wins: the object's annotation, then the kind's mode,
+ * then the stack's. A stack in mode `off` overrides all. An invalid annotation is ignored here, and
  * fails validation elsewhere. Another tool's mark (label or annotation) can only restrict the mode,
  * so it never causes a create in a stack in mode `observe`.
  */

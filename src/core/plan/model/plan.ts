@@ -99,22 +99,22 @@ export interface WriteStep {
   readonly transfer: readonly TransferOperation[];
   /** The paths whose ownership the step gives up, formatted by `formatPath`. */
   readonly releases: readonly string[];
-  /** Fields that Git drops and that stay, because allowed managers also own them. */
+  /** Fields that were removed from Git but stay, because allowed managers also own them. */
   readonly retainedFields: readonly Drift[];
   /** The objects whose steps in this plan must succeed before this step runs. */
   readonly after: readonly ObjectKey[];
   /** The Secrets and ConfigMaps for which this step restarts the pods. */
   readonly restartsFor: readonly ObjectKey[];
   /**
-   * The body omits fields that others changed, so the object may still differ from the last applied state
-   * afterwards.
+   * The write leaves some edits by others in place, so the object may still differ from the last
+   * applied state afterwards.
    */
   readonly isPartial?: boolean;
   /** With `recreate`: the object's pods keep running, and the new object adopts them. */
   readonly keepsPods?: boolean;
 }
 
-/** Removes a user's revert or hot-fix annotation that was acted on, after the object's step if there is one. */
+/** Removes a handled revert or hot-fix annotation. It runs after the object's write, if any. */
 export interface AcknowledgeStep {
   readonly ref: ObjectRef;
   /** The live object that the decision was made on. */
@@ -171,8 +171,8 @@ export interface ObjectPlan {
   /** The fought-over paths that are no longer reverted. */
   readonly unenforced: UnenforcedPaths;
   /**
-   * The object's write waits only for another step of this plan. The next pass follows at once and plans the
-   * write.
+   * Another pass must follow at once. Either the object's write waits only for another step of this
+   * plan, or other objects must learn from its history that a rollback cannot change it.
    */
   readonly waitsForNextPass: boolean;
   /** Another client wrote during the drift check, so the drift is unknown. */
@@ -253,7 +253,7 @@ export interface OrphanPlan {
    * Why the orphan stays, in the cases that need special handling:
    *
    * - `possible-password`: a Secret that may hold the password of retained data. The agent records it.
-   * - `flux-or-argo-cd-object`: it declares a child stack, so the agent releases it instead.
+   * - `flux-or-argo-cd-object`: it belongs to Flux or Argo CD, so the agent releases it instead.
    * - `observed`: it is held, and is pruned once the stack is enforced again.
    */
   readonly keptAs?: "possible-password" | "flux-or-argo-cd-object" | "observed";
@@ -266,7 +266,7 @@ export interface OrphanPlan {
   readonly trailerRequest?: string;
   /** The orphan has a deletion timestamp. */
   readonly terminating?: true;
-  /** A hook that is still in Git, and that its delete policy or TTL removes. */
+  /** The object is a hook that is still in Git. Its delete policy or TTL removes it. */
   readonly hook?: true;
   /** Describes the data that deleting the orphan destroys. Not set if the orphan is kept. */
   readonly dataLoss?: string;
@@ -275,7 +275,7 @@ export interface OrphanPlan {
    * such annotation.
    */
   readonly ownMode?: Mode | "none";
-  /** A label or annotation against deletion that the object's last manifest had, and that was never applied. */
+  /** A label or annotation that forbids deletion. The last manifest had it, but it is not live. */
   readonly unappliedMark?: string;
   /** The other stacks of the configuration that block this prune. */
   readonly blockingStacks: readonly string[];
@@ -333,7 +333,7 @@ export function hasWorkOrReport(plan: ObjectPlan): boolean {
   );
 }
 
-/** The requests of a step, in order. A recreate only deletes; a later pass creates the object. */
+/** The API writes of a step, in order. A recreate only deletes; a later pass creates the object. */
 export function listWrites(step: WriteStep | DeleteStep): readonly PlannedWrite[] {
   if (!("why" in step)) return ["delete"];
   if (step.live === undefined) return ["create"];

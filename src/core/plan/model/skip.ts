@@ -46,9 +46,9 @@ export interface SkipRules {
 const NO_SKIP: SkipFinding = { skip: undefined, notes: [] };
 
 /**
- * Whether the live object asks not to be written, by a skip label or by another tool's mark (label
- * or annotation).
- * @param manifest A mark that the manifest also has sets the object's mode instead of skipping it.
+ * Finds the skip label, or another tool's mark (label or annotation), that stops writes to a live
+ * object.
+ * @param manifest The object in Git. If it has the same mark, that mark sets the mode instead.
  */
 export function findSkip(
   live: JsonObject | undefined,
@@ -68,8 +68,8 @@ export function findSkip(
     const disabledNote = `${describeMark(mark)} does not stop updates, because skipping is disabled (allowSkip: false)`;
     return { skip: undefined, notes: [...notes, disabledNote] };
   }
-  const setter = setterOf(live, mark.key, mark.field);
-  return { skip: { label: mark.key, ...setter, until: "", endsAtMs: undefined }, notes };
+  const author = findAuthor(live, mark.key, mark.field);
+  return { skip: { label: mark.key, ...author, until: "", endsAtMs: undefined }, notes };
 }
 
 const UPDATE_STOPPING_EFFECTS: ReadonlySet<ProtectionMark["effect"]> = new Set([
@@ -119,16 +119,16 @@ function applySkipUntil(
   }
   const skip = {
     label,
-    ...setterOf(live, label, "labels"),
+    ...findAuthor(live, label, "labels"),
     until: maskedExcerpt(until ?? ""),
     endsAtMs,
   };
   if (until === undefined || endsAtMs !== undefined) return { skip, notes: [] };
-  const error = `annotation ${CONTROL_KEYS.skipUntil} is "${maskedExcerpt(until)}", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed`;
-  return { skip, notes: [error] };
+  const invalidNote = `annotation ${CONTROL_KEYS.skipUntil} is "${maskedExcerpt(until)}", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed`;
+  return { skip, notes: [invalidNote] };
 }
 
-function setterOf(
+function findAuthor(
   live: JsonObject,
   key: string,
   field: ProtectionMark["field"],

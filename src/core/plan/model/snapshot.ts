@@ -74,9 +74,12 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   /** The rules for coexisting with Flux or Argo CD. Set for a stack with `flux` or `argocd` in `children.from`,
    * and for all its descendants. */
   readonly tools?: ToolRules;
-  /** The message for a stack that is limited to observing because Flux or Argo CD still runs. */
+  /** Like `modeOverride.reason`, but not set if the stack's mode is `observe` anyway. */
   readonly observeOnlyReason?: string;
-  /** Set while Flux or Argo CD limits the stack to observing: why, and the modes that apply afterwards. */
+  /**
+   * Set while the stack may only observe, because Flux or Argo CD still runs or one of their
+   * objects suspends it. `configuredModes` apply again afterwards.
+   */
   readonly modeOverride?: { readonly reason: string; readonly configuredModes: ModeRules };
   /** Names the setting of a Flux or Argo CD object that suspends the stack. */
   readonly suspendedInGit?: string | undefined;
@@ -104,10 +107,10 @@ export interface StackWait {
   readonly exempt?: ReadonlySet<string>;
 }
 
-/** Each list is built at its first use. There may be thousands of stacks, so an ordinary pass must not call `all`. */
+/** Lazy lists of the other stacks. There may be thousands, so ordinary passes must avoid `all`. */
 export interface OtherStackLists {
   readonly all: () => readonly OtherStack[];
-  /** At least every stack whose live objects may refer to other objects. */
+  /** The stacks whose live objects may refer to other objects. It may include others too. */
   readonly referring: () => readonly OtherStack[];
 }
 
@@ -182,9 +185,7 @@ export interface Snapshot {
   readonly edits?: ReadonlyMap<ObjectKey, WatchedHistory>;
   /** Results of `pods` queries, by namespace. Only pruning reads them. */
   readonly pods?: ReadonlyMap<string, ListedPods>;
-  /**
-   * For each orphan, the pod or workload that an earlier pass found using it, if that still exists.
-   */
+  /** For each orphan, a pod or workload that used it in an earlier pass and still exists. */
   readonly podUsers?: ReadonlyMap<ObjectKey, PodUser>;
   /**
    * Results of `warning` queries, by key: the quoted Event, or empty. Without this field no Events
@@ -196,8 +197,8 @@ export interface Snapshot {
   /** Kinds of the stack's members that cannot be listed now, with the reason. */
   readonly listFailed: ReadonlyMap<string, string>;
   /**
-   * Kinds that are not in Git, may have members, and that the agent is forbidden to list, with the
-   * reason.
+   * Kinds that the agent is forbidden to list, with the reason. They are not in Git, but may have
+   * members.
    */
   readonly listForbidden: ReadonlyMap<string, string>;
   /**
@@ -224,7 +225,7 @@ export interface Snapshot {
   readonly isSuspended?: boolean;
   /** The revision is a rollback: it runs no hooks, and deletes nothing that holds data. */
   readonly isRollback?: boolean;
-  /** The stack's path now, and when it first stored its state (`describeSourcePath`). */
+  /** The stack's first recorded path and its current one (`describeSourcePath`). */
   readonly sourcePaths?: { readonly first: string; readonly current: string };
   readonly hotfixes?: HotfixView;
   /** The stacks of `dependsOn` that have not rolled out. `unread` until a `stacks` query is answered. */
@@ -254,13 +255,12 @@ export interface Snapshot {
   readonly rollouts: ReadonlyMap<ObjectKey, RolloutStatus>;
   /** The results of external targets, by `externalKey`. */
   readonly external: ReadonlyMap<string, ExternalStatus>;
-  /** Objects that were read with a GET in this pass. */
+  /** Objects that this pass read without the cache, or marked unreadable for a slow request. */
   readonly freshlyRead: ReadonlySet<ObjectKey>;
   /**
    * The manifests at the earlier commits from which live objects were applied, by `manifestAtKey`.
-   * `"unreachable"`: the repository does not respond, so the commit may be newer than the active
-   * revision.
-   * `"lost"`: the commit is not available or lacks the object.
+   * `"unreachable"`: the commit cannot be read for now, and may be newer than the active revision.
+   * `"lost"`: the commit is not available, does not render or lacks the object.
    */
   readonly earlierManifests: Pick<ReadonlyMap<string, EarlierManifest>, "get" | "keys">;
   /** Results of `dry-run` queries, by key. */
@@ -270,10 +270,7 @@ export interface Snapshot {
   /** Results of `at-version` queries, by key. */
   readonly versions: ReadonlyMap<string, Observation>;
   readonly history: ReadonlyMap<ObjectKey, ObjectHistory>;
-  /**
-   * Whether an earlier run of the agent verified an object with the given values, and stored a digest of them
-   * (a receipt). If so, the drift check needs no dry run.
-   */
+  /** Whether a stored receipt matches the given values. If so, the drift check needs no dry run. */
   readonly hasReceipt?: ReceiptCheck;
 }
 
@@ -326,7 +323,8 @@ export interface WriteError {
 }
 
 /**
- * What is kept about an object between passes. Losing it costs one dry run, never a wrong write.
+ * What is kept in memory about an object between passes. Some fields, such as Job outcomes and
+ * fights, are restored from the state ConfigMap after a restart.
  */
 export interface ObjectHistory {
   /**
@@ -334,10 +332,7 @@ export interface ObjectHistory {
    * values at that time.
    */
   readonly verified: { readonly desiredHash: string; readonly ownedDigest: string } | undefined;
-  /**
-   * Whether `verified` may be stored as a digest in the state ConfigMap (a receipt), and in which form. See
-   * `Verification`.
-   */
+  /** Whether `verified` may be stored as a receipt, and in which form. See `Verification`. */
   readonly receipt?: Verification["receipt"];
   /** The object's uid when it was last applied or verified. */
   readonly uid: string;
@@ -376,14 +371,14 @@ export interface ObjectHistory {
     | {
         readonly fingerprint: string;
         readonly sinceMs: number;
-        /** When the failure that the object reports makes it `Stalled`, unless it recovers first. */
+        /** When the object becomes `Stalled`, unless its reported failure ends first. */
         readonly failsAtMs?: number;
         readonly reaction?: AwaitedReaction;
       }
     | undefined;
   /** The active rollback cannot apply this object's change, so the object's targets do not wait for it. */
   readonly isRollbackStuck?: true;
-  /** Identifies the rollback's change (uid, revision and digest) that was rejected for an immutable field. */
+  /** The uid, revision and digest of a rollback's change that failed on an immutable field. */
   readonly immutableChangeId?: string;
   /** How a Job ended, and for which manifest. */
   readonly ended: JobResult | undefined;
@@ -392,7 +387,7 @@ export interface ObjectHistory {
    * `undefined`: unknown.
    */
   readonly ownMode: Mode | "none" | undefined;
-  /** A label or annotation against deletion that the object's last manifest had, and that was never applied. */
+  /** A label or annotation that forbids deletion. The last manifest had it, but it is not live. */
   readonly unappliedMark?: string | undefined;
   /**
    * When a changed Secret or ConfigMap was first observed, until the pods restart. In epoch
@@ -400,8 +395,8 @@ export interface ObjectHistory {
    */
   readonly sourcesChangedAtMs: number | undefined;
   /**
-   * Restart marks (digests of the workload's Secrets and ConfigMaps) that are not written to the workload.
-   * They are lost when the agent restarts, which then takes the current content as its baseline.
+   * Restart marks that are not written to the workload. A restarted agent has lost them, and takes
+   * the current content of the Secrets and ConfigMaps as its baseline.
    */
   readonly recordedSources: RecordedSources | undefined;
   /**
@@ -421,7 +416,7 @@ export interface ObjectHistory {
 }
 
 /**
- * The number of consecutive conflicts at which they are reported. Single ones are normal, because
+ * Conflicts are reported once this many have happened in a row. Single ones are normal, because
  * controllers write too.
  */
 export const CONFLICTS_MAX = 3;
