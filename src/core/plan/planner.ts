@@ -20,8 +20,8 @@ import { findUnmatchedRules } from "./result/unmatched-rules.ts";
 const WARNINGS_MAX = 200;
 
 /**
- * Plans one stack, pass after pass. It keeps each object's plan with the inputs that it read, and replans only those whose inputs
- * changed. It is deterministic and does no I/O.
+ * Plans one stack, pass after pass. It records which inputs each object's plan depends on, and
+ * replans only the objects whose inputs changed. It is deterministic and does no I/O.
  */
 export class Planner {
   #state: PlanState | undefined;
@@ -30,8 +30,9 @@ export class Planner {
    * While the plan has queries, the caller adds their results to the snapshot and calls again.
    * Yields after each object, so that the caller can let other work run.
    *
-   * @param snapshot Its maps and sets may be changed in place between calls, but not their values, `rules` or `desired`.
-   * @param changed Every object for which an entry of the snapshot was added, replaced or removed since the previous call.
+   * @param snapshot Between calls, the caller may add, replace or remove entries of its maps and
+   * sets. It must not mutate the values in them, `rules` or `desired`.
+   * @param changed The objects whose snapshot entries changed since the previous call.
    */
   *planInSteps(snapshot: Snapshot, changed: ReadonlySet<ObjectKey> | "all"): Generator<void, Plan> {
     let state = this.#state;

@@ -12,6 +12,6 @@ export interface ToolRules {
   readonly toolTrackingPaths: readonly string[];
   /** The Helm release, if the stack comes from a Flux HelmRelease. */
   readonly helmRelease?: { readonly name: string; readonly namespace: string };
-  /** Whether a live object belongs to one of the tools, such as an Application or a controller. */
+  /** Whether a live object is a tool's custom resource or part of its installation. */
   readonly owns: (live: JsonObject) => boolean;
 }

@@ -3,7 +3,10 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 
-/** Why the object is not pruned until the prune of this commit is confirmed; `undefined` if it needs no confirmation. */
+/**
+ * Describes the label or annotation that requires a confirmation before the object is pruned.
+ * `undefined` if there is none, or if the prune of this commit is already confirmed.
+ */
 export function findMissingConfirmation(
   object: JsonObject,
   { confirmedPrune, desired, isRollback, rules }: Snapshot,

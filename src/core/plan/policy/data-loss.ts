@@ -25,8 +25,9 @@ export function holdsData(live: JsonObject, { neverRecreate = [] }: StackRules):
 }
 
 /**
- * Which data is deleted with a live object; `undefined` if none is known to be. A configured entry of `neverRecreate` replaces the
- * catalogue's. An entry's `unless` expression rules out data loss only if it is known to be true.
+ * Describes the data that deleting a live object destroys; `undefined` if no loss is known. A
+ * configured `neverRecreate` entry overrides the catalogue's entry for that kind. An `unless`
+ * expression rules out data loss only if its result is true, not if it is unknown.
  */
 export function findDataLoss(
   live: JsonObject,

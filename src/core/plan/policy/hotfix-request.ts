@@ -47,6 +47,7 @@ export function findHotfixRequest(
   const [endText = ""] = text.split(/\s/, 1);
   const end = endText === "end" ? undefined : parseEnd(endText, nowMs);
   const writer = findWriter(live);
+  // A value that `kubectl rollout undo` restored is never acted on, so it need not be valid.
   if (end === "invalid" && writer.origin !== "undo") {
     const message = `annotation ${CONTROL_KEYS.hotfix} is "${maskedExcerpt(text)}", so edits are still reverted; expected a duration or a future RFC 3339 time within 7 days, and optionally a reason, such as "2h INC-43"`;
     return { rejection: { type: "NotUnderstood", message } };
@@ -67,9 +68,9 @@ function parseEnd(text: string, nowMs: number): HotfixRequest["end"] | "invalid"
 }
 
 /**
- * Finds when and how the annotation was written. `kubectl rollout undo` replaces a Deployment's annotations
- * with those of an earlier ReplicaSet. It names no field manager, so the API server records the program's
- * name.
+ * Finds when and how the annotation was written. `kubectl rollout undo` replaces a Deployment's
+ * annotations with those of an earlier ReplicaSet. That command sets no field manager, so the API
+ * server records the program's name.
  * @see https://github.com/kubernetes/kubectl/blob/master/pkg/polymorphichelpers/rollback.go
  */
 function findWriter(live: JsonObject): Pick<AnnotatedRequest, "at" | "origin"> {
@@ -83,8 +84,8 @@ function findWriter(live: JsonObject): Pick<AnnotatedRequest, "at" | "origin"> {
 }
 
 /**
- * Whether a request is still to be acted on. An annotation value that was used before counts again only if a
- * user typed it again, because a ReplicaSet or a saved manifest may restore an old value.
+ * Whether a request is still to be acted on. One from `kubectl rollout undo` never is. A value that
+ * was used before counts only if a user typed it again, because a saved manifest may restore it.
  */
 export function isNewRequest(
   { at, fingerprint, origin }: AnnotatedRequest,

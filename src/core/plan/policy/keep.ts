@@ -31,7 +31,7 @@ export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReas
   return reason === undefined ? undefined : { reason };
 }
 
-/** Describes the label, annotation or setting that forbids pruning the object, if there is one. */
+/** Describes what forbids the prune, such as a skip, hot-fix, annotation or setting. */
 function explainProtection(
   object: JsonObject,
   { history, hotfixes, nowMs, rules, otherStacks }: Snapshot,
@@ -42,8 +42,8 @@ function explainProtection(
   if (hotfixes?.objects.get(key) === "active") {
     return "it has a hot-fix, and is pruned when that ends";
   }
-  const protection = findPruneBan(object);
-  if (protection !== undefined) return protection;
+  const pruneBan = findPruneBan(object);
+  if (pruneBan !== undefined) return pruneBan;
   // A protection that was in Git, but never reached the live object.
   const unappliedProtection = history.get(key)?.unappliedMark;
   if (unappliedProtection !== undefined) {
@@ -94,8 +94,8 @@ export function isProtectedKind(id: Pick<ObjectId, "group" | "kind">): boolean {
 }
 
 /**
- * Describes the label or annotation that forbids deleting an object that is still in Git, as a
- * recreate would; `undefined` if there is none.
+ * Describes the label or annotation that forbids deleting an object for a recreate or a hook's
+ * cleanup; `undefined` if there is none.
  */
 export function findDeleteProtection(object: JsonObject): string | undefined {
   const protection = findProtection(object, ["confirm"]);

@@ -24,8 +24,8 @@ export type Owner =
   | { readonly kind: "other"; readonly name: string; readonly partOf: string };
 
 /**
- * Finds the owner by the part-of label. A take-over writes both labels, so a change of only the
- * stack label is drift, and does not change the owner.
+ * Finds the owner by the part-of label, or by the stack label if part-of is missing. A take-over
+ * writes both labels, so a change of only the stack label is drift, and does not change the owner.
  */
 export function findOwner(live: JsonObject, rules: StackRules): Owner {
   const partOf = labelOf(live, CONTROL_KEYS.partOf);
@@ -55,9 +55,9 @@ export type TakeOver =
 
 /**
  * Decides whether this stack takes the object over. The take-over annotation names the current
- * owner and works once. It is used up by any commit that was applied with it, by this agent or by
- * another that reads this repository. Otherwise two stacks with the annotation would take the
- * object from each other for ever. Removing the annotation resets this.
+ * owner. It works once, or two stacks with the annotation would take the object from each other for
+ * ever. It counts as used if the last applied manifest had it, whether this agent or another that
+ * reads this repository applied that manifest. Removing the annotation resets this.
  */
 export function findTakeOver(
   manifest: Manifest,
@@ -84,9 +84,9 @@ export function findTakeOver(
 }
 
 /**
- * Whether the object moves to this stack without an annotation: it carries an earlier name of this
- * stack, or its owner is another stack of this agent that no longer has it in Git. The owner may not have
- * fetched that commit yet, so its repository is checked first.
+ * Whether the object moves to this stack without an annotation. It does if it carries an earlier
+ * name of this stack, or if another stack of this agent owns it but no longer has it in Git. The
+ * owner may not have fetched the removal yet, so its repository is checked before ruling that out.
  */
 function findMove(
   { id }: Manifest,
@@ -118,9 +118,9 @@ function manifestAt(
 }
 
 /**
- * The owner of an object whose labels were removed: an agent applied it, this stack never did, and
- * another stack of the configuration has it in Git. That stack will restore the labels, so this one
- * must not take the object in the meantime.
+ * Finds the owner of an object whose labels were removed. If Lockstep applied the object but this
+ * stack never did, the owner is the other stack that has it in Git. That stack will restore the
+ * labels, so this one must not take the object in the meantime.
  *
  * @returns `undefined` if no owner is known.
  */
@@ -146,7 +146,7 @@ function isImplicitNamespace(live: JsonObject): boolean {
 }
 
 /** Another GitOps tool that has marked the object as its own. */
-interface OtherAgent {
+interface OtherGitOpsTool {
   /** For messages: `Flux (Kustomization flux-system/apps)`. */
   readonly name: string;
   /** The command that suspends the tool; empty if the labels do not identify what to suspend. */
@@ -166,7 +166,7 @@ export function findOtherGitOpsTool(
   live: JsonObject,
   manifest: JsonObject,
   ignoredTools: readonly ToolName[] = [],
-): OtherAgent | undefined {
+): OtherGitOpsTool | undefined {
   const flux = ignoredTools.includes("flux")
     ? undefined
     : (findFlux(live, manifest, { kind: "Kustomization", group: "kustomize" }) ??
@@ -178,7 +178,7 @@ function findFlux(
   live: JsonObject,
   manifest: JsonObject,
   { kind, group }: { readonly kind: string; readonly group: string },
-): OtherAgent | undefined {
+): OtherGitOpsTool | undefined {
   const key = `${group}.toolkit.fluxcd.io/name`;
   const name = labelOf(live, key);
   if (name === undefined || labelOf(manifest, key) !== undefined) return undefined;
@@ -193,7 +193,7 @@ function findFlux(
 const TRACKING_ANNOTATION = "argocd.argoproj.io/tracking-id";
 const INSTANCE_LABEL = "app.kubernetes.io/instance";
 
-function findArgo(live: JsonObject, manifest: JsonObject): OtherAgent | undefined {
+function findArgo(live: JsonObject, manifest: JsonObject): OtherGitOpsTool | undefined {
   const trackingId =
     annotationOf(manifest, TRACKING_ANNOTATION) === undefined &&
     annotationOf(live, TRACKING_ANNOTATION);

@@ -33,8 +33,8 @@ interface RevertInputs {
 }
 
 /**
- * Parses `lockstep.dev/revert: all | <manager>` on a live object. Naming a manager that owns none
- * of its fields is an error, except in mode `enforce`, which reverts everything anyway.
+ * Parses `lockstep.dev/revert: all | <manager>` on a live object. Naming a manager that owns no
+ * field there is an error, except in mode `enforce`, which reverts everything anyway.
  */
 export function findRevertRequest(
   live: JsonObject | undefined,
@@ -51,8 +51,8 @@ export function findRevertRequest(
     (entry) => !isOwnEntry(entry, rules.manager) && !isReleaseMarker(entry),
   );
   const managerNames = [...new Set(foreignEntries.map(({ manager }) => manager))].toSorted();
-  const isAccepted = mode.mode === "enforce" || text === history.acceptedRevertManager;
-  const isValidManager = isAccepted || managerNames.includes(text);
+  const needsNoEntry = mode.mode === "enforce" || text === history.acceptedRevertManager;
+  const isValidManager = needsNoEntry || managerNames.includes(text);
   if (text !== "" && isValidManager) return { scope: { manager: text }, error: "", by };
   return { scope: undefined, error: describeInvalidRequest(text, managerNames), by };
 }

@@ -33,7 +33,8 @@ export function findLossyScaleDown(change: Change): string | undefined {
   const wantedCounts = new Map(listCounts(wanted["spec"], "spec"));
   const appliedCounts = new Map(listCounts((applied ?? live)["spec"], "spec"));
   return listCounts(live["spec"], "spec").find(
-    // A count that Git never set is a default or was set by an autoscaler, so the change does not lower it.
+    // A count that the change removes is assumed to drop to 0. One that Git never set comes from a
+    // default or an autoscaler, and stays as it is.
     ([path, count]) => count > (wantedCounts.get(path) ?? (appliedCounts.has(path) ? 0 : count)),
   )?.[0];
 }

@@ -56,8 +56,8 @@ function isRejectedService({ ref, error, blockers, mode }: ObjectPlan): boolean 
 }
 
 /**
- * Leaves out the dependents that still refer to an orphaned Service only because their change waits
- * for the Service that replaces it.
+ * Leaves out a dependent of an orphaned Service if only its live object refers to that Service, and
+ * its change is held behind the Service's successor.
  */
 export function withoutDependentsAwaitingSuccessor(
   dependents: Dependents,

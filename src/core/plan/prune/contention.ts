@@ -12,8 +12,8 @@ import { findLive } from "../model/snapshot.ts";
 import { findUsedKeys } from "./pod-use.ts";
 
 /**
- * Whether a workload's new pods lack only a host port or a volume that the orphan's pods hold. The
- * two cannot run side by side, so the orphan has to be deleted first.
+ * Whether a workload's new pods appear to need a host port or an exclusive volume that the orphan's
+ * pods hold. The two then cannot run side by side, so the orphan has to be deleted first.
  *
  * @see https://github.com/kubernetes/kubernetes/tree/master/pkg/scheduler/framework/plugins for the
  * messages
@@ -39,7 +39,7 @@ export function needsResourceOf(
         SHARED_ACCESS_MODES.has(mode),
       ),
   );
-  // A pod that cannot pull its image is stalled for another reason than the volume.
+  // A pod that cannot pull its image is not waiting for the volume.
   if (!needsSameExclusiveVolume || reason.includes("Image")) return false;
   return (
     message.includes("ReadWriteOncePod") ||
@@ -58,9 +58,9 @@ function hostPortsOf(workload: JsonObject): readonly number[] {
 }
 
 /**
- * The deadlock between an orphan and the workload that it waits for, if the orphan's pods take the
- * quota or the nodes that the workload needs. It is only reported: deleting the orphan causes an
- * outage, which the user can avoid by adding capacity.
+ * Finds a deadlock in which an orphan waits for a workload that is blocked by their namespace's
+ * quota, or by anti-affinity between their pods. The deadlock is only reported: deleting the orphan
+ * would cause an outage, which the user can avoid by adding capacity.
  */
 export function findCapacityDeadlock(
   plan: ObjectPlan,

@@ -59,9 +59,9 @@ export function findOrphanCycles(
 type OrphanWaits = ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
 
 /**
- * The orphans that are deleted first to break a cycle across stacks, in which orphans wait only for
- * each other. In each cycle, the orphan with the lowest key is chosen. Each stack computes this
- * alone, from what the other stacks' orphans waited for in their last passes.
+ * The orphans of this stack to delete first, to break cycles across stacks. If the orphans in a
+ * cycle wait only for each other, the one with the lowest key is chosen. Each stack computes this
+ * independently, from what the other stacks' orphans waited for in their last passes.
  *
  * @param ownWaits The waits of all orphans of this stack that are not kept.
  */
@@ -86,9 +86,7 @@ export function findCycleBreakers(
   return new Set(breakers.filter((key) => (ownWaits.get(key) ?? []).length > 0));
 }
 
-/**
- * The waits of another stack's orphans, except those that are back in its Git since its last pass.
- */
+/** The waits of another stack's orphans, except for orphans that are gone or back in Git. */
 function findOtherStackWaits({
   keys,
   pruneBlockersByOrphan,

@@ -48,13 +48,13 @@ export type Dependents = ReadonlyMap<ObjectKey, readonly LiveDependent[]>;
 /** The dependents of all orphans. */
 export interface LiveDependents {
   readonly byOrphan: Dependents;
-  /** Set if an order annotation of a live orphan is invalid, so that its targets are unknown. */
+  /** Set if an orphan's targets are unknown because an order annotation or reference is invalid. */
   readonly problem: string | undefined;
 }
 
 /**
  * Finds each orphan's dependents from the references and annotations of live objects and of
- * manifests. Only the live objects still show the order among the orphans.
+ * manifests. Orphans have no manifests, so the order among them comes from their live objects.
  */
 export function findLiveDependents(
   context: PlanContext,
@@ -166,8 +166,8 @@ function dependentsOf(
   const dependencies = edges.flatMap((edge): Dependency[] => {
     const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
     const isDependentOrphan = orphans.has(dependent);
-    // A dependent that is itself an orphan holds the prune through any edge of its live object. Any other
-    // dependent holds it only through an edge that implies use, not just order.
+    // A dependent that is itself an orphan holds the prune through any edge of its live object. Any
+    // other dependent holds it only through an edge that implies use, not just order.
     const holdsPrune = isDependentOrphan ? !isInGit : !isOrderOnly(edge);
     if (edge.informational || !orphans.has(target) || !holdsPrune) return [];
     return [{ target, dependent: { id: edge.dependent, isInGit, stack, origin: edge.origin } }];
@@ -181,8 +181,8 @@ interface LiveObject extends GraphObject {
 }
 
 /**
- * Selects a live object without the fields that a status update changes. None of those creates an
- * edge.
+ * Selects a live object for the dependency graph. Fields that a status update changes are cleared:
+ * they create no edges, and would invalidate the cached dependents.
  */
 function selectLive(key: ObjectKey, { snapshot }: PlanContext): LiveObject | undefined {
   const live = findLive(key, snapshot);
@@ -194,9 +194,9 @@ function selectLive(key: ObjectKey, { snapshot }: PlanContext): LiveObject | und
 }
 
 /**
- * Removes the ordering edges of these orphans, and keeps their references. It is meant for orphans
- * that pods use. Those pods may belong to another orphan that is ordered to be deleted later, and
- * the two orphans would then wait for each other.
+ * Stops other orphans from waiting for the orphans in `keys`, except through `structure:` edges.
+ * `keys` are orphans that pods use. Those pods may belong to an orphan that would be deleted later,
+ * and the two orphans would then wait for each other.
  */
 export function withoutOrderingEdgesOf(
   keys: ReadonlySet<ObjectKey>,
@@ -223,25 +223,24 @@ const SUPPORT_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Makes orphaned workloads and their permissions wait for orphaned custom resources that have a
- * finalizer. Any of the workloads may be the operator that has to remove the finalizer. The added
- * waits never form a cycle.
+ * Makes orphans that may be part of an operator, such as workloads and RBAC objects, wait for
+ * orphaned CRDs and custom resources with finalizers, whose deletion may need that operator. The
+ * added waits never form a cycle.
  * @param prunable The orphans that are to be deleted.
  */
 export function withFinalizerWaits(
   dependents: Dependents,
   prunable: readonly Orphan[],
 ): Dependents {
-  const withFinalizers = prunable.filter(({ object }) => needsOperatorToDelete(object));
-  if (withFinalizers.length === 0) return dependents;
-  // These custom resources, and all their direct and indirect dependents.
-  const deletedFirst = new Set(withFinalizers.map(({ key }) => key));
+  const needingOperator = prunable.filter(({ object }) => needsOperatorToDelete(object));
+  if (needingOperator.length === 0) return dependents;
+  // These orphans, and all their direct and indirect dependents.
+  const deletedFirst = new Set(needingOperator.map(({ key }) => key));
   for (const key of deletedFirst) {
     for (const { id } of dependents.get(key) ?? []) deletedFirst.add(objectKey(id));
   }
-  // To avoid a cycle, an orphan that must be deleted before some of these custom resources waits only for a
-  // custom resource that has no dependents.
-  const firstWithoutDependents = withFinalizers.find(
+  // To avoid a cycle, an orphan in `deletedFirst` waits only for a resource without dependents.
+  const firstWithoutDependents = needingOperator.find(
     ({ key }) => (dependents.get(key) ?? []).length === 0,
   );
   const workloadNamespaces = new Set(
@@ -251,7 +250,7 @@ export function withFinalizerWaits(
   );
   const result = new Map(dependents);
   for (const { key, object } of prunable) {
-    const awaitedResource = deletedFirst.has(key) ? firstWithoutDependents : withFinalizers[0];
+    const awaitedResource = deletedFirst.has(key) ? firstWithoutDependents : needingOperator[0];
     if (awaitedResource === undefined || !mayServeOperator(object, workloadNamespaces)) continue;
     const dependent = {
       id: idOf(awaitedResource.object),
@@ -265,8 +264,8 @@ export function withFinalizerWaits(
 }
 
 /**
- * Whether deleting the object needs a running operator. That includes a CRD, whose delete removes
- * all of its resources, even those that were never in Git.
+ * Whether deleting the object may need a running operator. That is so for every CRD, because its
+ * deletion removes all its resources, even those that were never in Git.
  */
 function needsOperatorToDelete(object: JsonObject): boolean {
   if (isBuiltInKind(object)) return idOf(object).kind === "CustomResourceDefinition";

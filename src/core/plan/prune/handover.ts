@@ -37,11 +37,12 @@ interface TrafficObjects {
 }
 
 /**
- * The object in Git that takes over an orphan's traffic and cannot serve it yet.
+ * Finds an object in Git that takes over an orphan's traffic and cannot serve it yet, or whose
+ * readiness still needs a fresh read.
  *
  * @param prunable The orphans that are to be deleted.
- * @param plansAwaitingDelete Objects whose change waits for a delete, and which therefore must not hold that
- * delete.
+ * @param plansAwaitingDelete Objects whose change waits for a delete, and which therefore must not
+ * hold that delete.
  */
 export function findUnreadySuccessor(
   { object, ref }: Orphan,
@@ -67,8 +68,8 @@ export function findUnreadySuccessor(
 }
 
 /**
- * The workloads in other namespaces that replace an orphan and have no ready pod yet. An orphaned
- * Ingress or Service stays as long as the workload behind it.
+ * The workloads in other namespaces that may replace an orphan and have no ready pod yet. For an
+ * Ingress or Service, these are the replacements of the orphaned workloads behind it.
  */
 function findStartingElsewhere(orphan: JsonObject, objects: TrafficObjects): readonly Manifest[] {
   const { orphans, context } = objects;
@@ -118,7 +119,7 @@ function isServing(object: JsonObject, context: PlanContext): boolean {
   return (family === undefined || family === "Pod") && isLiveRolledOut(idOf(object), context);
 }
 
-/** The first of these objects that cannot serve traffic yet. */
+/** The first of these objects that still has to be written or to roll out. */
 function findFirstUnready(
   plans: readonly ObjectPlan[],
   context: PlanContext,
@@ -135,8 +136,8 @@ function findFirstUnready(
 }
 
 /**
- * The objects in Git that take over an orphan's traffic. An orphaned Ingress, Service and workload are kept
- * together, so each inherits the successors of the orphan that routes traffic to it.
+ * The objects in Git that take over an orphan's traffic. A Service or workload also inherits the
+ * successors of any orphan that routes traffic to it, so that the whole route stays up.
  */
 function findSuccessors(
   orphan: JsonObject,
@@ -175,8 +176,8 @@ function findSuccessors(
 }
 
 /**
- * The workloads that a Service in Git selects, if it also selects or selected the orphaned
- * workload. Its selector may have changed in the commit that removed that workload.
+ * The workloads in Git behind a Service that also selects the orphaned workload, or did so when
+ * that workload was last applied. One commit may both remove a workload and change the selector.
  */
 function findBehindSameService(
   { id, body }: Manifest,
@@ -200,8 +201,8 @@ function findBehindSameService(
     commit,
     context,
   );
-  // `lost`: that commit is gone or lacks the Service. If the commit has not been read yet, assume that the
-  // Service selected the workload.
+  // `lost`: that commit is gone or lacks the Service. If the commit is unread or unreachable,
+  // assume that the Service selected the workload.
   const wasSelected =
     typeof earlierManifest === "object"
       ? selects(selectorOf(earlierManifest.body), workload)
@@ -244,8 +245,8 @@ function selects(matchLabels: JsonObject | undefined, workload: JsonObject): boo
 }
 
 /**
- * The labels of a workload's long-running pods. A custom resource that takes its template from
- * elsewhere has only a selector.
+ * The labels of a workload's long-running pods. A custom resource with `spec.workloadRef` has no
+ * pod template of its own, so its selector is used.
  */
 function podLabelsOf(body: JsonObject): JsonObject | undefined {
   const family = workloadFamilyOf(body);

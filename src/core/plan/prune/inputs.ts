@@ -21,7 +21,7 @@ import { findOrphanWaits, type OrphanGraph } from "./waits.ts";
 
 /** What the prune rules need to know about all orphans, computed once for a plan. */
 export interface PruneInputs extends OrphanGraph {
-  /** Set if an order annotation of a live orphan is invalid, so that its targets are unknown. */
+  /** Set if an orphan's targets are unknown because an order annotation or reference is invalid. */
   readonly orderError: string | undefined;
   /** Outstanding queries. Until they are answered, `dependents` is provisional. */
   readonly queries: readonly Query[];
@@ -30,8 +30,8 @@ export interface PruneInputs extends OrphanGraph {
   /** Set if the prune needs a user's confirmation, for example because it exceeds the prune limit. */
   readonly confirmationRequest: ConfirmationRequest | undefined;
   /**
-   * Whether a Secret is kept because it may hold the password of data that stays in the cluster, and the state
-   * ConfigMap does not record that yet.
+   * Whether the state ConfigMap has yet to record a kept Secret. Such a Secret may hold the
+   * password of data that stays in the cluster.
    */
   readonly hasUnrecordedPassword: boolean;
   /** The object in Git whose rollout may use the orphan. */

@@ -16,8 +16,8 @@ type CountedOrphan = Pick<Orphan, "ref" | "object">;
 export interface ConfirmationRequest {
   readonly text: string;
   /**
-   * The stack on which the user confirms the prune. If related stacks prune too, it is the highest
-   * ancestor at the same commit, whose confirmation also covers its descendants.
+   * The stack on which the user confirms the prune. If several stacks of a family exceed the limit
+   * together, it is the highest ancestor at the same commit. Its descendants are covered too.
    */
   readonly stack: string;
 }
@@ -48,8 +48,8 @@ export function findConfirmationRequest(
   const total = members.size + (family?.otherMembers ?? 0);
   if (!exceedsLimit(count, total, rules.prune)) return undefined;
   const cause = `prune limit exceeded (${countText(count, "object")} of ${total})`;
-  const doOtherStacksPrune = family !== undefined && family.otherOrphans > 0;
-  return requestFor(cause, doOtherStacksPrune ? family.confirmingStack : rules.name, snapshot);
+  const hasOtherOrphans = family !== undefined && family.otherOrphans > 0;
+  return requestFor(cause, hasOtherOrphans ? family.confirmingStack : rules.name, snapshot);
 }
 
 function requestFor(cause: string, stack: string, { isRollback }: Snapshot): ConfirmationRequest {
@@ -89,8 +89,8 @@ export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapsh
 }
 
 /**
- * Counts the orphans for the prune limit. Orphans that need their own confirmation do not count, or they could
- * exceed the limit and so hold the other orphans.
+ * Counts the orphans for the prune limit. Those that need their own confirmation are left out, so
+ * that they cannot push the count over the limit and hold the others.
  */
 function countPrunes(prunable: readonly CountedOrphan[], snapshot: Snapshot): number {
   const toDelete = prunable.filter(
@@ -103,8 +103,8 @@ function countPrunes(prunable: readonly CountedOrphan[], snapshot: Snapshot): nu
 }
 
 /**
- * Kinds that are often renamed with each change, because they are immutable or to restart their
- * consumers.
+ * Kinds that often get a new name with each change, either because they are immutable or so that
+ * their consumers restart.
  */
 const OFTEN_RENAMED_KINDS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "Job.batch"]);
 
@@ -145,7 +145,7 @@ function groupByStem(manifests: readonly Manifest[]): ReadonlyMap<string, readon
   return groupBy(manifests, ({ id }) => stemOf(id));
 }
 
-/** The key without the generated suffix; empty if there is none. */
+/** The key without its generated suffix; empty if there is none, or the kind is rarely renamed. */
 function stemOf(id: ObjectId): string {
   const suffix = KUSTOMIZE_HASH.exec(id.name) ?? GENERATED_SUFFIX.exec(id.name);
   if (suffix === null || !OFTEN_RENAMED_KINDS.has(kindKey(id))) return "";

@@ -8,9 +8,9 @@ import type { PlanContext } from "../context/plan-context.ts";
 import { findLive } from "../model/snapshot.ts";
 
 /**
- * The workloads in Git that an orphan may have moved to: they are in another namespace, are newer,
- * and have its kind and image repositories. Names and labels are not compared, because Flux derives
- * them from the namespace.
+ * The workloads in Git that an orphan may have moved to: they are in another namespace, have its
+ * kind and image repositories, and are absent or no older than it. Names and labels are not
+ * compared, because Flux derives them from the namespace.
  */
 export function findMovedWorkloads(
   orphan: JsonObject,
