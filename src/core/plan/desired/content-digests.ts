@@ -5,8 +5,9 @@ import { canonicalText } from "../../model/object/json.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 
 interface Digests {
-  /** The digest of the manifests in Git except hook Jobs and Pods. */
+  /** Covers all manifests except hook Jobs and Pods and the Namespace of `createNamespace`. */
   readonly nonTask: string;
+  /** Also covers the hook Jobs and Pods. */
   readonly all: string;
 }
 

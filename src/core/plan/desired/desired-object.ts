@@ -23,11 +23,11 @@ export interface DesiredObject {
   /** `body` plus the live values at unmanaged paths: what the object holds after the apply. */
   readonly expected: JsonObject;
   /**
-   * The hash of `body` without the revision annotation, so that an unrelated commit changes
-   * nothing.
+   * The hash of `body`. It ignores annotations such as the revision, so that an unrelated commit
+   * changes nothing.
    */
   readonly hash: string;
-  /** The hash of `created`. It identifies a Job's run regardless of unmanaged paths. */
+  /** A hash of the whole manifest, including unmanaged paths. It is stored with a Job's outcome. */
   readonly createdHash: string;
   /** The commit in the revision annotation. */
   readonly revision: string;
@@ -141,8 +141,8 @@ export function withMetadata(
 }
 
 /**
- * Adds the restart marks, which record the content of the workload's Secrets and ConfigMaps. Without marks,
- * returns `desired` unchanged.
+ * Adds the restart marks, which record the content of the workload's Secrets and ConfigMaps.
+ * Without marks, returns `desired` unchanged.
  */
 export function withRestartMarks(
   desired: DesiredObject,
@@ -174,7 +174,7 @@ export interface CandidateWrite {
    * ConfigMap changed. `record`: only restart marks are written.
    */
   readonly why?: "restart" | "record";
-  /** Reverts only one manager's changes, so the body omits the fields that others changed. */
+  /** Some drift stays: the write reverts only one manager's changes, or keeps a hot-fix. */
   readonly isPartial?: boolean;
 }
 
@@ -186,9 +186,8 @@ interface DataObject {
 }
 
 /**
- * The field managers that wrote the data of a Secret or ConfigMap while its manifest in Git had none. Once
- * Git sets a key, their keys would look like drift. To prevent that, the apply that first sets a
- * key records their names on the object.
+ * The field managers that wrote data to a Secret or ConfigMap while its manifest had no data. The
+ * first apply with data records them on the object, so that their keys do not become drift.
  */
 export function findDataWriters(
   { live, manifestBody, applied }: DataObject,

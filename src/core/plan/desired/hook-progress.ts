@@ -4,9 +4,10 @@ import { type Verdict } from "../../rollout/verdict.ts";
 /** The progress of a hook in the current rollout. */
 export interface HookProgress {
   /**
-   * The status of the hook's run, or one of the following if it has no run. `idle`: the hook is not due.
-   * `unknown`: it is unclear whether this is an install or an upgrade. `managed`: a hook that is not a Job
-   * or Pod, reconciled like any other object.
+   * The status of the run of a hook Job or Pod, or:
+   * - `idle`: the hook is not due.
+   * - `unknown`: it is unclear whether this is an install or an upgrade.
+   * - `managed`: the hook is not a Job or Pod, and is reconciled like any other object.
    */
   readonly status: Run["status"] | "idle" | "unknown" | "managed";
   /** What gates see instead of the live object, which may belong to an earlier run. */
@@ -15,6 +16,6 @@ export interface HookProgress {
   readonly isInstall?: boolean;
   /** A Job or Pod that counts as complete, although Lockstep has not run it. */
   readonly isNotRun?: boolean;
-  /** When its delete policy or TTL removes the live object. */
+  /** When the hook's delete policy or TTL removes the live object. 0 means at once. */
   readonly deleteAtMs?: number | undefined;
 }

@@ -71,12 +71,12 @@ export function findGatedEdges(
   if (order === undefined) return edges.filter((edge) => !edge.informational);
   const hookEdges = mergeEdges(findHookEdges(order, (key) => unfinished.has(key)));
   // A hook edge with an `exists` gate adds nothing if the two objects already have a gated edge.
-  const existingPairs = new Set(
+  const gatedPairs = new Set(
     hookEdges.length === 0 ? [] : order.edges.filter((edge) => !edge.informational).map(edgeKey),
   );
   return [
     ...order.edges,
-    ...hookEdges.filter((edge) => edge.gate.kind !== "exists" || !existingPairs.has(edgeKey(edge))),
+    ...hookEdges.filter((edge) => edge.gate.kind !== "exists" || !gatedPairs.has(edgeKey(edge))),
   ].filter((edge) => !edge.informational);
 }
 
@@ -136,11 +136,11 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
       return { ...asNeverApplied(item), wanted, hook: { status, verdict } };
     }
     case "running": {
-      const isObserved = belongsToRun(item.live, run) || snapshot.freshlyRead.has(item.key);
+      const isUpToDate = belongsToRun(item.live, run) || snapshot.freshlyRead.has(item.key);
       return {
         ...asNeverApplied(item),
         isPending: false,
-        queries: isObserved ? item.queries : [{ type: "object", ref: item.ref }],
+        queries: isUpToDate ? item.queries : [{ type: "object", ref: item.ref }],
         hook: { status, verdict: waiting("NotReady", "the hook has not completed") },
       };
     }
@@ -226,6 +226,7 @@ function isUnfinished(item: ObjectState, { rollouts, memos }: Snapshot): boolean
   return mustBeHealthy && rollout !== undefined && memos.call(assessHealth, rollout).kind !== "ok";
 }
 
+/** Marks a hook of any kind as having nothing left to apply or wait for. */
 function asDone(item: ObjectState, hook: HookProgress): ObjectState {
   return { ...item, jobOutcome: "complete", isPending: false, hook };
 }

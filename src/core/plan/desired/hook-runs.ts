@@ -88,7 +88,7 @@ export function findStateWithoutHooks(
   return { ...recordedState, contentDigest: "-", runs: new Map() };
 }
 
-/** The recorded hook state. A reinstall replaces it with the state of an install in which no hook has run. */
+/** The recorded hook state. Starting a reinstall resets it to an install without runs. */
 function readState(snapshot: Snapshot, { reinstall }: ObjectStates): HookState | undefined {
   const state = parseHookState(snapshot.hooks?.state ?? "");
   if (reinstall.kind !== "starting") {
@@ -118,7 +118,8 @@ function findOperation(
   states: ObjectStates,
   recordedState: HookState | undefined,
 ): HookOperation | undefined {
-  // Recording the new content now would keep it from starting a reinstall. See `staysDeleted`.
+  // Without self-healing, only new content starts a reinstall (see `staysDeleted`). So the content
+  // is not recorded until it is known whether the stack was removed.
   if (states.reinstall.kind === "unknown" && snapshot.rules.selfHeals === false) return undefined;
   const runs = [...(recordedState?.runs.values() ?? [])];
   const isInstalled =
@@ -134,15 +135,15 @@ function findOperation(
 
 /**
  * Whether a live object shows that the stack was installed before. Namespaces, CRDs and volumes do
- * not, because they outlive an uninstall. Nor do objects that are applied before the install hooks.
+ * not, because they outlive an uninstall. Nor do hooks, or objects that precede install hooks.
  */
 export function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   const object = findLive(key, snapshot);
   if (object === undefined) return false;
   if (isProtectedKind(idOf(object)) || hookEventsOf(object).length > 0) return false;
   if (mayHaveOutlivedRemoval(idOf(object), snapshot)) return false;
-  // For a HelmRelease, Lockstep sets Helm's release-name annotation itself, so on a member it is not
-  // evidence of an earlier install.
+  // For a HelmRelease, Lockstep sets Helm's release-name annotation itself, so on a member it is
+  // not evidence of an earlier install.
   const isAnnotatedByLockstep =
     snapshot.rules.tools?.helmRelease !== undefined && snapshot.members.has(key);
   if (annotationOf(object, "meta.helm.sh/release-name") !== undefined && !isAnnotatedByLockstep) {
@@ -162,17 +163,18 @@ function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undef
     return lastRun?.status === "complete" ? lastRun : undefined;
   }
   if (skipsHooks(context.snapshot, context.operation)) return skipRun(item, lastRun, context);
-  return findRunByOtherTool(item, lastRun, context) ?? findDueRun(item, lastRun, context);
+  return findRunByOtherTool(item, lastRun, context) ?? keepOrAddRun(item, lastRun, context);
 }
 
-/** Whether hooks are skipped. A rollback skips them, unless the stack has to be installed from nothing. */
+/** Whether hooks are skipped. A rollback skips them, unless it has to install the stack. */
 export function skipsHooks({ isRollback }: Snapshot, operation: HookOperation): boolean {
   return isRollback === true && operation === "upgrade";
 }
 
 /**
- * Records a skipped hook as a complete run of the current content, so that no run is due when Git returns to
- * that content. The run gets a new id, so that no delete policy removes the Job or Pod of another commit.
+ * Records a skipped hook as a complete run of the current content, so that no run is due when Git
+ * returns to that content. The run gets a new id, so that no delete policy removes the Job or Pod
+ * of another commit.
  */
 function skipRun(
   { manifest }: ObjectState,
@@ -185,7 +187,7 @@ function skipRun(
   return { status: "complete", id, contentDigest, endedAtMs: snapshot.nowMs, isSkipped: true };
 }
 
-function findDueRun(
+function keepOrAddRun(
   item: ObjectState,
   lastRun: Run | undefined,
   context: RunInputs,
@@ -198,8 +200,8 @@ function findDueRun(
       : undefined;
   if (keptRun !== undefined) return keptRun;
   if (isReadOnly(item) && !context.states.hasNonHookChange) return undefined;
-  // Hash the previous run's id into the new one, so that a return to earlier content gets a new id. If no
-  // previous run is recorded, as after a reinstall, use the uid of its Job or Pod.
+  // The id depends on the previous run's id, so that a return to earlier content gets a new one. If
+  // no run is recorded, as after a reinstall, the uid of the previous Job or Pod is used instead.
   const task = context.recordedState && (item.live ?? snapshot.deletedJobs.get(item.key));
   const previousRunId = lastRun?.id ?? (task && uidOf(task));
   const id = shortDigest(snapshot, `${previousRunId} ${contentDigest}`);
@@ -217,14 +219,14 @@ function findDueRun(
   );
 }
 
-/** A complete run, if Flux, Argo CD or Helm has applied the current content and so has run its hooks. */
+/** A complete run, if Flux, Argo CD or Helm has applied the current content and run its hooks. */
 function findRunByOtherTool(
   item: ObjectState,
   lastRun: Run | undefined,
   context: RunInputs,
 ): Run | undefined {
-  const isOwnRun = lastRun !== undefined && !isReadOnly(item);
-  if (isOwnRun || !wasRolledOutByOtherTool(context)) return undefined;
+  const isTrackedByLockstep = lastRun !== undefined && !isReadOnly(item);
+  if (isTrackedByLockstep || !wasRolledOutByOtherTool(context)) return undefined;
   const contentDigest = contentDigestOf(item.manifest, context.snapshot);
   const endedAtMs = lastRun?.endedAtMs || context.snapshot.nowMs;
   return { status: "complete", id: contentDigest, contentDigest, endedAtMs, isSkipped: true };
@@ -233,14 +235,17 @@ function findRunByOtherTool(
 function wasRolledOutByOtherTool({ snapshot, states, operation }: RunInputs): boolean {
   const { members, rules } = snapshot;
   if (rules.tools === undefined || operation === "install" || members.size > 0) return false;
-  return states.some(isMain) && !states.some((each) => isMain(each) && !isLiveAsRendered(each));
+  return (
+    states.some(canShowRollout) &&
+    !states.some((each) => canShowRollout(each) && !isLiveAsRendered(each))
+  );
 }
 
 /**
- * Whether the object is a main object: not a hook, the Namespace of `createNamespace` or a chart's CRD. A
- * chart's CRDs are left out because Helm never updates them.
+ * Whether the object can show that another tool has applied the current content. Hooks and the
+ * Namespace of `createNamespace` cannot. Nor can a chart's `crds/`, which Helm never updates.
  */
-function isMain({ manifest: { hook, isImplicit, rendering } }: ObjectState): boolean {
+function canShowRollout({ manifest: { hook, isImplicit, rendering } }: ObjectState): boolean {
   return hook === undefined && isImplicit !== true && rendering?.isChartCrd !== true;
 }
 
@@ -250,17 +255,14 @@ function isLiveAsRendered({ live, wanted }: ObjectState): boolean {
   return live !== undefined && isStoredAs(body, live);
 }
 
-/**
- * Returns the run of the current content, or `undefined` if the hook is to run again because it failed or
- * hangs.
- */
+/** Keeps the run, or returns `undefined` if it has failed or is overdue and a retry replaces it. */
 function keepRunUnlessRetried(
   run: Run,
   { live }: ObjectState,
   { snapshot, isRetry }: RunInputs,
 ): Run | undefined {
   if (isRetry && hasFailed(run)) return undefined;
-  // A retry does not interrupt a running task. The run is marked, and replaced only once it is overdue.
+  // A retry is remembered in `isSuperseded`, and interrupts a running task only once it is overdue.
   const isSuperseded = run.status === "running" && (isRetry || run.isSuperseded === true);
   return isSuperseded && live !== undefined && isOverdue(live, snapshot)
     ? undefined
@@ -285,7 +287,7 @@ function continuesInstall(
   return recordedState?.operation === "install" || lastRun.continuesInstall === true;
 }
 
-/** Without recorded state, a task that was already applied for this content counts as `run`. */
+/** Uses a hook already applied for this content as the new run, when no state is recorded. */
 function reuseAppliedTask(run: Run, item: ObjectState, { states, snapshot }: RunInputs): Run {
   // If Lockstep renamed the hook, the task was applied under its name in Git.
   const appliedItem = states.get(item.manifest.hook?.keyInGit ?? item.key) ?? item;

@@ -21,13 +21,13 @@ import { digestsOf } from "./content-digests.ts";
 export type Removal =
   | { readonly kind: "none" }
   /**
-   * The cache shows no object of the stack, but it misses objects without our label. The queries look for
-   * those.
+   * The cache shows no object of the stack, but it misses objects without our label. The queries
+   * look for those.
    */
   | { readonly kind: "unconfirmed"; readonly queries: readonly Query[] }
-  /** Nothing that can be read is left. `subject` is an object or kind that cannot be read. */
+  /** No object of the stack was found, but `subject`, an object or a kind, is unreadable. */
   | { readonly kind: "unknown"; readonly subject: string }
-  /** Nothing is left, and `apply.selfHeal: false` leaves it so until Git changes the stack. */
+  /** Nothing is left. Under `apply.selfHeal: false`, a reinstall waits for a change in Git. */
   | { readonly kind: "stays-deleted" }
   | { readonly kind: "certain" };
 
@@ -35,11 +35,11 @@ const NO_REMOVAL: Removal = { kind: "none" };
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
 
 /**
- * Whether the stack was installed and nothing of it is left, so that it has to be installed again. An install
- * hook may initialise a database, so the result is false if there is any doubt.
+ * Whether the stack was installed and nothing of it is left, so that it has to be installed again.
+ * An install hook may initialise a database, so the result is false if there is any doubt.
  *
- * Pass the snapshot of a plan without queries, which has the necessary reads. The result turns false once the
- * reinstall has begun.
+ * The snapshot must have the results of all the planner's queries. The result turns false once the
+ * reinstall has cleared the history or created an object.
  */
 export function wasWholeStackDeleted(snapshot: Snapshot): boolean {
   return findRemoval(snapshot).kind === "certain";
@@ -71,7 +71,7 @@ export function findRemoval(snapshot: Snapshot): Removal {
   return { kind: "unconfirmed", queries: unreadRefs.map(queryFor) };
 }
 
-/** Whether self-healing is off, and Git still has the content that the hook state was recorded for. */
+/** Whether self-healing is off, and Git still has the content recorded in the hook state. */
 function staysDeleted(snapshot: Snapshot): boolean {
   if (snapshot.rules.selfHeals !== false) return false;
   const state = parseHookState(snapshot.hooks?.state ?? "");
@@ -99,8 +99,8 @@ function buildInstallFilter({ desired }: Snapshot): (id: ObjectId) => boolean {
 }
 
 /**
- * Whether the stack has been reinstalled, and the object is one that outlives a removal, such as a Namespace
- * or CRD.
+ * Whether the stack has been reinstalled, and the object is one that outlives a removal, such as a
+ * Namespace or CRD.
  */
 export function mayHaveOutlivedRemoval(id: ObjectId, snapshot: Snapshot): boolean {
   if (buildInstallFilter(snapshot)(id)) return false;
@@ -137,6 +137,7 @@ function wasInstalled(
     const id = hasBeenApplied(key, snapshot) ? parseObjectId(key) : undefined;
     if (id === undefined || !showsInstall(id) || TASK_KINDS.has(kindKey(id))) return false;
     const manifest = manifestsByKey.get(key);
+    // For an object that has left Git, a recorded run shows that it was a hook.
     return manifest === undefined
       ? !runs.has(key)
       : manifest.hook === undefined && isCreatable(manifest, snapshot);
@@ -167,8 +168,8 @@ function findFirstClaims({ id, body }: Manifest): readonly Candidate[] {
 }
 
 /**
- * Whether the object exists. `unread`: a fresh read is needed. The result is also `present` if the object may
- * exist and a later read would not settle that.
+ * Whether the object exists. `unread`: a fresh read is needed. The result is also `present` if the
+ * object may exist and a later read would not settle that.
  */
 function findPresence(
   { id, isGeneratedClaim }: Candidate,

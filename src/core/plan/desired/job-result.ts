@@ -28,17 +28,17 @@ interface JobState {
  * whether its TTL or a user deleted it.
  */
 export function findDeletedJobOutcome(
-  desiredHash: string,
+  createdHash: string,
   job: { readonly isGone: boolean; readonly history: ObjectHistory },
 ): JobResult["outcome"] | undefined {
   const { ended } = job.history;
-  const ranCurrentManifest = ended?.desiredHash === desiredHash.slice(0, HASH_LENGTH);
+  const ranCurrentManifest = ended?.desiredHash === createdHash.slice(0, HASH_LENGTH);
   return job.isGone && ranCurrentManifest ? ended.outcome : undefined;
 }
 
 /**
- * Records the outcome of a Job that finished and was deleted between two passes, if Lockstep applied that Job
- * last and Git still has its manifest.
+ * Records the outcome of a Job that finished and was deleted between two passes. The Job must have
+ * the uid in the history, and its manifest must be unchanged.
  * @param job `isManifestUnchanged`: the last applied manifest is the current one. `finalState`: the
  * Job as its delete event showed it.
  */
@@ -49,7 +49,7 @@ export function withDeletedJobResult(
     readonly isManifestUnchanged: boolean;
     readonly finalState: JsonObject | undefined;
   },
-  desiredHash: string,
+  createdHash: string,
 ): ObjectHistory {
   const { isGone, isManifestUnchanged, finalState } = job;
   if (
@@ -63,11 +63,11 @@ export function withDeletedJobResult(
   const outcome = outcomeOf(finalState);
   return outcome === undefined
     ? history
-    : { ...history, ended: { desiredHash: desiredHash.slice(0, HASH_LENGTH), outcome } };
+    : { ...history, ended: { desiredHash: createdHash.slice(0, HASH_LENGTH), outcome } };
 }
 
 /**
- * The outcome to record for a live Job that matches Git.
+ * The outcome of a live Job that has finished and matches Git, or else the one already recorded.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#terminal-job-conditions
  */
@@ -92,14 +92,14 @@ export function asJobResult(
   return { desiredHash: createdHash.slice(0, HASH_LENGTH), outcome };
 }
 
-/** Whether the outcome of the manifest is recorded as a `JobResult`. A hook has a record of its runs instead. */
+/** Whether the manifest is a Job that is not a hook. Only such a Job has a `JobResult`. */
 export function isPlainJob({ id, hook }: Manifest): boolean {
   return kindKey(id) === JOB && hook === undefined;
 }
 
 /**
- * Converts another stack's record of a finished Job into a record of this stack; `undefined` if the record is
- * for another manifest. The hashes of the two stacks differ, because they cover the stack's labels.
+ * Converts another stack's record of a finished Job into a record of this stack; `undefined` if the
+ * record is for another manifest. The hashes may differ, because of the stacks' labels.
  */
 export function translateJobResult(
   result: JobResult,

@@ -59,13 +59,13 @@ const QUANTITY_PATH = /\/(?:(?:requests|limits|hard|capacity)\/.+|sizeLimit|divi
 const OMITTED_WHEN_ZERO =
   /\/(?:host(?:Network|PID|IPC|Port)|readOnly|stdin|stdinOnce|tty|paused|publishNotReadyAddresses|minReadySeconds|initialDelaySeconds|nodePort)$/;
 
-/** Paths at which the API server stores an empty string, so that it differs from an absent value. */
+/** Paths at which the API server stores an empty string instead of dropping it. */
 const KEPT_WHEN_EMPTY =
   /\/(?:(?:data|labels|annotations|matchLabels|selector|nodeSelector)\/.+|storageClassName)$/;
 
 /**
- * Returns a comparison that allows for the way the API server normalises values of built-in kinds. The values
- * of a custom resource are stored unchanged.
+ * Returns a comparison that allows for the way the API server normalises values of built-in kinds.
+ * The values of a custom resource are stored unchanged.
  */
 function equalityOf(object: JsonObject): Equality {
   const isBuiltIn = isBuiltInKind(object);
@@ -81,7 +81,10 @@ function equalityOf(object: JsonObject): Equality {
   };
 }
 
-/** Whether a value is what the API server stores for a rendered one, with defaults added. */
+/**
+ * Whether `live` could be `rendered` after the API server has normalised it and added defaults. A
+ * rendered `null` or empty value matches anything.
+ */
 export function isStoredAs(rendered: Json, live: Json | undefined): boolean {
   if (rendered === null || rendered === "") return true;
   if (isJsonList(rendered)) {
@@ -116,8 +119,8 @@ export function isDesiredApplied({
 }
 
 /**
- * Whether an object in mode `observe`, or a skipped one, already matches Git. Its dependents then wait only
- * for its rollout.
+ * Whether an object in mode `observe`, or a skipped one, already matches Git. Its dependents then
+ * wait only for its rollout.
  */
 export function isSyncedExternally(item: ObjectState | undefined, memos: Memos): boolean {
   if (item?.live === undefined || !isObservedOrSkipped(item)) return false;

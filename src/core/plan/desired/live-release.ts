@@ -37,7 +37,7 @@ export function isInstallPending(snapshot: Snapshot): boolean {
   );
 }
 
-/** Whether every main object of the release is live as rendered, apart from generated values. */
+/** Whether each main object is live with the rendered digest or values, ignoring generated ones. */
 export function isReleaseLive(snapshot: Snapshot): boolean {
   return mainObjectsOf(snapshot).every(({ id, body, digest, rendering }) => {
     const live = findLive(objectKey(id), snapshot);
@@ -51,10 +51,9 @@ export function isReleaseLive(snapshot: Snapshot): boolean {
 }
 
 /**
- * Updates an earlier response to a Helm `lookup` of one of the release's own Secrets or ConfigMaps.
- * It takes the values that someone has edited since, such as a rotated password. Only values that
- * the chart copied unchanged from the response are updated, so the stack's own writes never count
- * as edits.
+ * Copies live edits, such as a rotated password, into an earlier response to a Helm `lookup` of the
+ * release's own Secret or ConfigMap. Only values that the chart copied unchanged from the response
+ * are updated, so the stack's own writes never count as edits.
  */
 export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
   const [lookedUp] = lookup.objects;
@@ -77,8 +76,8 @@ export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
 }
 
 /**
- * Copies into the last applied manifests the values that the chart preserves with Helm's `lookup`. Otherwise a
- * rotated password would be reverted as drift while its Secret's change is held.
+ * Copies into the last applied manifests the values that the chart preserves with Helm's `lookup`.
+ * Otherwise a rotated password would be reverted as drift while its Secret's change is held.
  */
 export function withLookupValues(snapshot: Snapshot, lookups: readonly Lookup[]): Snapshot {
   const lookedUp = new Map(

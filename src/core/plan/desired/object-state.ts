@@ -55,7 +55,7 @@ import { type DesiredWithoutUnmanaged, withoutUnmanagedPaths } from "./unmanaged
 
 /** What Lockstep last applied to the object. */
 export type LastApplied =
-  /** Lockstep never applied it, or it is absent and has no history. */
+  /** No apply is known, or it no longer counts, as after a release or during a reinstall. */
   | { readonly kind: "none" }
   | { readonly kind: "known"; readonly desired: DesiredObject }
   /**
@@ -63,7 +63,7 @@ export type LastApplied =
    * version or inputs.
    */
   | { readonly kind: "lost"; readonly revision: string }
-  /** The repository is unreachable, and the applied commit may be newer than the active revision. */
+  /** The repository is unreachable. The applied commit may be newer than the active revision. */
   | { readonly kind: "unreachable"; readonly revision: string };
 
 /** Everything that is known about one object in Git before the rules run. */
@@ -84,7 +84,7 @@ export interface ObjectState {
   readonly owner: Owner;
   /** Our Apply entry shows that this stack applied the object. Labels alone can be copied. */
   readonly isMember: boolean;
-  /** Another stack owns it, and Git has no unused take-over annotation for it. */
+  /** Another stack owns it, and no take-over is due. Never true for an implicit Namespace. */
   readonly isOwnedByOther: boolean;
   /** Flux or Argo CD may apply the same manifest. */
   readonly isSharedWithTool?: boolean;
@@ -100,7 +100,7 @@ export interface ObjectState {
   readonly warnings: DesiredWithoutUnmanaged["warnings"];
   /** Our Apply entry still owns unmanaged paths. */
   readonly ownsUnmanagedPaths: boolean;
-  /** Git differs from the last applied state, and Lockstep is to apply the change. */
+  /** It is missing, or has a change from Git or a restart to apply, even in mode `observe`. */
   readonly isPending: boolean;
   /** Lockstep applied it before, and it has since been deleted or replaced. */
   readonly isRecreated: boolean;
@@ -108,7 +108,10 @@ export interface ObjectState {
   readonly isProtectedInRollback?: true;
   /** The active rollback leaves the object unchanged, to protect its data. */
   readonly isKeptByRollback?: true;
-  /** The outcome of a deleted Job that ran this manifest. It is not run again. */
+  /**
+   * Set if nothing is to be run or applied: for a deleted Job that ran this manifest, a Job that a
+   * rollback skips, and a hook of any kind that has ended or is not due.
+   */
   readonly jobOutcome: JobResult["outcome"] | undefined;
   readonly history: ObjectHistory;
   /** The edits that the watch observed, and our field manager. */
@@ -133,8 +136,8 @@ export interface RestartState {
   /** Sources whose content this pass changes. The restart follows in a later pass. */
   readonly predictedSources: readonly ObjectKey[];
   /**
-   * When the wait for further changes ends, in epoch milliseconds; `undefined` if nothing changed
-   * or the restart does not wait for a time.
+   * When the rate limit or the wait for further changes ends, in epoch milliseconds; `undefined` if
+   * nothing changed or the restart does not wait for a time.
    */
   readonly dueAtMs: number | undefined;
   /** The configuration makes the restart wait for the current rollout. */
@@ -142,7 +145,8 @@ export interface RestartState {
   /** The restart is rate-limited until this time, in epoch milliseconds. */
   readonly deferredUntilMs: number | undefined;
   /**
-   * The restart is due, so the desired object carries restart marks (content digests) of the changed sources.
+   * The restart is due, so the desired object carries restart marks (content digests) of the
+   * changed sources.
    */
   readonly isDue: boolean;
   /** Git has no change for the workload, so a write would only restart it. */
@@ -151,7 +155,7 @@ export interface RestartState {
   readonly lastAppliedWithMarks: DesiredObject | undefined;
   /** Restart marks that are kept in the history, because the workload does not carry them. */
   readonly recordedSources: RecordedSources | undefined;
-  /** This pass writes a source whose resulting content is not known yet. */
+  /** The workload's change waits, because this pass writes a source with an unknown result. */
   readonly waitsForConfigWrite: boolean;
 }
 
@@ -198,18 +202,14 @@ export function buildObjectState(
     inputs,
   );
   const isGone = observation?.kind === "absent";
-  const deletedJob = {
+  const deletion = {
     isGone,
     isManifestUnchanged: equalsLastApplied(lastApplied, wanted),
     finalState: snapshot.deletedJobs.get(key),
   };
-  const history = withDeletedJobResult(storedHistory, deletedJob, wanted.createdHash);
+  const history = withDeletedJobResult(storedHistory, deletion, wanted.createdHash);
   const jobOutcome = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
-  const mode = modeUnderSelfHeal(
-    chosenMode,
-    { ...deletedJob, manifest, jobOutcome },
-    snapshot.rules,
-  );
+  const mode = modeUnderSelfHeal(chosenMode, { ...deletion, manifest, jobOutcome }, snapshot.rules);
   const commits = takeOver.kind === "needs-queries" ? takeOver.commits : [];
   return {
     key,
@@ -361,7 +361,7 @@ function ownerOf(
   return findUnlabelledOwner({ key, live, history }, snapshot) ?? owner;
 }
 
-/** Whether a change from Git or a restart is still to be applied. */
+/** Whether the object is missing, or a change from Git or a restart is still to be applied. */
 export function needsApply(
   wanted: DesiredObject,
   item: Pick<ObjectState, "manifest" | "live" | "mode" | "sharedCrd"> &
@@ -390,8 +390,8 @@ export function isTreatedAsExternal({
   return live !== undefined && isNeverUpdated;
 }
 
-function queryIf(isMissing: boolean, query: Query): readonly Query[] {
-  return isMissing ? [query] : [];
+function queryIf(isNeeded: boolean, query: Query): readonly Query[] {
+  return isNeeded ? [query] : [];
 }
 
 /**
@@ -438,8 +438,8 @@ function findAppliedManifest(
   if (appliedManifest === "lost" || appliedManifest.apiVersion !== manifest.apiVersion) {
     return { kind: "lost", revision };
   }
-  // The applied manifest was rendered from other inputs. Using the current
-  // rendering for a revert would apply a change without checking its gates.
+  // This manifest was rendered from other inputs than the last apply. Reverting to it would apply a
+  // change without checking its gates.
   if (appliedManifest.digest !== observed.digest) return { kind: "lost", revision };
   return { kind: "known", manifest: appliedManifest, revision };
 }

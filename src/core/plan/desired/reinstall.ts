@@ -12,24 +12,24 @@ import {
 import type { ObjectState } from "./object-state.ts";
 
 /**
- * The progress of installing a removed stack again. In `starting`, the recorded hook runs are discarded. Once
- * that is stored, `resetting` clears the objects' histories. With the steps in this order, a crash neither
- * repeats nor skips an install hook. An ordinary install follows.
+ * The progress of installing a removed stack again. In `starting`, the recorded hook runs are
+ * discarded. Once that is stored, `resetting` clears the objects' histories. With the steps in this
+ * order, a crash neither repeats nor skips an install hook. An ordinary install follows.
  */
 export type Reinstall =
   | Exclude<Removal, { kind: "certain" }>
   | { readonly kind: "starting" | "resetting" };
 
 /**
- * The maximum number of reinstalls within `WINDOW_MS`. A stack that is removed more often is in a fight, so
- * its objects are restored as drift, which is rate-limited.
+ * The maximum number of reinstalls within `WINDOW_MS`. If the stack is removed more often, its
+ * objects are restored as drift, which is rate-limited.
  */
 export const REINSTALLS_MAX = 5;
 const WINDOW_MS = 600_000;
 
 /**
- * Determines whether the stack is being installed again. A stack without hooks never is: its objects are
- * restored as drift.
+ * Determines whether the stack is being installed again. A stack without hooks never is: its
+ * objects are restored as drift.
  */
 export function findReinstall(snapshot: Snapshot): Reinstall {
   const removal = findRemoval(snapshot);
@@ -39,7 +39,8 @@ export function findReinstall(snapshot: Snapshot): Reinstall {
     return { kind: hasStaleHistory(snapshot) ? "resetting" : "none" };
   }
   if (removal.kind !== "certain") return removal;
-  // A revision without hooks records no content digest, so each object waits for its own change in Git.
+  // A revision without hooks records no content digest that would show a change to the stack. So
+  // each object stays deleted until its own manifest changes.
   if (snapshot.rules.selfHeals === false && snapshot.desired.graph.hooks === undefined) {
     return { kind: "none" };
   }
@@ -48,7 +49,7 @@ export function findReinstall(snapshot: Snapshot): Reinstall {
   return { kind: recentReinstalls.length < REINSTALLS_MAX ? "starting" : "none" };
 }
 
-/** Whether the history still records an apply of an object that the reinstall has yet to create. */
+/** Whether the history still shows a missing object as applied. */
 function hasStaleHistory(snapshot: Snapshot): boolean {
   return snapshot.desired.manifests.some((manifest) => {
     const key = objectKey(manifest.id);
@@ -58,8 +59,8 @@ function hasStaleHistory(snapshot: Snapshot): boolean {
 }
 
 /**
- * Treats a missing object as never applied during a reinstall, so that creating it is a change that waits for
- * hooks and gates, not a revert.
+ * Treats a missing object as never applied during a reinstall, so that it waits for hooks and
+ * gates. While the stack stays deleted or its removal is uncertain, the object is not created.
  */
 export function withReinstall(
   item: ObjectState,
@@ -68,7 +69,8 @@ export function withReinstall(
 ): ObjectState {
   if (reinstall.kind === "none" || reinstall.kind === "unconfirmed") return item;
   if (item.live !== undefined || !isCreatable(item.manifest, snapshot)) return item;
-  // This covers hooks and pending changes too, because creating any object would skip the install hooks.
+  // This covers hooks and pending changes too, because creating any object would skip the install
+  // hooks.
   if (reinstall.kind === "stays-deleted") return { ...item, mode: LEFT_DELETED };
   if (reinstall.kind === "unknown") {
     // Restoring one object would make the stack look installed, and skip its install hooks.
@@ -85,7 +87,7 @@ export function withReinstall(
   };
 }
 
-/** Clears the last apply, so that creating the object is a change that obeys gates, not a revert. */
+/** Clears the last apply, so that creating the object is a gated change, not a revert. */
 export function asNeverApplied(item: ObjectState): ObjectState {
   const lastApplied =
     item.lastApplied.kind === "unreachable" ? item.lastApplied : ({ kind: "none" } as const);

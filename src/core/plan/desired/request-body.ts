@@ -69,13 +69,13 @@ export function withoutAllocatedAddresses(desired: JsonObject, live: JsonObject)
     ADDRESS_FIELDS.flatMap((name) => addressesIn(objectAt(live, "spec")?.[name])),
   );
   const allocatedNodePorts = new Set(portsOf(live).flatMap(({ nodePort = null }) => nodePort));
-  function isFree(name: string, value: Json): boolean {
+  function shouldKeep(name: string, value: Json): boolean {
     return (
       !ADDRESS_FIELDS.includes(name) ||
       addressesIn(value).every((text) => !allocatedAddresses.has(text))
     );
   }
-  const remaining = Object.entries(spec).filter(([name, value]) => isFree(name, value));
+  const remaining = Object.entries(spec).filter(([name, value]) => shouldKeep(name, value));
   const ports = portsOf(desired).map(({ nodePort = null, ...port }) =>
     nodePort === null || allocatedNodePorts.has(nodePort) ? port : { ...port, nodePort },
   );
