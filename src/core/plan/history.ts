@@ -23,8 +23,8 @@ import {
 import { isWebhookConfiguration } from "./webhooks/rejections.ts";
 
 /**
- * The first and the longest wait before a rejected write is retried, by what may fix the error
- * (`WriteError.retry`). The wait doubles with each rejection.
+ * The first and the longest wait before a rejected write is retried, for each value of
+ * `WriteError.retry`. The wait doubles with each rejection.
  */
 const BACK_OFF = {
   "after-wait": { firstMs: 1_000, longestMs: 60_000 },
@@ -81,7 +81,10 @@ export function findHistoryUpdates(
   ]);
 }
 
-/** Stores the current orphans with a rejected write. Pruning one of them may free a quota or an address. */
+/**
+ * Stores the current orphans with a rejected write. Pruning one of them may free a quota or an
+ * address.
+ */
 function recordOrphansAtRejection(
   history: ObjectHistory,
   orphans: readonly ObjectKey[],
@@ -92,8 +95,7 @@ function recordOrphansAtRejection(
 }
 
 /**
- * Updates an orphan's history. The history keeps a rejected delete until its retry time, and the mode that Git
- * gave the object.
+ * Updates an orphan's history. An attempted delete resets it, and a rejected one starts a backoff.
  */
 function recordDelete(
   { ref, step }: OrphanPlan,
@@ -107,9 +109,9 @@ function recordDelete(
     const refused = { desiredHash: DELETE_HASH, error: outcome.error };
     return [[key, { ...historyAfterDelete(previousHistory), ...backOff(ref, refused, snapshot) }]];
   }
-  const isNotDeletedYet = step === undefined || outcome?.kind === "skipped";
+  const wasNotAttempted = step === undefined || outcome?.kind === "skipped";
   if (previousHistory === undefined) return [];
-  return [[key, isNotDeletedYet ? previousHistory : historyAfterDelete(previousHistory)]];
+  return [[key, wasNotAttempted ? previousHistory : historyAfterDelete(previousHistory)]];
 }
 
 /** The history that is kept after a delete: the object's mode and its fights. */
@@ -128,7 +130,7 @@ function recordOutcome(
   const transferred = recordTransferred(plan, outcome);
   const restarts = countRestarts(plan, outcome, snapshot);
   return {
-    ...recordResult(plan, outcome, snapshot),
+    ...recordWriteOrRejection(plan, outcome, snapshot),
     conflictCount,
     fights,
     restarts,
@@ -151,8 +153,8 @@ function countRestarts(
 }
 
 /**
- * Remembers who added the fields that were transferred to our Apply entry, if the apply that should have
- * removed them failed. `managedFields` no longer shows it.
+ * Remembers who added the fields that were transferred to our Apply entry, if the apply that should
+ * have removed them failed. `managedFields` no longer shows their earlier owners.
  */
 function recordTransferred(
   { nextHistory, drifts }: ObjectPlan,
@@ -171,8 +173,8 @@ function isTransferredButNotApplied(outcome: StepResult | undefined): boolean {
 }
 
 /**
- * Counts a revert. An ownership transfer whose apply failed counts too, because a client that reacts to each
- * transfer is in a fight.
+ * Counts a revert. An ownership transfer whose apply failed counts too, because a client that
+ * reacts to each transfer is in a fight.
  */
 function countReverts(
   { nextHistory, revertedChanges }: ObjectPlan,
@@ -190,16 +192,16 @@ function countConflicts(plan: ObjectPlan, outcome: StepResult | undefined): numb
   return plan.isDriftUnknown || outcome?.kind === "conflict" ? conflictCount + 1 : 0;
 }
 
-function recordResult(
+function recordWriteOrRejection(
   plan: ObjectPlan,
   outcome: Outcome | undefined,
   snapshot: Snapshot,
 ): ObjectHistory {
-  // After the delete of a recreate, the create is not a revert, and the earlier error no longer
-  // applies.
+  // A recreate has deleted the object. Reset its history, so that the create neither counts as a
+  // revert nor inherits the earlier error.
   if (outcome?.kind === "deleted") return historyAfterDelete(plan.nextHistory);
   const { nextHistory } = plan;
-  const historyAfterStep = recordStep(plan, outcome, snapshot);
+  const historyAfterStep = recordSuccessfulWrite(plan, outcome, snapshot);
   // A pass can have both a rejected change and a successful revert, so both results are kept.
   const dryRunError = findNewDryRunError(plan, snapshot);
   if (dryRunError !== undefined) {
@@ -211,7 +213,7 @@ function recordResult(
   return { ...nextHistory, ...backOff(plan.ref, { desiredHash, error: outcome.error }, snapshot) };
 }
 
-function recordStep(
+function recordSuccessfulWrite(
   { nextHistory, step }: ObjectPlan,
   outcome: Outcome | undefined,
   snapshot: Snapshot,
@@ -265,9 +267,9 @@ function backOff(
   snapshot: Snapshot,
 ): Pick<ObjectHistory, "refused"> {
   const lastRejection = snapshot.history.get(objectKey(id))?.refused;
-  // Retry early after an admission webhook's first failure, or after an orphan was removed. With
-  // `attempts: 0`, `lockstep sync` waits for that retry instead of failing, which leaves one pass
-  // to repair the webhook or report a deadlock.
+  // Retry early after an admission webhook's first failure, or after an orphan was removed.
+  // `attempts: 0` makes `lockstep sync` wait for that retry instead of failing. The extra pass can
+  // repair the webhook or report a deadlock.
   const isNewOutage =
     error.code === "webhook-failed" &&
     (lastRejection?.error.code !== error.code || lastRejection.isOutdated === true);

@@ -10,9 +10,9 @@ import { asJobResult, isPlainJob } from "./job-result.ts";
 import type { ObjectState } from "./object-state.ts";
 
 /**
- * Drops the changes that a rollback must not make. It does not run a Job, which has already run for
- * the commit that the stack returns to. It also leaves storage alone: a claim cannot shrink, and an
- * older CRD makes the API server drop stored fields.
+ * Drops the changes that a rollback must not make: running a Job again, and anything that may lose
+ * data. That includes changes to volumes, claims and CRDs: a claim cannot shrink, and an older CRD
+ * makes the API server drop stored fields.
  */
 export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): ObjectState {
   if (!item.isPending || snapshot.isRollback !== true || item.isOwnedByOther) return item;
@@ -27,10 +27,10 @@ export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): Ob
 
 function protectData(item: ObjectState, live: JsonObject): ObjectState {
   const { manifest, mode, history, wanted } = item;
-  const isStorage = isProtectedKind(manifest.id) && kindKey(manifest.id) !== "Namespace";
+  const isVolumeOrCrd = isProtectedKind(manifest.id) && kindKey(manifest.id) !== "Namespace";
   const protectedItem = { ...item, isProtectedInRollback: true } as const;
   if (mode.mode !== "enforce") return protectedItem;
-  if (isStorage) return asLeftUnchanged(item, "an earlier spec may lose data");
+  if (isVolumeOrCrd) return asLeftUnchanged(item, "an earlier spec may lose data");
   if (history.immutableChangeId === changeIdOf(item)) {
     return asLeftUnchanged(item, IMMUTABLE_REASON);
   }
@@ -47,9 +47,9 @@ const IMMUTABLE_REASON =
   "an immutable field differs, and a rollback recreates nothing that may hold data";
 
 /**
- * Plans an object. If it may hold data and the rollback's change fails on an immutable field, plans it again
- * as left unchanged. The history records this, so that its dependents stop waiting for the change in the next
- * pass.
+ * Plans an object. If it may hold data and the rollback's change fails on an immutable field, plans
+ * again without the change. The history records the failure, so that from the next pass on,
+ * dependents no longer wait for the change.
  */
 export function decideWithRollbackProtection(
   item: ObjectState,
@@ -68,8 +68,8 @@ function changeIdOf({ live = {}, manifest, wanted }: ObjectState): string {
 }
 
 /**
- * Makes the rollback leave the object unchanged. The object keeps its applied revision, so that a later revert
- * of drift does not make the rollback's change either.
+ * Makes the rollback leave the object unchanged. The object keeps its applied revision, so that a
+ * later revert of drift does not make the rollback's change either.
  */
 function asLeftUnchanged(item: ObjectState, reason: string): ObjectState {
   const what = `the rollback keeps it as it is, because ${reason}`;

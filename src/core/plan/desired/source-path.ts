@@ -1,7 +1,7 @@
-// An object's revision annotation does not say which files of that commit it came from. After a change of
-// `source.path`, the new files would pass for the last applied state, and be applied as a revert, without gates.
-// So once a stack's path differs from its first one, each applied object gets an annotation with
-// the current path.
+// An object's revision annotation does not say which files of that commit it came from. After a
+// change of `source.path`, the new files would be mistaken for the last applied state, and a revert
+// would apply them without gates. So once the stack's path has changed, each apply adds an
+// annotation with the path. An object without it came from the stack's first path.
 
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";

@@ -50,8 +50,8 @@ export interface DriftDecision {
   /** Differences at paths that an ignore or allow rule covers. */
   readonly ignored: readonly Drift[];
   /**
-   * Paths where an allow rule lets another manager hold a value that differs from the last applied
-   * one.
+   * Paths where another manager is allowed to change the last applied value. `decideHotfix` adds
+   * the edits of a hot-fix.
    */
   readonly allowedPaths: readonly FieldPath[];
   /** A query is outstanding, so the drift is unknown. */
@@ -71,14 +71,14 @@ export interface DriftDecision {
   /** The error of dry-running the last applied state. */
   readonly error: WriteError | undefined;
   /**
-   * The dry run of the last applied state failed on an immutable field. Someone has replaced the object, and
-   * an apply cannot revert that.
+   * The dry run of the last applied state failed on an immutable field. Someone has replaced the
+   * object, and an apply cannot revert that.
    */
   readonly isImmutable: boolean;
   /** Another client wrote during the check, so the drift is unknown. */
   readonly isDriftUnknown: boolean;
   /**
-   * Set if the live object matches the last applied state. This is kept in the history, so that the next pass
+   * Set if the check found nothing to revert. It is kept in the history, so that the next pass
    * needs no dry run.
    */
   readonly verified: ObjectHistory["verified"];
@@ -132,7 +132,7 @@ export function decideDrift(
     }),
   );
   const isChecked = result === "verified" || dryRunApplied !== undefined;
-  const matchesLastApplied = isChecked && !found.some(needsRevert);
+  const hasNothingToRevert = isChecked && !found.some(needsRevert);
   return {
     found,
     ignored,
@@ -146,7 +146,7 @@ export function decideDrift(
     unownedPaths: unionAll(found.map((each) => each.unownedPaths)),
     formerlyOwned: findFormerlyOwned(subject, dryRunApplied),
     byVersion,
-    verified: matchesLastApplied
+    verified: hasNothingToRevert
       ? { desiredHash: baseline.hash, ownedDigest: ownedDigest(live, context.snapshot) }
       : undefined,
   };
@@ -187,7 +187,7 @@ export function needsRevert({ category, isRevertible }: FoundDrift): boolean {
  *
  * - A field that is missing from an object that was never applied. It is a pending change.
  * - The schemas that a chart's first apply adds to a shared CRD, for the same reason.
- * - Our Apply entry being missing (`lost`) even after our write, as when a proxy strips
+ * - The loss of our Apply entry, if it is still missing after our write, as when a proxy strips
  *   `managedFields`. Writing again would loop.
  */
 function isReportable(
@@ -201,8 +201,8 @@ function isReportable(
 
 /**
  * Dry-runs the last applied state against the live object. `verified`: our owned values are
- * unchanged since the last check. `unknown`: there is no last applied state, or a webhook did not
- * answer. `stale`: the dry run conflicted even after a fresh read.
+ * unchanged since the last check. `unknown`: the last applied state is unknown, or a webhook did
+ * not answer. `stale`: the dry run conflicted even after a fresh read.
  */
 function verifyLiveObject(subject: DriftSubject): VerificationResult | PendingQueries {
   const { item, baseline, live, context } = subject;
@@ -258,7 +258,7 @@ type VerificationResult =
   | { readonly kind: "applied"; readonly object: JsonObject }
   | { readonly kind: "refused"; readonly error: WriteError };
 
-/** The digest of the values that our Apply entry owns in a live object; empty when we own nothing. */
+/** The digest of the live values that our Apply entry owns; empty if there is no such entry. */
 export function ownedDigest(live: JsonObject, { memos, rules, digest }: Snapshot): string {
   return memos.call(digestOwned, live, rules.manager, digest);
 }
@@ -276,7 +276,7 @@ interface DriftSubject {
   readonly context: PlanContext;
 }
 
-/** A dry-run apply against exactly this uid and resourceVersion. */
+/** The result of dry-running the baseline at this uid and resourceVersion, or a query for it. */
 function findDryRun({
   item,
   baseline,
@@ -323,7 +323,8 @@ function findConfirmedDrift(
   // `serialization`: a client only wrote Git's value in another form, so nothing is reported.
   const reportedAllowances = initialResult.allowed.filter(({ by }) => by !== "serialization");
   const ignored = [...initialResult.ignored, ...reportedAllowances.map(({ drift }) => drift)];
-  // The first sync applies all of Git, except values that a known operator manages.
+  // If the last applied state is unknown, as at the first sync, only a known operator's values
+  // count as allowed.
   const allowedPaths = initialResult.allowed
     .filter(({ by }) => item.lastApplied.kind === "known" || by === "integration")
     .map(({ parsedPath: path }) => path);
@@ -361,7 +362,7 @@ function findDryRunCreate({
 
 /**
  * Reads the object at the other API versions that its managers used. That is needed only to
- * transfer fields: when Git has a change, or an addition at another version is to be reverted. A
+ * transfer fields: when Git has a change, or an addition cannot be reverted at this version. A
  * version that is unreadable, or shows another resourceVersion, is left out.
  */
 function readAtOtherApiVersions(
@@ -416,9 +417,8 @@ function isSameResourceVersion(object: JsonObject, live: JsonObject): boolean {
 }
 
 /**
- * The form of the object's receipt, which is the stored digest of its last verification. It is `keyed` (salted
- * with a secret) if the object may hold secret or generated values. An object that was applied from an earlier
- * render is assumed to hold them, because that render is no longer available.
+ * A receipt is `keyed` (salted with a secret) if the object may hold secret or generated values.
+ * That is assumed if the object came from an earlier render, which can no longer be inspected.
  */
 function receiptKindOf({ manifest, live, history }: ObjectState): Verification["receipt"] {
   const mayHoldSecrets =
@@ -430,9 +430,9 @@ function receiptKindOf({ manifest, live, history }: ObjectState): Verification["
 }
 
 /**
- * Chooses how the object's verification is stored: as a receipt (a short digest), or not at all. There is no
- * receipt while other managers own some of its desired fields, because removing those would not change our
- * owned values. The object then gets no receipt until it is verified with other values.
+ * Chooses the kind of the object's receipt. It gets none while other managers own some of its
+ * desired fields: a receipt covers only the values that we own, so it would miss the removal of
+ * those fields. `none` then stays until the verified hashes change.
  */
 export function chooseReceiptKind(
   item: ObjectState,
@@ -441,9 +441,9 @@ export function chooseReceiptKind(
   const { history, manifest } = item;
   // A hook Job or Pod is never checked for drift, so its receipt would never be used.
   if (manifest.hook?.isTask === true) return "none";
-  const isPartlyOwned =
+  const isOrWasPartlyOwned =
     drift.allowedPaths.length > 0 ||
     drift.found.some(({ category, isRevertible }) => category !== "ownership" && !isRevertible) ||
     (history.receipt === "none" && dequal(history.verified, drift.verified));
-  return isPartlyOwned ? "none" : receiptKindOf(item);
+  return isOrWasPartlyOwned ? "none" : receiptKindOf(item);
 }

@@ -25,7 +25,7 @@ export interface FightDecision {
   readonly fights: ObjectFights;
   readonly foreignChanges: readonly ForeignChange[];
   readonly time: RevertTime;
-  /** There is drift, but its revert is rate-limited. */
+  /** There is drift, but the rate limit has delayed or stopped its revert. */
   readonly isDeferred: boolean;
 }
 
@@ -51,8 +51,8 @@ function findForeignChanges(item: ObjectState, { found }: DriftDecision): readon
   const isGone = item.live === undefined && item.lastApplied.kind !== "none";
   if (isGone) return [foreignChangeOf(missingDrift(item.manifest.id))];
   const scope = revertScopeOf(item);
-  // kubectl's last-applied annotation counts as a foreign change only after our first apply, when
-  // it shows that a client keeps applying the object.
+  // kubectl's last-applied annotation counts as a foreign change only after our first apply. By
+  // then, it means that a client is still applying the object.
   const drifts = found
     .filter((each) => needsRevert(each) && isInRevertScope(each, scope))
     .filter(

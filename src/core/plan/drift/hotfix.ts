@@ -22,9 +22,9 @@ export interface HotfixDecision {
   readonly kept: readonly FoundDrift[];
   /** The edits of a hot-fix that has ended. */
   readonly ended: readonly FoundDrift[];
-  /** A request in an annotation that is not in the state ConfigMap yet. It already protects the edits. */
+  /** An annotation's request that is not stored yet. One that starts a hot-fix applies at once. */
   readonly newRequest: AnnotatedRequest | undefined;
-  /** The object still has a hot-fix annotation that was already acted on. The annotation is to be removed. */
+  /** The hot-fix annotation is to be removed: it was already used, or `rollout undo` wrote it. */
   readonly hasUsedRequest: boolean;
 }
 
@@ -45,8 +45,8 @@ export function decideHotfix(
   snapshot: Snapshot,
 ): { readonly hotfix: HotfixDecision; readonly drift: DriftDecision } {
   const { request } = findHotfixRequest(item.live, snapshot);
-  // Return before reading `snapshot.hotfixes`, so that this object is not replanned whenever a hot-fix
-  // changes.
+  // Return before reading `snapshot.hotfixes`, so that this object is not replanned whenever a
+  // hot-fix changes.
   if (request === undefined && drift.found.length === 0) return { hotfix: NO_HOTFIX, drift };
   const { objects, requests } = snapshot.hotfixes ?? {};
   const isNew = request !== undefined && isNewRequest(request, requests ?? new Map());
@@ -54,7 +54,7 @@ export function decideHotfix(
     ...NO_HOTFIX,
     ...(isNew ? { newRequest: request } : { hasUsedRequest: request !== undefined }),
   };
-  // `end` is when the hot-fix should end. A request without it ends the hot-fix at once.
+  // A new request with an end time activates the hot-fix. Otherwise the stored state applies.
   const hotfixState = isNew && request.end !== undefined ? "active" : objects?.get(item.key);
   if (hotfixState === undefined) return { hotfix: requestDecision, drift };
   const edits = drift.found.filter((each) => isEditByPerson(each, item, snapshot));
@@ -64,8 +64,8 @@ export function decideHotfix(
 
 function withoutEdits(drift: DriftDecision, edits: readonly FoundDrift[]): DriftDecision {
   if (edits.length === 0) return drift;
-  // Leave out drift in ownership and in the last-applied annotation: taking over the fields of `kubectl apply`
-  // would take over the edited fields too.
+  // Leave out drift in ownership and in the last-applied annotation: taking over the fields of
+  // `kubectl apply` would take over the edited fields too.
   const found = drift.found.filter(
     (each) =>
       each.category === "value" &&
@@ -82,8 +82,8 @@ function withoutEdits(drift: DriftDecision, edits: readonly FoundDrift[]): Drift
 }
 
 /**
- * Whether a person made the change. Kubernetes does not record who removed a field, so a removal counts unless
- * the watch saw a program make it.
+ * Whether a person probably made the change. Kubernetes does not record who removed a field, so a
+ * removal counts unless the watch saw a program make it.
  */
 function isEditByPerson(found: FoundDrift, item: ObjectState, { rules }: Snapshot): boolean {
   if (found.category !== "value" || isToolMetadata(found)) return false;
@@ -93,9 +93,9 @@ function isEditByPerson(found: FoundDrift, item: ObjectState, { rules }: Snapsho
 }
 
 /**
- * Whether the drift is in the labels and annotations that tools keep on the object itself. Changed restart
- * marks on the pod template are not included: they count as part of the hot-fix, because restoring them would
- * restart pods.
+ * Whether the drift is in a label or annotation that Lockstep or kubectl keeps on the object
+ * itself. Restart marks on the pod template count as part of the hot-fix instead, because restoring
+ * them would restart pods.
  */
 function isToolMetadata({ drift }: FoundDrift): boolean {
   const [top, field, key] = pointerSegments(drift.path);
@@ -110,9 +110,9 @@ function isToolMetadata({ drift }: FoundDrift): boolean {
 }
 
 /**
- * Adapts a write to the kept edits, so that the gates see the values that will run.
- * @returns no write if the last applied state is unknown and the write would overwrite the edits, because it
- * is then unknown which values Git has changed.
+ * Adapts a write to the kept edits, so that the gates see the values that will run. Without the
+ * last applied state, we cannot tell which values Git has changed, so a write that would overwrite
+ * an edit is dropped.
  */
 export function withKeptEdits(
   write: CandidateWrite,
@@ -121,10 +121,10 @@ export function withKeptEdits(
 ): readonly CandidateWrite[] {
   if (hotfix.kept.length === 0) return [write];
   if (item.lastApplied.kind !== "known") {
-    const isInGit = hotfix.kept.every((each) =>
+    const writesEditedValues = hotfix.kept.every((each) =>
       isJsonEqual(valueIn(write.desired.body, each.parsedPath), each.drift.live),
     );
-    return isInGit ? [write] : [];
+    return writesEditedValues ? [write] : [];
   }
   const { expected } = withoutAllowedPaths(write.desired, item, drift);
   return [{ ...write, desired: { ...write.desired, expected }, isPartial: true }];

@@ -22,7 +22,7 @@ import { type DriftDecision, needsRevert } from "./detection.ts";
 
 /**
  * What a revert covers. Mode `enforce` reverts everything, and other modes only what is requested.
- * Without a request, the plan shows what `enforce` would do.
+ * Without a request the scope is `all`, so that the plan shows what `enforce` would do.
  */
 export function revertScopeOf({
   mode,
@@ -40,8 +40,8 @@ export function isRevertRequested({
 }
 
 /**
- * Whether `apply.selfHeal: false` leaves the object's drift in place. A revert request still reverts the
- * drift. A pending change overwrites it too, but only when that change is applied.
+ * Whether `apply.selfHeal: false` leaves the object's drift in place. A requested revert or an
+ * applied change from Git still overwrites the drift.
  */
 export function leavesDrift({ selfHeals, revertRequest }: ObjectState): boolean {
   return selfHeals === false && revertRequest?.scope === undefined;
@@ -137,9 +137,9 @@ function explainUnenforced(item: ObjectState): string | undefined {
 }
 
 /**
- * Omits the paths that an allow rule lets another manager hold, so that an unrelated write does not
- * reset them. We no longer own them, so omitting them changes nothing. A value that Git changes is
- * applied all the same.
+ * Omits the paths that another manager is allowed to change, including a hot-fix's edits, so that
+ * an unrelated write does not reset them. We no longer own them, so omitting them changes nothing.
+ * A value that Git changes is still applied.
  */
 export function withoutAllowedPaths(
   { body, expected }: Pick<DesiredObject, "body" | "expected">,

@@ -29,7 +29,7 @@ export interface FailedRollout {
   readonly records: readonly [RolloutRecord, ...RolloutRecord[]];
   readonly stalled: readonly Pick<ObjectStatus, "id" | "cause">[];
   readonly snapshot: Pick<Snapshot, "rollouts" | "members" | "rules" | "nowMs">;
-  /** Why a rollback is forbidden now. `findObstacle` adds the reasons in the rollout history. */
+  /** Why the stack's settings or state forbid a rollback. `findObstacle` checks its history. */
   readonly obstacle: string | undefined;
 }
 
@@ -74,8 +74,8 @@ export function decideFailureResponse(
 }
 
 /**
- * Describes the failed rollout. If the same content has failed before, the stored description is reused,
- * because the messages of a crash loop keep changing.
+ * Describes the failed rollout. If the same content has failed before, the stored description is
+ * reused, because the messages of a crash loop keep changing.
  */
 function describeRollout(
   { records, stalled }: FailedRollout,
@@ -116,7 +116,7 @@ function contentOf({ commit, inputs = "", content }: RolloutRecord): string {
   return content ?? `${commit} ${inputs}`;
 }
 
-/** What in a stack's history would make `decideFailureResponse` refuse to roll back the newest rollout. */
+/** Why the stack's history forbids an automatic rollback of the newest rollout, if it does. */
 export function findHistoryObstacle(
   { stack, records, hasChildren }: Pick<FailedRollout, "stack" | "records" | "hasChildren">,
   { rolledBack = [] }: StoredFailure,
@@ -159,13 +159,13 @@ function findNewData(
   // Include the whole second in which the first failed rollout began, because the API server rounds
   // its times down to seconds.
   const sinceMs = Math.min(earliestMs, startMs - (startMs % 1_000));
-  function wasCreatedByFailedRollouts(object: JsonObject): boolean {
+  function wasCreatedSinceRolloutStart(object: JsonObject): boolean {
     return Date.parse(textAt(object, "metadata", "creationTimestamp") ?? "") >= sinceMs;
   }
   return [...rollouts]
     .flatMap(([id, { object }]) => {
       const loss =
-        members.has(id) && wasCreatedByFailedRollouts(object)
+        members.has(id) && wasCreatedSinceRolloutStart(object)
           ? findDataLoss(object, rules)
           : undefined;
       return loss === undefined ? [] : [{ id, loss }];

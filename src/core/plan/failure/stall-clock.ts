@@ -9,16 +9,13 @@ export interface StallClock {
   /** When the clock was last advanced. */
   readonly atMs: number;
   readonly objects: ReadonlyMap<string, { readonly totalMs: number; readonly isStalled: boolean }>;
-  /**
-   * When the first stalled object triggers `onFailure`, if it stays stalled. `undefined` while no object is
-   * stalled.
-   */
+  /** When `onFailure` acts if the stalls continue; `undefined` while no object is stalled. */
   readonly dueAtMs: number | undefined;
 }
 
 /**
- * Rebuilds the clock as of the time when a rollout failed, for a leader that did not watch the failure. The
- * rollout's `cause` names the stalled object.
+ * Starts a clock at the time when the rollout failed, for the object that its `cause` names. This
+ * lets a new leader count the time that has already passed.
  */
 export function restoreStallClock(
   { cause = "", end = "" }: Pick<RolloutRecord, "cause" | "end">,

@@ -19,8 +19,8 @@ export type Deadlocks = ReadonlyMap<ObjectKey, string>;
 const NO_DEADLOCKS: Deadlocks = new Map();
 
 /**
- * Finds the waits that only a user can end: cycles of held objects, targets without a valid version, and
- * repairs of an admission webhook that its own outage prevents.
+ * Finds the waits that only a user can end: cycles of held objects, targets without a valid
+ * version, and admission webhooks whose outage blocks their own repair.
  */
 export function findDeadlocks(context: PlanContext, orphans: readonly OrphanPlan[]): Deadlocks {
   if (context.snapshot.isSuspended === true || context.queries.size > 0) return NO_DEADLOCKS;
@@ -32,10 +32,10 @@ export function findDeadlocks(context: PlanContext, orphans: readonly OrphanPlan
 }
 
 /**
- * Finds objects that wait for themselves through others, so that no order of writes satisfies them all. A
- * cycle in Git is rejected earlier. The cycles found here are closed by live state: a downgrade that waits for
- * its dependents, or an orphan that waits for its users. A cycle is not reported while any of its objects may
- * still make progress.
+ * Finds objects that wait for themselves through others, so that no order of writes satisfies them
+ * all. A cycle in Git is rejected earlier. The cycles found here need a wait that comes from live
+ * state: a downgrade that waits for its dependents, or an orphan that waits for its users. A cycle
+ * is not reported while any of its objects may still make progress.
  */
 function findWaitCycles(context: PlanContext, orphans: readonly OrphanPlan[]): Deadlocks {
   if (!mayHaveCycle(context)) return NO_DEADLOCKS;
@@ -46,12 +46,12 @@ function findWaitCycles(context: PlanContext, orphans: readonly OrphanPlan[]): D
       objectWaits.map(({ target }) => objectKey(target)),
     ]),
   );
-  const cycles = findStronglyConnectedComponents(successors).filter(({ length }) => length > 1);
-  return new Map(cycles.flatMap((component) => describeComponent(component, waits)));
+  const components = findStronglyConnectedComponents(successors).filter(({ length }) => length > 1);
+  return new Map(components.flatMap((component) => describeComponent(component, waits)));
 }
 
 /**
- * Whether a downgrade is held, which is the only way to close a cycle. All other waits follow Git's
+ * Whether a downgrade is held, which every cycle requires. All other waits follow Git's
  * acyclic edges, or start at an orphan.
  */
 function mayHaveCycle(context: PlanContext): boolean {
@@ -71,25 +71,25 @@ function filterStuck(candidateWaits: Waits, context: PlanContext): Waits {
   for (let size = -1; size !== stuck.size; ) {
     size = stuck.size;
     for (const [key, objectWaits] of candidateWaits) {
-      if (!objectWaits.some(isPermanent)) stuck.delete(key);
+      if (!objectWaits.some(isStuckWait)) stuck.delete(key);
     }
   }
   return new Map(
     [...stuck].map(([key, objectWaits]) => [
       key,
-      objectWaits.filter(isPermanent).toSorted(byTarget),
+      objectWaits.filter(isStuckWait).toSorted(byTarget),
     ]),
   );
 
-  function isPermanent({ reason, target }: PermanentWait): boolean {
+  function isStuckWait({ reason, target }: PermanentWait): boolean {
     const key = objectKey(target);
     return stuck.has(key) && !(reason === "TargetNotApplied" && mayBeBypassed(key, stuck, context));
   }
 }
 
 /**
- * Pairs each object of a strongly connected component with the message of a cycle that it is on, or else of
- * the first cycle.
+ * Pairs each object of a strongly connected component with the message of a cycle that it is on, or
+ * else of the first cycle.
  */
 function describeComponent(
   component: readonly ObjectKey[],
@@ -110,13 +110,10 @@ function byTarget(a: PermanentWait, b: PermanentWait): number {
   return compareText(objectKey(a.target), objectKey(b.target));
 }
 
-/** The permanent waits of each object. */
+/** For each object, the waits that only a write of another object can end. */
 type Waits = ReadonlyMap<ObjectKey, readonly PermanentWait[]>;
 
-/**
- * For each held object that cannot progress by itself, the waits that only a write of another
- * object ends.
- */
+/** The waits of the held objects and orphans that cannot progress by themselves. */
 function findPermanentWaits(context: PlanContext, orphans: readonly OrphanPlan[]): Waits {
   const heldObjectWaits = context.findPlans(isBlocked).map((plan) => {
     const key = objectKey(plan.ref.id);
@@ -131,7 +128,7 @@ function findPermanentWaits(context: PlanContext, orphans: readonly OrphanPlan[]
 
 function waitsOf(key: ObjectKey, plan: ObjectPlan, context: PlanContext): readonly PermanentWait[] {
   const item = context.states.get(key);
-  if (item === undefined || !isHeldPermanently(plan) || !isAbsentOrRolledOut(item, context)) {
+  if (item === undefined || !isHeldWithoutRevert(plan) || !isAbsentOrRolledOut(item, context)) {
     return [];
   }
   const { id } = plan.ref;
@@ -145,8 +142,7 @@ function waitsOf(key: ObjectKey, plan: ObjectPlan, context: PlanContext): readon
     });
 }
 
-/** Whether the object is held, and has no revert planned or due either. */
-function isHeldPermanently(plan: ObjectPlan): boolean {
+function isHeldWithoutRevert(plan: ObjectPlan): boolean {
   const isHeld = plan.phase === "DelayingChanges" && plan.action === "hold";
   const mayNeedRevert =
     plan.isDriftUnknown || plan.drifts.some(({ action }) => action !== "ignored");
@@ -160,8 +156,8 @@ function isAbsentOrRolledOut({ key, manifest }: ObjectState, context: PlanContex
 }
 
 /**
- * The waits of an orphan that a write can end. It waits for each object that still refers to it, and a write
- * removes that reference if the object's manifest no longer has it.
+ * An orphan waits for each object that still refers to it. Returns the waits that a write can end:
+ * those where the reference is no longer in Git.
  */
 function waitsOfOrphan(
   { action, requeueAtMs, ref, waits = [] }: OrphanPlan,
@@ -187,9 +183,8 @@ function isNeededInGit(id: ObjectId, dependentKey: ObjectKey, { edgesFrom }: Pla
 }
 
 /**
- * Whether a gate that waits for this target's change may open without that change. Gates stop
- * waiting once the change counts as a downgrade that is held for the target's dependents. That can
- * only come about if one of those dependents can still change.
+ * Whether a gate may open before this target's change is applied. Gates do not wait for a held
+ * downgrade, and the change can become one only if a dependent of the target can still change.
  *
  * @param stuck Objects for which no write is expected.
  */

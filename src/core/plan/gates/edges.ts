@@ -72,8 +72,9 @@ export function evaluateEdges(
     [],
   );
   if (edges.every(({ externalKind }) => externalKind === "")) return withoutExternalResults;
-  // An edge to a target outside the cluster points at the Secret that says how to reach it. Query the target
-  // only if its gate is closed without the result, and that Secret is not about to change.
+  // An edge to a target outside the cluster points at the Secret that says how to reach it. Query
+  // the target only if its gate is closed without the result, and that Secret is not about to
+  // change.
   const blockers = [...withoutExternalResults.gates, withoutExternalResults.skew].flatMap(
     (each) => each.blockers,
   );
@@ -107,7 +108,10 @@ interface Overrides extends Pick<WriteEdges, "externals" | "queries"> {
   readonly overrides: readonly GateOverride[];
 }
 
-/** The gates of an applied object that are open only through `unknownVersion: allow`. They are reported until the version is known. */
+/**
+ * The gates that are open only because of `unknownVersion: allow`. They are still reported after
+ * the object is applied, until the version is known.
+ */
 export function findUnknownVersionOverrides(item: ObjectState, context: PlanContext): Overrides {
   const resolvedEdges = (context.edgesFrom.get(item.key) ?? [])
     .filter((edge) => withUnknownVersionPolicy(context, edge).unknownVersion === "allow")
@@ -135,9 +139,10 @@ export function findUnknownVersionOverrides(item: ObjectState, context: PlanCont
 }
 
 /**
- * The `lockstep` edges to the object. Finding live dependents reads every other stack, so only the edges in
- * Git are returned if the write cannot lower a version. A hook task never waits for its dependents: it runs
- * no lasting version, and holding it would let the rollout go ahead without it.
+ * The `lockstep` edges to the object. Finding live dependents reads every other stack, so they are
+ * included only if the write sets or may lower an existing object's version. A hook Job or Pod
+ * never waits for its dependents: it does not keep running, and holding it would let the rollout go
+ * ahead without it.
  */
 function findDependentEdges(
   { key, manifest }: ObjectState,
@@ -146,13 +151,13 @@ function findDependentEdges(
 ): readonly Edge[] {
   if (manifest.hook?.isTask === true) return [];
   const versionPaths = context.snapshot.rules.versionPaths;
-  const hasVersion =
+  const isVersionedUpdate =
     write.self.observation !== "absent" && declaredVersion(write.body, versionPaths) !== undefined;
-  const mayLower =
-    hasVersion ||
+  const needsLiveEdges =
+    isVersionedUpdate ||
     mayLowerMaxVersion(write, versionPaths) ||
     mayLowerMinVersion(write, versionPaths);
-  return mayLower ? findLockstepEdgesTo(context, key) : findGitLockstepEdgesTo(context, key);
+  return needsLiveEdges ? findLockstepEdgesTo(context, key) : findGitLockstepEdgesTo(context, key);
 }
 
 function resolveEdge(context: PlanContext, edge: Edge, endpointId: ObjectId): ResolvedEdge {
@@ -194,8 +199,9 @@ function findEarlierWaveEdges(
 }
 
 /**
- * Whether all targets have pending changes and one of them holds the dependent, which then needs no extra
- * edges. A pending target can have an open gate, as when it is only observed and already matches Git.
+ * Whether all targets have pending changes and at least one gate is closed. The dependent then
+ * needs no extra edges. A pending change alone does not close a gate: the target may be only
+ * observed, and already match Git.
  */
 function isHeldByPendingTargets(edges: readonly Edge[], context: PlanContext): boolean {
   const { versionPaths } = context.snapshot.rules;

@@ -53,7 +53,7 @@ function isVersionedDependent(key: ObjectKey, targetKey: ObjectKey, context: Pla
   return hasEdge && live !== undefined && keepsVersion(live, context);
 }
 
-/** Whether a live object has a valid version until it is next written. */
+/** Whether a live object declares a valid version and is not being deleted. */
 function keepsVersion(live: JsonObject, { snapshot }: PlanContext): boolean {
   const version = parseVersion(declaredVersion(live, snapshot.rules.versionPaths));
   return version !== undefined && !isTerminating(live);

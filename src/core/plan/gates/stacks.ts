@@ -6,8 +6,8 @@ import type { ObjectState } from "../desired/object-state.ts";
 const NO_BLOCKERS: Queried<readonly Blocker[]> = { value: [], queries: [] };
 
 /**
- * The stacks of `dependsOn` that hold an object's change or prune. Their state is queried only when there is
- * something to write.
+ * The stacks of `dependsOn` that hold an object's change or prune, or a query if their state has
+ * not been read yet.
  */
 export function findStackBlockers(
   ref: ObjectRef,
