@@ -29,7 +29,7 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
   if (orphanCandidates.length === 0) return withoutQueries([]);
   const uidsInGit = context.snapshot.memos.call(toSet, context.select(selectUidInGit));
   const { modeOverride } = context.snapshot.rules;
-  const observeOnlyHold: KeepReason | undefined = modeOverride && {
+  const observeOnlyKeepReason: KeepReason | undefined = modeOverride && {
     reason: modeOverride.reason,
     keptAs: "observed",
   };
@@ -44,7 +44,7 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
     const protection = findKeepReason(object, context.snapshot);
     const { value: reason, queries } =
       protection === undefined ? explainKeptByMode(orphan, context) : withoutQueries(undefined);
-    const keepReason = reason === undefined ? (protection ?? observeOnlyHold) : { reason };
+    const keepReason = reason === undefined ? (protection ?? observeOnlyKeepReason) : { reason };
     return [{ value: [{ ...orphan, keepReason }], queries }];
   });
   const { value: orphans, queries } = joinQueried(found);
@@ -62,8 +62,8 @@ function toSet(uids: ReadonlyMap<ObjectKey, string>): ReadonlySet<string> {
 
 /**
  * Why the orphan's mode forbids pruning; `undefined` in mode `enforce`. The orphan's manifest is
- * gone from Git, so its mode annotation is taken from the history or from the last applied commit.
- * If the annotation is unknown, the mode of the kind or stack applies.
+ * gone from Git, so its mode annotation comes from the `ObjectHistory`. If that has no record, both
+ * the configured mode and the mode at the last applied commit must be `enforce`.
  */
 function explainKeptByMode(
   orphan: Omit<Orphan, "keepReason">,
@@ -101,6 +101,7 @@ function explainModeAtAppliedCommit(
   );
 }
 
+/** The configured modes, even while Flux or Argo CD limits the stack to observing. */
 function configuredModesOf({ snapshot: { rules } }: PlanContext): ModeRules {
   return rules.modeOverride?.configuredModes ?? rules;
 }

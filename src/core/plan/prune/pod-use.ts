@@ -17,7 +17,7 @@ export const USED_BY_PODS: ReadonlySet<string> = new Set([
   "ServiceAccount",
 ]);
 
-/** How often a prune that pods hold is checked again, in case no watch reports that they are gone. */
+/** How often to recheck whether pods use an orphan, in case no watch reports that they are gone. */
 export const POD_USE_RECHECK_MS = 15_000;
 
 /**
@@ -35,7 +35,7 @@ export function findListedPods(
     : withoutQueries(listed);
 }
 
-/** For each object that these pods and controllers refer to, the first of them that uses it. */
+/** Maps each referenced object to the first active pod or controller that uses it. */
 export function indexUsers(objects: readonly JsonObject[]): ReadonlyMap<ObjectKey, PodUser> {
   const users = new Map<ObjectKey, PodUser>();
   for (const object of objects.filter(runsOrCreatesPods)) {
@@ -59,7 +59,7 @@ export function findUsedKeys(workload: JsonObject): readonly ObjectKey[] {
 
 /**
  * Whether the object runs pods or may create some. A terminating pod still runs, and a suspended
- * Job starts when its queue admits it.
+ * Job may be resumed at any time, for example by Kueue.
  */
 function runsOrCreatesPods(object: JsonObject): boolean {
   const family = workloadFamilyOf(object);

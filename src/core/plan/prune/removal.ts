@@ -10,16 +10,13 @@ import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { findDataLoss, holdsData } from "../policy/data-loss.ts";
 import type { Orphan } from "./dependents.ts";
 
-/**
- * Kinds that contain other objects and hold no data of their own. Data is at risk only if such an object is
- * deleted.
- */
+/** Kinds that hold no data of their own, but whose deletion also deletes the objects in them. */
 export const ENCLOSING_KINDS: ReadonlySet<string> = new Set([
   "CustomResourceDefinition.apiextensions.k8s.io",
   "Namespace",
 ]);
 
-/** The orphans that hold data and do not move to another stack, whether they are pruned or kept. */
+/** The orphans that hold data, except kept Namespaces and CRDs, and moves to another stack. */
 function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot): readonly Orphan[] {
   return orphans.filter(
     ({ key, ref, object, keepReason }) =>
@@ -30,9 +27,10 @@ function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot): readon
 }
 
 /**
- * The orphans that hold data, if their stack is a child that is removed or replaced. A child whose namespace,
- * path or release changes loses its objects just as a removed one does. A child counts as replaced in a namespace
- * if each of its desired objects there is absent, or was created after all the orphans there.
+ * The orphans that hold data, if their stack is a removed or replaced child. A change of namespace,
+ * path or release can replace a child's objects. A child counts as replaced in a namespace if it
+ * has a prunable orphan there, and each desired object there is absent or newer than all orphans
+ * there.
  */
 export function findAbandonedData(
   orphans: readonly Orphan[],
@@ -63,7 +61,7 @@ export function isAbsentOrNewer({ id }: Manifest, orphan: JsonObject, snapshot: 
   return live === undefined || createdAt(live) > createdAt(orphan);
 }
 
-/** Whether the orphan's data stays in the cluster after the prune, as a StatefulSet's claims do. */
+/** Whether the orphan is kept, or its data outlives it, as a StatefulSet's claims do. */
 function leavesData({ ref, object, keepReason }: Orphan, { rules }: Snapshot): boolean {
   if (kindKey(ref.id) === "StatefulSet.apps" && claimTemplatesOf(object).length === 0) return false;
   return keepReason !== undefined || findDataLoss(object, rules) === undefined;
@@ -89,6 +87,7 @@ export function keepPasswords(orphans: readonly Orphan[], snapshot: Snapshot): r
     const isRendered =
       kindKey(each.ref.id) === "Secret" && appliedDigestOf(each.object) !== undefined;
     const isKept = isRendered && (isDataLeft || recorded.has(each.key));
+    // `observed`: kept only while Flux or Argo CD still runs.
     const wouldBePruned = each.keepReason === undefined || each.keepReason.keptAs === "observed";
     return isKept && wouldBePruned ? { ...each, keepReason: PASSWORD_REASON } : each;
   });
@@ -126,7 +125,7 @@ export function updateKeptSecrets(
   return keys.size === 0 ? undefined : [...keys];
 }
 
-/** The orphans that another stack has in Git, with the name of that stack. */
+/** The kept orphans that another stack has in Git, with the name of that stack. */
 export function findMoves({ orphans }: Plan, snapshot: Snapshot): ReadonlyMap<ObjectKey, string> {
   return new Map(
     orphans.flatMap(({ ref, action }) => {

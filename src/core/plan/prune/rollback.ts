@@ -11,9 +11,8 @@ import { findLiveDependents, type Orphan } from "./dependents.ts";
 import { ENCLOSING_KINDS } from "./removal.ts";
 
 /**
- * Keeps what a rollback must not prune: the orphans that hold data, the orphans that those depend
- * on, the whole of a removed child that has data, and running hooks, which may be in the middle of
- * a migration.
+ * Keeps the orphans that a rollback must not prune: data and possible passwords, running hooks
+ * (which may be migrating data), all objects of a child that must stay, and whatever these need.
  */
 export function keepRollbackData(
   orphans: readonly Orphan[],
@@ -53,8 +52,8 @@ export function keepRollbackData(
   if (keepReasons.size + keptInGit.size > 0) {
     keepTargetsOfKeptObjects(keepReasons, orphans, context, [...keptInGit.keys()]);
   }
-  // The rollback's reason replaces any other. Another reason would tell the user how to prune the object,
-  // although the newest commit still declares it.
+  // Replace any other keep reason, which would tell the user how to prune an object that the newest
+  // commit still declares.
   return orphans.map((each) => {
     const reason = keepReasons.get(each.key);
     return reason === undefined ? each : { ...each, keepReason: { reason } };
@@ -63,8 +62,7 @@ export function keepRollbackData(
 
 /**
  * Whether the orphan is a running hook. A hook whose pods cannot start does not count, because
- * deleting it interrupts nothing. `findActiveTask` returns such a hook with queries until a fresh
- * read confirms its state.
+ * deleting it interrupts nothing. For such a hook, `findActiveTask` returns queries or `undefined`.
  */
 function isRunningHook({ key, object }: Orphan, context: PlanContext): boolean {
   return isActiveHook(object) && findActiveTask(key, context)?.queries.length === 0;
@@ -82,7 +80,8 @@ function selectDataNamespace(key: ObjectKey, { snapshot }: PlanContext): string 
 }
 
 /**
- * Adds to `keepReasons` the orphans that the kept objects depend on. Their prunes would otherwise wait for ever.
+ * Adds to `keepReasons` the orphans that kept objects depend on, directly or not. These orphans
+ * would otherwise wait for ever for their dependents to go.
  */
 function keepTargetsOfKeptObjects(
   keepReasons: Map<ObjectKey, string>,
@@ -110,7 +109,7 @@ function keepTargetsOfKeptObjects(
   }
 }
 
-/** The pods of a StatefulSet find each other through this Service, although no edge leads to it. */
+/** The Service through which a StatefulSet's pods find each other. The graph has no edge to it. */
 function findGoverningService({ ref: { id }, object }: Orphan): ObjectKey[] {
   const name = id.kind === "StatefulSet" ? textAt(object, "spec", "serviceName") : undefined;
   return name ? [objectKey({ group: "", kind: "Service", namespace: id.namespace, name })] : [];

@@ -46,8 +46,8 @@ import { findListedPods, indexUsers, USED_BY_PODS } from "./pod-use.ts";
 /**
  * Finds a workload or custom resource whose unfinished rollout may use an orphan in a way that no
  * pod spec shows: its older pods may connect to it, or read it through the API. Cached state is
- * enough to hold a prune. Before a prune is allowed, the objects that this commit changed are read
- * again, all in one round.
+ * enough to hold a prune. Before a prune is allowed, the objects that this commit changed and the
+ * unhealthy ones are read again, all in one round.
  *
  * @param plansAwaitingDelete Objects whose change waits for a delete, and which therefore must not
  * hold that delete.
@@ -59,22 +59,24 @@ export function createUnfinishedRolloutFinder(
 ): (orphan: JsonObject) => Queried<ObjectPlan | undefined> {
   const podOwners = context
     .findPlans(mayRunPods)
-    .filter((plan) => hasOwnPods(plan, context) && !plansAwaitingDelete.has(plan));
+    .filter((plan) => mayHaveOwnPods(plan, context) && !plansAwaitingDelete.has(plan));
   const rollingOut = podOwners.filter((plan) => !isQuiescent(plan, context));
-  const unreadyPlans = podOwners.filter(
+  // Only custom resources can pass both tests.
+  const unreadyResources = podOwners.filter(
     (plan) => isUnreadyButUpToDate(plan, context) && mayRunOutdatedSpec(plan, context),
   );
   const findAwaitingReadOnce = once(() => findChangedAwaitingRead(podOwners, context));
   const observeModeIds = podOwners.filter(isInObserveMode).map(({ ref }) => ref.id);
   const statusQueries = findStatusQueries(context, observeModeIds);
   return (orphan) => {
-    const { value, queries } = findUser(orphan);
+    const { value, queries } = findRolloutToWaitFor(orphan);
     return { value, queries: [...statusQueries, ...queries] };
   };
 
-  function findUser(orphan: JsonObject): Queried<ObjectPlan | undefined> {
+  function findRolloutToWaitFor(orphan: JsonObject): Queried<ObjectPlan | undefined> {
     const id = idOf(orphan);
     if (isAdmissionKind(id) || RESTRICTING_KINDS.has(kindKey(id))) return withoutQueries(undefined);
+    // If a use cannot be ruled out, the orphan waits even for rollouts that do not refer to it.
     const canRuleOutUse =
       UNUSED_BY_PODS.has(kindKey(id)) ||
       (USED_BY_PODS.has(kindKey(id)) && context.snapshot.pods?.get(id.namespace) !== "forbidden");
@@ -83,7 +85,7 @@ export function createUnfinishedRolloutFinder(
       : rollingOut.find((plan) => !needsResourceOf(plan, orphan, context));
     if (firstRollingOut !== undefined) return withoutQueries(firstRollingOut);
     // All candidates are checked, so that their queries are sent in one round.
-    const users = [...(canRuleOutUse ? rollingOut : []), ...unreadyPlans].flatMap((plan) => {
+    const users = [...(canRuleOutUse ? rollingOut : []), ...unreadyResources].flatMap((plan) => {
       const use = findPossibleUse(plan, orphan, context);
       return use === undefined ? [] : [{ plan, ...use }];
     });
@@ -103,7 +105,7 @@ const RESTRICTING_KINDS: ReadonlySet<string> = new Set([
  * Whether the object may run pods of this stack. An object of another stack does not. Nor does an
  * absent object, unless this plan restores it from an earlier commit.
  */
-function hasOwnPods({ ref, step }: ObjectPlan, { states, snapshot }: PlanContext): boolean {
+function mayHaveOwnPods({ ref, step }: ObjectPlan, { states, snapshot }: PlanContext): boolean {
   const item = states.get(objectKey(ref.id));
   if (item === undefined || item.isOwnedByOther) return false;
   return (
@@ -111,7 +113,7 @@ function hasOwnPods({ ref, step }: ObjectPlan, { states, snapshot }: PlanContext
   );
 }
 
-/** The objects that are held behind one of the targets, directly or not. */
+/** The objects that wait for one of the targets, directly or through other held objects. */
 export function findHeldBehind(
   context: PlanContext,
   targets: Iterable<ObjectKey>,
@@ -136,6 +138,7 @@ function mayRunPods({ ref }: ObjectPlan): boolean {
   return workloadFamilyOf(body) !== undefined || !isBuiltInKind(body);
 }
 
+/** Whether no rollout is pending or in progress. The object may still be unhealthy. */
 function isQuiescent(plan: ObjectPlan, context: PlanContext): boolean {
   if (isInObserveMode(plan)) return isLiveRolledOut(plan.ref.id, context);
   if (plan.step !== undefined) return false;
@@ -164,7 +167,7 @@ function isUnreadyButUpToDate(
   );
 }
 
-/** The first object that this commit changed and that still needs a fresh read. */
+/** The first object that needs a fresh read and is unhealthy or was changed by this commit. */
 function findChangedAwaitingRead(
   plans: readonly ObjectPlan[],
   context: PlanContext,
@@ -206,7 +209,7 @@ const UNUSED_BY_PODS: ReadonlySet<string> = new Set([
   "Job.batch",
 ]);
 
-/** A rollout may use the orphan. The results of the queries may rule that out. */
+/** A rollout's possible use of an orphan. The results of `queries` may rule it out. */
 interface PossibleUse {
   readonly queries: readonly Query[];
 }
@@ -271,7 +274,7 @@ function mayCreateOlderPod(rollout: RolloutStatus): boolean {
   );
 }
 
-/** Whether the resource named the orphan at the commit that last wrote the orphan. */
+/** Whether the object's manifest mentioned the orphan at the orphan's last applied commit. */
 function findUseInEarlierManifest(
   { ref }: ObjectPlan,
   orphan: JsonObject,
@@ -291,8 +294,8 @@ function findUseInEarlierManifest(
 }
 
 /**
- * Every word that could be a reference, such as `db` in `postgres://db.shop:5432`. What a pod template refers to is left
- * out, because the pods themselves show whether it is in use.
+ * Every word that could be a reference, such as `db` in `postgres://db.shop:5432`. Of a pod
+ * template, only commands, arguments and `env` values count: the pods show what else they use.
  */
 function possibleReferencesIn(body: JsonObject): ReadonlySet<string> {
   const spec = isBuiltInKind(body) ? commandsAndEnvOf(body) : body["spec"];
@@ -337,8 +340,8 @@ function findOperatorPodUse(
   if (pods.some((pod) => mayBelongTo(pod, ref.id, context))) {
     return possibleUseIf(!USED_BY_PODS.has(kindKey(orphan)));
   }
-  // The resource reports a running version but has no pods in these namespaces. They run elsewhere, and may
-  // use the orphan.
+  // The resource has no pods in these namespaces. If it reports a running version, its pods run
+  // elsewhere and may use the orphan.
   return possibleUseIf(version.running.length > 0);
 }
 

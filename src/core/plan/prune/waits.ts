@@ -23,12 +23,12 @@ export interface OrphanGraph {
 export interface OrphanWait {
   readonly reason: string;
   readonly blockingStacks: readonly string[];
-  /** The objects that must be deleted or stop using it. */
+  /** The objects that must be deleted or stop using the orphan. */
   readonly waits: readonly ObjectKey[];
 }
 
 /**
- * An orphan waits until its dependents are deleted or no longer refer to it. The members of a cycle
+ * An orphan waits until its dependents are deleted or no longer refer to it. The orphans in a cycle
  * share all their waits.
  */
 export function findOrphanWaits(key: ObjectKey, graph: OrphanGraph): OrphanWait | undefined {

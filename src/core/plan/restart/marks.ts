@@ -51,10 +51,10 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
   const { associations, manager, renamedFrom, restarts } = rules;
   const podTemplatePath = podTemplatePathOf(manifest.id, restarts);
   const associationIndex = memos.call(indexAssociations, associations);
-  const hasSources =
+  const canHaveSources =
     podTemplatePath !== undefined ||
     configReferenceFieldsOf(manifest.id, associationIndex).length > 0;
-  if (!hasSources || item.mode.mode === "off") return withoutQueries(item);
+  if (!canHaveSources || item.mode.mode === "off") return withoutQueries(item);
   const templatePath = podTemplatePath ?? [];
   const liveMarks = live && readMarks(live, { managers: [manager, ...renamedFrom], templatePath });
   const consumer = { item, marks: liveMarks };
@@ -74,7 +74,7 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
     return withoutQueries(item);
   }
   return {
-    value: applyRestartDecision(
+    value: withRestartDecision(
       { item, templatePath, liveMarks, observedSources, labelOnly },
       context,
     ),
@@ -99,12 +99,12 @@ interface RestartInputs {
   readonly labelOnly: readonly ConfigSource[];
 }
 
-function applyRestartDecision(inputs: RestartInputs, context: PlanContext): ObjectState {
+function withRestartDecision(inputs: RestartInputs, context: PlanContext): ObjectState {
   const { item, templatePath, liveMarks } = inputs;
   const timing = findTiming(inputs, context);
   const { ifNotRestarted, ifRestarted } = timing.markDecision;
   const reportedDecision = decideReportedSources(inputs, timing, context);
-  const recordedSources = recordSources(reportedDecision.ifNotRestarted, liveMarks);
+  const recordedSources = findMarksForHistory(reportedDecision.ifNotRestarted, liveMarks);
   if (canStayUnmarked(inputs, timing)) {
     return { ...item, restart: { ...item.restart, recordedSources } };
   }
@@ -115,18 +115,18 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
     markOptions,
   );
   const lastApplied = markLastApplied(item.lastApplied, liveMarks ?? ifNotRestarted, markOptions);
-  const withRecordedMarks = markLastApplied(item.lastApplied, ifNotRestarted, markOptions);
+  const withMarksToRecord = markLastApplied(item.lastApplied, ifNotRestarted, markOptions);
   return {
     ...item,
     wanted,
     lastApplied,
     isPending:
       item.jobOutcome === undefined &&
-      needsApply(wanted, { ...item, lastApplied: withRecordedMarks }),
+      needsApply(wanted, { ...item, lastApplied: withMarksToRecord }),
     restart: {
       ...describeTiming(inputs, timing, context),
       changedSources: keysOf(item, reportedDecision.changed),
-      lastAppliedWithMarks: findMarksToWrite(lastApplied, withRecordedMarks),
+      lastAppliedWithMarks: findMarksToWrite(lastApplied, withMarksToRecord),
       recordedSources,
     },
   };
@@ -145,8 +145,8 @@ function isUnmarkedWithChartRestarts({ item: { manifest }, liveMarks }: RestartI
 }
 
 /**
- * Whether the workload's restart marks can stay in memory until it or one of its sources changes. An earlier
- * version of Lockstep applied the workload without marks, and upgrading Lockstep must write nothing.
+ * Whether the marks can stay in memory until the workload or a source changes. An earlier version
+ * of Lockstep applied such workloads without marks, and upgrading Lockstep must write nothing.
  */
 function canStayUnmarked(inputs: RestartInputs, { isRestartOnly, markDecision }: Timing): boolean {
   return (
@@ -158,8 +158,8 @@ function canStayUnmarked(inputs: RestartInputs, { isRestartOnly, markDecision }:
 }
 
 /**
- * Finds the changed sources to report. A workload that was never applied and is not enforced never
- * restarts, but its sources that changed since they were first observed are still reported.
+ * Finds the changed sources to report. An unenforced workload without a known last applied state
+ * never restarts, but changes to its sources since they were first observed are still reported.
  */
 function decideReportedSources(
   inputs: RestartInputs,
@@ -270,14 +270,15 @@ function describeTiming(
   };
 }
 
+/** The last applied state with its updated marks; `undefined` if they are unchanged. */
 function findMarksToWrite(
   lastApplied: LastApplied,
-  withRecordedMarks: LastApplied,
+  withMarksToRecord: LastApplied,
 ): DesiredObject | undefined {
-  if (lastApplied.kind !== "known" || withRecordedMarks.kind !== "known") return undefined;
-  return lastApplied.desired.hash === withRecordedMarks.desired.hash
+  if (lastApplied.kind !== "known" || withMarksToRecord.kind !== "known") return undefined;
+  return lastApplied.desired.hash === withMarksToRecord.desired.hash
     ? undefined
-    : withRecordedMarks.desired;
+    : withMarksToRecord.desired;
 }
 
 function decideSourceMarks(
@@ -353,7 +354,7 @@ function isTemplateChanging(item: ObjectState, templatePath: readonly string[]):
 }
 
 /**
- * Whether a restart waits for the current rollout, as the configuration may ask. It does not wait
+ * Whether a restart waits for the current rollout (`duringRollout: wait`). It does not wait
  * for a stalled rollout, which the new content may fix, or for one that waits for a user.
  */
 function mustWaitForRollout(item: ObjectState, context: PlanContext): boolean {
@@ -379,7 +380,7 @@ function chooseHistoryOrLiveMarks(
 }
 
 /** The marks to keep in the history; `undefined` if the workload carries them all. */
-function recordSources(
+function findMarksForHistory(
   marks: RestartMarks,
   liveMarks: RestartMarks | undefined,
 ): RecordedSources | undefined {

@@ -21,7 +21,7 @@ import { preflightKey } from "../model/snapshot.ts";
 /** A Secret or ConfigMap of one workload, before and after this pass. */
 export interface ObservedSource {
   readonly current: ConfigSource;
-  /** Its content after this pass; `undefined` if this pass does not write it. */
+  /** Its content after this pass; `undefined` if it is not written or the result is unknown. */
   readonly predicted: ConfigSource | undefined;
   /** This pass writes it, and the resulting content is unknown. */
   readonly isContentUnknown: boolean;
@@ -66,7 +66,10 @@ export function observeConfigSource(
   };
 }
 
-/** The object after a step: the result of its dry run, or the manifest for a create without one. */
+/**
+ * The object after a step: the result of its dry run (except for a revert), or else the desired
+ * object of a create. Otherwise `undefined`.
+ */
 function predictContent(step: WriteStep, { snapshot }: PlanContext): JsonObject | undefined {
   const result = snapshot.dryRuns.get(preflightKey(objectKey(step.ref.id), step.desiredHash));
   const isDryRunUsable = result?.kind === "accepted" && step.why !== "revert";
@@ -174,9 +177,8 @@ function triggersRestarts(
 }
 
 /**
- * Whether to read a source by name, because a list by label cannot distinguish a deleted source
- * from an unlabelled one. That is worthwhile for a source that was watched before, and for an
- * optional one.
+ * Whether to read a source by name. A list by label cannot distinguish a deleted source from an
+ * unlabelled one, which matters if the source was watched before, or is optional and has no mark.
  */
 function needsDirectRead(
   usedSource: UsedConfigSource,
@@ -193,9 +195,9 @@ function needsDirectRead(
 }
 
 /**
- * The Secrets and ConfigMaps to read before a workload's pods are replaced. A stale cache would restart the
- * workload for old content. Also, new pods see a source that was created without the watch label, so labelling
- * that source later must not restart them again.
+ * The sources to read before a workload's pods are replaced. Changed ones are read because the
+ * cache may be stale. Missing ones may exist without the watch label: the new pods would then use
+ * them, and adding the label later must not restart the pods again.
  */
 export function findSourceQueries(
   { mode, restart }: ObjectState,

@@ -54,8 +54,8 @@ export function describeConditions(
 }
 
 /**
- * Reports a pod that cannot be scheduled or created, or a Job's pod that cannot start. It stalls the
- * workload only at the progress deadline, but is reported at once.
+ * Reports why a workload's pod cannot be created, scheduled or started, without waiting until the
+ * workload counts as stalled.
  */
 export function describeStuckPod(
   { key }: ObjectState,
@@ -119,11 +119,11 @@ function strippedLabelConditions(item: ObjectState, decision: Decision): readonl
   const isUnenforced =
     mode.mode !== "enforce" || skipStatus.skip !== undefined || owner.kind === "other";
   if (live === undefined || isUnenforced || lastApplied.kind !== "known") return [];
-  // The namespace of `createNamespace` belongs to no stack.
+  // A namespace that `createNamespace` adds belongs to no stack.
   if (item.manifest.isImplicit === true) return [];
   // A label that someone removed after the apply is ordinary drift, and is restored.
-  const isBeingRestored = decision.step !== undefined || decision.drift.found.length > 0;
-  if (isBeingRestored || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
+  const mayBeRestored = decision.step !== undefined || decision.drift.found.length > 0;
+  if (mayBeRestored || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
   const message =
     "its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the webhook";
   return [{ type: "Unmarked", message }];
@@ -131,14 +131,14 @@ function strippedLabelConditions(item: ObjectState, decision: Decision): readonl
 
 /**
  * Warns that drift cannot be reverted, because the last applied state is lost and the pending
- * change is held.
+ * change is held or has failed.
  */
 function unprotectedConditions(
   { lastApplied, mode }: ObjectState,
   { blockers, error }: Decision,
 ): readonly Condition[] {
-  const isHeld = blockers.length > 0 || error !== undefined;
-  if (lastApplied.kind !== "lost" || mode.mode !== "enforce" || !isHeld) return [];
+  const isHeldOrFailed = blockers.length > 0 || error !== undefined;
+  if (lastApplied.kind !== "lost" || mode.mode !== "enforce" || !isHeldOrFailed) return [];
   const message = `edits are not reverted until its pending change is applied, because its last applied state cannot be rebuilt from commit ${shortCommit(lastApplied.revision)}; if that commit was removed, push it again`;
   return [{ type: "Unprotected", message }];
 }
@@ -159,10 +159,7 @@ function hotfixRequestConditions({ live }: ObjectState, snapshot: Snapshot): rea
   return rejection === undefined ? [] : [rejection];
 }
 
-/**
- * Reports Lockstep's labels and annotations that have no effect, so that they do not appear to
- * work.
- */
+/** Reports Lockstep's labels and annotations that are invalid or have no effect. */
 function invalidKeyConditions(item: ObjectState): readonly Condition[] {
   if (item.mode.mode === "off") return [];
   const messages = findInvalidKeys(item);
@@ -183,7 +180,7 @@ function overrideConditions(decision: Decision): readonly Condition[] {
   }));
 }
 
-/** Reports a pending change of an object that Lockstep does not update. */
+/** Reports that a skipped or `create-only` object differs from Git. */
 function outdatedConditions(item: ObjectState): readonly Condition[] {
   const { live, mode, restart, skipStatus } = item;
   const isSkipped = skipStatus.skip !== undefined;
@@ -222,8 +219,8 @@ function driftConditions(item: ObjectState, decision: Decision): readonly Condit
 }
 
 /**
- * Plans the removal of a revert request's annotation: with the write that fulfils it, or alone if
- * there is nothing to revert. Otherwise it stays, so that a request is never lost.
+ * Plans the removal of a revert annotation, once a write fulfils the request or there is nothing to
+ * revert. Until then the annotation stays, so that a request is never lost.
  */
 export function acknowledgeRevertRequest(item: ObjectState, decision: Decision): Decision {
   const { live, ref, revertRequest } = item;

@@ -32,7 +32,7 @@ export interface Decision {
   readonly fight: FightDecision | undefined;
   /** Mode `off` or a skip stops all writes. */
   readonly isSkipped: boolean;
-  /** When the earliest of the holds with a time limit ends. */
+  /** When the first timed hold ends. */
   readonly untilMs: number | undefined;
 }
 

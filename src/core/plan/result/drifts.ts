@@ -36,15 +36,15 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
     item,
     decision.step,
     [...decision.drift.found, ...hotfixEdits]
-      .filter((each) => !isAdopted(each, decision, item) && !isLeftByAdoptedEdit(each.drift))
+      .filter((each) => !isAdopted(each, decision, item) && !isCoownedByEdit(each.drift))
       .filter((each) => !isLeftByClientSideApply(each.drift))
       .filter((each) => !isOwnAnnotation(each.drift) && !isReleaseMarker(each, item))
       .map((each): PlannedDrift => {
-        const driftFromGit = compareWithGit(each, item);
-        const drift = attributeDrift(driftFromGit, item);
+        const comparedDrift = compareWithGit(each, item);
+        const drift = attributeDrift(comparedDrift, item);
         if (hotfixEdits.includes(each)) return { drift, action: "hotfix" };
         const rule = endedHotfixEdits.includes(each) && { rule: HOTFIX_RULE };
-        return plannedDrift({ ...drift, ...rule }, actionOf(driftFromGit, decision, item), item);
+        return plannedDrift({ ...drift, ...rule }, actionOf(comparedDrift, decision, item), item);
       }),
   );
   const ignoredDrifts = [...(decision.step?.retainedFields ?? []), ...decision.drift.ignored].map(
@@ -64,11 +64,11 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
 }
 
 /**
- * Whether the drift is only shared ownership (`coowned`), left by a manual edit that was later
- * adopted into Git. Such drift is not reported, unlike shared ownership by a tool that applies the
- * same fields. In both cases Lockstep takes the field over when Git drops it.
+ * Whether the drift is only ownership shared with an `Update` or a person, as after a manual edit
+ * is adopted into Git. Such drift is not reported, unlike ownership shared with a tool that applies
+ * the same fields. In both cases Lockstep takes the field over when Git drops it.
  */
-function isLeftByAdoptedEdit({ class: kind, operation, manager }: Drift): boolean {
+function isCoownedByEdit({ class: kind, operation, manager }: Drift): boolean {
   return kind === "coowned" && (operation === "Update" || isPersonLike(manager, []));
 }
 
@@ -85,8 +85,8 @@ function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean
 }
 
 /**
- * Whether the only difference is the `managedFields` entry that marks a released object, on an object that is
- * in Git again. That is not drift.
+ * Whether the difference is the `managedFields` entry that marks an object as released. On an
+ * object that is back in Git, that is not drift.
  */
 function isReleaseMarker({ category, drift }: FoundDrift, { lastApplied }: ObjectState): boolean {
   return (
@@ -95,8 +95,8 @@ function isReleaseMarker({ category, drift }: FoundDrift, { lastApplied }: Objec
 }
 
 /**
- * Whether Git now has the live value, so that it is no longer drift. That holds only if the commit
- * is being applied or the object is not enforced: a held object is still reverted to the last
+ * Whether Git now has the live value, so that it is no longer drift. Git counts only if its change
+ * is being applied or `findGitBaseline` returns it: a held object is still reverted to the last
  * applied state.
  */
 export function isAdopted(
@@ -111,7 +111,7 @@ export function isAdopted(
 }
 
 /**
- * Describes drift against the current manifest if the object is not enforced. Its last applied
+ * Describes drift against the current manifest if `findGitBaseline` returns one. The last applied
  * state may be long outdated, and the manifest is what adopting the drift would edit.
  */
 export function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift {
@@ -254,7 +254,7 @@ function fightMessage(contested: readonly ListedFight[]): readonly string[] {
   return [others.length === 0 ? text : `${text}; and ${others.length} more fields`];
 }
 
-/** Reports that another client always writes between our read and our write. */
+/** Reports that another client repeatedly writes between our read and our write. */
 function conflictMessage({ conflictCount }: ObjectHistory): readonly string[] {
   if (conflictCount < CONFLICTS_MAX) return [];
   return ["another client updates it faster than Lockstep can revert; retrying"];
