@@ -18,9 +18,8 @@ import {
 import { planStep } from "./step.ts";
 
 /**
- * The result of dry-running a change. `deferred`: another write has to happen first.
- * `needs-dry-run`: the dry run is still to be sent. `nextHistory` is the result to remember for the
- * next pass.
+ * `passed` includes a skipped or inconclusive dry run. `deferred`: the dry run waits for another
+ * write or a gate. `nextHistory` is the result to remember for the next pass.
  */
 export type PreflightDecision = {
   readonly nextHistory: ObjectHistory["preflight"];
@@ -41,9 +40,9 @@ export interface PreflightInput {
 }
 
 /**
- * Dry-runs each changed object before the first write of a revision. An object that needs another object of
- * the same revision is dry-run once its gates open. A recreatable object is always dry-run again when its
- * gates open, because a delete must not rely on an earlier result.
+ * Decides the preflight of one write. The dry run is deferred or skipped if its result depends on
+ * another pending write. A recreatable object is always dry-run again when its gates open, because
+ * a delete must not rely on an earlier result.
  */
 export function decidePreflight(input: PreflightInput, context: PlanContext): PreflightDecision {
   const { item, write } = input;
@@ -64,15 +63,14 @@ const WITHOUT_DRY_RUN = {
 
 function decideFirstDryRun(input: PreflightInput, context: PlanContext): PreflightDecision {
   const { item, areGatesOpen } = input;
-  // A stack that this one `dependsOn` may still create the object's Namespace, a new schema or an
-  // admission webhook.
+  // A stack in `dependsOn` may still create the object's Namespace, a new schema or an admission
+  // webhook.
   const stackBlockers = findStackBlockersOfChange(item, context);
   if (stackBlockers.value.length + stackBlockers.queries.length > 0) {
     return WITHOUT_DRY_RUN.deferred;
   }
   const arePrerequisitesApplied = hasAppliedPrerequisites(item, context);
-  // The object's Namespace or CRD is written earlier in this plan. A dry run would fail until then, so skip
-  // it.
+  // Skip the dry run, which may fail until this plan has written the object's Namespace or CRD.
   if (areGatesOpen && !arePrerequisitesApplied) return WITHOUT_DRY_RUN.passed;
   const mustDefer =
     !arePrerequisitesApplied || (!areGatesOpen && isAdmissionChanging(item, context));
@@ -109,10 +107,9 @@ export function isNamespaceMissing(result: DryRunResult): boolean {
 }
 
 /**
- * Classifies the result of a dry run. It is `unverified`, which does not hold the write, if a
- * webhook did not answer. A rejection is also `unverified` if the real write first takes over and
- * removes other managers' fields, because those fields may be the cause. An error about an
- * immutable field is always conclusive.
+ * Classifies the result of a dry run. A rejection is `unverified`, and does not hold the write, in
+ * two cases: a webhook did not answer, or the cause may be other managers' fields that the real
+ * write removes. An error about an immutable field is always conclusive.
  */
 function outcomeOf(
   result: DryRunResult,
@@ -134,7 +131,7 @@ function transfersOwnership(
   );
 }
 
-/** The recorded dry run of this desired object, if it passed. It is then not repeated. */
+/** The recorded dry run of this desired object, if its outcome was `passed` or `unverified`. */
 function findPassedDryRun(item: ObjectState, write: CandidateWrite): ObjectHistory["preflight"] {
   const lastDryRun = item.history.preflight;
   const isPassed =
@@ -157,6 +154,7 @@ function hasAppliedPrerequisites(item: ObjectState, context: PlanContext): boole
   });
 }
 
+/** Admission webhooks and policies are exempt, or they would wait for their own change. */
 function isAdmissionChanging(item: ObjectState, context: PlanContext): boolean {
   return (
     !isAdmissionKind(item.manifest.id) && context.computeOncePerPlan(hasPendingAdmissionChange)

@@ -16,7 +16,7 @@ import { findDeleteProtection, isProtectedKind } from "../policy/keep.ts";
 import { canKeepPods, deleteKeepingPodsCommand } from "../statefulsets/claims.ts";
 
 /**
- * Whether Git allows deleting and recreating the object if the API server rejects its update. A
+ * Whether the object may be deleted and recreated if its update changes an immutable field. A
  * revert never deletes.
  */
 export function mayRecreate(item: ObjectState, write: CandidateWrite, rules: StackRules): boolean {
@@ -29,9 +29,7 @@ export function mayRecreate(item: ObjectState, write: CandidateWrite, rules: Sta
   );
 }
 
-/**
- * Why the object must not be recreated whatever its annotation allows; `undefined` if it may be.
- */
+/** Why the object must not be recreated, even with the annotation or `apply.force`. */
 function findProtection(
   { manifest, live, isMember, isProtectedInRollback }: ObjectState,
   rules: StackRules,

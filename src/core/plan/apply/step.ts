@@ -46,8 +46,8 @@ import type { WriteStep } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 
 /**
- * Builds the step of a write. It first transfers two sets of fields to Lockstep: those that other
- * managers added, and co-owned ones that the desired object drops. The apply then removes them.
+ * Builds the step of a write. The step first transfers to Lockstep the fields that its apply must
+ * remove or take over, such as those that other managers added.
  */
 export function planStep(
   item: ObjectState,
@@ -118,12 +118,14 @@ function planOwnershipTransfers(
   const ownEntry = ownEntryOf(live, manager);
   const unmanagedPaths = item.unmanaged.paths;
   const ownedUnmanagedPaths = filterUnmanaged(ownEntry?.fields ?? EMPTY_SET, unmanagedPaths);
+  // A revert leaves the fields that it omits with their owners.
   const foreignOwned =
     write.kind === "revert" ? EMPTY_SET : findForeignOwnedPaths(item, live, snapshot);
   const ownPathSets = [
     ownEntry?.fields ?? drift.formerlyOwned,
     ...drift.transfers.map(({ paths }) => paths),
   ];
+  // The paths that Lockstep owns or may claim.
   const owned = unionAll([...ownPathSets, foreignOwned]);
   const pathsMissingFromDesired = findRemovedPaths(owned, desired.body);
   const removed = differenceSets(pathsMissingFromDesired, filterUnmanaged(owned, unmanagedPaths));
@@ -163,8 +165,8 @@ function planOwnershipTransfers(
       paths: differenceSets(paths, filterUnmanaged(paths, unmanagedPaths)),
     }),
   );
-  // An apply removes only fields that the applier owns. If Lockstep's Apply entry was lost, it must first
-  // claim the fields that Git dropped, or they would stay for ever.
+  // An apply removes only fields that the applier owns. If Lockstep's Apply entry was lost, it
+  // must first claim the fields that Git dropped, or they would stay for ever.
   const ownerlessPaths = ownEntry === undefined ? differenceSets(removed, foreignOwned) : EMPTY_SET;
   const pathsToClaim = unionAll([
     drift.unownedPaths,
@@ -190,8 +192,8 @@ function planOwnershipTransfers(
 }
 
 /**
- * The paths of Lockstep's last apply that other managers now own, and that Git's change may drop.
- * Not used for a revert, which must leave the fields that it omits with their owners.
+ * Other managers' paths that Git's change may remove: those that Lockstep last applied, and those
+ * that a controller added to a section that Git now drops.
  */
 function findForeignOwnedPaths(
   { lastApplied, wanted, manifest: { id } }: ObjectState,
@@ -202,7 +204,7 @@ function findForeignOwnedPaths(
   const { entries } = readManagerEntries(live);
   const lastAppliedBody = lastApplied.desired.body;
   const options = preservedPathOptionsOf(rules);
-  function isExempt(path: FieldPath): boolean {
+  function isPreserved(path: FieldPath): boolean {
     return isPreservedPath(id, formatPath(path), options);
   }
   const droppedSectionPaths = entries.map((entry) =>
@@ -210,13 +212,13 @@ function findForeignOwnedPaths(
       entry.fields,
       (path) =>
         isInDroppedSection(path, lastAppliedBody, wanted.created) &&
-        !isExempt(path) &&
+        !isPreserved(path) &&
         inferAllowance(entry, path, { object: { live, git: lastAppliedBody }, rules }) !==
           undefined,
     ),
   );
   return unionAll([
-    findPathsOwnedByOthers(entries, lastAppliedBody, isExempt),
+    findPathsOwnedByOthers(entries, lastAppliedBody, isPreserved),
     ...droppedSectionPaths,
   ]);
 }
@@ -251,9 +253,9 @@ const STRATEGIES: ReadonlyMap<string, { readonly field: string; readonly type: s
 ]);
 
 /**
- * Defaults in the live object that contradict the desired state. Server-side apply removes only what the
- * applier owns, so these defaults would make the apply fail, or would undo its change. Once they are
- * transferred to Lockstep, the same apply removes them.
+ * Defaults in the live object that contradict the desired state. Server-side apply removes only
+ * what the applier owns, so these defaults would make the apply fail, or would undo its change.
+ * Once they are transferred to Lockstep, the same apply removes them.
  *
  * @param removed The paths that this apply drops.
  */
@@ -283,8 +285,8 @@ function findBlockingDefaults(live: JsonObject, desired: JsonObject, removed: Fi
       ) {
         return [];
       }
-      const members = isJsonObject(liveField.value) ? Object.keys(liveField.value) : [];
-      return [path, ...members.map((name) => [...path, ...fieldPath([name])])];
+      const childNames = isJsonObject(liveField.value) ? Object.keys(liveField.value) : [];
+      return [path, ...childNames.map((name) => [...path, ...fieldPath([name])])];
     }),
   );
 }
@@ -297,8 +299,8 @@ function findStrategyDefaults(desired: JsonObject): readonly FieldPath[] {
 }
 
 /**
- * The `emptyDir` paths of volumes that now have a source. The API server defaults a volume without
- * a source to `emptyDir`, and allows only one source.
+ * The `emptyDir` path of each desired volume that has a source. The API server defaults a volume
+ * without a source to `emptyDir`, and allows only one source.
  */
 function findVolumeDefaults(
   desired: JsonObject,

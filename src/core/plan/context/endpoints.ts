@@ -29,17 +29,17 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
   const key = objectKey(id);
   const item = context.states.get(key);
   const plan = context.decided.get(key);
-  const isUnenforced = item !== undefined && isTreatedAsExternal(item);
+  const isNeverUpdated = item !== undefined && isTreatedAsExternal(item);
   const { memos } = context.snapshot;
-  const matchesGit = isSyncedExternally(item, memos);
+  const isSyncedByOthers = isSyncedExternally(item, memos);
   const observed = resolveRolloutStatus(context, key);
-  const change = matchesGit ? "none" : findChange(item, plan);
+  const change = isSyncedByOthers ? "none" : findChange(item, plan);
   const templateChange = findTemplateChange(context, observed.rollout);
   return {
     id,
     memos,
     ...observed,
-    desired: isUnenforced ? undefined : item?.wanted.expected,
+    desired: isNeverUpdated ? undefined : item?.wanted.expected,
     change: change === "none" && templateChange === "pending" ? templateChange : change,
     operatorLag:
       templateChange === "sent"
@@ -49,7 +49,7 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
     isFinishedJob: item?.jobOutcome === "complete",
     hookVerdict: item?.hook?.verdict,
     ...(plan === undefined ? NOT_PLANNED_YET : describePlannedEndpoint(context, plan)),
-    ...(isUnenforced || matchesGit ? { isDrifted: false } : {}),
+    ...(isNeverUpdated || isSyncedByOthers ? { isDrifted: false } : {}),
   };
 }
 
@@ -78,7 +78,7 @@ function findTemplateChange(
   return isSyncedExternally(item, context.snapshot.memos) ? "none" : findChange(item, plan);
 }
 
-/** A `waiting` verdict while an operator has not yet updated its workloads after a change of its resource. */
+/** A `waiting` verdict while a changed resource's operator has yet to update its workloads. */
 function findOperatorLag(
   item: ObjectState | undefined,
   rollout: EdgeEndpoint["rollout"],
@@ -109,7 +109,7 @@ function resolveRolloutStatus(context: PlanContext, key: ObjectKey): ObservedEnd
 }
 
 /**
- * Queries for the missing rollout statuses of these objects. An existing object has none if it was
+ * Queries for the missing rollout statuses of these objects. A status is missing if the object was
  * only read by name, as before a take-over, or only found by a cluster-wide list.
  */
 export function findStatusQueries(
@@ -168,19 +168,19 @@ const NOT_PLANNED_YET: PlannedEndpoint = { isDrifted: false, error: undefined, s
 function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): PlannedEndpoint {
   const stallMessage = plan.cause?.message ?? "it made no progress";
   return {
-    planned: changesSpec(plan) ? plan.step?.expected : undefined,
+    planned: changesObject(plan) ? plan.step?.expected : undefined,
     isBeingRecreated: isDeletedForRecreate(plan),
     isDowngradeHeld: isDowngradeHeld(context, plan),
     isDrifted: plan.drifts.some(
       ({ action, drift }) =>
         action !== "ignored" &&
-        // A hot-fix counts as drift only if it changes an image or version, because dependents expect the
-        // version in Git.
+        // A hot-fix counts as drift only if it changes an image or version, because dependents
+        // expect the version in Git.
         (action !== "hotfix" || /\/(?:image|version)$/.test(drift.path)) &&
         ["changed", "removed", "missing"].includes(drift.class),
     ),
     error: plan.error?.message,
-    // `refused-component`: the object's manifest failed validation.
+    // `refused-component`: validation failed for the object or one connected to it in the graph.
     isRejectedInGit: plan.error?.code === "refused-component",
     stall: plan.phase === "Stalled" ? stallMessage : undefined,
     mayRecover: plan.phase === "ApplyingChanges",
@@ -200,7 +200,7 @@ export function findFreshQueries(
 
 function findFreshQuery({ snapshot }: PlanContext, ref: ObjectRef): Query | undefined {
   const key = objectKey(ref.id);
-  switch (observedKind(snapshot, key)) {
+  switch (observationKindOf(snapshot, key)) {
     case "present":
       return snapshot.rollouts.get(key)?.freshness === "fresh"
         ? undefined
@@ -214,12 +214,12 @@ function findFreshQuery({ snapshot }: PlanContext, ref: ObjectRef): Query | unde
   }
 }
 
-function observedKind(snapshot: Snapshot, key: ObjectKey): Observation["kind"] | undefined {
+function observationKindOf(snapshot: Snapshot, key: ObjectKey): Observation["kind"] | undefined {
   const isInOtherStack = findOtherStackStatus(snapshot, key) !== undefined;
   return isInOtherStack ? "present" : snapshot.observations.get(key)?.kind;
 }
 
-/** Whether the object's downgrade waits for a dependent to be downgraded first. */
+/** Whether the object waits for a dependent to be downgraded or rolled back first. */
 function isDowngradeHeld(context: PlanContext, plan: ObjectPlan): boolean {
   if (plan.blockers.length === 0) return false;
   if (waitsForRollback(plan)) return true;
@@ -242,12 +242,12 @@ function isDeletedForRecreate({ step }: ObjectPlan): boolean {
   return step?.why === "recreate";
 }
 
-/** `sent`: this plan writes the object's change. `pending`: a change or restart is still to be written. */
+/** Whether this plan writes the object (`sent`), or a change or restart is still `pending`. */
 function findChange(
   item: ObjectState | undefined,
   plan: ObjectPlan | undefined,
 ): EdgeEndpoint["change"] {
-  if (plan !== undefined && changesSpec(plan) && !isDeletedForRecreate(plan)) return "sent";
+  if (plan !== undefined && changesObject(plan) && !isDeletedForRecreate(plan)) return "sent";
   return item !== undefined && (item.isPending || isRestartPending(item)) ? "pending" : "none";
 }
 
@@ -263,7 +263,7 @@ function isRestartPending({ mode, restart, skipStatus }: ObjectState): boolean {
 }
 
 /** Whether the plan has a step that changes the object, as opposed to bookkeeping. */
-function changesSpec({ step }: ObjectPlan): boolean {
+function changesObject({ step }: ObjectPlan): boolean {
   return step !== undefined && !isBookkeeping(step);
 }
 

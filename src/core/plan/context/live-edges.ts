@@ -27,9 +27,9 @@ interface ObjectBody {
 }
 
 /**
- * Dependency edges that are not in Git: the references of live objects, and the annotations of last
- * applied states and of orphans. They still count, because one commit may both remove an edge and
- * downgrade its target.
+ * Dependency edges that are not in Git: from live objects inside or outside the stack, and from
+ * last applied states. An edge that Git has dropped still counts, because one commit may both
+ * remove an edge and downgrade its target.
  */
 function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
   const { desired, members, rules } = context.snapshot;
@@ -69,6 +69,7 @@ function selectWithReferences(key: ObjectKey, { snapshot }: PlanContext): Object
   return body && mayHaveReferences(body, associationIndex) ? { id: idOf(body), body } : undefined;
 }
 
+/** Selects the last applied state of a changed object, if that state has `lockstep.dev/after`. */
 function selectAppliedWithAfter(key: ObjectKey, { states }: PlanContext): ObjectBody | undefined {
   const item = states.get(key);
   if (item?.isPending !== true || item.lastApplied.kind !== "known") return undefined;
@@ -108,7 +109,6 @@ function findOtherStackEdges({ states, snapshot }: PlanContext): readonly Edge[]
   });
 }
 
-/** The edges of `lockstep.dev/after` annotations that Git may no longer have. */
 function findAfterAnnotationEdges(
   bodies: readonly ObjectBody[],
   input: GraphInput,
@@ -134,8 +134,8 @@ function findOutsideEdges(context: PlanContext): readonly Edge[] {
     .flatMap(({ objects }) => objects)
     .filter((object) => {
       const item = states.get(objectKey(idOf(object)));
-      // For an unreadable object of this stack, the result of a `dependents` query is the only source of
-      // its live references.
+      // For an unreadable object of this stack, the result of a `dependents` query is the only
+      // source of its live references.
       return item === undefined || item.observation?.kind === "unreadable";
     });
   const outsideObjects = [...cachedObjects, ...listedDependents];
@@ -144,6 +144,7 @@ function findOutsideEdges(context: PlanContext): readonly Edge[] {
   const hasStackMember = outsideObjects.some(
     (object) => labelOf(object, CONTROL_KEYS.partOf) !== undefined,
   );
+  // A member of another stack is also read with that stack's associations.
   const otherStackEdges = (hasStackMember ? otherStacks.all() : []).flatMap((otherStack) => {
     const stackObjects = outsideObjects.filter((object) => belongsToStack(object, otherStack));
     return edgesOf(stackObjects, { manifests, associations: otherStack.associations });
@@ -160,12 +161,12 @@ function edgesOf(objects: readonly JsonObject[], input: GraphInput): readonly Ed
   const annotatedBodies = bodies.filter(({ body }) => isAfterAppliedByAgent(body));
   if (annotatedBodies.length === 0) return referenceEdges;
   const manifestIndex = indexManifests(input);
-  const orderAnnotations = annotatedBodies.map(({ id, body }) =>
+  const afterResults = annotatedBodies.map(({ id, body }) =>
     findAfterEdges({ id, body, where: objectKey(id) }, manifestIndex),
   );
-  const afterEdges = orderAnnotations.flatMap(({ edges }) => edges);
+  const afterEdges = afterResults.flatMap(({ edges }) => edges);
   const replacedEdgeKeys = new Set(
-    [...afterEdges, ...orderAnnotations.flatMap(({ disabled }) => disabled)].map(edgeKey),
+    [...afterEdges, ...afterResults.flatMap(({ disabled }) => disabled)].map(edgeKey),
   );
   return [...referenceEdges.filter((edge) => !replacedEdgeKeys.has(edgeKey(edge))), ...afterEdges];
 }
@@ -185,9 +186,9 @@ function isAfterAppliedByAgent(object: JsonObject): boolean {
 const AFTER_ANNOTATION_PATH = metadataPath("annotations", CONTROL_KEYS.after);
 
 /**
- * A live object without the order annotations that our Apply entry does not own, and that therefore
- * never came from Git. Drift on an orphan is not reverted, so such an annotation could hold its
- * target for ever. An invalid one could even hold every prune.
+ * Keeps only the order annotations that our Apply entry owns, because the others did not come from
+ * Git. Drift on an orphan is not reverted, so a foreign annotation could hold its target for ever.
+ * An invalid one could even hold every prune.
  */
 export function withoutForeignOrderAnnotations(
   live: JsonObject,
@@ -204,10 +205,10 @@ export function withoutForeignOrderAnnotations(
   }
   const foreignKeys = new Set(orderAnnotations.filter((key) => !isOurs(key)));
   if (foreignKeys.size === 0) return live;
-  const ownAnnotations = Object.entries(annotations).filter(([key]) => !foreignKeys.has(key));
+  const keptAnnotations = Object.entries(annotations).filter(([key]) => !foreignKeys.has(key));
   return {
     ...live,
-    metadata: { ...metadata, annotations: Object.fromEntries(ownAnnotations) },
+    metadata: { ...metadata, annotations: Object.fromEntries(keptAnnotations) },
   };
 }
 
@@ -215,10 +216,9 @@ const WAVE_KEY = "argocd.argoproj.io/sync-wave";
 const KAPP_PREFIX = "kapp.k14s.io/";
 
 /**
- * Whether an edge only orders writes, and does not mean that the dependent needs its target. That
- * is so for sync waves, kapp change groups and pod selectors. A dependent that stays then does not
- * hold the target's prune. For example, a PodDisruptionBudget does not hold the prune of a workload
- * that was renamed, because it selects the new one too.
+ * Whether an edge only orders writes, and does not mean that the dependent needs its target. Such
+ * an edge holds the target's prune only if the dependent is an orphan too. For example, a
+ * PodDisruptionBudget does not hold the prune of a renamed workload: it selects the new one too.
  */
 export function isOrderOnly(edge: Edge): boolean {
   const { origin } = edge;

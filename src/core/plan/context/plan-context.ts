@@ -23,14 +23,15 @@ import {
  * before it.
  *
  * Lookups by key, here and in the snapshot, are recorded, and an object is replanned when something
- * that it read changes. Iterating over a map is correct too, but replans the reader every time: use
- * `select`, `findPlans` and `computeOncePerPlan`, with module-level functions. Reading the time is not
- * recorded, so a result that depends on it must set a requeue time, such as the `until` of a rule.
+ * that it read changes. An object whose decision iterates over a map is replanned every time, so
+ * prefer `select`, `findPlans` and `computeOncePerPlan`. Pass them module-level functions, because
+ * the function is the cache key. Reading the time is not recorded, so a result that depends on the
+ * time must set a requeue time, such as the `until` of a rule.
  */
 export interface PlanContext {
   readonly snapshot: Snapshot;
   readonly states: ReadonlyMap<ObjectKey, ObjectState>;
-  /** Git's edges that have a gate to enforce. Informational edges, which are only displayed, are left out. */
+  /** Git's edges, except the informational ones, which are only displayed. */
   readonly gatedEdges: readonly Edge[];
   /** The gated edges, by dependent. */
   readonly edgesFrom: ReadonlyMap<ObjectKey, readonly Edge[]>;
@@ -40,34 +41,34 @@ export interface PlanContext {
   /** By `externalKey`: the external targets that the plan depends on. */
   readonly externalTargets: Map<string, ExternalTarget>;
   /**
-   * Runs `selector` for every known object, and returns the defined results, sorted by key. The same map is
-   * returned until a value changes.
+   * Runs `selector` for every known object, and returns the defined results, sorted by key. The
+   * same map is returned until a value changes.
    */
   select<Value>(selector: Selector<Value>): ReadonlyMap<ObjectKey, Value>;
   /**
-   * The plans decided so far that `classify` accepts, in order. With `beforeWave`, only those for which
-   * `classify` returns a lower sync wave.
+   * The plans decided so far that `classify` accepts, in order. With `beforeWave`, only those in a
+   * lower sync wave.
    */
   findPlans(classify: PlanClassifier, beforeWave?: number): readonly ObjectPlan[];
   /**
-   * Runs `compute` once per plan, as if no object were decided yet. Objects that use the result are replanned
-   * only when it changes.
+   * Runs `compute` once per plan, as if no object were decided yet. Objects that use the result are
+   * replanned only when it changes.
    */
   computeOncePerPlan<Value>(compute: (context: PlanContext) => Value): Value;
   /**
-   * Caches a result under `cacheKey`, for as long as `inputs` keep their identity. They must cover
-   * all that `compute` reads.
+   * Caches a result under `cacheKey`, for as long as `inputs` keep their identity. `inputs` must
+   * cover all that `compute` reads.
    */
   reuse<Value>(cacheKey: object, inputs: readonly unknown[], compute: () => Value): Value;
 }
 
 /**
- * Picks a value for one object, before any object is decided. A selector may read that object and the stack's
- * rules, but not the time or the desired state of the whole stack.
+ * Picks a value for one object, before any object is decided. A selector may read that object and
+ * the stack's rules, but not the time or the desired state of the whole stack.
  */
 export type Selector<Value> = (key: ObjectKey, context: PlanContext) => Value | undefined;
 
-/** Returns `false` to leave a plan out. Returns `true`, or the number of the plan's sync wave, to accept it. */
+/** Returns `false` to leave a plan out, and `true` or the plan's sync wave to accept it. */
 export type PlanClassifier = (
   plan: ObjectPlan,
   desired: Pick<DesiredState, "graph">,
@@ -86,7 +87,10 @@ export function requestQueries(context: PlanContext, queries: readonly Query[]):
   for (const query of queries) context.queries.set(queryKey(query), query);
 }
 
-/** A result that is provisional until its queries are answered. The caller returns or requests them. */
+/**
+ * A result that is provisional until its queries are answered. The caller must return the queries
+ * or pass them to `requestQueries`.
+ */
 export interface Queried<Value> {
   readonly value: Value;
   readonly queries: readonly Query[];

@@ -11,8 +11,8 @@ import {
 } from "../../model/object/json.ts";
 
 /**
- * Names the first part of the CRD `before` that `after` may remove or restrict. A difference counts
- * unless it is known to be harmless, because the API server drops the data of a removed field.
+ * Names the first part of a CRD that an update may remove or restrict. A difference counts unless
+ * it is known to be harmless, because the API server drops the data of a removed field.
  *
  * @returns `undefined` if replacing `before` with `after` takes nothing away.
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#field-pruning
@@ -34,8 +34,8 @@ export function findNarrowing(before: JsonObject, after: JsonObject): string | u
 }
 
 /**
- * Settings that must stay the same. The API server defaults none of them, so a live CRD can be compared with a
- * manifest.
+ * Settings that must stay the same. The API server defaults none of them, so a live CRD can be
+ * compared with a manifest.
  */
 const FIXED_SETTING_PATHS: readonly (readonly string[])[] = [
   ["scope"],
@@ -94,8 +94,8 @@ function findSchemaNarrowing(
 }
 
 /**
- * Finds a removed or restricted property. If the old schema kept unknown fields, a new property counts too,
- * because it restricts a field that accepted any value.
+ * Finds a removed or restricted property. If the old schema kept unknown fields, a new property
+ * counts too, because it restricts a field that accepted any value.
  */
 function findPropertyNarrowing(
   old: JsonObject,
@@ -114,7 +114,7 @@ function findPropertyNarrowing(
   );
 }
 
-/** A keyword's value as the API server stores it, which omits empty values except in `default`. */
+/** A keyword's value as stored: the API server omits empty values, except in `default`. */
 function keywordOf(schema: JsonObject, keyword: string): Json | undefined {
   const value = valueAt(schema, keyword) ?? undefined;
   const isEmpty = value === false || value === "" || (isJsonList(value) && value.length === 0);
@@ -127,7 +127,7 @@ function forKeywords(keywords: string, isHarmless: IsHarmless): [string, IsHarml
   return keywords.split(" ").map((keyword) => [keyword, isHarmless]);
 }
 
-/** The changes of a schema keyword after which every valid object stays valid and loses no field. */
+/** The changes of a keyword after which every valid object stays valid and loses no field. */
 const HARMLESS_CHANGES: ReadonlyMap<string, IsHarmless> = new Map([
   ...forKeywords("description title example externalDocs", () => true),
   ...forKeywords(`nullable ${PRESERVE_UNKNOWN_FIELDS}`, (_, newValue) => newValue === true),

@@ -13,13 +13,13 @@ import type { OwnedObject, TakeOver } from "../policy/owner.ts";
 import { findNarrowing } from "./narrowing.ts";
 
 /**
- * How a stack treats a chart's CRD that someone else installed or changed. No write may remove or restrict any
- * part of such a CRD.
+ * How a stack treats a chart's CRD that someone else installed or changed. No write may remove or
+ * restrict any part of such a CRD.
  */
 export interface SharedCrd {
   /** The stack uses the live CRD as it is, and neither writes it nor reports its drift. */
   readonly isReadOnly: boolean;
-  /** Writes set `lockstep.dev/shared`, because `managedFields` forgets who installed the CRD. */
+  /** Whether to set `lockstep.dev/shared`. `managedFields` cannot show who installed the CRD. */
   readonly isMarked: boolean;
   readonly warnings: readonly Warning[];
 }
@@ -27,8 +27,8 @@ export interface SharedCrd {
 type ExistingObject = OwnedObject & { readonly live: JsonObject };
 
 /**
- * Decides what happens to an existing CRD of a chart. Helm never updates one from `crds/`. Lockstep updates it
- * if Lockstep installed the CRD, or if the update only adds to it.
+ * Decides what happens to an existing CRD of a chart. Helm never updates one from `crds/`. By
+ * default, Lockstep does if nobody else installed or changed it, or if the update only adds to it.
  *
  * @returns `undefined` if the object is managed like any other.
  */
@@ -59,8 +59,8 @@ function leaveExisting(manifest: Manifest, live: JsonObject, { memos }: Snapshot
 }
 
 /**
- * Handles a CRD that another stack owns. If the CRD is in `templates/` and differs from the live one, this
- * returns `undefined`. The CRD is then reported as an ownership conflict, as it is under Helm.
+ * Handles a CRD that another stack owns. If the CRD is in `templates/` and differs from the live
+ * one, this returns `undefined`. The CRD is then reported as an ownership conflict, as under Helm.
  */
 function shareWithStack(
   manifest: Manifest,
@@ -104,7 +104,7 @@ function asReadOnly({ id, location }: Manifest, reason?: string): SharedCrd {
   return { isReadOnly: true, isMarked: false, warnings };
 }
 
-/** Whether this stack applied the object, even under an earlier name or before a client removed the labels. */
+/** Whether this stack applied the object, even if the stack was renamed or its labels are gone. */
 function wasAppliedByStack({ live, owner, history }: ExistingObject, rules: StackRules): boolean {
   if (owner.kind === "other") return rules.earlierApplySetIds.has(owner.partOf);
   return owner.kind === "ours" || (history.uid === uidOf(live) && !wasReleased(live));

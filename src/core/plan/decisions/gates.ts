@@ -19,9 +19,9 @@ export interface GateDecision {
   /** A query is outstanding, so the result is provisional. */
   readonly hasQueries: boolean;
   /**
-   * The write is deferred to the next pass, which follows at once. Either it is a revert, and this
-   * pass restores a deleted object that it depends on. Or this pass writes a Secret or ConfigMap
-   * that the object uses, and the resulting content is not known yet.
+   * The write is deferred to the next pass, which follows at once. This happens to a revert whose
+   * target is about to be created, and to a workload if this pass writes one of its Secrets or
+   * ConfigMaps and the new content is not known yet.
    */
   readonly waitsForNextPass: boolean;
   /** Targets with a write in this plan that must succeed first. */
@@ -57,14 +57,14 @@ export function decideGates(
   requestExternals(context, edges.externals);
   const subject = { item, write, edges, context };
   const gateResult = runRules(GATE_RULES, subject);
-  const isHeld = gateResult.holds.some(({ blockers }) => blockers !== undefined);
-  const results = isHeld ? [gateResult] : [gateResult, runRules(FRESH_READ_RULES, subject)];
+  const hasBlockers = gateResult.holds.some(({ blockers }) => blockers !== undefined);
+  const results = hasBlockers ? [gateResult] : [gateResult, runRules(FRESH_READ_RULES, subject)];
   const holds = results.flatMap((each) => each.holds);
   const allBlockers = holds.flatMap((each) => each.blockers ?? []);
   const blockers =
     write.kind === "change"
       ? allBlockers
-      : allBlockers.filter(({ to }) => !isBeingRestored(to, context));
+      : allBlockers.filter(({ to }) => !isAboutToBeCreated(to, context));
   const waitsForCreate = allBlockers.length > 0 && blockers.length === 0;
   return {
     blockers: blockers.map((each) => withNote(each, context)),
@@ -80,11 +80,10 @@ export function decideGates(
 }
 
 /**
- * Whether an absent object is about to be created again: in this pass, or in the next pass because
- * its own dependency is created first. Its version is unknown until then, so a revert that depends
- * on it waits for the next pass instead of reporting a blocker.
+ * Whether an absent object is created in this pass or the next. Its version is unknown until then,
+ * so a revert that depends on it waits for the next pass instead of reporting a blocker.
  */
-function isBeingRestored(id: ObjectId, context: PlanContext): boolean {
+function isAboutToBeCreated(id: ObjectId, context: PlanContext): boolean {
   const key = objectKey(id);
   const plan = context.decided.get(key);
   if (plan === undefined || context.states.get(key)?.live !== undefined) return false;

@@ -47,6 +47,7 @@ export function decideHook(item: ObjectState, hook: Hook, context: PlanContext):
 
 function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
   const status = item.hook?.status;
+  // `managed`: the hook is not a Job or Pod.
   if (status === "managed" || item.mode.mode === "off") return decideObject(item, context);
   if (status === "pending") return planPendingRun(item, context);
   const plan = completePlan(item, context, NOTHING_DECIDED);

@@ -87,8 +87,8 @@ export function completePlan(
  */
 function withHeldStep(item: ObjectState, decision: Decision, { snapshot }: PlanContext): Decision {
   const { step, drift, hasQueries } = decision;
-  const isHeld = item.isPending && (step === undefined || isRevertOrBookkeeping(step));
-  if (snapshot.isSinglePass !== true || hasQueries || !isHeld) return decision;
+  const staysPending = item.isPending && (step === undefined || isRevertOrBookkeeping(step));
+  if (snapshot.isSinglePass !== true || hasQueries || !staysPending) return decision;
   return {
     ...decision,
     heldStep: planStep(item, { ...changeOf(item), drift, after: [] }, snapshot),
@@ -110,7 +110,7 @@ function withOwnershipRelease(
   return { ...decision, step: planOwnershipRelease(item, live, snapshot) };
 }
 
-/** Decides on the first candidate write that may proceed, or reports what holds them. */
+/** Plans the first candidate write that may proceed. If none may, the decision says why. */
 function decideWrites(
   item: ObjectState,
   { drift, hotfix }: Pick<Decision, "drift" | "hotfix">,
@@ -136,9 +136,9 @@ function decideWrites(
 }
 
 /**
- * The writes to try, in order: Git's change, then a revert, which is needed only if the change is held. A
- * fight defers only the revert. If a user requests a revert in a mode other than `enforce`, Git's change
- * is left out.
+ * The writes to try, in order: Git's change, then a revert, in case the change cannot proceed. A
+ * fight defers only the revert. If a user requests a revert in a mode other than `enforce`, Git's
+ * change is left out.
  */
 function listCandidateWrites(
   item: ObjectState,
@@ -152,8 +152,8 @@ function listCandidateWrites(
 }
 
 /**
- * The revert to the last applied state, including any restart marks (digests of Secrets and ConfigMaps) that
- * are due. Without drift, only the marks are written (`why: "record"`).
+ * The revert to the last applied state, including any restart marks that are due. Without drift,
+ * only the marks are written (`why: "record"`).
  */
 function listReverts(
   item: ObjectState,
@@ -185,7 +185,7 @@ function isDecided(decision: Decision): boolean {
 }
 
 interface WriteAttempt extends Pick<PreflightInput, "item" | "write" | "drift"> {
-  /** The decision after the previous candidate write. */
+  /** The decision so far, including the results of earlier candidate writes. */
   readonly before: Decision;
 }
 

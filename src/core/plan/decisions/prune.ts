@@ -24,9 +24,9 @@ export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
   const { value: orphans, queries } = findOrphans(context);
   requestQueries(context, queries);
   const plans = decideOrphans(orphans, new Set(), context);
-  // An orphan that pods still use must not hold the other prunes, so plan again if it does. A
-  // PersistentVolumeClaim may hold them, because its deletion may need a storage driver that is
-  // also an orphan.
+  // If a prune waits for an orphan that pods still use, plan again without that orphan's ordering
+  // edges. A PersistentVolumeClaim keeps its edges, because its deletion may need a storage driver
+  // that is also an orphan.
   const inUseKeys = new Set(
     plans.flatMap(({ ref: { id }, user }) =>
       user === undefined || id.kind === "PersistentVolumeClaim" ? [] : objectKey(id),
@@ -41,17 +41,14 @@ export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
   ];
 }
 
-/**
- * Plans each orphan.
- * @param inUseKeys Orphans that pods still use. Other orphans do not wait for them.
- */
+/** @param inUseKeys Orphans that pods use. Only their `structure:` edges hold other prunes. */
 function decideOrphans(
   orphans: readonly Orphan[],
   inUseKeys: ReadonlySet<ObjectKey>,
   context: PlanContext,
 ): readonly OrphanPlan[] {
   // This builds graphs of the whole stack, so do it only if an orphan may be deleted. Kept orphans
-  // such as claims may stay for years, and would otherwise cause that work in every pass.
+  // such as PVCs may stay for years, and would otherwise cause that work in every pass.
   const getInputs = once(() => {
     const pruneInputs = buildPruneInputs(orphans, inUseKeys, context);
     requestQueries(context, pruneInputs.queries);
@@ -105,19 +102,19 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
 
 function explainCycles({ key }: Orphan, inputs: PruneInputs): readonly string[] {
   const cycle = inputs.cyclicComponents.get(key);
-  // An orphan may be pruned despite its blockers, for example to break a cycle across stacks.
-  const blockers = findOrphanWaits(key, inputs)?.waits ?? [];
+  // An orphan may be pruned before its dependents, for example to break a cycle across stacks.
+  const dependents = findOrphanWaits(key, inputs)?.waits ?? [];
   return [
     ...(cycle === undefined
       ? []
       : [`it is pruned with the rest of the dependency cycle ${cycle.text}`]),
-    ...(blockers.length === 0
+    ...(dependents.length === 0
       ? []
-      : [`it is pruned before ${blockers.join(", ")}, which wait for it`]),
+      : [`it is pruned before ${dependents.join(", ")}, which wait for it`]),
   ];
 }
 
-/** The orphans in the cycle that are deleted before `key`. They are deleted one at a time, sorted by key. */
+/** The orphans to delete before `key`. A cycle is deleted one orphan at a time, sorted by key. */
 function findEarlierInCycle(
   key: ObjectKey,
   { keys }: OrphanCycle,
@@ -129,6 +126,7 @@ function findEarlierInCycle(
   });
 }
 
+/** Copies the history that an orphan keeps, and requeues it when its skip ends. */
 function carryOverHistory(
   { key, object }: Orphan,
   { snapshot }: PlanContext,
