@@ -4,7 +4,7 @@ type Message = (gate: {
   readonly have: string;
   /** The gate accepts any known version. */
   readonly anyVersion?: true;
-  /** The target's status has no version yet: since it was applied, or since it was recreated. */
+  /** The target's status has no version yet. `recreated` if it was recreated after its apply. */
   readonly unreportedVersion?: "pending" | "recreated";
 }) => string;
 
@@ -13,7 +13,8 @@ interface Reason {
   /**
    * What opens the gate:
    * - `progress`: the target's controller, with no action needed.
-   * - `write`: only a write of the target, if it is not rolling out. A cycle of such waits is a deadlock.
+   * - `write`: a write of the target, unless the target is already rolling out. A cycle of such
+   *   waits is a deadlock.
    * - `user`: a change by a user, so `sync` stops waiting.
    * - `unknown`: it depends on the cause, so `sync` keeps waiting.
    */
@@ -26,8 +27,8 @@ interface Reason {
   /** Whether the code is replaced by `Stalled` while the target is stalled. */
   readonly becomesStalled: boolean;
   /**
-   * The target must be created or change its version. If the target's stack lists the held object's
-   * stack in `dependsOn`, such a wait is a deadlock.
+   * The target must be created or change its version. This is a deadlock if the target's stack
+   * waits for the held object's stack (`dependsOn`).
    */
   readonly needsTargetChange?: true;
   /** The blocker's title under "Would fail", if it differs from the default. */
@@ -245,12 +246,12 @@ export function reasonInfo(code: string): Reason {
 
 /**
  * Builds a message from the summary and the observed state in `have`, such as
- * `2 of 3 pods updated`. If `have` is a sentence, such as `it is paused`, it replaces the summary.
+ * `2 of 3 pods updated`. A full sentence, such as `it is paused`, replaces the summary.
  */
 function summaryWithDetail(summary: string): Message {
   return ({ have }) => {
     if (have === "" || have === summary) return summary;
-    return isSentence(have) ? have : `${summary}: ${have}`;
+    return startsWithSubject(have) ? have : `${summary}: ${have}`;
   };
 }
 
@@ -261,12 +262,12 @@ function withWantedVersion(message: Message): Message {
 
 function describeRunningVersion({ have }: Parameters<Message>[0]): string {
   if (have === "") return "it runs another version";
-  return isSentence(have) ? have : `it runs ${have}`;
+  return startsWithSubject(have) ? have : `it runs ${have}`;
 }
 
 /**
- * Describes an unknown version. An operator takes time to write its first status, so a status without a
- * version is not worded as an error.
+ * Describes an unknown version. A status without a version is normal at first, because an operator
+ * takes time to write it.
  */
 function describeUnknownVersion(gate: Parameters<Message>[0]): string {
   if (gate.unreportedVersion === undefined) {
@@ -276,6 +277,6 @@ function describeUnknownVersion(gate: Parameters<Message>[0]): string {
   return `it has not reported a version yet${suffix}`;
 }
 
-function isSentence(text: string): boolean {
+function startsWithSubject(text: string): boolean {
   return /^(?:its?|the) /.test(text);
 }

@@ -13,10 +13,10 @@ import { type VersionPaths, versionRuleOf } from "../graph/declared-version.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 
 /**
- * A workload's pods that may still run, sorted by name. They match its selector and are owned by it, for
- * a Deployment through its ReplicaSets. Finished pods are excluded, but terminating ones count because
- * they may still serve. A custom resource's pods are found by the label that holds its name (`podLabel`
- * in its version rule), or else by owner references.
+ * A workload's unfinished pods, sorted by name. Terminating pods count, because they may still
+ * serve. A pod must match the selector and be owned by the workload, or by a Deployment's
+ * ReplicaSet. A custom resource's pods are found by the label that holds its name (`podLabel` in
+ * its version rule), or else by owner references.
  */
 export function findLivePods(rollout: RolloutStatus, paths?: VersionPaths): readonly JsonObject[] {
   return findAllOwnedPods(rollout, paths)
@@ -24,7 +24,7 @@ export function findLivePods(rollout: RolloutStatus, paths?: VersionPaths): read
     .toSorted((a, b) => (idOf(a).name < idOf(b).name ? -1 : 1));
 }
 
-/** The ReplicaSets that a Deployment owns by its uid. */
+/** The ReplicaSets whose controller is the Deployment. */
 export function findOwnedReplicaSets(rollout: RolloutStatus): readonly JsonObject[] {
   return rollout.replicaSets.filter((each) => controllerUidOf(each) === uidOf(rollout.object));
 }
@@ -75,7 +75,7 @@ function podsOfCustomKind(
 
 /**
  * Whether a pod belongs to the Deployment. With a short revision history, a ReplicaSet can be
- * deleted while its last pods still terminate, so those are matched by the ReplicaSet's name.
+ * deleted while its last pods still terminate. Such pods are matched by the ReplicaSet's name.
  */
 function isOwnedThroughReplicaSet(pod: JsonObject, rollout: RolloutStatus): boolean {
   const owner = controllerOf(pod);

@@ -22,7 +22,7 @@ export interface CustomOwner {
   readonly apiVersion: string;
   readonly kind: string;
   readonly name: string;
-  /** The namespace of the owned object. */
+  /** The owned object's namespace, because an owner reference has none. */
   readonly namespace: string;
 }
 
@@ -32,7 +32,7 @@ export interface CustomOwner {
  */
 export class OwnerIndex {
   readonly #objects = new Map<ObjectKey, JsonObject>();
-  /** Each object by its own owner keys, to find the object that an owner reference names. */
+  /** Resolves an owner reference to the indexed object that it names. */
   readonly #ownersByOwnerKey = new Map<string, JsonObject>();
   /** The keys of the owned objects, by owner key. */
   readonly #ownedKeys = new Index<ObjectKey>();
@@ -56,11 +56,11 @@ export class OwnerIndex {
     if (!setOrDelete(this.#objects, key, object)) return false;
     if (previousObject !== undefined) {
       for (const ownerKey of keysAsOwner(previousObject)) this.#ownersByOwnerKey.delete(ownerKey);
-      for (const owner of referencedOwnerKeys(previousObject)) this.#ownedKeys.delete(owner, key);
+      for (const each of referencedOwnerKeys(previousObject)) this.#ownedKeys.delete(each, key);
     }
     if (object !== undefined) {
       for (const ownerKey of keysAsOwner(object)) this.#ownersByOwnerKey.set(ownerKey, object);
-      for (const owner of referencedOwnerKeys(object)) this.#ownedKeys.add(owner, key);
+      for (const each of referencedOwnerKeys(object)) this.#ownedKeys.add(each, key);
     }
     return [previousObject, object]
       .map((each) => each && this.#updateCustomOwners(each))
@@ -92,8 +92,8 @@ export class OwnerIndex {
   findAncestors(key: ObjectKey): ReadonlySet<string> {
     const ownerKeys = new Set(referencedOwnerKeys(this.#objects.get(key) ?? {}));
     for (const ownerKey of ownerKeys) {
-      for (const owner of referencedOwnerKeys(this.#ownersByOwnerKey.get(ownerKey) ?? {})) {
-        ownerKeys.add(owner);
+      for (const each of referencedOwnerKeys(this.#ownersByOwnerKey.get(ownerKey) ?? {})) {
+        ownerKeys.add(each);
       }
     }
     return ownerKeys;

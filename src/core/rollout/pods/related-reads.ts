@@ -20,16 +20,15 @@ export interface RelatedReads {
     /** The other reads are still useful if this one fails. */
     readonly isOptional?: boolean;
   }[];
-  /** Picks the related objects from the results of the reads, which are given in order. */
+  /** Picks the related objects from the combined results of the reads. */
   readonly pick: (objects: readonly JsonObject[]) => readonly JsonObject[];
 }
 
 /**
  * The extra reads that an object's health or version needs, if any.
  *
- * @param isVersionGated Whether a gate needs the object's version (`findVersionCheckedKeys`). Only then are a
- * custom resource's pods read for their version. Without such a gate, Lockstep does not require their
- * image tag to match the version in the spec.
+ * @param isVersionGated Whether a gate needs the object's version (`findVersionCheckedKeys`). If
+ * not, a custom resource's pods are not read here, so their image tag need not match its spec.
  */
 export function findRelatedReads(
   object: JsonObject,
@@ -49,6 +48,7 @@ export function findRelatedReads(
   }
   if (claimTemplatesOf(object).length > 0) return claimReadsOf(object);
   const needsPods = isVersionGated && id.namespace !== "" && isVersionInPods(object, versionPaths);
+  // Pods with a `podLabel` are already listed through `podSelectionOf`.
   if (!needsPods || versionRuleOf(object, versionPaths).podLabel !== undefined) return undefined;
   return {
     sources: OWNED_KINDS.map((kind) => ({ ...kind, namespace: id.namespace, name: "" })),

@@ -12,7 +12,7 @@ const NAMES_MAX = 5;
 
 /** Pods of an older template that their controller does not replace. */
 export interface UnreplacedPods {
-  /** The pods that are not ready, and so stop a StatefulSet's rollout. */
+  /** The unready pods that stop a StatefulSet's rolling update. Empty under `OnDelete`. */
   readonly blocking: readonly JsonObject[];
   /** An explanation, with the command that deletes the next pod. */
   readonly message: string;

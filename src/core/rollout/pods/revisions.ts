@@ -139,7 +139,7 @@ function withoutHash(template: JsonObject | undefined): Json {
   const metadata = objectAt(template, "metadata") ?? {};
   return {
     ...template,
-    metadata: withoutNulls({ ...metadata, labels: Object.fromEntries(otherLabels) }),
+    metadata: withoutEmptyFields({ ...metadata, labels: Object.fromEntries(otherLabels) }),
   };
 }
 
@@ -147,7 +147,7 @@ function withoutHash(template: JsonObject | undefined): Json {
  * Drops nulls and empty maps. The API server sometimes adds `creationTimestamp: null` to templates,
  * which must not count as a difference.
  */
-function withoutNulls(body: JsonObject): JsonObject {
+function withoutEmptyFields(body: JsonObject): JsonObject {
   return Object.fromEntries(
     Object.entries(body).filter(
       ([, value]) => value !== null && !(isJsonObject(value) && Object.keys(value).length === 0),
@@ -155,7 +155,10 @@ function withoutNulls(body: JsonObject): JsonObject {
   );
 }
 
-/** Whether pods from an earlier spec of the object may still run, or be started. */
+/**
+ * Whether pods from an earlier spec of the object may still run, or be started. For kinds without
+ * rolling updates, other than Jobs, this is assumed unless the generation is 1.
+ */
 export function mayRunOlderSpec(rollout: RolloutStatus): boolean {
   const { object } = rollout;
   if (!ROLLING_KINDS.has(kindKey(idOf(object)))) {

@@ -7,7 +7,7 @@ import { type VersionPaths, versionRuleOf } from "../graph/declared-version.ts";
 export interface PodSelection {
   /** A `metav1.LabelSelector`. */
   readonly selector: JsonObject;
-  /** Pods of a Deployment belong to it through ReplicaSets, which the same selector finds. */
+  /** The object is a Deployment, so its ReplicaSets must be listed too, with the same selector. */
   readonly hasReplicaSets: boolean;
 }
 

@@ -7,7 +7,7 @@ import {
   valueAt,
 } from "../../model/object/json.ts";
 
-/** A Secret or ConfigMap whose content reaches the containers of a pod. */
+/** A reference from a pod spec to a Secret or ConfigMap. */
 export interface ConfigReference {
   readonly kind: "Secret" | "ConfigMap";
   readonly name: string;

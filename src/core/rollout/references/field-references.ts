@@ -10,13 +10,13 @@ export interface FieldReference {
   readonly location: string;
 }
 
-/** One field of an entry of `secrets.references`. */
+/** One field pattern that `secrets.references` lists. */
 interface ReferenceField {
   /** The pattern of the field's path. */
   readonly field: string;
   /** The kind that the field names: `Secret` or `ConfigMap`. */
   readonly target: string;
-  /** Used if the field gives no namespace. Defaults to that of the custom resource. */
+  /** The namespace for references that name none. Defaults to the custom resource's. */
   readonly namespace?: string | undefined;
   /** If set, only a Secret or ConfigMap with this annotation counts. */
   readonly annotation?: string | undefined;
@@ -29,9 +29,11 @@ interface ReferenceField {
 const OBJECT_NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
 
 /**
- * The objects named by the fields that match a pattern. `*Suffix` matches the end of a field name and `**` any number
- * of levels; lists are searched item by item. A field holds a name, or an object with `name` or `secretName`, and
- * optionally `namespace` and `kind` or `type`. Other values are ignored, because validating them is the CRD's job.
+ * Finds the references in the fields that match a pattern. `*Suffix` matches the end of a field
+ * name, and `**` any number of levels. Lists are searched item by item.
+ *
+ * A reference is a name, or a map with `name` or `secretName`. The map may also give a `namespace`,
+ * and a kind in `kind` or `type`. Other values are ignored: validating them is the CRD's job.
  */
 export function findFieldReferences(
   { id, body }: { readonly id: ObjectId; readonly body: JsonObject },

@@ -14,8 +14,8 @@ import { findConfigReferences } from "./config-references.ts";
 export type PodTemplatePaths = ReadonlyMap<string, readonly string[]>;
 
 /**
- * Finds the pod specs in an object: a Pod's own, those at the usual template paths, a `podTemplate`
- * in any section or list of the spec, and the one at the configured path.
+ * Finds the pod specs in an object: a Pod's own, those at the usual template paths or the
+ * configured one, and those under `spec.*.podTemplate` or `spec.*[].podTemplate`.
  */
 export function findPodSpecs(
   { id, body }: { readonly id: ObjectId; readonly body: JsonObject },
@@ -46,7 +46,7 @@ const TEMPLATE_PATHS = [
   ["podTemplate"],
 ] as const;
 
-/** An object that pods need before they can start, in their namespace or cluster-wide. */
+/** An object that a pod spec references, in the pod's namespace or cluster-wide. */
 export interface PodReference {
   readonly group: string;
   readonly kind: string;

@@ -28,8 +28,8 @@ export interface ConsumerInputs {
 }
 
 /**
- * Lists the workloads of a revision that use a Secret or ConfigMap, and how a change to it affects
- * each.
+ * Lists the workloads and custom resources that use a Secret or ConfigMap, and how a change to it
+ * affects each.
  */
 export function describeConsumers(
   secretOrConfigMap: ObjectId,
@@ -58,10 +58,10 @@ export function describeConsumers(
       ...new Set([...podReferences, ...fieldReferences].map(({ location }) => location)),
     ];
     if (places.length === 0) return [];
-    const mayRestart =
+    const isUsedByRestartablePods =
       podReferences.length > 0 && podTemplatePathOf(manifest.id, inputs.restarts) !== undefined;
     const effect =
-      operatorFields.length > 0 && !mayRestart
+      operatorFields.length > 0 && !isUsedByRestartablePods
         ? noEffect("its operator handles restarts")
         : effectOn(manifest, podReferences, inputs);
     return [{ id: objectKey(manifest.id), places, ...effect }];
@@ -79,7 +79,7 @@ function effectOn(
   if (podTemplatePathOf(id, inputs.restarts) === undefined) return effectByKind(id);
   const reason = findNoRestartReason(manifest, podReferences, inputs);
   return reason === undefined
-    ? { effect: "restart", why: explainWatch(manifest, inputs) }
+    ? { effect: "restart", why: explainRestart(manifest, inputs) }
     : noEffect(reason);
 }
 
@@ -129,7 +129,7 @@ function isWatched(manifest: Manifest, { agent, restarts, observation }: Consume
   return observation.kind === "present" && hasWatchLabel(observation.object, agent);
 }
 
-function explainWatch(manifest: Manifest, { agent, restarts }: ConsumerInputs): string {
+function explainRestart(manifest: Manifest, { agent, restarts }: ConsumerInputs): string {
   if (restartAnnotationOf(manifest.body) === "on") return `${CONTROL_KEYS.restart} is on`;
   if (restartSettingOf(manifest) === "on") return "its pods have a random annotation or label";
   return restarts.watch === "all"

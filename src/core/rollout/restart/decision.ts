@@ -15,7 +15,7 @@ export type ConfigSourceState =
   | { readonly kind: "absent" }
   /** Changes to this Secret or ConfigMap do not restart the workload. */
   | { readonly kind: "unwatched" }
-  /** The Secret or ConfigMap is unreadable, so the workload's restart annotations are kept. */
+  /** It was not or could not be read, or the digest keys are unavailable. Its mark is kept. */
   | { readonly kind: "unknown" };
 
 /** A Secret or ConfigMap that a workload uses. It combines all references to that object. */
@@ -46,7 +46,7 @@ export interface MarkDecision {
 }
 
 export interface MarkInputs {
-  /** The workload's current marks, or `undefined` if it is about to be created. */
+  /** The workload's marks, live or from its history. `undefined` if it is about to be created. */
   readonly liveMarks: RestartMarks | undefined;
   /** `undefined` if the digest keys are unavailable. The marks are then kept. */
   readonly keys: ContentDigester | undefined;
@@ -115,7 +115,7 @@ function definedMarksBySlot(
   );
 }
 
-interface DecidedMark {
+interface SourceDecision {
   readonly ifNotRestarted: RestartMark | undefined;
   readonly ifRestarted: RestartMark | undefined;
   readonly isChanged: boolean;
@@ -125,7 +125,7 @@ function decideMark(
   { state, isOptional }: ConfigSource,
   mark: RestartMark | undefined,
   inputs: MarkInputs,
-): DecidedMark {
+): SourceDecision {
   switch (state.kind) {
     case "unknown":
       return decideNoRestart(mark);
@@ -142,7 +142,7 @@ function decideMark(
   }
 }
 
-function decideNoRestart(mark: RestartMark | undefined): DecidedMark {
+function decideNoRestart(mark: RestartMark | undefined): SourceDecision {
   return { ifNotRestarted: mark, ifRestarted: mark, isChanged: false };
 }
 
@@ -150,7 +150,7 @@ function decidePresent(
   object: JsonObject,
   mark: RestartMark | undefined,
   { keys, liveMarks }: MarkInputs,
-): DecidedMark {
+): SourceDecision {
   if (keys === undefined) return decideNoRestart(mark);
   const baseline = keys.digest(object);
   const currentMark = { baseline, content: baseline };
@@ -159,8 +159,8 @@ function decidePresent(
     return decideNoRestart({ baseline, content: mark?.content });
   }
   const isSame = mark.baseline !== ABSENT && keys.isSame(object, mark.baseline);
-  // `isSame` is `undefined` if the digest's key no longer exists. Neither that nor a key rotation counts as a
-  // change.
+  // `isSame` is `undefined` if the baseline's key no longer exists, which is not a change. The
+  // baseline is recorded again under the newest key.
   if (isSame !== false) return decideNoRestart({ baseline, content: mark.content });
   return { ifNotRestarted: mark, ifRestarted: currentMark, isChanged: true };
 }
@@ -174,8 +174,8 @@ function withoutBaseline({ content }: RestartMark): RestartMark | undefined {
 }
 
 /**
- * The uids of the sources, for the workload's labels. While any source is unreadable, all existing uid labels
- * are kept.
+ * The uids of the sources, for the workload's labels. While any source's state is unknown, all
+ * existing uid labels are kept.
  */
 function findUids(
   sources: readonly ConfigSource[],
@@ -184,6 +184,6 @@ function findUids(
   const presentUids = sources.flatMap(({ state }) =>
     state.kind === "present" && uidOf(state.object) !== "" ? [uidOf(state.object)] : [],
   );
-  const isAnyUnreadable = sources.some(({ state }) => state.kind === "unknown");
-  return new Set(isAnyUnreadable ? [...liveUids, ...presentUids] : presentUids);
+  const isAnyUnknown = sources.some(({ state }) => state.kind === "unknown");
+  return new Set(isAnyUnknown ? [...liveUids, ...presentUids] : presentUids);
 }

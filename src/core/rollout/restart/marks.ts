@@ -41,8 +41,8 @@ export const ABSENT = "absent";
 const SLOT_LENGTH = 16;
 
 /**
- * Drops the baselines of a workload that Lockstep had stopped managing and manages again. Its
- * sources may have changed in the meantime, and that must not restart its pods.
+ * Drops the baselines of a workload whose last apply is unknown or no longer counts, as after a
+ * release. Its sources may have changed since, and that must not restart its pods.
  */
 export function withoutBaselines({ bySlot, uids }: RestartMarks): RestartMarks {
   const templateMarks = [...bySlot].flatMap(([slot, { content }]) =>
@@ -96,7 +96,7 @@ export function readMarks(
     ([slot, value]) =>
       [slot, parseMark(`${stringOrEmpty(value)} ${stringOrEmpty(value)}`)] as const,
   );
-  // `lockstep.dev/seen-<slot>` on the workload holds the baseline, and overrides the template.
+  // The workload's `lockstep.dev/seen-<slot>` annotation overrides the mark from the template.
   const baselineMarks = readLockstepEntries(
     live,
     managers,
@@ -111,7 +111,7 @@ export function readMarks(
   };
 }
 
-/** Reads Lockstep's entries with a prefix from a map, and strips the prefix. */
+/** Lockstep's labels or annotations whose keys start with `prefix`, with the prefix removed. */
 function readLockstepEntries(
   live: JsonObject,
   managers: readonly string[],

@@ -14,10 +14,10 @@ import type { ObjectKey } from "../../model/object/object-id.ts";
 import type { RestartRules } from "./rules.ts";
 
 /**
- * The restart history of one workload. Restarts are rate-limited like the reverts in a fight, so
- * this reuses that type. `paths` has one history for each Secret or ConfigMap ("source"), by object
- * key, and `whole` has one for all sources together. Restarts for a source that keeps changing are
- * delayed but never stopped, so its last content always reaches the pods.
+ * The restart history of one workload. It has the type of a fight history, because restarts are
+ * rate-limited like reverts. `paths` has one history for each Secret or ConfigMap ("source"), by
+ * object key, and `whole` has one for all sources together. Restarts are delayed but never stopped,
+ * so a source's latest content always reaches the pods.
  */
 export type RestartRateLimit = ObjectFights;
 
@@ -74,10 +74,7 @@ export function findDeferredUntil(
 export interface RateLimitedSource extends Pick<Fight, "count" | "firstMs"> {
   /** The source's key. Empty if all sources together used up the workload's budget. */
   readonly source: string;
-  /**
-   * When the slowdown ends if the source stops changing. `undefined` if it has already changed
-   * again.
-   */
+  /** When the rate limit ends if nothing changes. `undefined` if the source has changed again. */
   readonly endsMs: number | undefined;
 }
 

@@ -63,8 +63,8 @@ export function restartAnnotationOf(manifest: JsonObject): "on" | "off" | undefi
 }
 
 /**
- * The `restart` annotation in Git. Without one, `on` if the chart forces restarts with a random pod annotation
- * or label.
+ * The `restart` annotation in Git. It defaults to `on` if the chart forces restarts with a random
+ * pod annotation or label.
  */
 export function restartSettingOf(manifest: Manifest): "on" | "off" | undefined {
   return restartAnnotationOf(manifest.body) ?? (hasRandomPodMetadata(manifest) ? "on" : undefined);

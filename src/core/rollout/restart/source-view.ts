@@ -3,11 +3,11 @@ import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
 import { type Observation } from "../../model/object/observation.ts";
 import type { ConfigReference } from "../references/config-references.ts";
 
-/** The result of one GET of a Secret or ConfigMap. */
+/** The result of a GET of a Secret or ConfigMap, or its absence from a watch by name. */
 export interface ConfigSourceRead {
   /**
-   * Whether the read was made for this decision. A result from an earlier pass has no `object`. It only
-   * says that the object was absent, or present without the `watched-by` label.
+   * Whether the read was made for this decision. If not, a `present` result has no `object`, and
+   * means that the object exists without the `watched-by` label.
    */
   readonly isFresh: boolean;
   readonly observation:
@@ -24,7 +24,7 @@ export interface ConfigSourceView {
   readonly reason: string;
   /** The watched objects. */
   readonly watched: ReadonlyMap<ObjectKey, JsonObject>;
-  /** The error message of each LIST request, by `listKey`. It is empty if the request succeeded. */
+  /** For each list, by `listKey`: why it is unavailable, or empty if it has synced. */
   readonly lists: ReadonlyMap<string, string>;
   /** The objects that were read individually. */
   readonly read: ReadonlyMap<ObjectKey, ConfigSourceRead>;

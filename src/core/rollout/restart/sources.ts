@@ -25,13 +25,13 @@ export interface UsedConfigSource {
 /** The maximum number of Secrets and ConfigMaps tracked for one workload. Each needs an annotation. */
 const SOURCES_MAX = 200;
 
-interface SearchResult {
+interface FoundSources {
   readonly used: readonly UsedConfigSource[];
   /** The number of sources beyond the limit. */
   readonly unwatchedCount: number;
 }
 
-const NO_SOURCES: SearchResult = { used: [], unwatchedCount: 0 };
+const NO_SOURCES: FoundSources = { used: [], unwatchedCount: 0 };
 
 interface FindOptions {
   /** Whether image pull secrets count. */
@@ -52,7 +52,7 @@ export function findConfigSourcesWithOverflow(
   body: JsonObject,
   templatePath: readonly string[],
   { imagePullSecrets }: FindOptions,
-): SearchResult {
+): FoundSources {
   const spec = objectAt(body, ...templatePath, "spec");
   if (spec === undefined) return NO_SOURCES;
   const references = findConfigReferences(spec).filter(
@@ -79,8 +79,8 @@ function mergeReferences(group: readonly ConfigReference[]): readonly UsedConfig
 }
 
 /**
- * The fields in which a custom resource names Secrets and ConfigMaps for its operator. Their
- * associations have the format `source`. Lockstep never restarts pods for them.
+ * The fields in which a custom resource names Secrets and ConfigMaps for its operator
+ * (`secrets.references`). Lockstep never restarts pods for them.
  */
 export function configReferenceFieldsOf(
   id: ObjectId,
@@ -90,8 +90,8 @@ export function configReferenceFieldsOf(
 }
 
 /**
- * The Secrets and ConfigMaps that a custom resource references in its own namespace. The resource gets a
- * label with the uid of each.
+ * The Secrets and ConfigMaps for which a custom resource gets a uid label: those that it references
+ * in its own namespace. Fields that set `uidLabel: false` or require an annotation are skipped.
  */
 export function findOperatorSources(
   manifest: Manifest,

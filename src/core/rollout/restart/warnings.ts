@@ -9,7 +9,7 @@ import { findConfigSourcesWithOverflow } from "./sources.ts";
 
 /**
  * Warns that restarts will be missed because of a failed list, an unreadable Secret or ConfigMap (a
- * source), or unavailable digest keys.
+ * source), unavailable digest keys, or the limit on individual watches.
  */
 export function warnOfUnwatchedSources(sources: ConfigSourceView | undefined): readonly Warning[] {
   if (sources === undefined) return [];
@@ -34,8 +34,8 @@ export function explainWatchLimit(unwatchedCount: number): string {
 }
 
 /**
- * The warning for a failed read. It gives advice only for a denied permission, because a slow or failed
- * request is retried.
+ * The warning for a failed read. Only a denied permission gets advice, because other failures may
+ * end with a retry.
  */
 function failedReadWarning(subject: string, failure: Parameters<typeof isDenial>[0]): Warning {
   const advice = isDenial(failure)

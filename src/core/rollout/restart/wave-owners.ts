@@ -13,8 +13,8 @@ export interface WaveOwner {
 }
 
 /**
- * The finalizer with which Wave removes its references before a workload is deleted. Once Wave is
- * uninstalled, it blocks the deletion forever.
+ * The finalizer that lets Wave remove its references before a workload is deleted. Once Wave is
+ * uninstalled, the finalizer blocks the deletion forever.
  */
 export const WAVE_FINALIZER = "wave.pusher.com/finalizer";
 
@@ -39,8 +39,8 @@ function asWaveOwner(reference: Json): WaveOwner | undefined {
     controller === false &&
     blockOwnerDeletion === true &&
     Object.keys(otherFields).length === 0;
-  const isNamed = typeof kind === "string" && typeof name === "string" && typeof uid === "string";
-  return hasWaveShape && isNamed && WAVE_OWNER_KINDS.has(kind) ? { kind, name, uid } : undefined;
+  const hasId = typeof kind === "string" && typeof name === "string" && typeof uid === "string";
+  return hasWaveShape && hasId && WAVE_OWNER_KINDS.has(kind) ? { kind, name, uid } : undefined;
 }
 
 /**
