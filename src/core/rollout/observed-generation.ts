@@ -37,14 +37,13 @@ export function isGenerationObserved(rollout: RolloutStatus): boolean {
 }
 
 /**
- * Whether a failure with an old `observedGeneration` may still be about the current spec, because
- * some operators advance that field only on success. A status written before the spec normally
- * rules that out.
+ * Whether a failure with an old `observedGeneration` may still be about the current spec. Some
+ * operators advance that field only on success, so the write times of status and spec are compared.
  */
 export function mayFailureConcernCurrentSpec(object: JsonObject): boolean {
   if (!areConditionsCurrent(object, generationOf(object) ?? 0)) return false;
-  // The operators that the catalogue flags here do not rewrite the status when a new spec fails in
-  // the same way. An old write time then does not rule out the current spec.
+  // These operators do not rewrite the status when a new spec fails in the same way, so even a
+  // status that is older than the spec may apply to it.
   if (rolloutFactsOf(object).observesGenerationOnlyOnSuccess === true) return true;
   return (findWriteTime(object, "status") ?? -1) >= (findWriteTime(object, "spec") ?? 0);
 }

@@ -35,9 +35,9 @@ import { assessOwnedWorkloads } from "./owned-workloads.ts";
 import { findStallCause, isFailFast } from "./stall-cause.ts";
 
 /**
- * Assesses an object's health from one read: generic checks first, then the rule of its kind, and for a
- * custom resource also its workloads. `rollout` holds the live object and its pods. Versions are not
- * checked.
+ * Assesses an object's health from one read: generic checks first, then the rule of its kind, and
+ * for a custom resource also its workloads. `rollout` holds the live object and its pods. Versions
+ * are not checked.
  *
  * @see https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md for the rules
  * that these extend
@@ -72,8 +72,8 @@ function combineVerdicts(statusVerdict: Verdict, workloadVerdict: Verdict): Verd
 
 /**
  * Reports a failure in the status even though `observedGeneration` is old, because some operators
- * advance that field only on success. If the failure predates the spec, or the workloads are not ready,
- * the verdict stays `waiting` and its message mentions the failure.
+ * advance that field only on success. If the failure predates the spec, or the workloads are not
+ * ready, the verdict stays `waiting` and its message mentions the failure.
  */
 function withFailureFromOutdatedStatus(
   rollout: RolloutStatus,
@@ -124,7 +124,7 @@ function assessGeneric(rollout: RolloutStatus): Verdict {
 
 /**
  * Applies the user's health rule, then the built-in checks for the kind. For a custom kind, a
- * user's `ready` replaces those checks.
+ * user's `ready` or `cel` replaces those checks.
  */
 function assessKind(rollout: RolloutStatus): Verdict {
   const { object, rule } = rollout;
@@ -144,8 +144,8 @@ function assessCustomKind(rollout: RolloutStatus): Verdict {
 }
 
 /**
- * Adds the pod that blocks a rollout to the verdict. A pod error that waiting cannot fix fails the rollout
- * immediately, unless the workload is paused.
+ * Adds the cause of a stall to a failed verdict. A waiting verdict becomes a failure if a container
+ * is not expected to recover. The verdict of a paused workload is left unchanged.
  */
 function withStallCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
   if (verdict.kind === "ok" || valueAt(rollout.object, "spec", "paused") === true) return verdict;
@@ -158,10 +158,9 @@ function withStallCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
 }
 
 /**
- * Whether a custom resource should report its health but reports nothing. Such a resource opens no
- * gate, and eventually gets the condition `HealthUnknown`. This is false if the catalogue has a
- * `ready` rule for the kind: the kind is then known to report health, so a silent resource
- * eventually stalls instead.
+ * Whether a custom resource should report its health, but has no status or none that is recognized.
+ * Such a resource opens no gate, and eventually gets the condition `HealthUnknown`. A kind with a
+ * `ready` or `cel` rule is known to report health, so its resources eventually stall instead.
  */
 export function isHealthUnknown(rollout: RolloutStatus): boolean {
   const { object, rule } = rollout;
@@ -226,7 +225,7 @@ function evaluateRule(
 }
 
 /**
- * Finds a conventional status field with an unexpected type. An unreadable field might contradict
+ * Finds a conventional status field with an unexpected type. Such a field might contradict
  * the rest of the status.
  */
 export function findMalformedField(object: JsonObject): string | undefined {
@@ -258,8 +257,8 @@ function isWellFormed(key: string, value: Json, status: JsonObject): boolean {
 }
 
 /**
- * Checks the items of a status field such as `status.ingress[]`. If any item has a list of conditions,
- * all items must be objects, and all their conditions must be well formed.
+ * Checks the items of a status field such as `status.ingress[]`. If any item has a list of
+ * conditions, all items must be objects, and all their conditions must be well formed.
  */
 function haveWellFormedConditions(parts: readonly Json[]): boolean {
   return (

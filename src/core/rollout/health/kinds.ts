@@ -29,8 +29,8 @@ import {
 type KindRule = (rollout: RolloutStatus) => Verdict;
 
 /**
- * Kinds with their own health check. An Ingress is always ready, because its controller need not publish an
- * address. Users who want to wait for an address can configure a health rule.
+ * Kinds with their own health check. An Ingress is always ready, because its controller need not
+ * publish an address. Users who want to wait for an address can configure a health rule.
  */
 const RULES: ReadonlyMap<string, KindRule> = new Map<string, KindRule>([
   ["Deployment.apps", assessDeployment],
@@ -56,7 +56,7 @@ const RULES: ReadonlyMap<string, KindRule> = new Map<string, KindRule>([
   ["MutatingWebhookConfiguration.admissionregistration.k8s.io", assessCaInjection],
 ]);
 
-/** The health rule of a built-in kind, whatever its version. */
+/** The health check of a built-in kind, whatever its API version. */
 export function chooseKindRule(body: JsonObject): KindRule {
   return RULES.get(kindKey(idOf(body))) ?? assessByConditions;
 }
@@ -85,9 +85,10 @@ const VOLUME_CHANGE_CONDITIONS: readonly string[] = [
 ];
 
 /**
- * A PersistentVolumeClaim is ready when it is bound and reports no resize. It has failed if its
- * volume is lost. Its capacity is not compared with the request, because some provisioners accept a
- * larger request and never update the capacity.
+ * A PersistentVolumeClaim is ready when it is bound and reports no change in progress, or when it
+ * waits for its first pod. A lost volume or an infeasible resize is a failure. The capacity is not
+ * compared with the request, because some provisioners accept a larger request and never update the
+ * capacity.
  *
  * @see
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
@@ -191,8 +192,8 @@ const CA_INJECTION_ANNOTATIONS = [
 ];
 
 /**
- * If an annotation requests a CA bundle, a webhook configuration or APIService is not ready until the bundle
- * is injected, because every call fails until then.
+ * If an annotation requests a CA bundle, a webhook configuration or APIService is not ready until
+ * the bundle is injected, because every call fails until then.
  */
 function assessCaInjection({ object }: RolloutStatus): Verdict {
   const annotations = objectAt(object, "metadata", "annotations") ?? {};
@@ -267,8 +268,8 @@ function assessAutoscaler(rollout: RolloutStatus): Verdict {
 }
 
 /**
- * A PodDisruptionBudget is ready once its controller has counted its pods, which `isGenerationObserved`
- * checks. The number of allowed disruptions does not matter.
+ * A PodDisruptionBudget is ready once its controller has counted its pods, which
+ * `isGenerationObserved` checks. The number of allowed disruptions does not matter.
  *
  * @see https://kubernetes.io/docs/tasks/run-application/configure-pdb/
  */
@@ -280,8 +281,8 @@ function assessDisruptionBudget({ object }: RolloutStatus): Verdict {
 }
 
 /**
- * Copies the conditions of an `autoscaling/v1` object into its status. The API server puts them
- * into an annotation at that version.
+ * For `autoscaling/v1`, the API server puts the conditions into an annotation. This copies them
+ * into the status.
  */
 function withAnnotatedConditions(object: JsonObject): JsonObject {
   const text = annotationOf(object, "autoscaling.alpha.kubernetes.io/conditions");

@@ -13,8 +13,8 @@ import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { findStallCause } from "./stall-cause.ts";
 
 /**
- * Whether all workloads of a custom resource are rolled out, regardless of its own status. A
- * failure from this function always has a `cause`, unlike one that the operator reports.
+ * Checks that all workloads of a custom resource are rolled out, whatever health the operator
+ * reports. A failure from this function always has a `cause`, unlike one from the operator.
  */
 export function assessOwnedWorkloads(
   rollout: RolloutStatus,
@@ -45,7 +45,7 @@ export function assessOwnedWorkloads(
   ]);
 }
 
-/** Turns a workload's verdict into its owner's, by adding the workload's name and why it is stuck. */
+/** Turns a workload's verdict into its owner's by adding the workload's name and stall cause. */
 function asOwnerVerdict(workload: RolloutStatus, verdict: Verdict): Verdict {
   if (verdict.kind === "ok") return verdict;
   const { kind, name } = idOf(workload.object);
@@ -60,9 +60,8 @@ function asOwnerVerdict(workload: RolloutStatus, verdict: Verdict): Verdict {
 }
 
 /**
- * Checks a custom resource that sits between the top owner and the workloads in the chain of owner
- * references. Until its operator has observed its generation, the workloads may not have received the
- * change.
+ * Checks a custom resource that is owned by the one being assessed. Until its generation is
+ * observed, its workloads may not have received the change.
  */
 function assessIntermediateOwner(
   object: JsonObject,

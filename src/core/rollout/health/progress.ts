@@ -40,8 +40,8 @@ const PROGRESS_FIELDS = [
 
 /**
  * A fingerprint that changes when a rollout progresses. It covers counts, versions, the observed
- * generation, conditions and the fields in the user's rule. Pods are counted rather than named, so
- * that replacing one repeatedly is not progress.
+ * generation, conditions, states, owned workloads and the fields in the user's `ready` rule. Pods
+ * are counted rather than named, so that replacing one repeatedly is not progress.
  */
 export function fingerprintProgress(rollout: RolloutStatus, options: VersionOptions): string {
   const { object, rule } = rollout;

@@ -37,8 +37,8 @@ export function findStallCause(rollout: RolloutStatus): StallCause | undefined {
 }
 
 /**
- * Finds the cause among a custom resource's workloads. If none is stuck, it reports an unready pod,
- * because the resource's own status names no pod.
+ * Finds the cause among a custom resource's workloads. If no workload is stuck, an unready pod is
+ * the cause, because the resource's own status names no pod.
  */
 function findCauseInOwnedWorkloads(rollout: RolloutStatus): StallCause | undefined {
   const workloads = findOwnedWorkloads(rollout).filter((each) => !isOldReplicaSet(each));

@@ -61,11 +61,11 @@ function assessSurgePods(body: JsonObject, desiredCount: number): Verdict {
 
 function assessDeploymentConditions(body: JsonObject): Verdict {
   const deadline = numberAt(body, "spec", "progressDeadlineSeconds") ?? NO_DEADLINE;
-  const isProgressComplete =
+  const isDoneOrHasNoDeadline =
     deadline === NO_DEADLINE ||
     (conditionStatus(body, "Progressing") === "True" &&
       textAt(conditionOf(body, "Progressing"), "reason") === "NewReplicaSetAvailable");
-  if (!isProgressComplete) return waiting("RollingOut", formatCondition(body, "Progressing"));
+  if (!isDoneOrHasNoDeadline) return waiting("RollingOut", formatCondition(body, "Progressing"));
   return requireCondition(body, "Available");
 }
 
@@ -118,7 +118,7 @@ export function assessDaemonSet(rollout: RolloutStatus): Verdict {
 
 /**
  * A ReplicaSet or ReplicationController is ready when the desired number of pods is available. It
- * does not replace pods after a template change, so only version checks detect old ones.
+ * does not replace pods after a template change, so only version checks detect outdated pods.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/
  */

@@ -4,8 +4,8 @@ import type { RolloutStatus } from "../rollout-status.ts";
 import { fingerprintWorkloads } from "./workloads.ts";
 
 /**
- * How long to wait for an operator to update its workloads after a spec change. The wait needs a limit,
- * because some changes do not affect the workloads.
+ * How long to wait for an operator to update its workloads after a spec change. The wait needs a
+ * limit, because some changes do not affect the workloads.
  */
 const REACTION_TIMEOUT_MS = 10_000;
 
@@ -17,21 +17,20 @@ export interface AwaitedReaction {
   /** The result of `fingerprintWorkloads` before the write. */
   readonly fingerprint: string;
   /**
-   * When the wait expires. It is unset until the pass after the write, so that the remaining writes of a
-   * long pass do not use up the wait.
+   * When the wait expires. It is unset until the pass after the write, so that the remaining writes
+   * of a long pass do not use up the wait.
    */
   readonly untilMs?: number;
 }
 
 /**
- * Starts waiting for the operator to react to a spec change. Returns `undefined` if the write did not
- * change the spec, or the custom resource has no workloads.
+ * Starts waiting for the operator to react to a spec change. Returns `undefined` if the write did
+ * not change the spec, or the custom resource has no workloads.
  */
 export function expectReaction(
   beforeWrite: RolloutStatus | undefined,
   appliedObject: JsonObject,
 ): AwaitedReaction | undefined {
-  // `owned` is what the operator runs for the custom resource.
   if (beforeWrite?.owned === undefined) return undefined;
   const fingerprint = fingerprintWorkloads(beforeWrite);
   const isNewSpec = generationOf(appliedObject) !== generationOf(beforeWrite.object);

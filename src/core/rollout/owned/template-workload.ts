@@ -24,9 +24,9 @@ export function findTemplateWorkload(object: JsonObject): ObjectKey | undefined 
 }
 
 /**
- * Checks a custom resource that takes its pod template from another workload (the original), which its
- * operator copies into the workloads that it creates. Returns `waiting` until the operator has observed
- * the original's generation and every copy is up to date.
+ * Some operators copy the pod template of another workload (the original) into their own workloads.
+ * Returns `waiting` while the custom resource reports a different generation of the original, or a
+ * copy is outdated. A workload counts as a copy if it shares a container name with the original.
  */
 export function assessTemplateCopies(
   { object, owned }: RolloutStatus,
@@ -68,8 +68,8 @@ export function assessTemplateCopies(
 }
 
 /**
- * The pod spec fields that are compared. Operators change the labels and scheduling rules of their
- * copy.
+ * The pod spec fields that are compared. Labels and scheduling rules are not, because operators
+ * change them in the copy.
  */
 const COPIED_FIELDS = ["containers", "initContainers", "volumes"];
 

@@ -17,9 +17,9 @@ import { OK, type Verdict, waiting } from "../verdict.ts";
 const WORKLOAD_FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneration: true };
 
 /**
- * The rollout status of each workload and standalone pod of a custom resource. It omits pods that run to
- * completion, ReplicaSets that are scaled to zero and have no pods, and ReplicaSets that the operator
- * keeps for its own rollback.
+ * The rollout status of each workload and standalone pod of a custom resource. It omits pods that
+ * run to completion, ReplicaSets that are scaled to zero and have no pods, and ReplicaSets that the
+ * operator keeps for its own rollback.
  */
 export function findOwnedWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] {
   const { owned, object, readAtMs, freshness } = rollout;
@@ -30,8 +30,8 @@ export function findOwnedWorkloads(rollout: RolloutStatus): readonly RolloutStat
   const workloads = owned.objects.filter((each) => workloadFamilyOf(each) !== undefined);
   const workloadUids = new Set(workloads.map(uidOf).filter((uid) => uid !== ""));
   const { rollbackAnnotation = "" } = rolloutFactsOf(object);
-  // If listing workloads failed and none was found, assess the pods that the kind's `podLabel` selects
-  // instead.
+  // If listing workloads failed and none was found, assess the pods that the kind's `podLabel`
+  // selects instead.
   const labelledPods = owned.isPartial && workloads.length === 0 ? rollout.pods : [];
   return [...workloads.filter((each) => !workloadUids.has(controllerUidOf(each))), ...labelledPods]
     .map((each): RolloutStatus => ({ ...sharedFields, object: each }))
@@ -41,7 +41,10 @@ export function findOwnedWorkloads(rollout: RolloutStatus): readonly RolloutStat
     );
 }
 
-/** The pods of an earlier revision that an operator keeps for its own rollback, and removes after a delay. */
+/**
+ * The pods of an earlier revision that an operator keeps for its own rollback, and removes after a
+ * delay.
+ */
 export function findRollbackPods({ object, owned }: RolloutStatus): readonly JsonObject[] {
   if (owned === undefined) return [];
   const { rollbackAnnotation = "" } = rolloutFactsOf(object);
@@ -71,8 +74,8 @@ export function isOldReplicaSet({ object }: RolloutStatus): boolean {
 }
 
 /**
- * Checks the ReplicaSets that an operator manages directly. They are rolled out when each selector
- * has only the pods of one template.
+ * Checks the ReplicaSets that an operator manages directly. They are rolled out when the pods of
+ * those scaled to zero are gone, and no two of the others are revisions of one workload.
  */
 export function assessReplicaSetCutover(workloads: readonly RolloutStatus[]): Verdict {
   const replicaSets = workloads.filter(({ object }) => workloadFamilyOf(object) === "ReplicaSet");
@@ -104,8 +107,8 @@ function replicaSetGroupKeyOf({ object }: RolloutStatus): string {
 }
 
 /**
- * A string that changes when the operator creates, updates or deletes a workload. Empty if there
- * are none.
+ * A string that changes when the operator creates or deletes a workload, or changes its spec. Empty
+ * if there are no workloads.
  */
 export function fingerprintWorkloads(rollout: RolloutStatus): string {
   return findOwnedWorkloads(rollout)

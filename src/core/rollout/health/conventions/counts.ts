@@ -14,8 +14,8 @@ import { type Signal, wordSet, wordsOf } from "./vocabulary.ts";
 type CountRole = "unhealthy" | "updated" | "ready" | "total";
 
 /**
- * The words in a status field's name that say what the field counts (its role). The first match wins:
- * `updatedReadyReplicas` counts updated replicas.
+ * The words in a status field's name that say what the field counts (its role). The first match
+ * wins: `updatedReadyReplicas` counts updated replicas. A name without a match is a total.
  */
 const ROLES: readonly (readonly [CountRole, ReadonlySet<string>])[] = [
   ["unhealthy", wordSet("degraded failed not offline unavailable unhealthy unready")],
@@ -26,8 +26,8 @@ const ROLES: readonly (readonly [CountRole, ReadonlySet<string>])[] = [
 const IGNORED_WORDS = wordSet("count num number of scheduled");
 
 /**
- * Words that mean a replica. Only replicas and the workers below are counted, because a count of anything
- * else, such as available addresses, may be spare capacity.
+ * Words that mean a replica, which is one sort of worker. A count of something other than workers,
+ * such as available addresses, is ignored because it may be spare capacity.
  */
 const REPLICA_WORDS = wordSet("instance member node pod replica");
 const WORKER_WORDS = wordSet("agent broker component machine runner server shard worker");
@@ -126,8 +126,8 @@ function countsIn(parent: JsonObject): readonly Count[] {
     const role =
       ROLES.find(([, roleWords]) => words.some((word) => roleWords.has(word)))?.[0] ?? "total";
     // The unit is the field name without its role words. A total keeps the words of other roles, so
-    // `expectedUpdatedReplicas` has the unit `updated replica` and is not taken for the total of all
-    // replicas.
+    // `expectedUpdatedReplicas` has the unit `updated replica` and is not taken for the total of
+    // all replicas.
     const strippedRoles = ROLES.filter(([each]) => role !== "total" || each === "total");
     const unit = words
       .filter(
@@ -146,23 +146,23 @@ function isWorker(unit: string): boolean {
 }
 
 /**
- * A count's value, or `undefined` if it does not count workers. A value that is not a number counts as
- * zero, except that a list of workers, such as `readyNodes`, counts as its length.
+ * A count's value, or `undefined` if it does not count workers. A list such as `readyNodes` counts
+ * as its length, unless its unit is `replica` or empty. Other non-numbers count as zero.
  */
 function workerCountOf({ key, unit, value }: Count): number | undefined {
   // A plain `available` may count spare capacity rather than workers.
   if (unit === "" ? key === "available" : !isWorker(unit)) return undefined;
   if (typeof value === "number") return value;
-  // Under a key such as `ready` or `podsReady`, a value that is not a number may be a flag, so it is not read
-  // as a count.
+  // Under a key such as `ready` or `podsReady`, a non-number may be a flag rather than a count.
   if (!/^number|s$/.test(key)) return undefined;
   return isJsonList(value) && unit !== "replica" && unit !== "" ? value.length : 0;
 }
 
 /**
- * The number that a ready or updated count must reach: the highest of the spec's replica count and the
- * status totals for the same unit, which include surplus pods of the previous revision. The result is
- * zero only if the spec asks for zero.
+ * The number that a ready or updated count must reach: the highest status total for the same unit.
+ * For replicas, the spec's count is the minimum, and a total under a synonym such as `instances` is
+ * the fallback. Totals include surplus pods of the previous revision. If no number is positive, the
+ * result is `undefined`, unless the spec asks for zero.
  */
 function expectedCount(
   unit: string,

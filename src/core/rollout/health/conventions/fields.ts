@@ -44,7 +44,7 @@ const ERROR_MESSAGE = /^(?:error|failed|unable to|cannot|could not)\b/i;
 interface StateField {
   readonly path: string;
   readonly text: string;
-  /** The field describes the whole object, so an unrecognized value keeps it from being ready. */
+  /** Its path has only `MAIN_STATE_KEYS`, so it is taken to describe the whole object. */
   readonly isMain: boolean;
 }
 
@@ -64,9 +64,8 @@ function statePaths(status: JsonObject): readonly (readonly string[])[] {
 }
 
 /**
- * Whether a state field, which should be a string, has a shape that may hide a failure. That is a
- * list with items that are not objects, or an object with an unhealthy word under a key outside
- * `MAIN_STATE_KEYS`.
+ * Whether a state field has a shape that may hide a failure: a list with an item that is not an
+ * object, or an object with an unhealthy word under a key outside `MAIN_STATE_KEYS`.
  */
 export function isMistypedState(value: Json | undefined): boolean {
   if (isJsonList(value)) return !value.every(isJsonObject);
@@ -125,8 +124,8 @@ function meaningOfState(text: string, kind: string): Meaning {
 }
 
 /**
- * Reads free-text errors. They keep the object from being ready but do not count as failures, because
- * the operator may retry.
+ * Reads free-text errors. They keep the object from being ready but do not count as failures,
+ * because the operator may retry.
  */
 export function readErrors(status: JsonObject): readonly Signal[] {
   const isReadyConditionTrue = hasReadyCondition(status);
@@ -162,12 +161,12 @@ const REQUIRED_FLAG = /^(?:ready|isReady|readyToUse|available|healthy|synced|app
 /** Flags that may be false on a healthy object, for example while it is idle. */
 const OPTIONAL_FLAG = /^(?:is)?(?:active|running)$/i;
 /**
- * Flags that say nothing about health: they repeat a setting, or may be true of an object that has failed or
- * not started.
+ * Flags that do not prove readiness: they repeat a setting, or may be true of an object that has
+ * failed or not started.
  */
 const NEUTRAL_FLAG = /(?:^configured|enabled|finished|idle|open|updated|upgraded)$/i;
 
-/** Flags about the whole object, such as `ready` or `isValid`, and those that report unfinished work. */
+/** Reads flags about the whole object, such as `ready`, and flags that report unfinished work. */
 export function readFlags(status: JsonObject, kind: string): readonly Signal[] {
   const isReadyConditionTrue = hasReadyCondition(status);
   return keysAboutPresent(status).flatMap((key) => {
@@ -180,7 +179,10 @@ export function readFlags(status: JsonObject, kind: string): readonly Signal[] {
   });
 }
 
-/** Flags about a part, such as `serverReady`. A false one may belong to a feature that is not in use. */
+/**
+ * Reads flags about a part, such as `serverReady`. A false flag is only `unknown`, because the part
+ * may not be in use.
+ */
 export function readComponentFlags(status: JsonObject, kind: string): readonly Signal[] {
   return keysAboutPresent(status).flatMap((key): Signal[] => {
     const flag = flagOf(status[key]);
@@ -200,19 +202,19 @@ export function flagOf(value: Json | undefined): boolean | undefined {
 function meaningIfTrue(key: string, kind: string): Meaning {
   if (isBusyFlag(key)) return "waiting";
   if (OPTIONAL_FLAG.test(key)) return meaningOf(key, kind);
-  return key === "readyToUse" || isHealthyFlag(key, kind) ? "ready" : "unknown";
+  return key === "readyToUse" || isOneReadyWord(key, kind) ? "ready" : "unknown";
 }
 
 function meaningIfFalse(key: string, kind: string, isReadyConditionTrue: boolean): Meaning {
   const isNeededForReadiness =
     /^(?:configured|initialized)$/.test(key) ||
-    (isHealthyFlag(key, kind) && !OPTIONAL_FLAG.test(key));
+    (isOneReadyWord(key, kind) && !OPTIONAL_FLAG.test(key));
   return REQUIRED_FLAG.test(key) || (isNeededForReadiness && !isReadyConditionTrue)
     ? "waiting"
     : "unknown";
 }
 
-function isHealthyFlag(key: string, kind: string): boolean {
+function isOneReadyWord(key: string, kind: string): boolean {
   const isOneWord = wordsOf(key).filter((word) => word !== "is").length === 1;
   return isOneWord && !NEUTRAL_FLAG.test(key) && meaningOf(key, kind) === "ready";
 }

@@ -27,8 +27,8 @@ const WAITING_WORDS = wordSet(`
   yellow`);
 
 /**
- * Words ending in -ing that describe a steady state. Any other -ing word at the start, as in `Upgrading` or
- * `ReplacingNodes`, means work in progress.
+ * Words ending in -ing that describe a steady state. Any other -ing word at the start, as in
+ * `Upgrading` or `ReplacingNodes`, means work in progress.
  */
 const STEADY_WORDS = wordSet(`
   accepting alerting binding listening logging monitoring networking routing running serving tracing warning watching`);
@@ -47,9 +47,7 @@ const FINISHED_WORDS = wordSet(`
   accomplished applied available complete completed done finished ok passed ready readyforuse readytouse
   succeed succeeded success successful`);
 
-/**
- * Words that mean ready for a server, but unfinished for a task (a kind that runs to completion).
- */
+/** Words that mean unfinished for a task (a kind that runs to completion), and otherwise ready. */
 const RUNNING_WORDS = wordSet("accepted active admitted running");
 
 /** Words that mean ready, except for a kind that runs to completion. */
@@ -83,8 +81,8 @@ const PREREQUISITE_WORDS = wordSet(`
   references refs requirements secret secrets spec validation`);
 
 /**
- * Classifies a phase or a condition type by its words. The least healthy word wins, as in
- * `NotReady` or `ReconcileFailed`.
+ * Classifies a state, flag name, condition type or reason by its words. The least healthy word
+ * wins, as in `NotReady` or `ReconcileFailed`.
  */
 export function meaningOf(text: string, kind = ""): Meaning {
   const words = wordsOf(text.slice(0, VALUE_LENGTH_MAX).replace(NEGATED_ERROR, "")).filter(
@@ -134,9 +132,9 @@ function isBusy(words: readonly string[]): boolean {
 }
 
 /**
- * Whether a state that sounds ready describes only a prerequisite (`CertificatesReady`), or only one
- * step of a kind that runs to completion (`UploadCompleted`). Words in the kind's name are exempt:
- * `SecretSynced` is final for an ExternalSecret.
+ * Whether a state that sounds ready describes only a prerequisite (`CertificatesReady`), or only
+ * one step of a kind that runs to completion (`UploadCompleted`). Words in the kind's name are
+ * exempt: `SecretSynced` is final for an ExternalSecret.
  */
 export function isIntermediateStep(text: string, kind: string): boolean {
   const lowerCaseKind = kind.toLowerCase();
@@ -149,7 +147,7 @@ export function isIntermediateStep(text: string, kind: string): boolean {
   return !isRecordKind(kind) && wordsNotInKind.some((word) => PREREQUISITE_WORDS.has(word));
 }
 
-/** Words that `isIntermediateStep` ignores for a kind that runs to completion, because they name no step. */
+/** Words that name no step of a task, so `isIntermediateStep` ignores them. */
 const TASK_FILLER_WORDS = wordSet("all is job jobs successfully to use");
 
 /**
@@ -160,7 +158,7 @@ export function isWorkInProgress(text: string): boolean {
   return meaningOf(text) === "waiting" && isBusy(wordsOf(text));
 }
 
-/** Whether the text is a single word that means unhealthy in any field. */
+/** Whether the whole text, without separators, is one word for a fault or for work in progress. */
 export function isUnhealthyWord(text: string): boolean {
   const word = text.length > VALUE_LENGTH_MAX ? "" : text.toLowerCase().replaceAll(/[ _-]/g, "");
   return FAILED_WORDS.has(word) || BUSY_WORDS.has(word) || UNHEALTHY_WORDS.has(word);
@@ -169,7 +167,9 @@ export function isUnhealthyWord(text: string): boolean {
 /** Last words of flags that report unfinished work. */
 const UNFINISHED_WORDS = wordSet("degraded failed paused pending progress stalled suspended");
 
-/** Whether a flag of this name, such as `isUpgrading` or `restartPending`, reports unfinished work. */
+/**
+ * Whether a flag of this name, such as `isUpgrading` or `restartPending`, reports unfinished work.
+ */
 export function isBusyFlag(name: string): boolean {
   const words = wordsOf(name).filter((word) => word !== "is" && word !== "has");
   const [first = ""] = words;
