@@ -159,7 +159,7 @@ function updateHistory(
     unappliedMark: item.live && findUnappliedProtection(item.manifest.body, item.live),
     acceptedRevertManager:
       typeof item.revertRequest?.scope === "object" ? item.revertRequest.scope.manager : "",
-    // The last rejected write is remembered only while its error holds the object.
+    // Forget the last rejected write once the object has no error.
     refused: decision.error === undefined ? undefined : item.history.refused,
     sourcesChangedAtMs: findSourceChangeTime(item, nowMs),
     recordedSources: item.restart.recordedSources,
@@ -182,10 +182,7 @@ function chooseAction(item: ObjectState, decision: Decision): ObjectAction {
   return item.restart.waitsForConfigWrite ? "apply" : "revert";
 }
 
-/**
- * `restart` if this pass writes the workload's Secrets or ConfigMaps, so that the next pass
- * restarts it.
- */
+/** Predicts a restart in a later pass if this pass changes the workload's Secrets or ConfigMaps. */
 function predictRestart({ mode, restart }: ObjectState): ObjectAction | undefined {
   return mode.mode === "enforce" && restart.predictedSources.length > 0 ? "restart" : undefined;
 }
@@ -211,21 +208,24 @@ function appliedRevisionOf(item: ObjectState, rules: StackRules): string {
   const live = findOwnLiveObject(item);
   const annotatedRevision =
     live === undefined ? undefined : readWrittenRevision(live, item.history.appliedRevision, rules);
-  // For an object that another stack owns, the revision is kept only while Git has a take-over annotation. The
-  // revision shows that the annotation, which works once, was already used.
+  // A take-over annotation works once, and the revision shows whether it was used. So if another
+  // stack owns the object, the revision is kept only while Git has that annotation.
   const dropsRevision = item.owner.kind === "other" && item.takeOver.kind === "not-wanted";
   return annotatedRevision ?? (dropsRevision ? "" : item.history.appliedRevision);
 }
 
 /**
- * Our live object, unless it is terminating. A recreate clears the object's history when it deletes the
- * object, and the terminating object must not fill that history again.
+ * Our live object, unless it is terminating. A recreate clears the object's history when it deletes
+ * the object, and the terminating object must not fill that history again.
  */
 function findOwnLiveObject({ live, owner }: ObjectState): JsonObject | undefined {
   return live === undefined || owner.kind !== "ours" || isTerminating(live) ? undefined : live;
 }
 
-/** The previous field managers of an object that this sync applies for the first time, now or once its gates open. */
+/**
+ * The other field managers of an existing object that this stack takes over, now or once its gates
+ * open.
+ */
 function findPreviousManagers(
   item: ObjectState,
   decision: Decision,
@@ -257,8 +257,8 @@ export function markUnadoptable(
 }
 
 /**
- * The change that is about to be applied or is held, for showing a diff. A single-pass command gets
- * both kinds, and a running agent only held changes.
+ * The change to show as a diff. A running agent gets only held changes; a single-pass command also
+ * gets those that are about to be applied.
  */
 function findPendingChange(
   item: ObjectState,

@@ -18,7 +18,10 @@ import type { Decision } from "./decision.ts";
 import { findManualSteps, type ManualStep } from "./manual-steps.ts";
 import { explainStall, findFailureTime, type Unready } from "./stall.ts";
 
-/** How long a kind that never writes status stays `ApplyingChanges` before it counts as `Ready` with `HealthUnknown`. */
+/**
+ * How long a custom resource that reports no health stays `ApplyingChanges` before it counts as
+ * `Ready` with `HealthUnknown`.
+ */
 const HEALTH_GRACE_MS = 60_000;
 const NO_CONTROLLER =
   "no controller has written its status, so its dependents stay held; check that its controller is running";
@@ -34,10 +37,7 @@ export interface PhaseDecision {
   readonly queries?: readonly Query[];
 }
 
-/**
- * The phase that users see. A held object never stalls; only one that was applied and makes no
- * progress does.
- */
+/** The phase that users see. Waiting for a gate never makes an object `Stalled`. */
 export function choosePhase(
   item: ObjectState,
   decision: Decision,
@@ -61,13 +61,13 @@ export function choosePhase(
 }
 
 /**
- * Adds the manual steps as conditions. A step that blocks the rollout is reported as the cause of a
- * stall instead, unless a pod of the new template has failed.
+ * Adds the manual steps as conditions. The first step that blocks the rollout is reported as the
+ * cause of a stall instead, unless there is already a cause that names a pod.
  */
 function withManualSteps(decision: PhaseDecision, steps: readonly ManualStep[]): PhaseDecision {
   if (steps.length === 0) return decision;
-  const hasFailedPod = (decision.cause?.pod ?? "") !== "";
-  const cause = hasFailedPod ? undefined : steps.find((each) => each.cause !== undefined)?.cause;
+  const causeNamesPod = (decision.cause?.pod ?? "") !== "";
+  const cause = causeNamesPod ? undefined : steps.find((each) => each.cause !== undefined)?.cause;
   const conditions = steps
     .filter((each) => cause === undefined || each.cause !== cause)
     .map(({ message }): Condition => ({ type: "ActionRequired", message }));
@@ -158,7 +158,7 @@ function trackProgress(
 }
 
 function explainMissingStatus(verdict: Unready, { object, owned }: RolloutStatus): Unready {
-  const hasNoController =
+  const hasNoSignOfController =
     !isBuiltInKind(object) && !hasStatus(object) && owned?.objects[0] === undefined;
-  return hasNoController ? { ...verdict, message: NO_CONTROLLER } : verdict;
+  return hasNoSignOfController ? { ...verdict, message: NO_CONTROLLER } : verdict;
 }

@@ -9,7 +9,7 @@ import { preflightKey, type Snapshot } from "../model/snapshot.ts";
 
 /**
  * Whether a step replaces a workload's pods, judged by its dry run and by the drift that it
- * reverts. `undefined` if the object has no pods, is new, or was not dry-run in this pass.
+ * reverts. `undefined` if the object is new, has no rolling updates, or has no accepted dry run.
  */
 export function restartsPods(
   { key, live, ref }: Pick<ObjectState, "key" | "live" | "ref">,
@@ -51,8 +51,8 @@ interface PlannedWrite {
 
 /**
  * Whether the controller replaces pods when the template changes, given the `spec` after the write.
- * A paused Deployment, the strategy OnDelete and a partition above all pods prevent that.
- * `undefined` for a kind without rolling updates.
+ * It does not if the Deployment is paused, the strategy is OnDelete, or the partition is at least
+ * `replicas`. `undefined` for a kind without rolling updates.
  */
 export function templateChangeRollsPods(id: ObjectId, write: PlannedWrite): boolean | undefined {
   const kind = kindKey(id);

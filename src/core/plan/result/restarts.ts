@@ -12,7 +12,7 @@ import { type Condition, earliest } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import type { Decision } from "./decision.ts";
 
-/** The condition for a restart that a changed Secret or ConfigMap causes, and what it waits for. */
+/** The `RestartDue` condition: which Secrets or ConfigMaps changed, and when the pods restart. */
 export function describeRestart(
   item: ObjectState,
   decision: Decision,
@@ -63,8 +63,8 @@ interface RateLimitDescription {
 }
 
 /**
- * Reports Secrets and ConfigMaps that restart the workload too often, until a whole rate-limit window passes
- * without a change.
+ * Reports Secrets and ConfigMaps that restart the workload too often, until a whole rate-limit
+ * window passes without a change.
  */
 export function describeRestartRateLimit(
   { history, restart }: ObjectState,
@@ -78,10 +78,10 @@ export function describeRestartRateLimit(
   );
   const rateLimitedSources = listRateLimitedSources(nextHistory, rateLimitContext);
   const requeueAtMs = earliest(rateLimitedSources.map(({ endsMs }) => endsMs));
-  return { conditions: conditionOf(rateLimitedSources), requeueAtMs, nextHistory };
+  return { conditions: rateLimitConditions(rateLimitedSources), requeueAtMs, nextHistory };
 }
 
-function conditionOf([
+function rateLimitConditions([
   first,
   ...others
 ]: readonly RateLimitedSource[]): RateLimitDescription["conditions"] {

@@ -8,8 +8,8 @@ import { type PlanContext, type Queried, withoutQueries } from "../context/plan-
 import type { ObjectState } from "../desired/object-state.ts";
 
 /**
- * How long the failure of a custom resource must last before the resource is `Stalled`. Operators also report
- * errors that they retry at once, and replace a failing workload in several steps.
+ * How long the failure of a custom resource must last before the resource is `Stalled`. Operators
+ * also report errors that they retry at once, and replace a failing workload in several steps.
  */
 const ERROR_GRACE_MS = 10_000;
 
@@ -18,7 +18,7 @@ const ROUNDING_MS = 1_000;
 
 export type Unready = Exclude<Verdict, { kind: "ok" }>;
 
-/** When a failure makes the object `Stalled`, in epoch milliseconds; `undefined` without one. */
+/** When the object becomes `Stalled` because of its failure; `undefined` if it has not failed. */
 export function findFailureTime(
   verdict: Unready,
   { object }: RolloutStatus,
@@ -29,7 +29,7 @@ export function findFailureTime(
 ): number | undefined {
   if (verdict.kind !== "failed") return undefined;
   if (isBuiltInKind(object)) return previousFailsAtMs ?? nowMs;
-  // A single-pass command has no history, so the failure is assumed to have started at the
+  // Without history, as in a single-pass command, the failure is assumed to have started at the
   // resource's last write.
   const sinceMs = Math.min(nowMs, (findWriteTime(object) ?? nowMs) + ROUNDING_MS);
   return previousFailsAtMs ?? sinceMs + ERROR_GRACE_MS;

@@ -32,13 +32,16 @@ interface PathRule {
   readonly untilMs?: number | undefined;
 }
 
-/** For each rule, whether the object has its path in Git or in the cluster; `undefined` if the rule is for other objects. */
+/**
+ * One object's result for each rule: whether it has the rule's path, in Git or in the cluster.
+ * `undefined` if the rule does not select the object.
+ */
 type Matches = readonly (boolean | undefined)[];
 
 /**
- * Warns about rules of `ignore` and `ownership.allow` whose path no object has, in Git or in the
- * cluster. They are probably misspelt. There is no warning while any object or kind of the stack is
- * unreadable.
+ * Warns about `ignore` and `ownership.allow` rules that match no object or no path, in Git or in
+ * the cluster. They are probably misspelt. There is no warning while any file, kind or object of
+ * the stack cannot be read.
  */
 export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
   const { rules, desired, nowMs, listForbidden, unparsed, memos } = context.snapshot;
@@ -46,15 +49,16 @@ export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
   if (pathRules.length === 0 || listForbidden.size > 0 || unparsed.length > 0) return [];
   if (desired.manifests.length === 0 || context.select(selectUnread).size > 0) return [];
   return memos
-    .call(warnAboutRules, context.select(selectMatches), pathRules)
+    .call(listWarningsPerRule, context.select(selectMatches), pathRules)
     .filter((_, index) => nowMs < (pathRules[index]?.untilMs ?? Infinity))
     .flat();
 }
 
 function listRules(rules: StackRules): readonly PathRule[] {
   return [
-    // Do not warn about rules that come from Flux or Argo CD. Repositories written for those tools
-    // give the same rules to many stacks, and few of those stacks need them.
+    // Leave out JSON pointer rules, and all ignore rules if the stack coexists with Argo CD.
+    // Repositories written for Flux or Argo CD give the same rules to many stacks, and few of those
+    // stacks need them.
     ...rules.ignore
       .filter(
         ({ isPointer }) => isPointer !== true && rules.tools?.names.includes("argocd") !== true,
@@ -89,7 +93,7 @@ function selectMatches(key: ObjectKey, { states, snapshot }: PlanContext): Match
   return matches.some((each) => each !== undefined) ? matches : undefined;
 }
 
-function warnAboutRules(
+function listWarningsPerRule(
   objects: ReadonlyMap<ObjectKey, Matches>,
   rules: readonly PathRule[],
 ): readonly (readonly Warning[])[] {
@@ -111,7 +115,9 @@ function warnAboutRules(
   });
 }
 
-/** Whether the body has a path that matches the pattern. Any item of a list matches. */
+/**
+ * Whether the value has a path that matches the pattern. In a list, any item matches the segment.
+ */
 function hasMatchingPath(value: Json, [segment, ...remainingSegments]: readonly string[]): boolean {
   if (segment === undefined) return true;
   if (isJsonList(value)) {

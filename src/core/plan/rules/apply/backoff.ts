@@ -6,7 +6,10 @@ import { type WriteError, wasOrphanRemovedSince } from "../../model/snapshot.ts"
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, WriteSubject } from "./subject.ts";
 
-/** After the API server has rejected a write, holds it until its retry time. */
+/**
+ * After the API server has rejected a write, holds it until its retry time, unless the object can
+ * be recreated instead.
+ */
 export function checkWriteBackoff({
   item,
   write,
@@ -15,7 +18,7 @@ export function checkWriteBackoff({
 }: WriteSubject): ApplyCheck {
   const { rules } = context.snapshot;
   const lastError = findBackoff(item, write, context);
-  if (lastError === undefined || (leadsToRecreate(lastError) && mayRecreate(item, write, rules))) {
+  if (lastError === undefined || (recreateMayFix(lastError) && mayRecreate(item, write, rules))) {
     return PASS;
   }
   return holdWith(
@@ -41,10 +44,7 @@ export function findBackoff(
   return isWaiting ? refused.error : undefined;
 }
 
-/**
- * Whether the error is the reason to recreate the object: an immutable field. It causes no backoff,
- * unless the replacement was rejected too.
- */
-function leadsToRecreate({ code, isReplacementRejected }: WriteError): boolean {
+/** Whether the update changes an immutable field, and the replacement was not rejected too. */
+function recreateMayFix({ code, isReplacementRejected }: WriteError): boolean {
   return code === "immutable" && isReplacementRejected !== true;
 }

@@ -18,12 +18,12 @@ import { needs, PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject, isRestartOnlyWrite } from "./subject.ts";
 
 /**
- * In a rollback, holds a workload until the workloads that were rolled out after it have been
- * rolled back, or are found unable to roll back. Meanwhile those dependents do not wait for the
- * workload (see `isDowngradeHeld`), or the two would deadlock.
+ * In a rollback, holds a workload until its dependent workloads have rolled back or are stuck.
+ * Meanwhile they do not wait for it (see `isDowngradeHeld`), because that would deadlock.
  */
 export function checkDependentsRolledBack(subject: GateSubject): ApplyCheck {
   const { item, edges, context } = subject;
+  // `checkVersionSkew` already holds the write for a dependent.
   if (edges.skew.blockers.some(({ reason }) => reason === "VersionAhead")) return PASS;
   const blocker = mayWaitForDependents(subject)
     ? context.computeOncePerPlan(findRollingBackDependents).get(item.key)
@@ -49,8 +49,8 @@ export function recheckDependentsRolledBack(subject: GateSubject): ApplyCheck {
 }
 
 /**
- * Whether the write may have to wait for its dependents to roll back. A stalled workload does not wait,
- * because its dependents may need it to become ready.
+ * Whether the write may have to wait for its dependents to roll back. A stalled workload does not
+ * wait, because its dependents may need it to become ready.
  */
 function mayWaitForDependents(subject: GateSubject): boolean {
   const { item, write, context } = subject;
@@ -62,8 +62,8 @@ function mayWaitForDependents(subject: GateSubject): boolean {
 }
 
 /**
- * Whether a rollback reverses the order for this object. Other objects, such as a ConfigMap or a SealedSecret, keep the normal
- * order, because the rolled-back pods need the rolled-back content.
+ * Whether a rollback reverses the order for this object. Other objects, such as a ConfigMap or a
+ * SealedSecret, keep the normal order, because the rolled-back pods need the rolled-back content.
  */
 function isWorkload({ key, live, manifest }: ObjectState, { snapshot }: PlanContext): boolean {
   if (live === undefined || manifest.hook !== undefined) return false;
@@ -73,9 +73,8 @@ function isWorkload({ key, live, manifest }: ObjectState, { snapshot }: PlanCont
 }
 
 /**
- * The gates whose order a rollback reverses. A `lockstep` gate usually orders downgrades by itself,
- * by comparing versions. It is included because that fails if the dependent's current image tag is
- * not a version number.
+ * The gates whose order a rollback reverses. A `lockstep` gate usually orders downgrades by
+ * comparing versions, but cannot if the dependent's current image tag is not a version number.
  */
 const REVERSED_GATES: ReadonlySet<string> = new Set(["rolled-out", "lockstep"]);
 
@@ -90,8 +89,8 @@ function indexReversibleEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, re
 }
 
 /**
- * For each target, a blocker that names a dependent that is still rolling back. Indirect dependents count too,
- * because edges join only neighbouring sync waves.
+ * For each target, a blocker that names a dependent that is still rolling back. Indirect dependents
+ * count too, because edges join only neighbouring sync waves.
  */
 function findRollingBackDependents(context: PlanContext): ReadonlyMap<ObjectKey, Blocker> {
   const edgesTo = context.snapshot.memos.call(indexReversibleEdges, context.gatedEdges);
@@ -103,8 +102,8 @@ function findRollingBackDependents(context: PlanContext): ReadonlyMap<ObjectKey,
   });
   const edgesFrom = groupBy([...edgesTo.values()].flat(), ({ dependent }) => objectKey(dependent));
   const blockers = new Map<ObjectKey, Blocker>();
-  // The loop appends to the list that it iterates over, so the search is breadth-first and names the nearest
-  // dependent.
+  // The loop appends to the list that it iterates over, so the search is breadth-first and names
+  // the nearest dependent.
   for (const { key, to, have } of rollingBack) {
     for (const { target, gate, origin } of edgesFrom.get(key) ?? []) {
       const targetKey = objectKey(target);
@@ -118,7 +117,8 @@ function findRollingBackDependents(context: PlanContext): ReadonlyMap<ObjectKey,
 }
 
 /**
- * Describes a workload's unfinished rollback. `undefined` if it has rolled back, or if waiting would not help.
+ * Describes a workload's unfinished rollback. `undefined` if it has rolled back, or if waiting
+ * would not help.
  */
 function describeUnfinishedRollback(item: ObjectState, context: PlanContext): string | undefined {
   const { memos, rollouts } = context.snapshot;
@@ -135,9 +135,9 @@ function describeUnfinishedRollback(item: ObjectState, context: PlanContext): st
 }
 
 /**
- * Records in the object's history whether its rollback is held by something that may not end by
- * itself. Its dependencies are planned before it, so they see the record only in the next pass.
- * They then stop waiting for the object, because one of them may be what holds it.
+ * Records in the object's history whether its rollback is stuck: held by something that may not end
+ * by itself. Its targets then stop waiting for it, because one of them may be the cause. They are
+ * planned before it, so they see the record only in the next pass.
  */
 export function withRollbackProgress(
   plan: ObjectPlan,

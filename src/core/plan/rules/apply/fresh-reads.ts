@@ -17,7 +17,7 @@ import type { ApplyCheck, GateSubject } from "./subject.ts";
  * but only a fresh read opens one.
  */
 export function checkFreshReads({ item, write, edges, context }: GateSubject): ApplyCheck {
-  if (!mayChangeVersion(item, write, context)) return PASS;
+  if (!needsFreshReads(item, write, context)) return PASS;
   const { targets, dependents } = edges;
   const externalEdges = targets.flatMap(({ edge, external }) =>
     external === undefined ? [] : [edge],
@@ -28,11 +28,8 @@ export function checkFreshReads({ item, write, edges, context }: GateSubject): A
   ]);
 }
 
-/**
- * Whether the write may change the version. A revert that keeps the version cannot cause version
- * skew.
- */
-function mayChangeVersion(item: ObjectState, write: GatedWrite, context: PlanContext): boolean {
+/** A revert that keeps the live version is exempt, because it cannot cause version skew. */
+function needsFreshReads(item: ObjectState, write: GatedWrite, context: PlanContext): boolean {
   if (write.kind === "change" || item.live === undefined) return true;
   const paths = context.snapshot.rules.versionPaths;
   return declaredVersion(write.body, paths) !== declaredVersion(item.live, paths);

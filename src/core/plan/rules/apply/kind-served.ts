@@ -25,8 +25,8 @@ export function checkKindServed({ item, context }: ObjectSubject): ApplyCheck {
 }
 
 /**
- * The blocker for a kind that is not served. If the CRD is in Git, the wait ends once the API
- * server has loaded it. Otherwise a user has to act.
+ * If a CRD in Git serves the object's API version, the wait ends once the API server has loaded
+ * that CRD. Otherwise a user has to act.
  */
 function notServedBlocker(item: ObjectState, context: PlanContext): Blocker {
   const want = item.ref.apiVersion;

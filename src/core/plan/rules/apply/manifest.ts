@@ -7,8 +7,8 @@ import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
 /**
- * Holds an object if validation failed for it or for an object connected to it in the graph (the
- * public error code `refused-component`).
+ * Holds an object if validation failed for it or for an object connected to it in the graph, or if
+ * a take-over would undo Flux's variable substitution.
  */
 export function checkManifest({ item, context }: ObjectSubject): ApplyCheck {
   const problems =

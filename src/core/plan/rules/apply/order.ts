@@ -75,7 +75,10 @@ export const GATE_RULES: RuleList<GateSubject, ApplyHold> = {
   ],
 };
 
-/** Checked once no gate blocks the write. Each costs requests, so it runs only after the one before it has passed. */
+/**
+ * Checked once no gate blocks the write. Each costs requests, so it runs only after the one before
+ * it has passed.
+ */
 export const FRESH_READ_RULES: RuleList<GateSubject, ApplyHold> = {
   stopAt: ["hold", "needs"],
   rules: [checkFreshReads, recheckDependentsRolledBack, checkUnknownDependents],

@@ -3,8 +3,8 @@ import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type ObjectSubject, selfBlocker } from "./subject.ts";
 
 /**
- * Holds an object if it or its last applied commit cannot be read. That commit may be newer than
- * the active revision.
+ * Holds an object if it cannot be read, or if its last applied commit cannot. That commit may be
+ * newer than the active revision, so a write could undo it.
  */
 export function checkReadable({ item }: ObjectSubject): ApplyCheck {
   const { observation, lastApplied } = item;

@@ -15,7 +15,7 @@ import { phaseOfRollout } from "../../result/phase.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject, isRestartOnlyWrite } from "./subject.ts";
 
-/** The `origin` (the rule that causes it) of a blocker that names another restarting workload. */
+/** The `origin` of this rule's blockers. */
 const ORIGIN = "limit:secrets.rollAtOnce";
 
 /**
@@ -27,7 +27,7 @@ export function checkRestartLimit(subject: GateSubject): ApplyCheck {
   const { item, context } = subject;
   if (!isRestartOnlyWrite(subject) || !isLiveRolledOut(item.manifest.id, context)) return PASS;
   const { rollAtOnce } = context.snapshot.rules.restarts;
-  const restarting = context.findPlans(isRestarting).map(({ ref }) => objectKey(ref.id));
+  const restarting = context.findPlans(hasRestartStep).map(({ ref }) => objectKey(ref.id));
   const competingWorkloads = [...new Set([...restarting, ...findCompetingRollouts(item, context)])]
     .toSorted(compareText)
     .flatMap((key) => context.states.get(key) ?? []);
@@ -45,13 +45,13 @@ export function checkRestartLimit(subject: GateSubject): ApplyCheck {
   return blockWith(blockers, "event");
 }
 
-function isRestarting({ step }: ObjectPlan): boolean {
+function hasRestartStep({ step }: ObjectPlan): boolean {
   return step?.why === "restart";
 }
 
 /**
- * The other restarting workloads that count against the limit: the first ones in key order, up to
- * the limit.
+ * The other workloads whose unfinished restarts count against `rollAtOnce`: at most that many, in
+ * key order.
  */
 function findCompetingRollouts(item: ObjectState, context: PlanContext): readonly ObjectKey[] {
   const found: ObjectKey[] = [];
@@ -65,8 +65,8 @@ function findCompetingRollouts(item: ObjectState, context: PlanContext): readonl
 }
 
 /**
- * Selects the restarted workloads that are not ready. `context.select` does not run this again when only time
- * passes. That is safe here, because time alone cannot start a rollout.
+ * Selects the restarted workloads that are not ready. `context.select` does not run this again when
+ * only time passes. That is safe here, because time alone cannot start a rollout.
  */
 function selectUnreadyAfterRestart(key: ObjectKey, context: PlanContext): true | undefined {
   const phase = phaseAfterRestart(key, context);
@@ -98,7 +98,7 @@ function phaseAfterRestart(key: ObjectKey, context: PlanContext): Phase | undefi
   const rollout = context.snapshot.rollouts.get(key);
   if (templatePath === undefined || live === undefined || rollout === undefined) return undefined;
   const { bySlot } = readMarks(live, { managers: [manager, ...renamedFrom], templatePath });
-  // `content` is the digest of a Secret or ConfigMap in an annotation of the pod template.
+  // A restart puts a digest (`content`) on the pod template.
   const wasRestarted = [...bySlot.values()].some(({ content }) => content !== undefined);
   return wasRestarted && !isPausedByStrategy(live)
     ? phaseOfRollout(item, rollout, context).phase

@@ -4,8 +4,8 @@ import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject, WriteSubject } from "./subject.ts";
 
 /**
- * Skips the write of a shared CRD that is read-only for this stack. The hold names no blocker, so it delays no
- * other object.
+ * Skips the write of a shared CRD that is read-only for this stack. The hold names no blocker, so
+ * it delays no other object.
  */
 export function checkSharedCrd({ item, context }: ObjectSubject): ApplyCheck {
   if (item.sharedCrd?.isReadOnly !== true) return PASS;

@@ -9,14 +9,15 @@ import { type ApplyCheck, blockWith, type GateSubject } from "./subject.ts";
 const LIST_RETRY_MS = 30_000;
 
 /**
- * Before a downgrade, lists the cluster for dependents that the cache does not hold. Those found
- * become edges for `checkVersionSkew`. A kind that cannot be listed holds the write. Hook Jobs and
+ * Before a downgrade, lists the cluster for dependents that are not in the cache. Those found
+ * become edges for `checkVersionSkew`. If a kind cannot be listed, the write is held. Hook Jobs and
  * Pods are exempt, because they run no lasting version.
  */
 export function checkUnknownDependents({ item, write, edges, context }: GateSubject): ApplyCheck {
   const paths = context.snapshot.rules.versionPaths;
   const change = { self: edges.self, ...write };
   if (item.manifest.hook?.isTask === true || !mayLowerMaxVersion(change, paths)) return PASS;
+  // The lowest version decides, so it must come from a fresh read.
   const queries = findFreshQueries(context, [item.ref]);
   if (queries.length > 0 || !mayLowerMinVersion(change, paths)) return needs(queries);
   const dependentSearch = context.snapshot.dependents.get(item.key);

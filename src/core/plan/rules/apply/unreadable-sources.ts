@@ -6,7 +6,10 @@ import type { ObjectState } from "../../desired/object-state.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject, isRestartOnlyWrite } from "./subject.ts";
 
-/** Holds a restart while a Secret or ConfigMap that causes it cannot be read. A change from Git does not wait for that. */
+/**
+ * Holds a restart while a Secret or ConfigMap that causes it cannot be read. A change from Git does
+ * not wait for that.
+ */
 export function checkUnreadableConfigSources(subject: GateSubject): ApplyCheck {
   return isRestartOnlyWrite(subject)
     ? blockWith(findUnreadableSources(subject.item, subject.context), "event")

@@ -4,7 +4,10 @@ import { findCycleMembers, type PruneInputs } from "../../prune/inputs.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
 
-/** Holds a prune that exceeds the prune limit, or whose object asks for confirmation, until the commit is confirmed. */
+/**
+ * Holds a prune until the commit is confirmed, if that is needed: for example, if the prune limit
+ * is exceeded or the orphan asks for confirmation.
+ */
 export function checkConfirmation({
   orphan: { key, ref },
   inputs,
@@ -20,9 +23,9 @@ export function checkConfirmation({
     ? family.confirmingStack
     : (inputs.confirmationRequest?.stack ?? rules.name);
   const command = `lockstep sync --stack ${stack} --confirm-prune ${desired.revision.slice(0, 10)}`;
-  // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
-  const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
-  // A commit trailer cannot confirm the prunes of a rollback, so the command is the only option then.
+  // Check the other stacks once, because an orphan that only moves to one needs no confirmation.
+  const needsStackCheck = otherStacks.all().length > 0 && !stackChecks.has(key);
+  // A commit trailer cannot confirm the prunes of a rollback, so only the command is offered.
   const textBeforeCommand =
     isRollback === true ? "; to confirm," : " (it lapses with the next commit), or";
   return holdWith(
@@ -32,7 +35,7 @@ export function checkConfirmation({
       confirm: desired.revision,
     },
     "event",
-    mayMove ? [{ type: "other-stacks", ref }] : [],
+    needsStackCheck ? [{ type: "other-stacks", ref }] : [],
   );
 }
 

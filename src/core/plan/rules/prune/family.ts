@@ -2,8 +2,8 @@ import { holdWith, PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /**
- * How often a held prune checks again whether a related stack has planned its commit, in case that stack fails
- * to start.
+ * How often a held prune checks again whether a related stack has planned its commit, in case that
+ * stack fails to start.
  */
 const RECHECK_MS = 5_000;
 
@@ -15,20 +15,20 @@ const RECHECK_MS = 5_000;
 export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject): PruneCheck {
   const { family, otherStacks, stackChecks, nowMs } = context.snapshot;
   if (family?.unplanned === undefined) return PASS;
-  // Check the other stacks now, because an orphan that only moves to one of them must not count towards
-  // the shared prune limit.
-  const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
+  // Check the other stacks now, because an orphan that only moves to one of them must not count
+  // towards the shared prune limit.
+  const needsStackCheck = otherStacks.all().length > 0 && !stackChecks.has(key);
   return holdWith(
     { reason: "waits until the other stacks of its parent are planned", endsByItself: true },
     nowMs + RECHECK_MS,
-    mayMove ? [{ type: "other-stacks", ref }] : [],
+    needsStackCheck ? [{ type: "other-stacks", ref }] : [],
   );
 }
 
 /**
- * Holds the prunes of a removed child until it is certainly removed, and nothing depends on it. A
- * child, removed or not, may also keep Secrets that have the password of data that stays. Its
- * prunes wait until the state ConfigMap records those Secrets.
+ * Holds the prunes of a removed child until its removal may proceed, for example until no stack
+ * depends on it. Also holds any child's prunes until the state ConfigMap records the Secrets that
+ * are kept because they may have the password of remaining data.
  */
 export function checkChildRemoval({ context, inputs }: PruneSubject): PruneCheck {
   const { removal } = context.snapshot.family ?? {};

@@ -18,8 +18,8 @@ import { checkUnparsedFiles } from "./unparsed-files.ts";
 import { checkUnreadableObjects } from "./unreadable-objects.ts";
 
 /**
- * Checked for each orphan that is not kept. The first hold is its reason. Rules that need requests
- * come late, so that an orphan that is held anyway costs none.
+ * Checked for each orphan that is not kept. The first hold gives the reported reason. Rules that
+ * need requests come late, so that no requests are sent for an orphan that is held anyway.
  */
 export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
   stopAt: ["hold"],
@@ -45,8 +45,8 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
 };
 
 /**
- * Checked instead of `PRUNE_RULES` for an orphaned hook that runs past the progress deadline. The list is
- * shorter because newer hooks wait for its delete.
+ * Checked instead of `PRUNE_RULES` for an orphaned hook that runs past the progress deadline. The
+ * list is shorter because newer hooks wait for its delete.
  */
 export const OVERDUE_HOOK_RULES: RuleList<PruneSubject, PruneHold> = {
   stopAt: ["hold"],

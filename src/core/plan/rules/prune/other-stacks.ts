@@ -9,8 +9,8 @@ import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
 const RECHECK_MS = 30_000;
 
 /**
- * Holds a prune until the other stacks' repositories were checked in this pass. One commit may move an object to another stack,
- * which may not have fetched that commit yet.
+ * Holds a prune until the other stacks' repositories were checked in this pass. One commit may move
+ * an object to another stack, which may not have fetched that commit yet.
  */
 export function checkOtherStacks({ orphan, context }: PruneSubject): PruneCheck {
   const { otherStacks, stackChecks, nowMs, rules } = context.snapshot;
@@ -30,16 +30,16 @@ export function checkOtherStacks({ orphan, context }: PruneSubject): PruneCheck 
 }
 
 /**
- * The hold for another stack whose manifests or live objects are not loaded. A broken stack is named before
- * one that is loading, which may only be waiting for the broken one.
+ * The hold for another stack whose manifests or live objects are not loaded. A broken stack is
+ * named before one that is loading, which may only be waiting for the broken one.
  */
 function findHold(
   object: JsonObject,
   otherStacks: readonly StackWithLoadProblem[],
   rules: StackRules,
 ): PruneHold | undefined {
-  // `possibleScope` only guesses which objects a broken stack may use. That is not safe enough for an object that
-  // holds data, so any broken stack holds its prune.
+  // `possibleScope` only guesses which objects a broken stack may use. That is not safe enough for
+  // an object with data, so any broken stack holds such a prune.
   const brokenStack = otherStacks.find(
     ({ loadProblem }) =>
       loadProblem !== undefined &&
