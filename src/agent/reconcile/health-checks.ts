@@ -21,7 +21,7 @@ import type { StackDependencies } from "../stacks/dependencies.ts";
 import { readWithRolloutStatus } from "./planning/cluster-queries.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 
-/** How often unmet checks are repeated, before and after the progress deadline. */
+/** How often unmet checks are repeated: while any is progressing, and once none is. */
 const POLL_MS = 2_000;
 const STALLED_POLL_MS = 30_000;
 
@@ -72,7 +72,7 @@ export class HealthChecks {
     const content = memos.call(digestContent, desired.manifests, digest);
     if (this.#deadlineStart?.content !== content) this.#deadlineStart = { content, atMs: nowMs };
     const isPastDeadline = nowMs >= this.#deadlineStart.atMs + rules.progressDeadlineMs;
-    // `run` returns `undefined` if the checks are slow. They then continue in the background.
+    // `run` returns `undefined` if the checks are slow. Their late result is discarded.
     const unmet = (await this.#deps.requests.run({
       keys: [],
       send: async () => this.#runChecks(desired, isSinglePass),

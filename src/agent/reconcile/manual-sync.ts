@@ -33,7 +33,7 @@ export class ManualSync {
     this.#deps = deps;
   }
 
-  /** Whether a sync of this stack was requested for the commit that it is at. */
+  /** Whether a sync was requested for the stack's current commit. */
   get isRunning(): boolean {
     const { registry, setup, state } = this.#deps;
     const commit = state.current?.content.requestedSync;
@@ -46,8 +46,8 @@ export class ManualSync {
   }
 
   /**
-   * Call it after each complete pass.
-   * @returns whether the sync has ended, so that the status is outdated.
+   * Removes the sync request once the stack has settled. Call it after each complete pass.
+   * @returns whether the request was removed, which makes the status outdated.
    * @throws {ClusterError}
    */
   async onPassEnded({ status, isSettled, isLeader }: Progress): Promise<boolean> {

@@ -24,11 +24,11 @@ export interface OwnedResources {
   readonly objects: readonly JsonObject[];
   /** The workload from which it takes its pod template. */
   readonly templateWorkload: JsonObject | undefined;
-  /** Some kind of workload could not be listed. */
+  /** Pods or a built-in workload kind could not be listed. */
   readonly isPartial: boolean;
   /**
-   * Why listing the owned objects failed. Unset for a missing permission, which does not close a gate because
-   * waiting would not fix it.
+   * Why such a list failed. Unset if it was forbidden: waiting would not fix that, so it must not
+   * close a gate.
    */
   readonly unreadable: string | undefined;
 }
@@ -38,8 +38,8 @@ export interface RolloutStatus {
   /** The live object, with status. */
   readonly object: JsonObject;
   /**
-   * The pods, of any owner, that match a workload's selector or have a custom resource's name in
-   * its kind's `podLabel`. Otherwise empty.
+   * The pods that match `podSelectionOf(object)`, whoever owns them. `findLivePods` picks the
+   * object's own.
    */
   readonly pods: readonly JsonObject[];
   /** For a Deployment, the ReplicaSets that match its selector. Otherwise empty. */
@@ -54,7 +54,7 @@ export interface RolloutStatus {
   readonly facts: KindFacts;
   /** The configured health rule for the kind. */
   readonly rule?: HealthRule | undefined;
-  /** When the read began, in epoch milliseconds. For the cache, the time of its newest event. */
+  /** When the read began, or when the cached status last changed, in epoch milliseconds. */
   readonly readAtMs: number;
   /** `fresh` means read from the server for this decision. Only a fresh status can open a gate. */
   readonly freshness: "cache" | "fresh";

@@ -4,7 +4,7 @@ import { type REASONS } from "./reasons.ts";
 /** Why a gate is closed. These codes are stable: logs, metrics and the JSON output use them. */
 export type ReasonCode = keyof typeof REASONS;
 
-/** The `origin` of a blocker that is about the held object itself, so that `to` is its own id. */
+/** The `origin` of a blocker that is about the held object itself: `to` is that object's id. */
 export const SELF_BLOCKER_ORIGIN = "structure:object";
 
 /** The origin of a blocker that is about another stack: `to` is `Stack/<name>`. */
@@ -14,7 +14,10 @@ export const STACK_ORIGIN = "config:dependsOn";
 export interface ObservedFacts {
   /** With `Unreadable`: RBAC or the stack's access policy forbids the read. */
   readonly denied?: true;
-  /** With `VersionUnknown`: the target's status has no version yet. `recreated` if the target was recreated since it was applied. */
+  /**
+   * With `VersionUnknown`: the target's status has no version yet. The value is `recreated` if the
+   * target was recreated after the last apply.
+   */
   readonly unreportedVersion?: "pending" | "recreated";
 }
 

@@ -33,9 +33,9 @@ import type { StackPorts } from "../../runtime/setup.ts";
 import { listPodsAndControllers } from "./pod-users.ts";
 
 /**
- * The result of a `Query` about the object with the key `object`. `source`: a Secret or ConfigMap
- * that a workload uses. `at-version`: a read at another API version. `manifest-at`: the manifest at
- * an earlier commit.
+ * The result of a `Query` about the object with the key `object`. `config-source`: a Secret or
+ * ConfigMap that a workload uses. `at-version`: a read at another API version. `manifest-at`: the
+ * manifest at an earlier commit.
  */
 export type QueryResult = { readonly object: ObjectKey } & (
   | { readonly type: "object"; readonly value: Observation; readonly rollout?: RolloutStatus }

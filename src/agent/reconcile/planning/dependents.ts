@@ -77,7 +77,7 @@ export async function searchDependents(
 
 interface MemberSearches {
   readonly searches: readonly Search[];
-  /** Set if reading the state ConfigMaps failed for a reason other than permissions. */
+  /** The error from reading the state ConfigMaps, if any. A forbidden list is not an error. */
   readonly listFailures: readonly UnlistedKind[];
 }
 
@@ -155,7 +155,10 @@ async function findMemberSearches(
   }
 }
 
-/** Reads the kinds and namespaces in a stack's inventory. @throws {ClusterError} */
+/**
+ * Reads the kinds and namespaces in a stack's inventory. Without one, assumes the workload kinds.
+ * @throws {ClusterError}
+ */
 async function readScope(stateId: ObjectId, { ports }: StackSetup): Promise<ApplySetScope> {
   const observation = await ports.agentCluster.read({ id: stateId, apiVersion: "v1" });
   return observation.kind === "present"

@@ -12,7 +12,7 @@ import { type StackSetup } from "../../runtime/setup.ts";
 import { dryRun } from "./cluster-queries.ts";
 import { type PlannedPass } from "./planner-state.ts";
 
-/** Adds field diffs to the status of a preview. A change that the plan did not dry-run is dry-run here. */
+/** Adds field diffs to a preview's status. Dry-runs any update that the plan did not. */
 export async function addDiffs(
   status: StackStatus,
   { plan, snapshot }: PlannedPass,

@@ -57,6 +57,7 @@ export class ExternalTargets {
     );
   }
 
+  /** Polls the targets now, and adds new ones to those that `poll` checks. */
   async query(
     targets: readonly ExternalTarget[],
     signal?: AbortSignal,

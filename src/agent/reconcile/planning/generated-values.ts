@@ -42,8 +42,8 @@ import {
 export class GeneratedValues {
   readonly #cryptography: Cryptography;
   /**
-   * Each object as it was last seen live with all its generated fields, so that a deleted
-   * Secret is recreated with the same password.
+   * Each object's last live state that had all its generated fields, or else its latest one. With
+   * it, a deleted Secret is recreated with the same password.
    */
   #lastCompleteLiveObjects = new Map<ObjectKey, JsonObject>();
   /** Each manifest's copy with live values. It is reused because the planner caches by identity. */
@@ -102,18 +102,18 @@ export class GeneratedValues {
         ([object, kept]) => [object.manifest, toDesiredCopy(object, kept, snapshot)] as const,
       ),
     ]);
-    let areCopiesUnchanged = active.desiredWithLiveValues !== desired;
+    let hasCurrentCopies = active.desiredWithLiveValues !== desired;
     for (const [manifest, copy] of copies) {
       if (isSameCopy(this.#copiesWithLiveValues.get(manifest), copy)) continue;
       this.#copiesWithLiveValues.set(manifest, copy);
       changedKeys.add(objectKey(manifest.id));
-      areCopiesUnchanged = false;
+      hasCurrentCopies = false;
     }
     // `held` objects have a generated field whose correct value is unknown. Adding them to `graph.refused`
     // keeps them from being written.
     const refused = new Map([...desired.graph.refused, ...held]);
     if (
-      !areCopiesUnchanged ||
+      !hasCurrentCopies ||
       !isDeepStrictEqual(refused, active.desiredWithLiveValues.graph.refused)
     ) {
       active.desiredWithLiveValues = {

@@ -54,7 +54,7 @@ export class ObjectHistoryStore {
   /**
    * Whether a rejected write still waits for an early retry, which `attempts === 0` marks. A write
    * is retried early when a prune may have freed its port, name or quota, or an admission webhook
-   * may have been repaired.
+   * has just begun to fail or may have been repaired.
    */
   get hasPendingEarlyRetry(): boolean {
     return [...this.#nonTrivialEntries.values()].some(

@@ -51,9 +51,9 @@ const ROUNDS_MAX = 12;
 const OBJECTS_PER_YIELD = 200;
 
 /**
- * The keyed digest of this empty object is the secret that authenticates `receipts`. Digests of
- * Secrets and ConfigMaps use the same key, and are visible in workloads' restart annotations. This
- * object has no kind, so its digest cannot be among them.
+ * If the source has no `receiptSecret`, the keyed digest of this empty object is used instead.
+ * Restart marks expose the digests of Secrets and ConfigMaps under the same key. This object has no
+ * kind, so its digest cannot be among them.
  */
 const NO_CONTENT = {};
 
@@ -148,7 +148,7 @@ export class PlannerState {
     return this.#isQuerying;
   }
 
-  /** Whether the last plan held an object because of a slow request. */
+  /** Whether the last plan saw an object as unreadable because of a slow request. */
   get hasSlowObjects(): boolean {
     return this.#builder.slowKeys.size > 0;
   }
@@ -159,7 +159,10 @@ export class PlannerState {
     this.#needsFullPlan = true;
   }
 
-  /** @throws {ClusterError} */
+  /**
+   * Plans and runs the plan's queries, until none remain or `ROUNDS_MAX` is reached.
+   * @throws {ClusterError}
+   */
   async plan(active: ActiveRevision, options: PlanOptions): Promise<PlannedPass> {
     const { cache, otherStacks } = this.#deps;
     const { index, ...initialSnapshot } = await this.#observe(active, options);
@@ -201,7 +204,7 @@ export class PlannerState {
     return { plan, snapshot, index };
   }
 
-  /** Updates the history from a complete plan and the outcomes of its steps. */
+  /** Updates the history, receipts and watches from a complete plan and its steps' outcomes. */
   updateHistory(
     { plan, snapshot, index }: PlannedPass,
     results: Parameters<typeof findHistoryUpdates>[1],
@@ -279,7 +282,8 @@ export class PlannerState {
     this.history.mergeEndedJobs(family.findMovedJobResults(desired));
     const { content, live } = await state.read();
     const { changedKeys, ...clusterState } = observed;
-    // A slow create of an object that has left Git may produce a member that no watch shows yet.
+    // A slow create of an object that has left Git may produce a member that no watch shows yet,
+    // so its kind counts as not listed.
     const pendingCreates = slowWriteKeys.filter(
       (key) => !observed.index.refs.has(key) && !observed.members.has(key),
     );
@@ -329,7 +333,8 @@ export class PlannerState {
   }
 
   /**
-   * Fetches the source if a new prune confirmation names another commit, which may be a newer tip.
+   * Fetches the source if a new prune confirmation is not for the active revision, because it may
+   * be for a newer tip.
    * @returns `commit`.
    */
   async #fetchIfNewConfirmation(commit: string): Promise<string> {

@@ -52,9 +52,7 @@ export type ExternalResult =
 /** A poll result, with what the planner needs to decide whether it is still valid. */
 export interface ExternalStatus {
   readonly result: ExternalResult;
-  /**
-   * The resourceVersion of the Secret that the poll used. Empty if the Secret could not be read.
-   */
+  /** The resourceVersion of the Secret that the poll used. Empty if no Secret was read. */
   readonly secretVersion: string;
   /** `fresh` means recent enough to open a gate. */
   readonly freshness: "fresh" | "cache";

@@ -24,8 +24,8 @@ import { compareVersions, lowestOf, parseVersion, parseVersions } from "./versio
 export interface VersionOptions {
   readonly paths: VersionPaths;
   /**
-   * With `pods`, a custom resource's running version is read from its pods if any are found, even if its
-   * `status.version` lags behind them.
+   * With `pods`, the versions of a custom resource's pods, if any are found, are used instead of
+   * `status.version`.
    */
   readonly trust: Edge["trust"];
 }
@@ -44,9 +44,7 @@ export interface VersionStatus {
    * unique.
    */
   readonly all: readonly string[];
-  /**
-   * The names of pods that should report a version but do not, or `status` if the status does not.
-   */
+  /** The names of pods that lack an expected version, or `["status"]` if `statusLacksVersion`. */
   readonly unknown: readonly string[];
   /**
    * Versions that the pods in `unknown` have in a different place than their template does. For
@@ -54,7 +52,7 @@ export interface VersionStatus {
    * shown, but gates do not compare them.
    */
   readonly incomparable?: readonly string[];
-  /** Set if `unknown` names the status and not pods. */
+  /** The spec declares a version, but the status reports none and `hasVisiblePods` is false. */
   readonly statusLacksVersion?: true;
   /**
    * The versions were read from pods, so `all` is complete. Otherwise they come from the status, which
@@ -63,9 +61,9 @@ export interface VersionStatus {
   readonly hasVisiblePods: boolean;
   /** `running` comes from a status of an older generation, so it may have changed since. */
   readonly isOutdated: boolean;
-  /** `status.version` is lower than that of every visible pod. */
+  /** `status.version` is lower than every pod's version. Set even without `hasVisiblePods`. */
   readonly statusBehindPods: boolean;
-  /** The object is scaled to zero and no pod is left. The spec's version then counts as running. */
+  /** The object is scaled to zero and no pod is left. Gates then use the live spec's version. */
   readonly isScaledDown: boolean;
 }
 
@@ -128,9 +126,9 @@ function readFromStatus(rollout: RolloutStatus, options: VersionOptions): Versio
   const statusVersion = reportedVersion(object, options.paths);
   const versionsByPod = readPodVersions(rollout, options.paths);
   const podVersions = versionsByPod.flatMap(({ text }) => listIfDefined(text));
-  const isReadFromPods = isVersionInPods(object, options.paths);
+  const isOnlyInPods = isVersionInPods(object, options.paths);
   const statusBehindPods = isStatusBehindPods(statusVersion, podVersions);
-  const hasVisiblePods = (isReadFromPods || options.trust === "pods") && podVersions.length > 0;
+  const hasVisiblePods = (isOnlyInPods || options.trust === "pods") && podVersions.length > 0;
   const isScaledDown = podVersions.length === 0 && isScaleDownComplete(rollout, options.paths);
   const observedVersions = hasVisiblePods ? podVersions : listIfDefined(statusVersion);
   const running = isScaledDown ? [] : observedVersions;
@@ -142,7 +140,7 @@ function readFromStatus(rollout: RolloutStatus, options: VersionOptions): Versio
     unknown: statusLacksVersion
       ? ["status"]
       : versionsByPod
-          .filter(({ text }) => isReadFromPods && text === undefined)
+          .filter(({ text }) => isOnlyInPods && text === undefined)
           .map(({ pod }) => pod),
     ...(statusLacksVersion && { statusLacksVersion }),
     hasVisiblePods,
@@ -202,8 +200,8 @@ function sortedUnique(versions: readonly string[]): readonly string[] {
 }
 
 /**
- * The version (`text`) of each of a custom resource's pods. It is `undefined` for a pod that should have
- * one and does not.
+ * The versions in a custom resource's pods, with one entry per relevant container. `text` is
+ * `undefined` where an expected version is missing.
  */
 function readPodVersions(
   rollout: RolloutStatus,

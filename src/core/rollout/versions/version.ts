@@ -94,9 +94,9 @@ function splitSuffix(
 }
 
 /**
- * Returns a negative number if `a` is certainly lower, and a positive one if it is certainly higher. A
- * major-only version is neither above nor below its own releases. The precision `minor` compares major
- * and minor only, as Elastic does.
+ * Compares two versions: negative if `a` is certainly lower, positive if certainly higher, and
+ * otherwise zero, as for `8` and any 8.x.y. The precision `minor` compares major and minor only, as
+ * Elastic does.
  */
 export function compareVersions(a: Version, b: Version, precision: Edge["compare"]): number {
   if (a.isMajorOnly || b.isMajorOnly) return a.major - b.major;
@@ -117,10 +117,7 @@ export function mayExceed(a: Version, b: Version, precision: Edge["compare"]): b
   return compareCanonical(a, b, precision) > 0;
 }
 
-/**
- * Explains that two versions cannot be compared, because one is only a major version and the other is within
- * it.
- */
+/** Explains why versions such as `8` and `8.1.0` cannot be compared. */
 export function explainMajorOnly(a: Version, b: Version): string {
   const [majorOnly, other] = a.isMajorOnly ? [a, b] : [b, a];
   return `${majorOnly.text} may be above or below ${other.text}; use a more specific version`;
@@ -151,7 +148,7 @@ function rangeOfMajor({ major }: Version): string {
   return `>=${major}.0.0 <${major + 1}.0.0-0`;
 }
 
-/** Whether the range has neither an upper bound nor gaps. */
+/** Whether the range has no upper bound and no `||`, which could leave gaps. */
 export function hasNoUpperBound(range: string): boolean {
   const alternatives = new semver.Range(range).set;
   return (
