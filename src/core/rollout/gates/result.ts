@@ -91,15 +91,15 @@ export function gateOfVerdict(
 
 /** Describes the first pod, or the status, that reports no version. */
 export function findUnreportedVersion({
-  unknown: [reporter],
+  unknown: [podOrStatus],
   incomparable,
   statusLacksVersion,
 }: VersionStatus): UnknownVersion | undefined {
-  if (reporter === undefined) return undefined;
+  if (podOrStatus === undefined) return undefined;
   const detail =
     incomparable === undefined
-      ? `${reporter} reports no version`
-      : `${reporter} does not declare its version in the same place as the pod template`;
+      ? `${podOrStatus} reports no version`
+      : `${podOrStatus} does not declare its version in the same place as the pod template`;
   return statusLacksVersion ? { detail, facts: { unreportedVersion: "pending" } } : { detail };
 }
 
@@ -118,8 +118,8 @@ export function unknownVersionGate(
 }
 
 /**
- * The closed gate to a target whose write was rejected, or that is held by a validation error in
- * its part of the graph.
+ * The closed gate to a target with an error: its write was rejected, or validation failed for the
+ * target or an object connected to it.
  */
 export function rejectedGate(edge: Edge, target: EdgeEndpoint, error: string): GateResult {
   return closedGate(edge, target, { reason: "Refused", want: "applied", have: error });

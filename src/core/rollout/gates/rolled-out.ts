@@ -18,7 +18,8 @@ import {
 import { findUnreportedVersion } from "./result.ts";
 
 /**
- * Whether a target exists and is not being deleted. One created in this pass counts as existing.
+ * Whether an object exists and is not being deleted. An object created in this pass counts as
+ * existing, and so does a Job that was deleted after it finished.
  */
 export function assessPresence(endpoint: EdgeEndpoint): Verdict {
   switch (endpoint.observation) {
@@ -70,11 +71,14 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
     return waiting("TargetNotApplied", "its live spec differs from what was applied");
   }
   const health = endpoint.memos.call(assessHealth, endpoint.rollout);
-  // Until the operator reacts, its pods are those of the previous spec, so their health says
-  // nothing about the new one. A failure has a `cause` only if it comes from pods or workloads.
-  const isHealthFromPods =
+  // Until the operator reacts, the pods still run the previous spec, so neither success nor a pod
+  // failure counts. A failure has a `cause` only if it comes from pods or workloads.
+  const mayReflectOldPods =
     health.kind === "ok" || (health.kind === "failed" && health.cause !== undefined);
-  return withRecreationNote(endpoint, isHealthFromPods ? (endpoint.operatorLag ?? health) : health);
+  return withRecreationNote(
+    endpoint,
+    mayReflectOldPods ? (endpoint.operatorLag ?? health) : health,
+  );
 }
 
 /**
@@ -99,13 +103,13 @@ function assessVersions(rollout: RolloutStatus, options: VersionOptions, memos: 
       `status reports ${otherVersions.join(", ")}, but its pods run a newer version`,
     );
   }
-  const desiredVersion = parseVersion(declared);
-  if (desiredVersion === undefined && otherVersions.length > 0) {
+  const specVersion = parseVersion(declared);
+  if (specVersion === undefined && otherVersions.length > 0) {
     return waiting("RollingOut", `it runs ${otherVersions.join(", ")}`);
   }
   return firstNotOk([
-    desiredVersion === undefined ? OK : assessVersionGap(otherVersions, desiredVersion),
-    versions.hasVisiblePods || reportsVersion(rollout, options)
+    specVersion === undefined ? OK : assessVersionGap(otherVersions, specVersion),
+    versions.hasVisiblePods || expectsStatusVersion(rollout, options)
       ? assessMissingVersions(versions)
       : OK,
   ]);
@@ -115,15 +119,15 @@ function assessVersions(rollout: RolloutStatus, options: VersionOptions, memos: 
  * The verdict for running versions that differ from the declared one. Known differences are
  * reported before unknown versions, because only the latter can be overridden.
  */
-function assessVersionGap(otherVersions: readonly string[], desiredVersion: Version): Verdict {
+function assessVersionGap(otherVersions: readonly string[], specVersion: Version): Verdict {
   const sortedVersions = parseVersions(otherVersions).toSorted((a, b) =>
     compareVersions(a, b, "full"),
   );
   const [lowest, highest] = [sortedVersions[0], sortedVersions.at(-1)];
-  if (lowest !== undefined && compareVersions(lowest, desiredVersion, "full") < 0) {
+  if (lowest !== undefined && compareVersions(lowest, specVersion, "full") < 0) {
     return waiting("VersionBehind", lowest.text);
   }
-  if (highest !== undefined && compareVersions(highest, desiredVersion, "full") > 0) {
+  if (highest !== undefined && compareVersions(highest, specVersion, "full") > 0) {
     return waiting("VersionAhead", highest.text);
   }
   if (highest !== undefined) return waiting("RollingOut", `it runs ${highest.text}`);
@@ -133,10 +137,13 @@ function assessVersionGap(otherVersions: readonly string[], desiredVersion: Vers
 }
 
 /**
- * Whether the kind is expected to report its running version. Many kinds have only `spec.version`. If the CRD
+ * Whether the kind's status should have a version. Many kinds have only `spec.version`. If the CRD
  * cannot be read, a status version is expected.
  */
-function reportsVersion({ object, facts }: RolloutStatus, { paths }: VersionOptions): boolean {
+function expectsStatusVersion(
+  { object, facts }: RolloutStatus,
+  { paths }: VersionOptions,
+): boolean {
   if (paths.get(kindKey(idOf(object)))?.running !== undefined) return true;
   // `steps[1]` is the field below `status`, such as `version`.
   const statusField = versionRuleOf(object, paths).running?.steps[1];

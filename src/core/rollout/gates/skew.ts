@@ -11,7 +11,8 @@ import { checkUpgradeAndRolloutRules } from "./target-skew.ts";
  *
  * - Upgrade rule: a dependent's version is raised only once the target runs at least that version
  * everywhere.
- * - Rollout rule: a dependent's change waits until the target's own change is rolled out.
+ * - Rollout rule: a dependent's change waits until the target's own change is rolled out, unless
+ * it lowers the dependent's version or the target is waiting for a dependent.
  * - Downgrade rule: a target's version is lowered only once no live dependent runs a higher one.
  */
 export function checkSkew(write: SkewWrite, paths: VersionPaths): GateResult {

@@ -7,8 +7,8 @@ import type { RolloutStatus } from "../rollout-status.ts";
 import { readVersions } from "../versions/running.ts";
 
 /**
- * Whether an update of a healthy object changes only its status, and leaves it healthy at the same versions.
- * Such an update, like a heartbeat, causes no drift and opens or closes no gate.
+ * Whether an update of a healthy object changes only its status, and leaves it healthy at the same
+ * versions. Such an update, like a heartbeat, causes no drift and opens or closes no gate.
  */
 export function isRoutineStatusUpdate(
   before: RolloutStatus,

@@ -67,9 +67,9 @@ export function checkUpgradeAndRolloutRules(
 }
 
 /**
- * The target's error, if it blocks the dependent's change. A dependent may be downgraded although
- * the server rejects the target's change, unless that change is a downgrade too: then the dependent
- * would be downgraded for nothing.
+ * The target's error, if it blocks the dependent's change. It always does, with one exception: the
+ * dependent is being downgraded, and the server rejected a write that is known not to downgrade the
+ * target. If the target's downgrade is rejected, downgrading the dependent would be pointless.
  */
 function findBlockingError(
   { edge, endpoint }: ResolvedEdge,
@@ -125,7 +125,7 @@ function checkChange(check: TargetCheck): GateResult {
   if (upgradeResult.blockers.length > 0 || isTargetHeldByDependents(write, resolvedEdge, paths)) {
     return upgradeResult;
   }
-  return combineResults(upgradeResult, checkRollout(check));
+  return chooseResult(upgradeResult, checkRollout(check));
 }
 
 /** The upgrade rule, for a write that raises the dependent's highest version. */
@@ -156,7 +156,7 @@ function checkUpgrade(check: TargetCheck): GateResult {
 }
 
 /**
- * Closes the gate if the target's version comes from the status of an older generation, because it
+ * Closes the gate if the target's version comes from the status of an older generation. The target
  * may have been downgraded since.
  */
 function checkStatusIsCurrent({ resolvedEdge, newVersion, paths }: TargetCheck): GateResult {
@@ -210,7 +210,7 @@ function versionBehindGate(
     : closedGate(edge, endpoint, { reason: "VersionBehind", want, have: minVersion.text });
 }
 
-/** The rollout rule: the target's own change must be rolled out. */
+/** The rollout rule: the target must be rolled out, and must declare a valid version. */
 function checkRollout({ resolvedEdge, paths }: TargetCheck): GateResult {
   const { edge, endpoint } = resolvedEdge;
   const rolloutResult = rolledOutGate(edge, endpoint, paths);
@@ -225,9 +225,9 @@ function checkRollout({ resolvedEdge, paths }: TargetCheck): GateResult {
 }
 
 /**
- * Whether the target's write is a downgrade that waits for this dependent or another one. The
- * rollout rule then does not apply, because the two would wait for each other. The target's write
- * may be a change from Git or a revert.
+ * Whether the target waits for one of its dependents to be downgraded or rolled back. The rollout
+ * rule then does not apply, because it could deadlock. The target's write may be a change from Git
+ * or a revert.
  */
 function isTargetHeldByDependents(
   write: SkewWrite,
@@ -242,7 +242,7 @@ function isTargetHeldByDependents(
   return checkDowngradeRule(targetWrite, { edge, endpoint: write.self }, paths).blockers.length > 0;
 }
 
-function combineResults(upgradeResult: GateResult, rolloutResult: GateResult): GateResult {
+function chooseResult(upgradeResult: GateResult, rolloutResult: GateResult): GateResult {
   if (rolloutResult.blockers.length > 0) return rolloutResult;
   return upgradeResult.overrides.length > 0 ? upgradeResult : rolloutResult;
 }
@@ -251,8 +251,8 @@ function combineResults(upgradeResult: GateResult, rolloutResult: GateResult): G
 type Direction = "raises" | "keeps" | "lowers";
 
 /**
- * Compares the new version with the highest that the dependent certainly runs. If none is known,
- * the write counts as an upgrade. A write without a version never does.
+ * Compares the new version with the highest that the dependent certainly runs. A write without a
+ * valid version is `keeps`. Otherwise, a recreate or an unknown highest version is `raises`.
  */
 function findDirection(
   write: SkewWrite,

@@ -17,7 +17,7 @@ export type VersionBound =
   | { readonly kind: "version"; readonly version: Version }
   /** The object does not exist, which ranks below every version. */
   | { readonly kind: "absent" }
-  /** The object may run any version, which ranks above every version. */
+  /** A rollout hides the object's highest version. This ranks above every version. */
   | { readonly kind: "unbounded" }
   /** The object exists but its version is unknown, for the reason in `detail`. */
   | ({ readonly kind: "unknown" } & UnknownVersion);
@@ -33,8 +33,7 @@ export function minVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
 }
 
 /**
- * The highest version that a dependent runs or is about to run. That includes a change that this pass has
- * applied (`sent`) after reading the dependent.
+ * The highest version that an object runs or is about to run, including a write of this pass.
  */
 export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): VersionBound {
   if (endpoint.observation === "unreadable") {
@@ -46,8 +45,8 @@ export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
       : { kind: "absent" };
   }
   const versions = readVersions(endpoint.rollout, options, endpoint.memos);
-  const areAllVersionsKnown = versions.hasVisiblePods || versions.isScaledDown;
-  if (versions.declared !== undefined && !areAllVersionsKnown) {
+  const areAllPodsVisible = versions.hasVisiblePods || versions.isScaledDown;
+  if (versions.declared !== undefined && !areAllPodsVisible) {
     if (endpoint.change === "sent" || !isRolloutComplete(endpoint, versions)) {
       return { kind: "unbounded" };
     }
@@ -64,7 +63,7 @@ export function knownVersions(endpoint: EdgeEndpoint, options: VersionOptions): 
 
 /**
  * The highest version that an object certainly runs or is about to run. A status may be outdated,
- * so without visible pods only the spec counts.
+ * so without visible pods only the spec and a planned write count.
  */
 export function highestCertainVersion(
   endpoint: EdgeEndpoint,
@@ -90,7 +89,7 @@ function versionStringsOf(endpoint: EdgeEndpoint, options: VersionOptions): read
 
 /**
  * Whether the object is healthy and reports only its declared version. A status shows only the
- * lowest version, so the highest is unknown until then.
+ * lowest version, so the highest is unknown during a rollout.
  */
 function isRolloutComplete(
   { rollout, memos }: EdgeEndpoint,

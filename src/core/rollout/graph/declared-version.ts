@@ -20,9 +20,7 @@ import { kindKey } from "../../model/object/object-id.ts";
 /** The fields that hold the version of a kind without a pod template. */
 export interface VersionRule {
   readonly declared: ExpressionPath;
-  /**
-   * The status field with the running version. By default, the running version is read from the object's pods.
-   */
+  /** The status field with the running version. If unset, the version is read from the pods. */
   readonly running?: ExpressionPath | undefined;
   /** The container whose image tag is a pod's version. Pods without it are ignored. */
   readonly container?: string | undefined;
@@ -41,7 +39,10 @@ export interface VersionRule {
   readonly unless?: Expression | undefined;
 }
 
-/** Version paths by kind (`Kind.group`). Other kinds use the catalogue, then `spec.version` and `status.version`. */
+/**
+ * The configured version paths by `Kind.group`. Other kinds use the catalogue's, or else
+ * `spec.version` and `status.version`.
+ */
 export type VersionPaths = ReadonlyMap<string, VersionRule>;
 
 /** Where a pod or pod template keeps its version. */
@@ -72,9 +73,9 @@ const VERSION_LABEL = "app.kubernetes.io/version";
 const DEFAULT_CONTAINER_ANNOTATION = "kubectl.kubernetes.io/default-container";
 
 /**
- * The version that a manifest, desired object or live object declares, as written. It may not be a
- * valid version. Workloads use an annotation, label or image tag of their pod template, and other
- * kinds their version path.
+ * The version that a manifest, desired object or live object declares, as written. It might not be
+ * a valid version. Workloads use an annotation, label or image tag of their pod template, and other
+ * kinds use their version path.
  *
  * @see https://kubernetes.io/docs/reference/labels-annotations-taints/ for the label and the
  * annotation
@@ -191,8 +192,8 @@ export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionRu
 
 function versionStringAt(body: JsonObject, path: ExpressionPath): string | undefined {
   const value = fieldAt(body, path);
-  // A number in the default `spec.version` is often a schema revision. Decimals are unreliable
-  // anywhere: 1.10 parses as 1.1.
+  // Ignore a number in the default `spec.version`, where it is often a schema revision. Ignore
+  // decimals everywhere, because 1.10 parses as 1.1.
   if (typeof value === "number" && Number.isInteger(value) && path !== DEFAULT_RULE.declared) {
     return String(value);
   }

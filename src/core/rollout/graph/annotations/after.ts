@@ -18,7 +18,7 @@ import {
 import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
 
 interface AfterEdges extends AnnotatedEdges {
-  /** The dependent and target of each `@none` item. Other edges between them are disabled. */
+  /** One pair for each `@none` item. Edges from that dependent to that target are disabled. */
   readonly disabled: readonly EdgeIds[];
 }
 

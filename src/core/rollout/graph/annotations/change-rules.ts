@@ -10,13 +10,13 @@ const GROUP_KEY = "kapp.k14s.io/change-group";
 const RULE_KEY = "kapp.k14s.io/change-rule";
 
 /**
- * The maximum number of edges that change rules may create. A rule adds one for each member of its group, so
- * the number can be quadratic.
+ * The maximum number of edges that change rules may create. A rule adds one for each member of its
+ * group, so the number can be quadratic.
  */
 const EDGES_MAX = 100_000;
 
 /**
- * Reads the edges of `kapp.k14s.io/change-group` and `change-rule`, each with an optional
+ * Reads the edges of `kapp.k14s.io/change-group` and `change-rule`. Both keys may have a
  * `.<suffix>`. A rule about upserts becomes a `rolled-out` edge. Rules about deletes are validated
  * but add no edge, because Lockstep deletes in reverse order anyway.
  *
@@ -99,13 +99,13 @@ interface Rule {
 const RULE = /^(upsert|delete) (before|after) (upserting|deleting) (\S+)$/;
 
 function parseRule({ text, object }: Annotation): Rule | AnnotationError {
-  const [, action, order, otherAction, rawGroup = ""] = RULE.exec(text) ?? [];
+  const [, action, order, memberAction, rawGroup = ""] = RULE.exec(text) ?? [];
   const group = expandPlaceholders(rawGroup, object);
   if (!GROUP_NAME.test(group)) {
     const expected = "<upsert|delete> <before|after> <upserting|deleting> <group>";
     return { what: `has the value "${text}"`, expected };
   }
-  if (action !== "upsert" || otherAction !== "upserting") return { order: "none", group };
+  if (action !== "upsert" || memberAction !== "upserting") return { order: "none", group };
   return { order: order === "before" ? "before" : "after", group };
 }
 

@@ -21,8 +21,8 @@ const VALIDATORS: readonly { readonly key: string; readonly validate: Validator 
 const OWNER_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?$/;
 
 /**
- * Finds invalid values in Lockstep's annotations. Such an object is not written, because the author
- * may have meant to forbid something.
+ * Finds invalid values in Lockstep's annotations. An object with an invalid value is not written,
+ * because its author may have meant to forbid something.
  */
 export function findInvalidControlValues({ objects }: ObjectSet): readonly ObjectProblem[] {
   return objects.flatMap((object) =>

@@ -88,9 +88,10 @@ function warnOfTemplateAnnotations({ id, body, where }: GraphObject): readonly W
 }
 
 /**
- * Drops the built-in edges that annotations override. `lockstep.dev/after` replaces them in both directions,
- * and `@none` disables them. Other tools' annotations replace only an edge in the opposite direction: they
- * cannot express a version gate, so a built-in edge in the same direction must stay.
+ * Drops the built-in edges that annotations override. An edge of `lockstep.dev/after` overrides
+ * both directions between its two objects, and `@none` only its own direction. Other tools'
+ * annotations override only the opposite direction, because they cannot express the version gate
+ * that a built-in edge may have.
  */
 export function filterBuiltInEdges(
   builtIn: readonly Edge[],

@@ -20,12 +20,12 @@ import { annotationProblem, readAnnotation } from "./annotation.ts";
 const WAVE_KEY = "argocd.argoproj.io/sync-wave";
 
 /**
- * The maximum number of edges that waves may create. Each object waits for every object of the previous wave,
- * so the number can be quadratic.
+ * The maximum number of edges that waves may create. Each object waits for every object of the
+ * previous wave, so the number can be quadratic.
  */
 const EDGES_MAX = 100_000;
 
-/** The wave of each object. Empty if no object declares one. */
+/** The wave of each object that is not exempt from waves. Empty if none declares a wave. */
 export type Waves = ReadonlyMap<ObjectKey, number>;
 
 interface WaveEdges extends ObjectSetEdges {
@@ -35,7 +35,7 @@ interface WaveEdges extends ObjectSetEdges {
 /**
  * Reads the edges of `argocd.argoproj.io/sync-wave`. Each wave waits until the previous one is
  * rolled out. If any object declares a wave, the others are in wave 0. A Namespace or CRD moves to
- * the earliest wave of the objects that need it.
+ * an earlier wave if an object in that wave needs it.
  *
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
  */

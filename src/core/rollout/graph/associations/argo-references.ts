@@ -1,6 +1,6 @@
 import { type Json, textAt, valueAt } from "../../../model/object/json.ts";
 
-/** The types of Argo Rollouts' API that do not name their target with `kind`, `namespace` and `name`. */
+/** Argo Rollouts' reference types that do not use the fields `kind`, `namespace` and `name`. */
 export type ArgoReferenceFormat = "AnalysisTemplateRef" | "IstioVirtualService";
 
 /**

@@ -7,9 +7,9 @@ import { parseKind } from "../../../model/object/object-id.ts";
 import type { Edge } from "../model/edge.ts";
 
 /**
- * The format of a reference field, which the configuration calls `selector`. `any` is a name or an object with
- * a name, and `labels` is a label selector. `source` marks a Secret or ConfigMap reference from
- * `secrets.references`.
+ * The format of a reference field. Its configuration key is `selector`. `any` is a name or an
+ * object with a name, and `labels` is a label selector. `source` marks a Secret or ConfigMap
+ * reference from `secrets.references`.
  */
 export type ReferenceFormatName = NonNullable<AssociationEntry["selector"]> | "source";
 
@@ -27,8 +27,8 @@ export interface Association
   readonly gate: string;
   readonly enabled: boolean;
   /**
-   * If true, the association creates edges only to objects of the same stack, and invalid references are
-   * ignored.
+   * If true, the association creates edges only to objects of the same stack, and invalid
+   * references are ignored.
    */
   readonly optional?: boolean | undefined;
   readonly selector?: ReferenceFormatName | undefined;
@@ -133,10 +133,7 @@ export function expandReference(entry: ReferenceEntry): readonly ResolvedAssocia
   ]);
 }
 
-/**
- * The catalogue's kinds that have a `lockstep` gate. The list is cached, because a downgrade needs
- * it once for every stack.
- */
+/** The catalogue's kinds that have an association with a `lockstep` gate. */
 const listVersionGatedKinds = once(() =>
   [...indexBuiltIn()].flatMap(([kind, entries]) =>
     entries.some(({ gate }) => gate === "lockstep") ? kind : [],
@@ -149,10 +146,10 @@ const listVersionGatedKinds = once(() =>
  */
 export function findLockstepDependentKinds(
   target: string,
-  associations: readonly Association[],
+  configured: readonly Association[],
 ): readonly string[] {
-  const associationIndex = indexAssociations(associations);
-  const kinds = [...listVersionGatedKinds(), ...associations.map(({ kind }) => kind)]
+  const associationIndex = indexAssociations(configured);
+  const kinds = [...listVersionGatedKinds(), ...configured.map(({ kind }) => kind)]
     .flatMap((kind) => associationIndex.get(kind))
     .filter((each) => each.gate === "lockstep" && !each.informational && mayReferTo(each, target))
     .map(({ kind }) => kind);
@@ -160,8 +157,8 @@ export function findLockstepDependentKinds(
 }
 
 /**
- * Whether an association can point to this kind. With the format `any`, a reference may name any kind in the
- * target's group.
+ * Whether an association can point to this kind. A reference of the format `any` can override the
+ * kind, so every kind in the target's group counts. Kinds in other groups do not.
  */
 function mayReferTo({ target, selector }: ResolvedAssociation, kind: string): boolean {
   return (

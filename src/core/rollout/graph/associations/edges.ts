@@ -24,11 +24,12 @@ import { type Reference, type ReferenceFieldError, readReference } from "./refer
 
 /**
  * Reads the edges of an object's reference fields, and the errors of invalid references.
+ * Self-references are dropped.
  *
- * @param object A manifest or a live object. A live object's references matter because they can block
- * the downgrade of a target.
- * @param set The objects in Git. Label selectors and client certificates resolve only against these.
- * @returns One edge for each reference except self-references. A target may be missing or unmanaged.
+ * @param object A manifest or a live object. A live object's references matter because they can
+ * block the downgrade of a target.
+ * @param set The objects in Git. Label selectors, client certificates and optional associations
+ * resolve only against these. Other targets may be missing or unmanaged.
  */
 export function findAssociationEdges(
   object: GraphObject,
@@ -134,8 +135,8 @@ function edgesOf(field: ReferenceField, reference: Reference): readonly Edge[] {
 }
 
 /**
- * Whether another association of the same field handles this kind. A field can have one for each
- * kind that it may name.
+ * Whether another association of the same field handles this kind. A field may have one
+ * association for each target kind.
  */
 function hasOtherAssociation({ association, associations }: ReferenceField, kind: string): boolean {
   return (
@@ -144,7 +145,7 @@ function hasOtherAssociation({ association, associations }: ReferenceField, kind
   );
 }
 
-/** The target's kind and group. A kind or group in the reference overrides the association's default. */
+/** The target's kind and group. Only a reference of the format `any` can override the default. */
 function kindOf({
   association,
   associations,
@@ -193,8 +194,8 @@ function readLabels(field: ReferenceField): EdgesAndErrors {
     return { edges: [], errors: [error] };
   }
   const [namespaceSelector] = findFieldValues(object.body, "spec.namespaceSelector").values;
-  const isMap = Object.values(value.value).every((each) => typeof each === "string");
-  const selector = isMap ? { matchLabels: value.value } : value.value;
+  const isPlainLabelMap = Object.values(value.value).every((each) => typeof each === "string");
+  const selector = isPlainLabelMap ? { matchLabels: value.value } : value.value;
   const isSameNamespaceOnly = association.selector === "labels" && object.id.namespace !== "";
   const targets = selectByLabels(set.labelIndexOf(association.target), selector).filter(({ id }) =>
     namespaceSelector === undefined

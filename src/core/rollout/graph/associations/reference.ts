@@ -27,7 +27,7 @@ type ReferenceResult =
   | { readonly ok: true; readonly reference: Reference }
   | { readonly ok: false; readonly errors: readonly ReferenceFieldError[] };
 
-/** The format of a reference by name. `any` is a plain name, or an object with any `FIELDS`. */
+/** The formats that name one target. `any` is a plain name, or an object with any of `FIELDS`. */
 type ReferenceFormat = Exclude<
   ReferenceFormatName,
   "labels" | "labelsInAllNamespaces" | "source" | ArgoReferenceFormat
@@ -46,8 +46,8 @@ const FIELDS = [
 ] as const satisfies readonly (keyof Fields)[];
 
 /**
- * How many of the leading `FIELDS` each reference format allows. The capitalized names are Go types of
- * Elastic's operator.
+ * How many of the leading `FIELDS` each reference format allows. The capitalized names are Go
+ * types of Elastic's operator.
  */
 const ALLOWED_FIELD_COUNTS: Readonly<Record<ReferenceFormat, number>> = {
   name: 1,
@@ -73,7 +73,7 @@ export function readReference(fieldValue: FieldValue, format: ReferenceFormat): 
   const reference = fieldsOf(fieldValue.value);
   const errors = [
     ...findWrongTypes(fieldValue),
-    ...findUnknownFields(fieldValue, reference, format),
+    ...findDisallowedFields(fieldValue, reference, format),
     ...findContradictions(fieldValue, reference),
   ];
   return errors.length > 0 ? { ok: false, errors } : { ok: true, reference };
@@ -95,7 +95,7 @@ function findWrongTypes({ path, value }: FieldValue): readonly ReferenceFieldErr
   );
 }
 
-function findUnknownFields(
+function findDisallowedFields(
   { path }: FieldValue,
   reference: Fields,
   format: ReferenceFormat,
