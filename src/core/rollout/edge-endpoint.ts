@@ -15,16 +15,16 @@ export interface EdgeEndpoint {
   /** The live object and its pods. Set exactly when the object is `present`. */
   readonly rollout: RolloutStatus | undefined;
   /**
-   * The desired object from Git. `undefined` if this stack does not manage it, in which case its
-   * live spec is used.
+   * The desired object from Git. `undefined` if this stack does not manage it or never updates it,
+   * in which case its live spec is used.
    */
   readonly desired: JsonObject | undefined;
   /**
    * The state of Lockstep's change to the object.
    *
-   * - `none`: Git's version is already applied.
-   * - `pending`: Git differs from the last applied state, and nothing was sent yet.
-   * - `sent`: applied earlier in this pass, so its rollout status predates the write.
+   * - `none`: there is nothing to apply.
+   * - `pending`: a change from Git or a restart is due, and its write is not planned yet.
+   * - `sent`: this pass has planned a write, so the rollout status predates that write.
    */
   readonly change: "none" | "pending" | "sent";
   /**
@@ -35,8 +35,8 @@ export interface EdgeEndpoint {
   /** This pass deletes the object, and a later pass creates it again. */
   readonly isBeingRecreated?: boolean | undefined;
   /**
-   * The object is a Job that completed with Git's current spec and was then deleted. It does not
-   * have to exist.
+   * The object has nothing left to run, and need not exist: a Job that completed and was deleted, a
+   * Job that a rollback skips, or a hook of any kind that is done or not due.
    */
   readonly isFinishedJob?: boolean | undefined;
   /** Why a hook has not completed its current run. This overrides its live status. */
@@ -51,14 +51,14 @@ export interface EdgeEndpoint {
    * and the operator may still retry.
    */
   readonly mayRecover?: boolean | undefined;
-  /** The object's uid has changed since Lockstep last applied it. */
+  /** The object was deleted or replaced since Lockstep last applied it. */
   readonly isRecreated: boolean;
-  /** The object's managed fields have drifted and are not reverted yet. */
+  /** Something that Lockstep applied was changed or removed, and is not reverted yet. */
   readonly isDrifted: boolean;
   /**
-   * The object's downgrade is held because a dependent runs a higher version. Its other dependents then
-   * do not wait for that write. If they did, three objects could deadlock when a status reports only the
-   * lowest version.
+   * The object waits for a dependent to be downgraded or rolled back first. To avoid a deadlock,
+   * its dependents then do not wait for its write. That includes its other dependents, because
+   * three objects can deadlock when a status reports only the lowest version.
    */
   readonly isDowngradeHeld?: boolean | undefined;
   /**
@@ -66,7 +66,7 @@ export interface EdgeEndpoint {
    * failed validation.
    */
   readonly error: string | undefined;
-  /** The rejection comes from validating Git's manifests, not from the API server. */
+  /** `error` comes from validating Git's manifests, not from the API server. */
   readonly isRejectedInGit?: boolean | undefined;
   /** The stall message, if the object missed its progress deadline or failed permanently. */
   readonly stall: string | undefined;

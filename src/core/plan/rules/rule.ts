@@ -2,8 +2,11 @@ import { type PlanContext, requestQueries } from "../context/plan-context.ts";
 import { earliest, type Query } from "../model/plan.ts";
 
 /**
- * When a hold ends. A number is a time in epoch milliseconds, at which the stack is requeued. `"event"`: a watch event, a commit
- * or another stack's pass. `"backoff"`: the retry time in the object's history, which the agent schedules.
+ * When a hold is checked again.
+ *
+ * - A number: at that time, in epoch milliseconds.
+ * - `"event"`: after a watch event, a commit or another stack's pass.
+ * - `"backoff"`: at the retry time in the object's history.
  */
 export type Until = number | "event" | "backoff";
 
@@ -52,7 +55,7 @@ export function holdWith<Hold>(
 export interface RuleResults<Hold> {
   readonly holds: readonly Hold[];
   readonly hasQueries: boolean;
-  /** When the earliest of the holds with a time limit ends. */
+  /** The earliest time at which one of the holds asks to be checked again. */
   readonly untilMs: number | undefined;
 }
 

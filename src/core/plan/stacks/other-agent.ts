@@ -9,8 +9,8 @@ import type { OtherAgentStatus } from "../../report/documents/status-document.ts
 import type { StackRules } from "../model/snapshot.ts";
 
 /**
- * Whether a controller of Flux or Argo CD still reconciles one of that tool's kinds, according to the cluster.
- * `title` is the tool's name, for messages.
+ * Whether the Flux or Argo CD controller for a kind, such as Kustomization, still runs. `title` is
+ * the tool's name, for messages.
  */
 export type KindActivity =
   | { readonly state: "stopped" }
@@ -71,9 +71,9 @@ export function leaseExpiryOf(lease: JsonObject): number {
 }
 
 /**
- * Whether Flux or Argo CD still reconciles a stack, or may do so. The live object that declares the stack,
- * such as a Kustomization, decides. If there is none, that of the nearest ancestor decides, because the tool
- * is then about to create the missing object.
+ * Whether Flux or Argo CD still reconciles a stack, or may do so. This looks at the live object
+ * that declares the stack, such as a Kustomization. If there is none, it checks the parent stack,
+ * because a tool that reconciles the parent is about to create the missing object.
  *
  * @param lineage The stack, then its ancestors up to the configured one.
  * @param activities By `Kind.group`.
@@ -99,8 +99,8 @@ export function findOtherAgentStatus(
 }
 
 /**
- * Checks a stack from the configuration file. No Flux or Argo CD object declares such a stack, so
- * this looks for any that applies the stack's folder or a parent folder.
+ * Checks a stack that no Flux or Argo CD object declares, by looking for one that applies the
+ * stack's folder or a parent folder.
  */
 function findByPath(
   path: string,

@@ -3,8 +3,8 @@ import { idOf } from "../../model/object/live-object.ts";
 import type { OtherStack } from "../model/snapshot.ts";
 
 /**
- * The namespaces and words in the settings and files of a stack that cannot be rendered. They show
- * which objects it may take over or use.
+ * An estimate of which objects a stack may take over or use, for when it cannot be rendered: the
+ * namespaces and words found in its settings and files.
  */
 export interface PossibleScope {
   readonly namespaces: ReadonlySet<string>;

@@ -12,9 +12,9 @@ import { type ReasonCode, STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { StackWait } from "../model/snapshot.ts";
 
 /**
- * Whether a stack has rolled out its active revision. Unlike for `inSync`, drift, a newer commit
- * and errors of Git or the forge do not count. `refusals` are API errors (an empty id means the
- * whole stack), and `problems` are validation errors.
+ * How far a stack has rolled out its active revision. Unlike `inSync`, this ignores drift, a newer
+ * commit and errors of Git or the forge. `refusals` are API errors (an empty id means the whole
+ * stack), and `problems` are validation errors.
  */
 export function assessRollout(status: StackStatus): NonNullable<StackStatus["rollout"]> {
   if (status.inSync) return "complete";
@@ -67,18 +67,18 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
     return createStackWait(status.name, "Stalled", "it was changed by hand during its rollout");
   }
 
-  const ownKeys: ReadonlyMap<string, number> = graph.tiers;
+  const tiersInThisStack: ReadonlyMap<string, number> = graph.tiers;
   const blockersOnThisStack = status.objects.flatMap(({ blockers }) =>
-    blockers.filter(({ to }) => ownKeys.has(to)),
+    blockers.filter(({ to }) => tiersInThisStack.has(to)),
   );
-  const cycle = blockersOnThisStack.find(
+  const cycleBlocker = blockersOnThisStack.find(
     ({ reason }) => reasonInfo(reason).needsTargetChange === true,
   );
-  if (cycle !== undefined) {
+  if (cycleBlocker !== undefined) {
     return createStackWait(
       status.name,
       "Cycle",
-      `it waits for ${cycle.to} of this stack; remove that dependency or dependsOn`,
+      `it waits for ${cycleBlocker.to} of this stack; remove that dependency or dependsOn`,
     );
   }
   const tooNewKeys = blockersOnThisStack
@@ -131,7 +131,7 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
   const first = unsettledObjects.find(({ phase }) => phase === "Stalled") ?? unsettledObjects[0];
   const detail =
     first === undefined || !isVisible ? "" : `; see ${createObjectNamer(status)(first.id)}`;
-  // A stored status that is too large lists no objects.
+  // A stored status that is too large lists no objects, and would wrongly look quiescent.
   if ((status.objects.length > 0 || status.healthChecks !== undefined) && isQuiescent(status)) {
     return ["Stalled", `its rollout of ${commit} is making no progress${detail}`];
   }
@@ -142,8 +142,8 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
 }
 
 /**
- * The objects that must be downgraded before the other stack's: those whose version is too high
- * and, transitively, their dependencies and their `lockstep` dependents.
+ * The objects of the waiting stack that must be downgraded before the stack it waits for can be:
+ * `tooNewKeys` and, transitively, their targets and their `lockstep` dependents.
  */
 function findObjectsToDowngradeFirst(
   tooNewKeys: readonly string[],

@@ -5,7 +5,7 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { once } from "../../model/base/memoize.ts";
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
 
-/** An immutable set of stacks, indexed so that no stack has to scan it to find those related to it. */
+/** An immutable set of stacks, indexed so that finding related stacks needs no scan. */
 export class StackSet {
   /** In the order of the configuration. */
   readonly all: readonly StackConfig[];

@@ -10,8 +10,8 @@ import type { Dependency } from "./rollout.ts";
  *
  * In Argo CD, waves only order the creation and change of Applications, so a broken Application
  * never holds the commits of the others. To match that, an earlier stack that will not progress by
- * itself holds only the first installation of the waiting stack. An earlier stack that is
- * installed, and has only rejected a new commit, holds nothing.
+ * itself holds only the first installation of the waiting stack. An installed earlier stack holds
+ * nothing if its new commit is invalid or its last pass failed.
  */
 export function limitWaveWait(
   wait: StackWait,

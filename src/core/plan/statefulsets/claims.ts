@@ -25,11 +25,10 @@ const NAMES_MAX = 10;
 
 const SIZE_PATH = ["spec", "resources", "requests", "storage"] as const;
 
-/**
- * Why a claim does not satisfy a template. `size` is set if growing the claim to it would fix that.
- */
+/** Why a claim does not satisfy a template. */
 interface Difference {
   readonly text: string;
+  /** The template's size, if the claim is only too small. */
   readonly size?: string;
 }
 
@@ -55,7 +54,7 @@ export function findClaimsHold(item: ObjectState, context: PlanContext): WriteEr
     return difference === undefined ? [] : [{ ...difference, template }];
   });
   if (templateDifferences.length === 0) return undefined;
-  // The live claims and StorageClasses; `undefined` if they cannot be listed.
+  // The live claims and StorageClasses; `undefined` if they are not read yet or cannot be listed.
   const related = context.snapshot.rollouts.get(item.key)?.related;
   const mismatches =
     related === undefined
@@ -183,14 +182,14 @@ function compareWithTemplate(
   if (immutableDifference !== undefined) {
     return { text: `${immutableDifference}, which cannot be changed` };
   }
-  const [have, want, previousSize] = [claim, template, liveTemplate].map((each) =>
+  const [have, want, liveTemplateSize] = [claim, template, liveTemplate].map((each) =>
     parseQuantity(valueAt(each, ...SIZE_PATH)),
   );
   if (have === undefined || want === undefined) return undefined;
   const size = sizeOf(template);
   const text = `size ${sizeOf(claim)}, but Git says ${size}`;
   if (have < want) return { text, size };
-  return have > want && want < (previousSize ?? 0)
+  return have > want && want < (liveTemplateSize ?? 0)
     ? { text: `${text}, and a claim cannot shrink` }
     : undefined;
 }
@@ -231,7 +230,7 @@ function classOf(claim: Json): string {
 
 /**
  * Adds the remedy for a difference. The API server lets a claim grow only if it is bound and its
- * class allows that. An unknown class is assumed to allow it.
+ * class allows that. If no StorageClass is known at all, growing is assumed to be allowed.
  */
 function withRemedy(
   claim: JsonObject,

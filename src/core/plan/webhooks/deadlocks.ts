@@ -27,8 +27,8 @@ const ATTEMPTS_MAX = 6;
 type Deadlock = readonly [key: ObjectKey, message: string];
 
 /**
- * Finds objects whose change would repair a webhook or aggregated API, but cannot be applied while
- * that webhook or API is down.
+ * Finds the changes and prunes that would end the outage of a webhook or aggregated API, but are
+ * blocked by that same outage.
  */
 export function findOutageDeadlocks(
   context: PlanContext,
@@ -57,7 +57,8 @@ function selectConfiguration(key: ObjectKey, { snapshot }: PlanContext): JsonObj
 }
 
 /**
- * The webhook's Service, or a workload behind it, that is rejected or waits for a rejected object.
+ * Finds a backend of the webhook (its Service, or a workload behind it) that this rejection blocks,
+ * directly or not. `undefined` while a backend may still recover by itself.
  */
 function findBlockedBackend(
   rejection: Rejection,
@@ -128,9 +129,9 @@ function findRemedy(
 }
 
 /**
- * Finds an orphaned APIService or CRD whose backend is down, so that one of its kinds cannot be
- * listed. A failed list holds every prune, including that of the orphan. Its objects may hold data,
- * so only a user may delete it.
+ * Reports an orphaned APIService, or CRD with a conversion webhook, that serves a kind that cannot
+ * be listed. A failed list holds every prune, including this orphan's. Objects of that kind may
+ * hold data, so a user has to end the deadlock.
  */
 function findListDeadlock(
   { ref, action }: OrphanPlan,

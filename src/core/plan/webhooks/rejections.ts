@@ -38,7 +38,7 @@ function serviceKey(name?: string, namespace?: string): ObjectKey | undefined {
   return objectKey({ group: "", kind: "Service", namespace, name });
 }
 
-/** The rejections of all decided objects. */
+/** The rejections of the unfinished objects among those planned so far. */
 export function findRejections(context: PlanContext): readonly Rejection[] {
   return context
     .findPlans(isUnfinished)

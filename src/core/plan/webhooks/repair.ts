@@ -25,8 +25,8 @@ import { failsClosed, rejectsNoMore } from "./scope.ts";
 /**
  * The edges that a change has to wait for. A webhook configuration normally waits for its backend,
  * so that an outage does not reject requests. A change that rejects no additional requests skips
- * that wait, because it may be needed to repair the backend. It also skips any edge to an object
- * that its own webhooks reject.
+ * that wait, because it may be needed to repair the backend. Such a change also skips the targets
+ * that the configuration's own webhooks block, directly or not.
  */
 export function withoutRepairBlockingEdges(
   item: ObjectState,
@@ -40,9 +40,9 @@ export function withoutRepairBlockingEdges(
   );
   // Prefer the last applied state, because a managed Kubernetes service may have added to the live
   // selectors.
-  const before = lastApplied.kind === "known" ? lastApplied.desired.expected : live;
+  const baseline = lastApplied.kind === "known" ? lastApplied.desired.expected : live;
   const isHarmless = listAt(wanted.expected, "webhooks").every((nextWebhook) =>
-    isHarmlessChange(nextWebhook, before, rejectionsByEdge.flat()),
+    isHarmlessChange(nextWebhook, baseline, rejectionsByEdge.flat()),
   );
   if (!isHarmless) return edges;
   return edges.filter(

@@ -58,9 +58,9 @@ export function failsClosed(webhook: Json): boolean {
 }
 
 /**
- * Whether the outage of a webhook rejects no more requests after a change than before it.
+ * Whether a changed webhook, while its backend is down, rejects no request that it did not before.
  *
- * @param rejectedRequests Requests that the outage rejects now. A filter is allowed to change in
+ * @param rejectedRequests Requests that are rejected now. As an exception, a filter may change in
  * any way if the new filter might exempt one of them.
  */
 export function rejectsNoMore(
@@ -80,7 +80,7 @@ export function rejectsNoMore(
   );
 }
 
-/** Whether the outage of a webhook certainly rejects a request. */
+/** Whether a request is certainly rejected while the webhook's backend is down. */
 export function rejects(webhook: Json, request: AdmissionRequest): boolean {
   return failsClosed(webhook) && !FILTERS.some((filter) => filter.mayExempt(webhook, request));
 }

@@ -19,7 +19,7 @@ import {
   type VersionBound,
 } from "./version-bounds.ts";
 
-type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isRecreate">;
+type VersionWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isRecreate">;
 
 /**
  * The downgrade rule (see `checkSkew`): a write that lowers the target's lowest version is held
@@ -29,7 +29,7 @@ type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isRecreate">;
  * @param resolvedEdge An edge that points to the target, with its dependent.
  */
 export function checkDowngradeRule(
-  write: LoweringWrite,
+  write: VersionWrite,
   resolvedEdge: ResolvedEdge,
   paths: VersionPaths,
 ): GateResult {
@@ -50,7 +50,7 @@ export function checkDowngradeRule(
 }
 
 interface Downgrade {
-  readonly write: LoweringWrite;
+  readonly write: VersionWrite;
   readonly resolvedEdge: ResolvedEdge;
   readonly paths: VersionPaths;
   readonly newVersion: Version;
@@ -78,7 +78,7 @@ function checkDowngrade(
       have: dependentVersion.text,
     });
   }
-  const result = checkMaxVersion(downgrade, maxVersion);
+  const result = checkUnknownMaxVersion(downgrade, maxVersion);
   if (
     result !== OPEN ||
     dependentVersion === undefined ||
@@ -95,7 +95,7 @@ function checkDowngrade(
  * Whether a write may set a version below the highest that the object runs, or removes its version.
  */
 export function mayLowerMaxVersion(
-  { self, body, isRecreate }: LoweringWrite,
+  { self, body, isRecreate }: VersionWrite,
   paths: VersionPaths,
 ): boolean {
   const highest = highestOf(knownVersions(self, dependentOptions(paths)));
@@ -106,10 +106,10 @@ export function mayLowerMaxVersion(
 }
 
 /**
- * Whether a write may lower the object's lowest version for any edge, whatever the edge's `compare`
- * and `trust` settings are.
+ * Whether a write may lower the object's lowest version, under at least one of the `compare` and
+ * `trust` settings that an edge can have.
  */
-export function mayLowerMinVersion(write: LoweringWrite, paths: VersionPaths): boolean {
+export function mayLowerMinVersion(write: VersionWrite, paths: VersionPaths): boolean {
   const newVersion = parseVersion(declaredVersion(write.body, paths));
   return (["status", "pods"] as const).some((trust) =>
     mayGoBelowLowestVersion(write, { compare: "full", trust }, newVersion, paths),
@@ -125,11 +125,11 @@ function dependentOptions(paths: VersionPaths): VersionOptions {
 }
 
 /**
- * Whether the new version may be below the object's lowest known one. If none is known, any write
- * of a version may be a downgrade.
+ * Whether the new version may be below the object's lowest known one. Removing the version counts
+ * too, and so does writing any version in a recreate, or while none is known.
  */
 function mayGoBelowLowestVersion(
-  write: LoweringWrite,
+  write: VersionWrite,
   edge: Pick<ResolvedEdge["edge"], "compare" | "trust">,
   newVersion: Version | undefined,
   paths: VersionPaths,
@@ -178,7 +178,7 @@ function declaresVersion({ endpoint }: ResolvedEdge, paths: VersionPaths): boole
   return body !== undefined && parseVersion(declaredVersion(body, paths)) !== undefined;
 }
 
-function checkMaxVersion(
+function checkUnknownMaxVersion(
   { resolvedEdge, paths, newVersion }: Downgrade,
   maxVersion: VersionBound,
 ): GateResult {

@@ -15,7 +15,7 @@ export interface ExternalRequirement {
 
 /**
  * Checks the gate to a target outside the cluster, using only the version that it reported. Without
- * a version the gate is closed, and the state of its Secret may explain why.
+ * a version the gate is closed. The edge's endpoint is the Secret with the target's address.
  */
 export function checkExternal(
   resolvedEdge: ResolvedEdge,

@@ -27,8 +27,8 @@ import { assessPresence, assessReady, assessRolledOut } from "./rolled-out.ts";
 import { desiredVersionOf, maxVersionOf, plannedVersionOf } from "./version-bounds.ts";
 
 /**
- * Checks the gate of one edge before a change of its dependent. Informational edges, which are only displayed,
- * are always open, and so are `lockstep` edges, which `checkSkew` handles.
+ * Checks the gate of one edge before a change of its dependent. Informational edges are always
+ * open. So are `lockstep` edges, because `checkSkew` checks them.
  *
  * The caller must make sure that the target's rollout status is fresh before it acts on an open gate.
  */
@@ -52,9 +52,9 @@ export function evaluateGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): G
 }
 
 /**
- * Whether to skip the wait: the target is a finished Job, or its downgrade waits for a dependent, so
- * waiting for it could deadlock. A range gate still waits, because it checks the running version.
- * A post hook also waits, because it would not run again after the downgrade.
+ * Whether to skip the wait for a target that has nothing left to run, or whose downgrade or
+ * rollback waits for a dependent. In the second case waiting could deadlock, but a range gate still
+ * waits, because it checks the running version. So does a post hook, which would not run again.
  */
 function canSkipWaiting({ edge, endpoint }: ResolvedEdge): boolean {
   if (endpoint.isFinishedJob === true) return true;

@@ -32,10 +32,7 @@ export interface SkewWrite {
    * object, and for its dependents as a downgrade.
    */
   readonly isRecreate?: boolean;
-  /**
-   * The edges to the object's targets. Only `lockstep` edges are checked, unless they are only displayed
-   * (`informational`).
-   */
+  /** The edges to the object's targets. Only non-informational `lockstep` edges are checked. */
   readonly targets: readonly ResolvedEdge[];
   /**
    * The edges from the object's dependents, in Git or live, including orphans and other stacks' objects. They

@@ -21,6 +21,7 @@ import type { PruneCheck, PruneSubject } from "./subject.ts";
 /**
  * Holds the prune of an orphan while any pod uses it, including a pod that a controller is about to
  * create. A use found in an earlier pass keeps the hold; only a pod list from this pass ends it.
+ * Without permission to list pods, the rule passes.
  */
 export function checkPodUse({ orphan, inputs: { orphans }, context }: PruneSubject): PruneCheck {
   const untilMs = context.snapshot.nowMs + POD_USE_RECHECK_MS;
@@ -56,8 +57,8 @@ function selectRollbackPods(
 
 /**
  * The objects to look for in pod specs, to tell whether a pod uses the orphan. For a role binding,
- * those are the ServiceAccounts that are pruned with it. Removing only the binding revokes a
- * permission, which must not wait.
+ * those are the ServiceAccounts that are pruned with it. A binding that is removed alone does not
+ * wait, so that the permission is revoked at once.
  */
 function findUsedIds(
   { ref: { id }, object }: Orphan,

@@ -8,13 +8,12 @@ import { holdWith, needs, PASS } from "../rule.ts";
 import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
 
 /**
- * Holds a prune until the orphan's successor can serve its traffic, and while an unfinished rollout
- * may use it. The orphans in a dependency cycle are deleted together, so all are held if one is in
- * use.
+ * Holds a prune while the orphan's successor cannot serve traffic yet, or an unfinished rollout may
+ * use the orphan. Orphans in a dependency cycle are deleted together, so if one is held, all are.
  */
 export function checkRollouts({ orphan, inputs, context }: PruneSubject): PruneCheck {
-  // A webhook or APIService that is down may stop rollouts from completing. So it is pruned without waiting for any
-  // rollout, even one that uses another orphan in the same dependency cycle.
+  // A webhook or APIService that is down may stop rollouts from completing. So it is pruned without
+  // waiting for any rollout, even one that uses another orphan in the same dependency cycle.
   if (causesOutage(orphan.object, context)) return PASS;
   const results = findCycleMembers(orphan.key, inputs).map((each) => findRolloutHold(each, inputs));
   const queries = results.flatMap((each) => each.queries);
@@ -27,14 +26,14 @@ function findRolloutHold(orphan: Orphan, inputs: PruneInputs): Queried<PruneHold
   const rollout =
     successor.value === undefined ? inputs.findUsingRollout(orphan) : withoutQueries(undefined);
   const queries = [...successor.queries, ...rollout.queries];
-  const plan = successor.value ?? rollout.value;
-  if (plan === undefined) return { value: undefined, queries };
-  const id = objectKey(plan.ref.id);
+  const awaitedPlan = successor.value ?? rollout.value;
+  if (awaitedPlan === undefined) return { value: undefined, queries };
+  const id = objectKey(awaitedPlan.ref.id);
   const reason =
     successor.value === undefined
       ? `waits for ${id}, which may use it until its rollout completes`
       : `waits for its successor ${id} to become ready`;
-  const deadlock = findCapacityDeadlock(plan, orphan.object, inputs.context);
+  const deadlock = findCapacityDeadlock(awaitedPlan, orphan.object, inputs.context);
   return {
     value: deadlock === undefined ? { reason } : { reason: deadlock.message, deadlock },
     queries,

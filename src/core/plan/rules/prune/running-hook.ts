@@ -4,7 +4,7 @@ import { findActiveTask } from "../../hooks/cleanup.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
 
-/** Holds the prune of a hook until its run has finished or passed the progress deadline. */
+/** Holds the prune of a running hook. After the progress deadline, `OVERDUE_HOOK_RULES` apply. */
 export function checkRunningHook({ orphan, context }: PruneSubject): PruneCheck {
   const task = isHookTask(orphan.object) ? findActiveTask(orphan.key, context) : undefined;
   if (task === undefined) return PASS;
