@@ -19,24 +19,26 @@ export interface CelRule {
 /** The health rule of one kind, from the configuration or the catalogue. */
 export interface HealthRule {
   /**
-   * Must be true for the object to be ready. If unset, the catalogue's rule applies, and then the
-   * status conventions.
+   * Must be true for the object to be ready. A custom kind without a configured `ready` or `cel`
+   * uses the catalogue's `ready`, or else the status conventions.
    */
   readonly ready?: Expression | undefined;
   /** While true, the object is not ready, regardless of `ready`. */
   readonly progressing?: Expression | undefined;
   /** If true, the object counts as stalled immediately. */
   readonly failed?: Expression | undefined;
-  /** CEL expressions. Like `ready`, they replace the catalogue's rule and the status conventions. */
+  /**
+   * CEL expressions. Like `ready`, they replace the catalogue's rule and the status conventions.
+   */
   readonly cel?: CelRule | undefined;
   /** The compiled `cel`. It is absent until the CEL library is loaded. */
   readonly assessCel?: ((object: JsonObject) => Verdict) | undefined;
   /**
-   * Whether `status.observedGeneration` is required. By default it is if the CRD declares the
-   * field.
+   * How `status.observedGeneration` is checked. By default it is required if the CRD declares the
+   * field and the rule has no `cel`.
    */
   readonly observedGeneration?: HealthEntry["observedGeneration"] | undefined;
-  /** By default a custom resource is rolled out only when the workloads and pods that it owns are. */
+  /** Whether a custom resource's own workloads and pods must be rolled out too (the default). */
   readonly workloads?: "required" | "ignored" | undefined;
 }
 

@@ -7,9 +7,9 @@ import type { Graph } from "./model/edge.ts";
 type DocumentEdge = GraphDocument["edges"][number];
 
 /**
- * Renders a graph as text grouped by tier, or as a Mermaid flowchart. Arrows lead from target to dependent,
- * and are dotted for edges that are only displayed and not waited for (`informational`). Names come from
- * manifests and are escaped.
+ * Renders a graph as text grouped by tier, or as a Mermaid flowchart. Arrows lead from target to
+ * dependent, and are dotted for edges that are only displayed and not waited for (`informational`).
+ * Names come from manifests and are escaped.
  */
 export function renderGraph(
   graph: Graph,
@@ -43,10 +43,7 @@ function formatEdge(edge: DocumentEdge, idsInGit: ReadonlySet<string>): string {
   return `${informational ? "refers to" : "after"} ${to} (${notes.join("; ")})`;
 }
 
-/**
- * Describes a gate, and notes if its target has no version. `rolled-out` then means the same as
- * `ready`.
- */
+/** Describes a gate, with a note if it needs a version that the target does not declare. */
 function describeGate({ gate, unversioned }: DocumentEdge): string {
   if (!unversioned) return gate;
   return gate === "rolled-out"

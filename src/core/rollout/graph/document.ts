@@ -3,7 +3,10 @@ import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { formatGate, type Graph } from "./model/edge.ts";
 import { needsVersion } from "./unversioned.ts";
 
-/** A graph as JSON: what `lockstep graph --output json` prints for each stack. Fields are added, never changed. */
+/**
+ * A graph as JSON: what `lockstep graph --output json` prints for each stack. Fields are added,
+ * never changed.
+ */
 export interface GraphDocument {
   /** The objects in Git, sorted by tier and then by id. */
   readonly nodes: readonly {

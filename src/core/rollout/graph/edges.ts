@@ -58,7 +58,10 @@ export function findEdges(
   };
 }
 
-/** Warns about an `@none` item of `lockstep.dev/after` that disables no edge, which usually means a wrong id. */
+/**
+ * Warns about an `@none` item of `lockstep.dev/after` that disables no edge, which usually means a
+ * wrong id.
+ */
 function warnOfUnusedNoneGates(
   set: ObjectSet,
   { disabled, thirdParty, waves }: UserEdges,
@@ -80,12 +83,11 @@ function warnOfUnusedNoneGates(
 }
 
 /**
- * The edges from the references of live objects, minus those that annotations in Git override. They
- * are needed to hold a target's downgrade, because one commit can remove a reference and lower its
- * target's version.
+ * Finds the association edges of live objects, except those that annotations in Git override. They
+ * can hold a target's downgrade even if the same commit removes the reference. Only kinds with a
+ * `lockstep` association are read.
  *
- * @param live Live objects of any owner. Their `lockstep.dev/after` is ignored: it counts only in
- * Git.
+ * @param live Live objects of any owner. Their `lockstep.dev/after` is not read here.
  * @param input The current desired state, as for `buildGraph`.
  * @returns One edge for each dependent and target, sorted. Invalid references are skipped.
  */
@@ -94,13 +96,13 @@ export function findLiveEdges(
   input: GraphInput,
 ): readonly Edge[] {
   const associationIndex = indexAssociations(input.associations);
-  const objectsWithReferences = live.filter(({ id }) =>
+  const versionGatedObjects = live.filter(({ id }) =>
     associationIndex.get(kindKey(id)).some(({ gate }) => gate === "lockstep"),
   );
-  // This runs for every write, so skip indexing the manifests when there are no references.
-  if (objectsWithReferences.length === 0) return [];
+  // Avoid the cost of indexing the manifests.
+  if (versionGatedObjects.length === 0) return [];
   const set = indexManifests(input);
-  const liveEdges = objectsWithReferences.flatMap(({ id, body }) => {
+  const liveEdges = versionGatedObjects.flatMap(({ id, body }) => {
     const object = { id, body, where: objectKey(id) };
     return findAssociationEdges(object, associationIndex, set).edges;
   });

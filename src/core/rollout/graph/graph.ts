@@ -37,8 +37,8 @@ export function buildGraph(input: GraphInput): Graph {
 }
 
 /**
- * Finds all edges, including those of hooks. Hooks and their prerequisites are exempt from sync waves. The
- * edges are first found without waves, to identify those prerequisites.
+ * Finds all edges, including those of hooks. Hooks and their prerequisites are exempt from sync
+ * waves, so a first search without waves identifies the prerequisites.
  */
 function findAllEdges(
   set: ObjectSet,
@@ -67,8 +67,8 @@ function findAllEdges(
 }
 
 /**
- * Computes the tiers and cycles. Optional edges and those inferred from labels are only hints, so they are
- * dropped if they are part of a cycle.
+ * Computes the tiers and cycles. Optional edges and those inferred from pod selectors are only
+ * hints, so they are dropped if they are part of a cycle.
  */
 function orderOf(
   keys: readonly ObjectKey[],
@@ -81,20 +81,20 @@ function orderOf(
       component.members.map((key) => [key, component] as const),
     ),
   );
-  const requiredEdges = edges.filter((edge) => {
+  const keptEdges = edges.filter((edge) => {
     const component = componentByKey.get(objectKey(edge.dependent));
     const isInCycle =
       component !== undefined && component === componentByKey.get(objectKey(edge.target));
     return !(isInCycle && (edge.isOptional === true || isFoundByLabels(edge)));
   });
-  return requiredEdges.length === edges.length
+  return keptEdges.length === edges.length
     ? { edges, ...order }
-    : { edges: requiredEdges, ...findTiersAndCycles(keys, requiredEdges) };
+    : { edges: keptEdges, ...findTiersAndCycles(keys, keptEdges) };
 }
 
 /**
- * The errors of a cyclic component: for each member, one for each reported cycle that contains it,
- * or else one for the first cycle.
+ * Gives each member of the component one error for each reported cycle that contains it. Only some
+ * cycles are reported, so a member that is in none of them gets the first.
  */
 function problemsOf(component: CyclicComponent, set: ObjectSet): readonly ObjectProblem[] {
   const memberships = component.cycles.flatMap((cycle) => cycle.ids.map((id) => ({ id, cycle })));

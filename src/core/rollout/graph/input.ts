@@ -5,7 +5,7 @@ import type { VersionPaths } from "./declared-version.ts";
 import { indexObjects, type ObjectSet } from "./model/object-set.ts";
 
 export interface GraphInput {
-  /** The manifests of one revision, ids unique, in any order. */
+  /** The manifests of one revision, in any order. Their ids must be unique. */
   readonly manifests: readonly Manifest[];
   /**
    * Configured reference fields that create a dependency, such as Kibana's `spec.elasticsearchRef`.

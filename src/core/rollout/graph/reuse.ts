@@ -10,7 +10,8 @@ import { findPrerequisites } from "./structure/prerequisites.ts";
 
 /**
  * Whether `graph`, which was built from the manifests `before`, is certain to equal
- * `buildGraph(input)`. `before` and `input.manifests` must be sorted by key.
+ * `buildGraph(input)`. `before` and `input.manifests` must be sorted by key, and the rest of
+ * `input` must be unchanged.
  */
 export function isGraphReusable(
   graph: Graph,

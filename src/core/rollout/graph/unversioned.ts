@@ -21,16 +21,14 @@ export function findUnversioned(
   );
 }
 
-/**
- * Whether the gate needs the target's declared version. The Secret of an external target has none.
- */
+/** Whether the gate needs the target's declared version. An external target declares none. */
 export function needsVersion({ gate, informational, externalKind }: Edge): boolean {
   return !informational && externalKind === "" && gate.kind !== "exists" && gate.kind !== "ready";
 }
 
 /**
- * The objects whose running version decides a gate. Edges from sync waves and hooks do not count,
- * because they only set an order.
+ * The objects whose running version decides a gate. Only associations and `lockstep.dev/after`
+ * count, because other edges only set an order.
  */
 export function findVersionCheckedKeys(edges: readonly Edge[]): ReadonlySet<ObjectKey> {
   const gatedIds = edges

@@ -1,4 +1,5 @@
-// Import this module only dynamically, so that a configuration without CEL does not load the library.
+// Import this module only dynamically, so that a configuration without CEL does not load the
+// library.
 
 import { Environment, type ParseResult } from "@marcbachmann/cel-js";
 import { checkRegex } from "../../config/values/rules.ts";
@@ -6,7 +7,7 @@ import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../mode
 import type { CelRule } from "../health-rule.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
-/** The CEL library does not measure the cost of an evaluation, so these limits bound the cost beforehand. */
+/** These limits bound an evaluation's cost in advance, as the CEL library does not measure it. */
 const LIMITS = { nodes: 250, depth: 40, loopDepth: 2, growingCalls: 2, steps: 250_000 };
 
 const LOOP_METHODS: ReadonlySet<unknown> = new Set([
@@ -27,7 +28,7 @@ const environment = new Environment({
 interface MethodCall {
   readonly name: unknown;
   readonly args: unknown;
-  /** How many loops enclose the call. A call that is itself a loop counts as one. */
+  /** The number of loops around the call, plus one if the call is itself a loop. */
   readonly depth: number;
 }
 
@@ -81,8 +82,8 @@ function compile(expression: string): Program | string {
 }
 
 /**
- * Why the expression may be too expensive to evaluate; `undefined` if it is not. `map`, `bind` and `join` can
- * multiply the size of a value, and a regular expression can backtrack.
+ * Why the expression may be too expensive to evaluate; `undefined` if it is not. `map`, `bind` and
+ * `join` can multiply the size of a value, and a regular expression can backtrack.
  */
 function findCostError(calls: readonly MethodCall[]): string | undefined {
   if (calls.some(({ depth }) => depth > LIMITS.loopDepth)) {
@@ -130,7 +131,8 @@ function findMethodCalls(node: unknown, outerDepth: number): readonly MethodCall
 }
 
 /**
- * Evaluates an expression for an object. Returns its boolean result, or a message that says why there is none.
+ * Evaluates an expression for an object. Returns its boolean result, or a message that says why
+ * there is none.
  */
 function evaluate({ run, calls }: Program, object: JsonObject): boolean | string {
   const splitsText = calls.some(({ name }) => name === "split");
@@ -146,13 +148,15 @@ function evaluate({ run, calls }: Program, object: JsonObject): boolean | string
   }
 }
 
-/** The length of the longest list or map at any depth. It limits how often one loop can iterate. */
-function findLargestLength(value: Json, countsStringLength: boolean): number {
-  if (typeof value === "string") return countsStringLength ? value.length : 0;
+/**
+ * The length of the longest nested list, map or, optionally, string. No loop iterates more often.
+ */
+function findLargestLength(value: Json, includesStrings: boolean): number {
+  if (typeof value === "string") return includesStrings ? value.length : 0;
   if (typeof value !== "object" || value === null) return 0;
   const items = isJsonList(value) ? value : Object.values(value);
   return items.reduce<number>(
-    (longest, each) => Math.max(longest, findLargestLength(each, countsStringLength)),
+    (longest, each) => Math.max(longest, findLargestLength(each, includesStrings)),
     items.length,
   );
 }

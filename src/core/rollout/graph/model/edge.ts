@@ -32,7 +32,7 @@ export interface Edge {
   readonly compare: "full" | "minor";
   /** Whether an unknown target version holds the dependent (the default), or is only reported. */
   readonly unknownVersion: "hold" | "allow";
-  /** `pods`: trust the visible pods when `status.version` lags behind them. */
+  /** Where to read the running version. `pods` falls back to the status if no pod shows one. */
   readonly trust: "status" | "pods";
   /**
    * The kind of a target outside the cluster (`Kibana.kibana.k8s.elastic.co`), or empty. If set,
@@ -56,13 +56,13 @@ export interface Graph {
   /** Sorted by dependent, then target, then origin; one per (dependent, target). */
   readonly edges: readonly Edge[];
   /**
-   * Each object's tier: the length of its longest chain of targets. Informational edges and targets outside
-   * the set do not count.
+   * Each object's tier: the length of its longest chain of targets. Informational edges and targets
+   * outside the set do not count.
    */
   readonly tiers: ReadonlyMap<ObjectKey, number>;
   /** In each cycle, every object waits for the next, and the last waits for the first. */
   readonly cycles: readonly Cycle[];
-  /** Objects that declare no version although a gate needs one. */
+  /** Targets in Git that declare no version although a gate needs one. */
   readonly unversioned: ReadonlySet<ObjectKey>;
   /**
    * Objects that must not be written because of invalid references, invalid annotations or a cycle.
@@ -80,10 +80,7 @@ export interface Cycle {
   readonly text: string;
 }
 
-/**
- * Creates an edge. Each option defaults to its strictest value, so by default the dependent waits for the
- * target.
- */
+/** Creates an edge. Each option defaults to its strictest value. */
 export function makeEdge(
   required: Pick<Edge, "dependent" | "target" | "gate" | "origin">,
   options: Partial<Edge> = {},
@@ -142,7 +139,8 @@ export function edgeKey({ dependent, target }: EdgeIds): EdgeKey {
 /**
  * Merges edges to one for each dependent and target, sorted by dependent, target and origin. The
  * strictest gate wins, and any gated edge beats an informational one. Equally strict edges join
- * their origins with `, ` and keep the stricter value of each option.
+ * their origins with `, ` and keep the stricter value of each option. Of two ranges, only the first
+ * is kept.
  */
 export function mergeEdges(edges: readonly Edge[]): readonly Edge[] {
   const merged = new Map<EdgeKey, Edge>();

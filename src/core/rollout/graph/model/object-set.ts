@@ -51,7 +51,7 @@ export function selfReferenceWarning({ id, where }: GraphObject, key: string): W
 
 /** The objects in Git, indexed by id, kind and label so that finding edges is not quadratic. */
 export interface ObjectSet {
-  /** Objects that sync waves do not apply to, because hooks determine their order. */
+  /** Objects that sync waves do not apply to, such as hooks and their prerequisites. */
   readonly exemptFromWaves?: ReadonlySet<ObjectKey>;
   /** Sorted by key. */
   readonly objects: readonly GraphObject[];
@@ -117,8 +117,8 @@ function inferScopes(
 ): ReadonlyMap<string, "namespaced" | "cluster"> {
   const scopes = new Map<string, "namespaced" | "cluster">();
   for (const [kind, [first]] of byKind) {
-    // A custom kind (its group has a dot) may have its CRD in an unreadable file, so do not guess
-    // its scope.
+    // A kind with a dot in its group may be custom, and its CRD may be in an unreadable file. Do
+    // not guess its scope.
     if (first === undefined || (isPartial && first.id.group.includes("."))) continue;
     scopes.set(kind, first.id.namespace === "" ? "cluster" : "namespaced");
   }

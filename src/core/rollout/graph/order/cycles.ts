@@ -5,8 +5,8 @@ import type { Cycle, Edge, EdgeIds } from "../model/edge.ts";
 const CYCLES_MAX = 10;
 
 /**
- * Finds cycles that cover all members of a strongly connected component, up to `CYCLES_MAX`. Each
- * is a shortest cycle through one member, and starts at its smallest key.
+ * Finds cycles in a strongly connected component until every member is in one, or `CYCLES_MAX` is
+ * reached. Each is a shortest cycle through some member, rotated to start at the smallest key.
  *
  * @param members The component's keys, sorted.
  * @param edgesOf The edges of a member, sorted by target.

@@ -58,7 +58,10 @@ export function findTiersAndCycles(
   };
 }
 
-/** The edges that are waited for, by dependent. Every key has a list. The targets need not be in Git. */
+/**
+ * The edges that are waited for, by dependent. Every key has a list. The targets need not be in
+ * Git.
+ */
 function groupByDependent(
   keys: readonly ObjectKey[],
   edges: readonly Edge[],

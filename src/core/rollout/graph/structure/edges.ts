@@ -9,10 +9,10 @@ import { crdsByKind, type GraphObject, type ObjectSet } from "../model/object-se
 import { findPrerequisites, type Prerequisite } from "./prerequisites.ts";
 
 /**
- * Finds the edges that Kubernetes itself implies, such as an object's Namespace or a pod's ConfigMaps. The
- * gate is `exists`, except that these must be `ready`: a CRD, and the Service and workloads behind an
- * aggregated API or a fail-closed admission webhook. The result may have several edges between the same two
- * objects.
+ * Finds the edges that Kubernetes itself implies, such as an object's Namespace or a pod's
+ * ConfigMaps. The gate is `exists`, except that these must be `ready`: a CRD, and the Service and
+ * workloads behind an aggregated API or a fail-closed admission webhook. The result may have
+ * several edges between the same two objects.
  */
 export function findStructureEdges(set: ObjectSet): readonly Edge[] {
   const crds = crdsByKind(set);
@@ -49,7 +49,7 @@ function namespaceOf({ id }: GraphObject): readonly Prerequisite[] {
 
 type WorkloadIndex = ReadonlyMap<string, LabelIndex<GraphObject>>;
 
-/** Indexes workloads and Pods by namespace, and then by their pods' labels. */
+/** Indexes workloads and Pods by namespace and pod labels. Empty if no object needs the index. */
 function indexWorkloads(set: ObjectSet): WorkloadIndex {
   if (!POD_SELECTING_KINDS.some((kind) => set.byKind.has(kind))) return new Map();
   const workloads = set.objects.filter((object) => podLabelsOf(object) !== undefined);
@@ -82,8 +82,8 @@ const POD_SELECTING_KINDS = [
 const KINDS_REFERENCED_BY_NAME: ReadonlySet<string> = new Set(["Namespace", "Service"]);
 
 /**
- * Whether the edge comes only from a label selector, so that any other matching object could
- * replace its target.
+ * Whether the edge comes only from a pod selector: that of a PodDisruptionBudget, or of the Service
+ * behind a webhook or APIService. Any other matching workload could replace its target.
  */
 export function isFoundByLabels({ dependent, target, origin }: Edge): boolean {
   return (
@@ -99,8 +99,8 @@ export function isFoundByLabels({ dependent, target, origin }: Edge): boolean {
 const LONG_RUNNING_GROUPS: ReadonlySet<string> = new Set(["", "apps"]);
 
 /**
- * If the prerequisite is a Service that must be ready, the workloads behind it. A Service without a selector
- * has none.
+ * Finds the workloads behind a Service that must be ready. Other prerequisites, and Services
+ * without a selector, have none.
  */
 function findBackends(
   { id, gate }: Prerequisite,
@@ -143,8 +143,8 @@ const POD_SETUP_KINDS: readonly string[] = [
 const POD_SETUP_ORIGIN = "structure:pod-setup";
 
 /**
- * Orders workloads after objects that affect their pods without being referenced: the LimitRanges
- * of their namespace, which apply only to new pods, and the bindings of their ServiceAccount.
+ * Orders a workload after objects that it does not refer to but that affect its pods: the
+ * namespace's LimitRanges, which apply only to new pods, and the ServiceAccount's role bindings.
  */
 export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
   const setupTargets = POD_SETUP_KINDS.flatMap((kind) => set.byKind.get(kind) ?? []).flatMap(

@@ -18,7 +18,7 @@ export interface Prerequisite {
   readonly isRequiredOutsideGit?: boolean;
 }
 
-/** The objects that an object names in the fields of Kubernetes' own kinds, and in the pod templates of any kind. */
+/** Finds what an object refers to in its pod specs and, for a built-in kind, in other fields. */
 export function findPrerequisites(
   object: GraphObject,
   templates: PodTemplatePaths,
@@ -139,8 +139,8 @@ function webhookPrerequisites({ body }: GraphObject): readonly Prerequisite[] {
 }
 
 /**
- * The admission policy of a binding with parameters. Until the policy exists, the API server accepts the
- * binding only from a user who may read every kind.
+ * The admission policy of a binding with parameters. Until the policy exists, the API server
+ * accepts the binding only from a user who may read every kind.
  */
 function policyBindingPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
   if (objectAt(body, "spec", "paramRef") === undefined) return [];

@@ -20,7 +20,7 @@ import { isUnhealthyWord, type Meaning, meaningOf, type Signal } from "./vocabul
 
 /**
  * Status fields about past or auxiliary work, such as backups, whose failure does not make the
- * object unhealthy.
+ * object unhealthy. `conditions` is listed because it is read separately.
  */
 const AUXILIARY_FIELD =
   /conditions|constraints|history|attempts|backup|events|jobs|revisions|runs|snapshot|transitions|upgrades/i;
@@ -52,20 +52,20 @@ export function readComponentCounts(
 }
 
 /**
- * The health signals of the components. `waiting` means that a component is clearly unhealthy, and `unknown`
- * is any other state that is not clearly ready.
+ * The health signals of the components. `waiting` means that a component is clearly unhealthy or
+ * busy, and `unknown` is any other state that is not clearly ready.
  */
 export function readComponents(groups: ComponentGroups, object: JsonObject): readonly Signal[] {
   const generation = numberAt(object, "metadata", "generation") ?? 0;
   return groups.flatMap((group) => {
     const signals = group.map((component) => readComponent(component, generation));
-    // Go omits `ready: false` from JSON. So if some items report a state, an item that reports none may not be
-    // ready.
-    const someLackState =
+    // Go omits `ready: false` from JSON. So if some items report a state, an item that reports none
+    // may not be ready.
+    const onlySomeReportState =
       signals.some((componentSignals) => componentSignals.length > 0) &&
       signals.some((componentSignals) => componentSignals.length === 0);
     const unknownSignal: Signal = { meaning: "unknown", message: "a component reports no state" };
-    return someLackState ? [...signals.flat(), unknownSignal] : signals.flat();
+    return onlySomeReportState ? [...signals.flat(), unknownSignal] : signals.flat();
   });
 }
 
@@ -98,7 +98,8 @@ function readComponent({ body, steps }: Component, generation: number): readonly
     }
     const meaning = meaningOfField(key, value, generation);
     if (meaning === undefined) return [];
-    // Only a state's text is quoted in the message, because some operators keep credentials in the status.
+    // Only a state's text is quoted in the message, because some operators keep credentials in the
+    // status.
     const isState = MAIN_STATE_KEYS.includes(key) && typeof value === "string";
     const text = isState ? quoted(value) : (flagOf(value) ?? "set");
     return [{ meaning, message: `${statusPath(...steps, key)} is ${text}` }];

@@ -25,9 +25,7 @@ const MUST_BE_TRUE =
 /** Condition types that must not be false, even if `Ready` is true. */
 const MUST_NOT_BE_FALSE =
   /(?:Applied|Healthy|Reconciled|Synced|Updated|UpToDate|^Configured|^Stable|^ReconcileSucce\w+)$/;
-/**
- * Condition types of early steps. They must be true unless `Ready` is, but do not prove readiness.
- */
+/** Condition types of early steps, which must be true unless `Ready` is true. */
 const EARLY_STEP = /^(?:Approved|Created|Initialized|Scheduled|Validated)$/;
 /** Condition types that may be false, as they are for an idle or finished object. */
 const MAY_BE_FALSE = /(?:Active|Enabled|Running|Idle|InUse|Upgraded)$/;
@@ -53,7 +51,7 @@ interface Condition {
   readonly severity: string;
 }
 
-/** Facts from the other conditions in the list. */
+/** The object's kind, and whether `Ready` or a completion condition in the same list is true. */
 interface Context {
   readonly kind: string;
   readonly isReady: boolean;
@@ -62,7 +60,7 @@ interface Context {
 
 /**
  * The signals in `status.conditions`. Unless `Ready` is true, nested lists such as
- * `status.parents[]` count too.
+ * `status.parents[].conditions` count too.
  */
 export function readConditions(status: JsonObject, kind: string): readonly Signal[] {
   const topLevelSignals = readConditionList(status, kind);
@@ -78,10 +76,7 @@ export function hasReadyCondition(parent: Json): boolean {
   return isTrue(latestConditions(parent).get("Ready"));
 }
 
-/**
- * Whether some true condition is about the whole object, such as `Available`, rather than a part,
- * such as `PodsReady`.
- */
+/** Whether a condition about the whole object is true. `PodsReady`, for example, does not count. */
 export function hasSummaryCondition(status: JsonObject): boolean {
   const conditions = latestConditions(status);
   return ["Ready", "Available", "Healthy", "Active"].some((type) => isTrue(conditions.get(type)));
@@ -172,7 +167,7 @@ function meaningIfNotTrue(condition: Condition, { isReady }: Context): Meaning {
     if (status === "false" && isPermanentFailure(condition)) return "failed";
     return isRequired || /Paused|Suspended/.test(reason) ? "waiting" : "unknown";
   }
-  // For an unknown condition type, an error reason shows that false is the unhealthy value.
+  // For any other condition type, an error reason shows that false is the unhealthy value.
   return !isReady && !isUnhealthyIfTrue(type) && meaningOf(reason) === "failed"
     ? "waiting"
     : "unknown";
@@ -195,8 +190,8 @@ function isUnhealthyIfTrue(type: string): boolean {
 }
 
 /**
- * Whether a false condition is permanent. `Succeeded` reports the result of a run, which is not
- * retried.
+ * Whether a false condition reports a permanent failure. `Succeeded` is the result of a run, and a
+ * failed run is not retried.
  */
 function isPermanentFailure({ type, reason, severity }: Condition): boolean {
   if (type === "Succeeded" && /Failed|Timeout|Cancel/.test(reason)) return true;

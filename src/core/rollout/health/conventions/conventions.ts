@@ -27,12 +27,13 @@ import {
 } from "./fields.ts";
 import { isRecordKind, isTaskKind, type Signal } from "./vocabulary.ts";
 
-const QUOTED_FIELDS_MAX = 6;
+const LISTED_FIELDS_MAX = 6;
 
 /**
- * Assesses a custom resource that has no health rule. Each recognized part of its status, such as a
- * condition, phase or count, is a signal. The resource is ready if it has signals and all of them
- * mean `ready`.
+ * Assesses a custom resource that has no `ready` or `cel` rule. Each recognized part of its status,
+ * such as a condition, phase or count, is a signal. The resource is ready if it has signals and all
+ * of them mean `ready`. Without signals, it is ready only if it needs no status or looks
+ * reconciled.
  */
 export function assessByConventions(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
@@ -62,30 +63,30 @@ export function readSignals(rollout: RolloutStatus): readonly Signal[] {
   const { kind } = idOf(object);
   const status = objectAt(object, "status") ?? {};
   const componentGroups = findComponentGroups(status);
-  const counts = [...readCounts(rollout), ...readComponentCounts(componentGroups, object)];
-  const components = hasReadyCondition(status) ? [] : readComponents(componentGroups, object);
+  const countSignals = [...readCounts(rollout), ...readComponentCounts(componentGroups, object)];
+  const componentSignals = hasReadyCondition(status) ? [] : readComponents(componentGroups, object);
   const signals = [
     ...readConditions(status, kind),
     ...readStates(status, kind),
     ...readFlags(status, kind),
     ...readErrors(status),
-    // A kind that runs to completion, such as a backup, has ready pods long before it finishes. So its ready
-    // counts are ignored.
-    ...counts.filter(({ meaning }) => meaning !== "ready" || !isTaskKind(kind)),
-    ...components.filter(({ meaning }) => meaning === "waiting"),
+    // A kind that runs to completion, such as a backup, has ready pods long before it finishes. So
+    // its ready counts are ignored.
+    ...countSignals.filter(({ meaning }) => meaning !== "ready" || !isTaskKind(kind)),
+    ...componentSignals.filter(({ meaning }) => meaning === "waiting"),
     // Generations and versions show whether the rest of the status describes an earlier spec.
     ...readGenerationLag(rollout),
     ...readVersionLag(rollout),
   ];
   if (signals.length > 0 || isTaskKind(kind)) return signals;
   // If the object has no signal of its own, it is ready when all its components are.
-  const componentSignals = [...components, ...readComponentFlags(status, kind)];
-  return componentSignals.every(({ meaning }) => meaning === "ready") ? componentSignals : [];
+  const fallbackSignals = [...componentSignals, ...readComponentFlags(status, kind)];
+  return fallbackSignals.every(({ meaning }) => meaning === "ready") ? fallbackSignals : [];
 }
 
 /**
  * Whether the kind is expected to report a status. Generated CRDs often have a status subresource
- * with no fields, and older ones have a phase without the subresource.
+ * with no fields, and older CRDs have a phase without the subresource.
  */
 function expectsStatus({ facts: { hasStatusSubresource, statusSchema } }: RolloutStatus): boolean {
   if (statusSchema === undefined) return hasStatusSubresource;
@@ -101,7 +102,7 @@ function expectsStatus({ facts: { hasStatusSubresource, statusSchema } }: Rollou
  */
 function describeStatusFields(object: JsonObject): string {
   const keys = Object.keys(objectAt(object, "status") ?? {}).filter((key) => key !== "conditions");
-  const parts = [...summarizeConditions(object), ...keys].slice(0, QUOTED_FIELDS_MAX);
+  const parts = [...summarizeConditions(object), ...keys].slice(0, LISTED_FIELDS_MAX);
   return `its status has no sign of readiness (${parts.join(", ")})`;
 }
 
@@ -128,7 +129,9 @@ function suggestExpression(object: JsonObject): string {
   return `exists(${pathText(["status", ...Object.keys(status).slice(0, 1)])})`;
 }
 
-/** Other names for `observedGeneration`. Any other `…Generation` field may be about another object. */
+/**
+ * Other names for `observedGeneration`. Any other `…Generation` field may be about another object.
+ */
 const OBSERVED_GENERATION_ALIAS =
   /^(?:last|(?:last|controller|operator|scheduler)Observed|(?:last)?(?:applied|processed|reconciled|successful|synced))Generation$/i;
 const NESTED_GENERATION_KEYS = ["observed", "reconciled"];
@@ -194,8 +197,8 @@ function isReconciledWithoutSignals({ object, facts: { statusSchema } }: Rollout
     (value) =>
       (typeof value === "string" && value !== "") || (typeof value === "number" && value > 0),
   );
-  // If the schema allows other status fields, conditions may still appear. Then trust this status only for
-  // kinds that start no workload.
+  // Conditions may still appear unless the schema has only identity fields. If the schema is open
+  // or unknown, trust the status only for kinds that start no workload.
   const isStatusFinal =
     statusSchema === undefined || statusSchema.isOpen
       ? isRecordKind(idOf(object).kind)
@@ -213,8 +216,8 @@ function reportsOnlyVersion(status: JsonObject): boolean {
 }
 
 /**
- * Whether a field shows that the operator has reconciled the object. `assessHealth` has already ruled out an
- * outdated `observedGeneration`.
+ * Whether a field shows that the operator has reconciled the object. `assessHealth` checks
+ * separately whether `observedGeneration` is current.
  */
 function provesReconcile(key: string): boolean {
   return key === "observedGeneration" || IDENTIFIER.test(key);
