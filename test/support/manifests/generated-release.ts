@@ -46,14 +46,20 @@ interface SyncResult {
 export const UNCHANGED: SyncResult = { written: [], held: {} };
 
 /**
- * An in-memory cluster for a chart that generates values, such as passwords. Each `sync` acts as a
- * newly started agent: it renders the chart, and keeps the generated values that are already live.
+ * An in-memory cluster for a chart that generates values, such as passwords. Each `sync` renders
+ * the chart, and keeps the generated values that are already live. It acts as a newly started agent,
+ * unless `keepsRunning` is set.
  */
 export class GeneratedRelease {
   readonly #live = new Map<string, JsonObject>();
   /** The manifest that each Secret was last written from. */
   readonly #applied = new Map<string, Manifest>();
   readonly #cryptography = createCryptography();
+  readonly #runningAgent: GeneratedValues | undefined;
+
+  constructor({ keepsRunning = false } = {}) {
+    this.#runningAgent = keepsRunning ? new GeneratedValues(this.#cryptography) : undefined;
+  }
 
   read(name: string, key: string): string {
     return Buffer.from(textAt(this.#live.get(name), "data", key) ?? "", "base64").toString();
@@ -91,7 +97,7 @@ export class GeneratedRelease {
     const gitManifests = Object.keys(firstRender).map((name) =>
       toManifest(name, [firstRender, secondRender], options),
     );
-    const generatedValues = new GeneratedValues(this.#cryptography);
+    const generatedValues = this.#runningAgent ?? new GeneratedValues(this.#cryptography);
     const before = [...this.#applied.values()];
     for (const each of before) {
       generatedValues.addEarlierManifest(manifestAtKey(objectKey(each.id), OLD_COMMIT), each);
@@ -177,7 +183,12 @@ function toManifest(name: string, renders: readonly Secrets[], options: SyncOpti
       apiVersion: "v1",
       body,
       location: { file: "templates/secrets.yaml", line: 1, column: 1 },
-      rendering: { generated: generatedFields, isSensitive: false, isBuilt: true },
+      rendering: {
+        generated: generatedFields,
+        isSensitive: false,
+        isBuilt: true,
+        isRevisionTracked: true,
+      },
     },
     { plain: digest, keyed: digest },
   );

@@ -195,7 +195,9 @@ async function render(
     ...(crdPolicy && { crdPolicy }),
     ...(settings.crds?.skipOtherKinds === true && { skipsNonCrds: true }),
   };
-  return (await tools.postRender(files, settings, tools.builder)).map((file) =>
-    file.isChartCrd === true ? { ...file, ...crdRules } : file,
-  );
+  return (await tools.postRender(files, settings, tools.builder)).map((file) => ({
+    ...file,
+    ...(file.isChartCrd === true && crdRules),
+    ...(release.lookups !== undefined && { isRevisionTracked: true }),
+  }));
 }

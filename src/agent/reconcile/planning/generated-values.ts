@@ -169,10 +169,12 @@ export class GeneratedValues {
     this.#lastCompleteLiveObjects = new Map();
     for (const each of objects) {
       const object = toGenerated(each);
-      const completeLiveObject = object.live.find((live) =>
-        object.fields.every(
-          (field) => findLiveField({ ...object, live: [live] }, field) !== undefined,
-        ),
+      const completeLiveObject = object.live.find((live, index) =>
+        object.fields.every((field) => {
+          const value = findLiveField({ ...object, live: [live] }, field);
+          const withOlder = findLiveField({ ...object, live: object.live.slice(index) }, field);
+          return value !== undefined && value === withOlder;
+        }),
       );
       const liveObject = completeLiveObject ?? object.live[0];
       if (liveObject !== undefined) {

@@ -8,7 +8,7 @@ import {
   setField,
   withoutGeneratedValues,
 } from "./generated/generated-fields.ts";
-import { fillPattern, findDigestPattern, generatedValues } from "./generated/generated-text.ts";
+import { fillPattern, findLetterKeyPattern, generatedValues } from "./generated/generated-text.ts";
 
 /**
  * The digest prefix of an object that holds secret values. It marks the live object as sensitive,
@@ -31,7 +31,9 @@ export interface Digests {
 export function withDigest(manifest: Manifest, digests: Digests): Manifest {
   const { body, rendering } = manifest;
   if (rendering === undefined) return manifest;
-  const stableBody = withoutGeneratedValues(body, rendering.generated.map(withDigestPattern));
+  const { generated, isRevisionTracked = false } = rendering;
+  const fields = isRevisionTracked ? generated : generated.map(withLetterKeyPattern);
+  const stableBody = withoutGeneratedValues(body, fields);
   const { [CONTROL_KEYS.mode]: _, ...annotations } =
     objectAt(stableBody, "metadata", "annotations") ?? {};
   const text = canonicalText(setField(stableBody, ["metadata", "annotations"], annotations));
@@ -41,11 +43,15 @@ export function withDigest(manifest: Manifest, digests: Digests): Manifest {
   return { ...manifest, digest };
 }
 
-function withDigestPattern(field: GeneratedField): GeneratedField {
+/**
+ * The field as earlier versions of Lockstep digested it. Their digests are stored in the cluster,
+ * and a different one would rerun the chart's hooks at the upgrade.
+ */
+function withLetterKeyPattern(field: GeneratedField): GeneratedField {
   const { pattern, other } = field;
   if (pattern === undefined || other === undefined) return field;
   const rendered = fillPattern(pattern, generatedValues(pattern));
-  return { ...field, pattern: findDigestPattern(rendered, other) };
+  return { ...field, pattern: findLetterKeyPattern(rendered, other) };
 }
 
 /** The digest of the manifest that was last applied to a live object. */

@@ -16,6 +16,8 @@ export interface RenderedFile extends SourceFile {
   readonly isEncrypted?: boolean;
   /** Whether it is part of the stack's Helm release. */
   readonly isInRelease?: boolean;
+  /** With `isInRelease`: unset for a release that an earlier Lockstep installed, until it changes. */
+  readonly isRevisionTracked?: boolean;
   /** Whether it comes from the `crds/` folder of a chart. */
   readonly isChartCrd?: boolean;
   /** With `isChartCrd`: the `helm.crds` policy for this install or upgrade, if one is set. */

@@ -17,6 +17,7 @@ import {
   fillPattern,
   findTextPattern,
   type TextPattern,
+  withDeletedLines,
 } from "./generated-text.ts";
 
 /** A field that a chart renders differently each time, such as a password, a certificate or a checksum of one. */
@@ -150,13 +151,23 @@ function liveValuesOf(
   );
 }
 
+/** The field's newest live value. What was deleted from it is taken from older versions. */
 export function findLiveField(
   { body, live }: GeneratedObject,
   field: GeneratedField,
 ): Json | undefined {
-  return live
+  const [newest, older] = live
     .map((object) => findLiveValue(body, object, field.path))
-    .find((value) => value !== undefined);
+    .filter((value) => value !== undefined);
+  const { pattern, isBase64 = false } = field;
+  if (pattern === undefined || typeof newest !== "string" || typeof older !== "string")
+    return newest;
+  if (newest === older) return newest;
+  const [text, olderText] = isBase64 ? [newest, older].map(decodeBase64Bytes) : [newest, older];
+  if (text === undefined || olderText === undefined) return newest;
+  const restored = withDeletedLines(pattern, text, olderText);
+  if (restored === text) return newest;
+  return isBase64 ? encodeBase64Bytes(restored) : restored;
 }
 
 /**

@@ -44,11 +44,8 @@ export function findTextPattern(first: string, second: string): TextPattern {
   return compareTexts(first, second, upToLastKey);
 }
 
-/**
- * The pattern that goes into a manifest's digest. It accepts only keys of letters, and must not
- * change: digests are stored in the cluster, and a new one would run the chart's hooks again.
- */
-export function findDigestPattern(first: string, second: string): TextPattern {
+/** Like `findTextPattern`, but a key such as `app01` counts as part of the generated value. */
+export function findLetterKeyPattern(first: string, second: string): TextPattern {
   return compareTexts(first, second, upToLastLetterKey);
 }
 
@@ -149,6 +146,22 @@ export function extractGeneratedValues(
       : undefined;
   });
   return values.every((value) => value !== undefined) ? values : undefined;
+}
+
+/**
+ * Appends the generated lines that were deleted from a live string, taking them from its older
+ * version. A string with a line that the pattern does not know is returned unchanged.
+ */
+export function withDeletedLines(pattern: TextPattern, live: string, older: string): string {
+  const prefixes = pattern.flatMap((line) => (typeof line === "string" ? [] : [line.before]));
+  const liveLines = splitLines(live).filter((line) => !pattern.includes(line));
+  const hasUnknownLine = liveLines.some((line) => !prefixes.some((each) => line.startsWith(each)));
+  if (pattern.length === 1 || hasUnknownLine) return live;
+  const missing = prefixes.filter((each) => !liveLines.some((line) => line.startsWith(each)));
+  const deletedLines = splitLines(older).filter(
+    (line) => !pattern.includes(line) && missing.some((each) => line.startsWith(each)),
+  );
+  return [live, ...deletedLines].join("\n");
 }
 
 function extractValue(

@@ -212,6 +212,16 @@ test.each(["app", "app01", "app-1", "u", "1001"])(
   },
 );
 
+test("a running agent restores a deleted line with its password, and keeps an edit of another line", async () => {
+  const release = new GeneratedRelease({ keepsRunning: true });
+  const chart = chartWithText("first=%\nsecond=%\nthird=%\n");
+  await release.sync(chart);
+  const [, second, third] = release.read("app", "config").split("\n");
+  release.edit("app", "config", `first=edited\n${third}\n`);
+  expect(await release.sync(chart)).toEqual({ written: ["app"], held: {} });
+  expect(release.read("app", "config")).toBe(`first=edited\n${second}\n${third}\n`);
+});
+
 describe.each(["0123456789ab", "short", "longer than the rendered one, x=y!"])(
   "with the live password %j",
   (password) => {

@@ -126,17 +126,19 @@ test.each([
   ["pg://app:%@database", "pg://app:@database"],
   ["https://app01:%@database", "https:@database"],
   ["KEY_01=%\n", ""],
-])("the stored digest of %j stays valid after an upgrade", (text, digested) => {
+])(
+  "the digest of %j is as in release 3eaf4ae until the next Helm revision, which digests all fixed text",
+  (text, digested) => {
+    expect(digestedPartOf(text, { isRevisionTracked: false })).toBe(digested);
+    expect(digestedPartOf(text, { isRevisionTracked: true })).toBe(text.replace("%", ""));
+  },
+);
+
+function digestedPartOf(text: string, { isRevisionTracked }) {
   const [body, secondBody] = ["AAA", "BBB"].map((value) => ({ x: text.replace("%", value) }));
-  const rendering = { generated: findGeneratedFields(body, secondBody) };
-  const digestedTexts = [];
-  function plain(digestedText) {
-    digestedTexts.push(JSON.parse(digestedText).x);
-    return "";
-  }
-  withDigest({ body, rendering }, { plain });
-  expect(digestedTexts).toEqual([digested]);
-});
+  const rendering = { generated: findGeneratedFields(body, secondBody), isRevisionTracked };
+  return withDigest({ body, rendering }, { plain: (json) => JSON.parse(json).x }).digest;
+}
 
 function renderTwice(apiVersion: string, kind: string) {
   const [text = "", secondText = ""] = ["db-init-x1", "db-init-y2"].map((name) =>
