@@ -26,7 +26,7 @@ import type { LocalStacks } from "../stacks/tip-state.ts";
 import type { StateStore } from "../state/store.ts";
 import { RevertDraft } from "./revert-draft.ts";
 
-/** The maximum number of stacks whose files one pull request restores. Each takes several renders. */
+/** The maximum number of stacks that one pull request restores. A stack takes several renders. */
 const STACKS_MAX = 20;
 /** The maximum number of commits, and of stacks, in the stored record of a revert. */
 const STORED_MAX = 100;
@@ -42,7 +42,7 @@ interface FailedStack extends Omit<RevertedStack, "good">, Pick<UnresolvedFailur
   readonly obstacle: string | undefined;
 }
 
-/** Why no pull request can revert a stack's failure. */
+/** Why no pull request can revert a stack's failure, or `undefined` if one can. */
 export function findRevertObstacle(
   setup: StackSetup,
   failure: UnresolvedFailure,
@@ -55,8 +55,8 @@ export function findRevertObstacle(
 }
 
 /**
- * Keeps one pull request for the failures of a configured stack and all stacks below it. It reads
- * them from the stacks' states, so it does not matter which replica leads which stack.
+ * Maintains one revert pull request for a configured stack and its descendants. Failures are read
+ * from the stored states, so it does not matter which replica leads which stack.
  */
 export class RevertPublisher {
   readonly #deps: RevertDeps;
@@ -77,7 +77,7 @@ export class RevertPublisher {
     const failedStacks = isEnabled ? this.#listFailed() : [];
     const nextRecord = isEnabled ? this.#nextRecord(stored, failedStacks) : undefined;
     if (!dequal(nextRecord, stored)) {
-      // The branch is stored before it is pushed, so that a later leader closes its pull request.
+      // Store the branch name before the push, so that a later leader can close the pull request.
       await state.write(({ failure }) =>
         isLeader() ? { failure: updateFailure(failure, { revert: nextRecord }) } : {},
       );
@@ -135,13 +135,13 @@ export class RevertPublisher {
   }
 
   /**
-   * Adds the newly failed `commits` and the pull request's state to the record. Returns `undefined` once
-   * the stacks have recovered and the pull request is no longer open.
+   * Adds the new failures and the pull request's state to the record. Returns `undefined` once the
+   * stacks have recovered and the pull request is no longer open.
    */
   #updateRecord(
     stored: Revert,
     failedStacks: readonly FailedStack[],
-    commits: readonly string[],
+    newCommits: readonly string[],
   ): Revert | undefined {
     const { current, isDone = false } = this.#switchToPullRequest(stored) ?? {};
     if (this.#hasRecovered(stored, failedStacks) && isDone && current?.state !== "open") {
@@ -154,7 +154,7 @@ export class RevertPublisher {
     );
     return {
       branch: stored.branch,
-      commits: limitForStorage([...stored.commits, ...commits]),
+      commits: limitForStorage([...stored.commits, ...newCommits]),
       stacks: limitForStorage([...stored.stacks, ...stacks]),
       settled: stored.settled,
       ...this.#describePullRequest(current),
@@ -179,13 +179,12 @@ export class RevertPublisher {
     );
   }
 
-  /** Whether a stack's state has been read, or the stack is gone. */
   #isStateReadOrStackRemoved(name: string): boolean {
     const { registry, setup } = this.#deps;
     if (registry.get(name)?.state.current !== undefined) return true;
     if (setup.stacks.current.get(name) !== undefined) return false;
-    // `nameOwners` has the name of each stack with a state ConfigMap. If it has this stack's own
-    // name, the ConfigMaps have been listed, so a missing name means that the child is gone.
+    // `nameOwners` has an entry for each stack with a state ConfigMap. If the configured stack is
+    // in it, the ConfigMaps have been listed, so a child without an entry is gone.
     const { nameOwners } = registry.children;
     return (
       !declaresChildren(setup.config) ||
@@ -212,7 +211,7 @@ export class RevertPublisher {
     });
   }
 
-  /** Returns the pull request of the record's branch, and stops following that of any other branch. */
+  /** Returns the record's pull request. If its branch has changed, stops tracking the old one. */
   #switchToPullRequest(revert: Revert | undefined): BranchPullRequest | undefined {
     if (this.#pullRequest?.branch !== revert?.branch) {
       this.stop();
@@ -254,6 +253,6 @@ export class RevertPublisher {
   }
 }
 
-function limitForStorage(names: readonly string[]): string[] {
-  return [...new Set(names)].slice(0, STORED_MAX);
+function limitForStorage(values: readonly string[]): string[] {
+  return [...new Set(values)].slice(0, STORED_MAX);
 }

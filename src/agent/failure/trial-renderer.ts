@@ -11,15 +11,15 @@ export type EntriesByPath = ReadonlyMap<string, TreeEntry>;
 /** Renders uncommitted file trees, with the settings and inputs of a running stack. */
 export class TrialRenderer {
   readonly #options: CheckOutOptions;
-  readonly #texts: ReadonlyMap<string, string>;
+  readonly #uncommittedTexts: ReadonlyMap<string, string>;
   readonly #commit: string;
   #renderCount = 0;
 
-  /** @param texts The blobs that are not in the repository, by a hash of their content. */
+  /** @param uncommittedTexts File contents that are not in Git, by the `oid` of their entries. */
   constructor(
     { setup, source: { inputs } }: RegisteredStack,
     repository: { readonly source: SourcePort; readonly commit: string },
-    texts: ReadonlyMap<string, string>,
+    uncommittedTexts: ReadonlyMap<string, string>,
   ) {
     const { source, commit } = repository;
     this.#options = {
@@ -28,7 +28,7 @@ export class TrialRenderer {
       ...inputs.current,
       release: undefined,
     };
-    this.#texts = texts;
+    this.#uncommittedTexts = uncommittedTexts;
     this.#commit = commit;
   }
 
@@ -46,10 +46,10 @@ export class TrialRenderer {
       readRepositoryTree: async () => entries,
       findFile: async (_, path) => (tree.get(path)?.kind === "file" ? tree.get(path) : undefined),
       readBytes: async (oid) => {
-        const text = this.#texts.get(oid);
+        const text = this.#uncommittedTexts.get(oid);
         return text === undefined ? source.readBytes(oid) : Buffer.from(text);
       },
-      readText: async (oid) => this.#texts.get(oid) ?? source.readText(oid),
+      readText: async (oid) => this.#uncommittedTexts.get(oid) ?? source.readText(oid),
       readCommit: async () => source.readCommit(this.#commit),
       relate: async () => "unknown",
       watch: () => () => undefined,
@@ -57,7 +57,7 @@ export class TrialRenderer {
     };
     this.#renderCount += 1;
     const values = variables?.ok === true ? variables.value : undefined;
-    // Use an empty failure cache: failures are cached by commit, and all trials use the same commit.
+    // Use an empty failure cache: some of its keys name the commit, which all trials share.
     const cache = { ...this.#options.cache, failures: openSourceCache().failures };
     return readContent(this.#commit, { ...this.#options, cache, source: trialSource }, values);
   }

@@ -30,7 +30,7 @@ interface Entry {
   readonly publisher: BranchPullRequest;
   /** `watch` only reads the pull request's state from the forge. */
   goal: "watch" | "propose" | "close";
-  /** The edited fields that the pull request writes to Git, and a note about those that it cannot. */
+  /** The edited fields that the pull request changes in Git, and a note about the other edits. */
   proposal?: HotfixObservation["proposal"];
 }
 
@@ -57,7 +57,7 @@ export class HotfixPullRequests {
     };
   }
 
-  /** Opens, updates and closes pull requests in the background, as the stored records ask. */
+  /** Starts the forge requests that `records` need. Stops tracking all other pull requests. */
   publish(
     records: readonly HotfixRecord[],
     findEdits: (record: HotfixRecord) => readonly PlannedDrift[] | undefined,

@@ -83,7 +83,7 @@ export class HotfixTracker {
       if (request.end === undefined || findActiveHotfix(stored, request.id) !== undefined) return;
       const message = `its annotation ${CONTROL_KEYS.hotfix} starts no hot-fix: this value was used before, or the stack already has ${HOTFIXES_MAX} hot-fixes; run lockstep hotfix`;
       this.#deps.setup.ports.log.warn(message, { id: request.id });
-    } else if (!this.#isPending(request) && this.#addPending(request)) {
+    } else if (!this.#isPending(request) && this.#tryAddPending(request)) {
       this.#hasNewRequest = true;
       this.#deps.queue.requestPass();
     }
@@ -99,13 +99,14 @@ export class HotfixTracker {
 
   /**
    * Returns the hot-fixes that the planner must respect. Call it after the cache has been read.
-   * @param orphans The planner reads the annotations only of objects in Git, so those of orphans are read here.
+   * @param orphans Checked for hot-fix annotations here, because the planner checks only the
+   * objects that are in Git.
    */
   beginPlan(orphans: readonly JsonObject[]): HotfixView {
     this.#hasNewRequest = false;
     const stored = this.#currentHotfixes();
     for (const request of orphans.flatMap((each) => this.#findRequest(each) ?? [])) {
-      if (isNewRequest(request, stored.requests)) this.#addPending(request);
+      if (isNewRequest(request, stored.requests)) this.#tryAddPending(request);
     }
     const { records } = this.#withRequestsAndExpiry(stored);
     const objects = new Map<string, "active" | "ended">();
@@ -115,13 +116,18 @@ export class HotfixTracker {
     return { objects, requests: stored.requests };
   }
 
-  /** Stores what has changed. @param plan `undefined` if no revision is active. @throws {ClusterError} */
+  /**
+   * Updates the stored hot-fixes and their pull requests if this replica leads, and schedules a
+   * pass for the next expiry.
+   * @param plan `undefined` if no revision is active.
+   * @throws {ClusterError}
+   */
   async update(plan: Plan | undefined, isLeader: () => boolean): Promise<void> {
     const { queue, state } = this.#deps;
     const clock = this.#hotfixClock();
     this.#leadingSinceMs = isLeader() ? clock.leadingSinceMs : undefined;
     for (const { hotfixRequest } of plan?.active ?? []) {
-      if (hotfixRequest !== undefined) this.#addPending(hotfixRequest);
+      if (hotfixRequest !== undefined) this.#tryAddPending(hotfixRequest);
     }
     if (this.#currentHotfixes().records.length + this.#pendingRequests.size === 0) {
       return this.stop();
@@ -181,7 +187,7 @@ export class HotfixTracker {
     return pendingRequest?.fingerprint === fingerprint && pendingRequest.at === at;
   }
 
-  #addPending(request: AnnotatedRequest): boolean {
+  #tryAddPending(request: AnnotatedRequest): boolean {
     if (this.#pendingRequests.size >= HOTFIXES_MAX && !this.#pendingRequests.has(request.id)) {
       return false;
     }
@@ -189,7 +195,7 @@ export class HotfixTracker {
     return true;
   }
 
-  /** Returns the last known hot-fixes while the state ConfigMap is being read again. */
+  /** The stored hot-fixes, or the last known ones while the state ConfigMap is being read again. */
   #currentHotfixes(): StoredHotfixes {
     const content = this.#deps.state.current?.content;
     if (content !== undefined) this.#lastKnownHotfixes = this.#parse(content);
@@ -218,8 +224,8 @@ function findEdits(
   const edits = object.drifts.filter(({ action, drift }) =>
     end === undefined ? action === "hotfix" : drift.rule === HOTFIX_RULE,
   );
-  // While a merged fix is being applied, the plan does not list the object's edits, and the write may still
-  // fail.
+  // While a merged fix is being applied, the edits are unknown: the plan does not list them, and
+  // the write may still fail.
   if (object.step?.why === "change" && mergedAtMs !== undefined) return undefined;
   const isKnownToMatchGit = object.step === undefined && object.nextHistory.verified !== undefined;
   return edits.length > 0 || isKnownToMatchGit ? edits : undefined;

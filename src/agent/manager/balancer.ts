@@ -4,10 +4,10 @@ import type { Membership } from "./membership.ts";
 
 /** How long a replica that already has its share waits for another one to take a free Lease. */
 const FREE_LEASE_WAIT_MS = 12_000;
-/** How long to stop handing stacks over after the other replicas left a stack without a leader. */
+/** How long handovers pause after this replica had to take a free Lease beyond its share. */
 const HANDOVER_PAUSE_MS = 300_000;
 
-/** Keeps the number of Leases that this replica holds at its share of the stacks. */
+/** Limits this replica to its share of the Leases. */
 export class StackBalancer {
   readonly #membership: Membership;
   readonly #clock: ClockPort;
@@ -17,7 +17,7 @@ export class StackBalancer {
    */
   readonly #heldLeases = new Set<string>();
   readonly #freeSinceMs = new Map<string, number>();
-  /** The Leases that are divided among the replicas. The Lease of a stack that is being removed is not. */
+  /** The Leases to divide among the replicas. A removed stack's Lease is not among them. */
   #balancedLeases: ReadonlySet<string> = new Set();
   #handoverPausedUntilMs = 0;
 
@@ -32,7 +32,7 @@ export class StackBalancer {
     for (const name of previous) if (!this.#balancedLeases.has(name)) this.drop(name);
   }
 
-  /** Stops counting a Lease that the caller releases. */
+  /** Stops counting a Lease as held. It does not release the Lease. */
   drop(name: string): void {
     this.#heldLeases.delete(name);
     this.#freeSinceMs.delete(name);
@@ -50,7 +50,7 @@ export class StackBalancer {
     return state;
   }
 
-  /** Whether a stack should be handed over now. */
+  /** Whether a Lease should be handed over now. */
   get hasSurplus(): boolean {
     return (
       this.#heldLeases.size > this.#membership.shareOf(this.#balancedLeases.size) &&
@@ -59,10 +59,7 @@ export class StackBalancer {
     );
   }
 
-  /**
-   * Gives up a Lease if this replica holds too many. If it returns true, the caller must release
-   * the Lease.
-   */
+  /** Stops counting a Lease if `hasSurplus`. @returns whether the caller must release it. */
   dropIfSurplus(name: string): boolean {
     return this.hasSurplus && this.#heldLeases.delete(name);
   }

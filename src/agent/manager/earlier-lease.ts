@@ -6,20 +6,17 @@ import { warnOnApiError } from "../runtime/errors.ts";
 import { pause } from "../runtime/timers.ts";
 import type { LeaseGroups } from "./lease-group.ts";
 
-/**
- * The longest wait for the earlier Lease. A limit is needed because children share a Lease, which stays held
- * after this stack has stopped using it.
- */
+/** The longest wait for the earlier Lease, which other children may go on using indefinitely. */
 const WAIT_MS_MAX = 120_000;
-/** How long a released Lease must stay free, because a standby with the old settings may take it. */
+/** How long the earlier Lease must stay free, because a standby with old settings may take it. */
 const FREE_MS = 15_000;
 const POLL_MS = 2_000;
 
 /**
- * A stack's Lease changes when it becomes a child, stops being one, or moves to another root. Replicas
- * learn that at different times, so the stack stays on standby while another replica holds the earlier
- * Lease.
- * @returns once the stack may start. `standbyEnded` resolves when it may lead, or the signal aborts.
+ * Keeps a stack on standby while another replica holds its earlier Lease. A stack's Lease changes
+ * when it becomes a child, stops being one, or moves to another family, and replicas learn of that
+ * at different times. Resolves once the stack may start.
+ * @returns `standbyEnded` if the stack must wait. It resolves when the wait ends or is aborted.
  */
 export async function yieldToEarlierLease(
   stack: Reconciler,
@@ -28,7 +25,7 @@ export async function yieldToEarlierLease(
 ): Promise<{ readonly standbyEnded?: Promise<void> }> {
   const { config, ports } = stack.setup;
   const { clock, log } = ports;
-  async function isEarlierLeaseHeld(): Promise<boolean> {
+  async function isKnownToBeHeld(): Promise<boolean> {
     return (
       (await warnOnApiError(log, config.name, async () => isHeldByOther(stack, leases))) ?? false
     );
@@ -39,11 +36,11 @@ export async function yieldToEarlierLease(
     while (clock.now() < Math.min(deadlineMs, lastHeldAtMs + FREE_MS)) {
       await pause(clock, POLL_MS, signal);
       if (signal.aborted) return;
-      if (await isEarlierLeaseHeld()) lastHeldAtMs = clock.now();
+      if (await isKnownToBeHeld()) lastHeldAtMs = clock.now();
     }
     resume();
   }
-  if (!(await isEarlierLeaseHeld())) return {};
+  if (!(await isKnownToBeHeld())) return {};
   log.info("waiting for another replica, which may run the stack under its earlier Lease", {
     stack: config.name,
   });
@@ -51,8 +48,8 @@ export async function yieldToEarlierLease(
 }
 
 /**
- * Whether another replica holds the Lease under which the stack's state was last written. That
- * Lease is read only if it differs from the current one.
+ * Whether the stack's state was last written under a different Lease, and another replica holds
+ * that Lease.
  * @throws {ClusterError}
  */
 async function isHeldByOther(

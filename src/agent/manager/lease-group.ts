@@ -22,11 +22,14 @@ interface LeaseGroupDeps {
   readonly onInternalError: (error: unknown) => void;
 }
 
-/** A stack's claim on its Lease, which is not released while any claim exists. */
+/** A stack's claim on its Lease. While any claim exists, only a handover releases the Lease. */
 export interface LeaseClaim {
-  /** Makes the stack lead whenever this replica holds the Lease. It resolves after the first attempt to acquire it. */
+  /**
+   * Makes the stack lead whenever this replica holds the Lease. Resolves after the first attempt to
+   * acquire the Lease.
+   */
   join(stack: Reconciler): Promise<void>;
-  /** Call it after the stack's last write. The last claim releases the Lease. */
+  /** Ends the claim, and releases the Lease if no claims remain. Call it after the last write. */
   leave(): Promise<void>;
 }
 
@@ -155,8 +158,8 @@ class LeaseGroup {
   }
 
   /**
-   * Hands the stacks to another replica if this one leads too many. Busy stacks are not handed over,
-   * so that none of our writes can arrive after the next leader's.
+   * Hands the Lease over if this replica holds too many. All its stacks must be idle, so that none
+   * of our writes can arrive after the next leader's.
    */
   async #rebalance(): Promise<void> {
     if (!this.#elector.isLeader || !this.#balancer.hasSurplus || !this.#isIdle) return;
@@ -181,8 +184,8 @@ class LeaseGroup {
   }
 
   /**
-   * False while a stack has claimed the Lease but not joined: it is about to start, perhaps with settings
-   * that other replicas lack.
+   * Whether every stack with a claim has joined and is idle. One that has not joined is about to
+   * start, perhaps with settings that other replicas lack.
    */
   get #isIdle(): boolean {
     return (

@@ -20,7 +20,7 @@ import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 /** The stacks as of their last passes, for the status page. It is kept in memory only. */
 export interface LiveView {
   read(): PageDocument;
-  /** Calls back after each pass, and when the stacks change. @returns a function that stops the calls. */
+  /** Calls back after each update of the view. @returns a function that stops the calls. */
   watch(onChange: () => void): () => void;
 }
 
@@ -132,8 +132,8 @@ const RECORDS_MAX = 50;
 const STEPS_MAX = 50;
 
 /**
- * Adds a pass to the history, which is sorted newest first. A pass that changed nothing only
- * increments a counter on the previous record, so that idle passes do not push out the others.
+ * Adds a pass to the history, which is sorted newest first. A pass with no steps and the same
+ * result as the newest record is only counted there, so that idle passes do not evict others.
  */
 export function recordHistory(
   history: readonly PassRecord[],

@@ -21,9 +21,7 @@ export interface RunOptions {
   readonly lease: LeasePort | undefined;
   /** Limits how many stacks render and plan a new commit at once. */
   readonly slots?: Slots | undefined;
-  /**
-   * Keeps the Lease when the run ends, for a caller that has more to write and releases it itself.
-   */
+  /** Keeps the Lease when the run ends. The caller must release it after its own last write. */
   readonly keepsLease?: boolean;
   /**
    * Called after each pass with its outcome, and without one when the status changes during a pass.
@@ -118,10 +116,7 @@ async function fetchTip({ errors, queue, source, watchdog }: Reconciler): Promis
   if (errors.has("source") || source.desired === undefined) queue.requestPass();
 }
 
-/**
- * Waits for the first fetch, before which no pass runs. If it is slow, the previous leader's status
- * is marked as outdated.
- */
+/** Waits for the first fetch. If it is slow, the leader marks the stored status as outdated. */
 async function awaitFirstFetch(
   stack: Reconciler,
   firstFetch: Promise<void>,
@@ -166,20 +161,20 @@ async function passLoop(
   const { clock } = setup.ports;
   const rateLimit = new PassRateLimit();
   const timer = new Timer(clock);
-  let didLastPassApply = false;
+  let didLastPassTryToApply = false;
   queue.requestPass();
   while (!signal.aborted) {
     await queue.wait();
     timer.stop();
     if (signal.aborted) break;
-    // A pass over a new commit waits for a slot. So does the following pass, which checks the
-    // writes. Waiting lets it run after the other stacks' writes, and handle more watch events at
-    // once. A pass that only reverts does not wait.
-    const needsSlot = didLastPassApply || !stack.source.isCurrent(stack.status.revision);
+    // A pass over a new commit waits for a slot. So does the pass that checks its writes, which
+    // then runs after the other stacks' writes and handles more watch events at once. Other passes,
+    // such as those that revert drift, do not wait.
+    const needsSlot = didLastPassTryToApply || !stack.source.isCurrent(stack.status.revision);
     const slots: Slots | undefined = needsSlot ? options.slots : undefined;
     const outcome = await runPass(stack, { ...options, signal, slots });
     if (outcome === undefined) break;
-    didLastPassApply = outcome.steps.some(({ why }) => why === "create" || why === "change");
+    didLastPassTryToApply = outcome.steps.some(({ why }) => why === "create" || why === "change");
     options.onStatus(outcome.status, outcome);
     if (options.isDone?.(outcome) === true) break;
     rateLimit.recordPass(outcome, clock.now());
@@ -226,13 +221,13 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
   return { ...outcome, status: stack.status };
 }
 
-/** @returns `undefined` if the stack was stopped while it waited for its turn or a slot. */
+/** Runs a pass, in a slot if `slots` is set. @returns `undefined` if the run was stopped first. */
 async function passWithSlot(
   stack: Reconciler,
   { signal, slots }: RunOptions,
 ): Promise<PassOutcome | undefined> {
   await stack.setup.ports.clock.takeTurn?.();
-  // In a pass after the stop, a parent would record its stopping children as not in sync.
+  // Run no pass after a stop: a parent would record its stopping children as not in sync.
   if (signal.aborted) return undefined;
   if (slots === undefined) return stack.pass();
   // Read the state first, so that the stacks that start together share the requests.
@@ -247,18 +242,21 @@ async function flushStatus({ recorder, setup }: Reconciler): Promise<void> {
   await warnOnApiError(setup.ports.log, setup.config.name, async () => recorder.flush());
 }
 
-/** The pause between passes, which merges a burst of events. */
+/** The normal pause between passes. It lets one pass handle a burst of events. */
 const PAUSE_MS = 20;
 
 /** The longest pause of a parent whose children are rolling out. */
 const PARENT_PAUSE_MS_MAX = 1_000;
 
-/** Each change of a child requeues its parent, whose pass reads all children. The pause merges those passes. */
+/**
+ * Each change of a child requeues its parent, whose pass reads all children. A longer pause lets
+ * one pass handle many changes.
+ */
 function parentPauseMs({ children }: StackStatus): number {
   return Math.min(PAUSE_MS * (children?.progressing ?? 0), PARENT_PAUSE_MS_MAX);
 }
 
-/** The pause between passes while another client keeps undoing our writes. */
+/** The pause between passes that keep repeating reverts, or keep requeuing without a write. */
 const CONTENDED_PAUSE_MS = 1_000;
 
 /**
@@ -277,7 +275,10 @@ const REPEATED_REVERTS_MAX = 60;
 
 const REVERT_WINDOW_MS = 60_000;
 
-/** Slows the loop down in a fight. Edits of many different objects are all reverted at full speed. */
+/**
+ * Slows the loop down in a fight, or when passes make no progress. Edits of many different objects
+ * are all reverted at full speed.
+ */
 class PassRateLimit {
   /** When each object was last reverted, oldest first. */
   readonly #revertedAtMs = new Map<string, number>();
@@ -291,7 +292,7 @@ class PassRateLimit {
       : PAUSE_MS;
   }
 
-  /** The delay for a pass that the previous one requested. */
+  /** The delay before the next pass, if the last one set `needsRequeue`. */
   get requeueDelayMs(): number {
     return Math.min(
       Math.max(0, this.#noProgressPasses - NO_PROGRESS_PASSES_MAX) * CONTENDED_PAUSE_MS,

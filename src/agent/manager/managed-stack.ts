@@ -81,7 +81,7 @@ export class ManagedStack {
     );
   }
 
-  /** Runs the stack once `mayStart` resolves, until `stop`. Afterwards the stack writes nothing more. */
+  /** Waits for `mayStart`, then runs the stack until `stop`. Resolves after its last write. */
   async run(mayStart: Promise<unknown>): Promise<void> {
     try {
       await mayStart;
@@ -154,7 +154,7 @@ export class ManagedStack {
         slots: this.config.parent && registry.children.sharedPassSlots(clock),
         onStatus(status, outcome) {
           onStatus(stack, status, outcome);
-          // Tell the parent mid-pass, so that it stops reporting "in sync" when its child does.
+          // Tell the parent mid-pass, so that it is not shown as in sync while this child is not.
           if (outcome === undefined) registry.children.onStatus(stack.setup.config);
           previews?.onPassEnded();
         },
@@ -163,7 +163,7 @@ export class ManagedStack {
     } finally {
       removeRoute?.();
       stopRequeuingChildren?.();
-      // Release the Lease first: stopping the publishers may take longer than the pod's grace period.
+      // Leave the Lease first: stopping the publishers may outlast the pod's grace period.
       await this.#leaveLease();
       await stopPreviews?.();
       await stack.close();

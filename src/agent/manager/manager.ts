@@ -22,7 +22,7 @@ export interface ManagerPorts extends Pick<ManagedStackDeps, "clock" | "registry
 interface ManagerOptions extends ManagerPorts, Pick<ManagedStackDeps, "onStartError" | "onStatus"> {
   readonly clusterName: string;
   readonly agentNamespace: string;
-  /** Called when stacks are about to start or stop, after an edit or a commit. */
+  /** Called at each update of the stacks, before any starts or stops. `changes` may be empty. */
   readonly onChanges?: (changes: StackChanges) => void;
   /** Stops all stacks. */
   readonly signal: AbortSignal;
@@ -52,9 +52,7 @@ export class StackManager {
   readonly #stacks = new Map<string, ManagedStack>();
   /** The runs that have not ended, including those of changed and removed stacks. */
   readonly #runs = new Map<ManagedStack, Promise<void>>();
-  /**
-   * For each stack name, a promise that resolves when no stopped run can still write its objects or state.
-   */
+  /** By stack name. Resolves when all stopped runs that used the name have finished writing. */
   readonly #writesEndedByName = new Map<string, Promise<unknown>>();
   readonly #internalError = new AbortController();
   readonly #signal: AbortSignal;
@@ -133,9 +131,9 @@ export class StackManager {
   }
 
   /**
-   * Whether each configured stack has read its source, has an active revision, or failed to start.
-   * Once true, it stays true: an unready pod gets no webhooks, so adding a stack would otherwise block
-   * the webhooks of all others.
+   * Whether each selected stack has read its source, has an active revision, or failed to start.
+   * Once true, it stays true: an unready pod gets no webhooks, so adding a stack would otherwise
+   * block the webhooks of all others.
    */
   get isReady(): boolean {
     if (this.#wasReady) return true;
@@ -159,7 +157,7 @@ export class StackManager {
    * was planned with the old set is sent. Only the stacks that differ start or stop, in the
    * background. Stopping a stack deletes nothing.
    *
-   * @param selected The stacks that this process runs, with their children. The others do not run here, but
+   * @param selected The stacks that this process runs. Their descendants run too. The other stacks
    * still count for dependencies and prunes.
    */
   setStacks(configs: readonly StackConfig[], selected = configs): void {
@@ -176,7 +174,7 @@ export class StackManager {
     for (const name of this.#configuration.selected) registry.get(name)?.queue.requestPass();
   }
 
-  /** Runs the configured stacks, and the children that they declare now. */
+  /** Starts and stops stacks to match the selected ones and their current descendants. */
   #update(): void {
     const { agentNamespace, onChanges, registry } = this.#options;
     const { configs, selected } = this.#configuration;
@@ -205,8 +203,8 @@ export class StackManager {
   }
 
   /**
-   * Marks the ancestors of an out-of-sync stack as out of sync. This cannot wait for their next passes,
-   * because a running pass may hang on a request.
+   * Marks the ancestors of a starting or out-of-sync stack as out of sync. This cannot wait for
+   * their next passes, because a running pass may hang on a request.
    */
   #clearAncestorsInSync({ parent }: StackConfig): void {
     for (const name of parent?.lineage.toReversed() ?? []) {

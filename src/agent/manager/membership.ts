@@ -25,7 +25,7 @@ export interface MembershipOptions {
 
 interface Peer extends Heartbeat {
   readonly id: string;
-  /** When its heartbeat was last seen to change, on our clock, because the peer's may differ. */
+  /** When we last saw the heartbeat change. It uses our clock, because the peer's may differ. */
   readonly seenAtMs: number;
   /**
    * Whether the heartbeat was seen to advance. One that was seen only once may be from a dead
@@ -51,7 +51,7 @@ export class Membership {
   }
 
   /**
-   * The number of stacks that this replica should lead. The shares of all replicas add up to
+   * How many of `total` Leases this replica should hold. The shares of all replicas add up to
    * `total`, and differ by at most one.
    */
   shareOf(total: number): number {
@@ -60,7 +60,10 @@ export class Membership {
     return Math.ceil((total - rank) / (peers.length + 1));
   }
 
-  /** Whether all other replicas are running, and can read as many sources as this one. */
+  /**
+   * Whether each live peer sent a recent heartbeat, and can read at least as many sources as this
+   * replica.
+   */
   get arePeersReady(): boolean {
     const { clock, countReadableSources } = this.#options;
     const localSourceCount = countReadableSources();
