@@ -67,8 +67,8 @@ export class DeclarationEditor {
   #rendered: RenderedDeclaration;
 
   /**
-   * Returns `undefined` unless the HelmRelease or Application is a manifest in the stack's commit, or comes
-   * from a kustomization there. The output of an ApplicationSet or a chart has no text to edit.
+   * Finds and renders the declaration. Returns `undefined` unless it comes from a manifest or
+   * kustomization in the stack's commit: an ApplicationSet's or chart's output has no text to edit.
    * @throws {AgentError}
    */
   static async open(request: Request, draft: DraftCommit): Promise<DeclarationEditor | undefined> {
@@ -104,7 +104,7 @@ export class DeclarationEditor {
     return this.#rendered.values;
   }
 
-  /** The settings to render the chart with, after a change of the values. @throws {ClusterError} */
+  /** The Helm settings with the inline values, and `change` if given. @throws {ClusterError} */
   async helmSettingsWith(
     appliedSettings: HelmSettings,
     change?: ValueChange,
@@ -142,7 +142,7 @@ export class DeclarationEditor {
     return "declaration";
   }
 
-  /** The build's files that are neither encrypted, nor read by any other stack. */
+  /** Opens the build's editable files that may hold the values and that nothing else reads. */
   async #openUnsharedFiles(): Promise<readonly SourceText[]> {
     const { setup, paths } = this.#parentBuild;
     const { source } = this.#request;
@@ -165,7 +165,10 @@ export class DeclarationEditor {
     return files;
   }
 
-  /** Whether a second Kustomization or Application, such as another cluster's, names the parent stack's folder. */
+  /**
+   * Whether a second Kustomization or Application, such as another cluster's, names the parent
+   * stack's folder, and so shares all its files.
+   */
   async #isParentDeclaredTwice(): Promise<boolean> {
     const { source, parent } = this.#parentBuild.setup.config;
     if (parent?.tool === undefined) return false;

@@ -37,9 +37,7 @@ export class DraftCommit {
     return this.#hadTransientError;
   }
 
-  /**
-   * Opens a file for editing. Returns `undefined` unless it is a regular file of unencrypted YAML.
-   */
+  /** Opens a file for editing, unless it is too large or not a regular, unencrypted YAML file. */
   async open(path: string): Promise<SourceText | undefined> {
     const entry = this.entries.get(path);
     if (entry?.kind === "file" && !this.#openedFiles.has(path)) {
@@ -67,7 +65,7 @@ export class DraftCommit {
 
   /**
    * Renders and parses the builds, with `trialEdit` and `settings` applied to this render only.
-   * Returns `undefined` if a build fails.
+   * Returns `undefined` if a build, the variables or the parsed output has an error.
    */
   async render(
     builds: readonly SelectedFile[],
@@ -106,8 +104,7 @@ export class DraftCommit {
       entries.set(path, { path, kind: "file", oid });
       blobs.set(oid, Buffer.from(text));
     }
-    // A plain manifest is read through its `entry` and not through the tree, so point that at the
-    // edit too.
+    // A plain manifest is read through its `entry`, not the tree, so replace the entry too.
     const files = builds.map((each) => {
       const entry = texts.has(each.path) ? entries.get(each.path) : undefined;
       return entry === undefined ? each : { ...each, entry };
@@ -116,7 +113,7 @@ export class DraftCommit {
       ...this.#options,
       ...settings,
       // Use a separate cache: draft blob ids are not content hashes, and trial renders must not
-      // evict the stack's own.
+      // evict the stack's cached renders.
       cache: openSourceCache(),
       source: {
         readRepositoryTree: async () => [...entries.values()],

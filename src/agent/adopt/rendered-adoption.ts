@@ -95,8 +95,8 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
     setup.config,
   );
   const deadlineMs = options.now() + SEARCH_MS_MAX;
-  const hasChart = drifts.some(({ file }) => !KUSTOMIZATION_FILE.test(file));
-  const declaration = hasChart ? await DeclarationEditor.open(request, draft) : undefined;
+  const hasChartDrift = drifts.some(({ file }) => !KUSTOMIZATION_FILE.test(file));
+  const declaration = hasChartDrift ? await DeclarationEditor.open(request, draft) : undefined;
   // Start from the inline values in `source`: in a working tree, they may differ from those of the
   // running stack.
   if (declaration !== undefined) {
@@ -139,7 +139,7 @@ type SearchFailure = UnadoptedReason | "stack-setting";
 
 /**
  * The reason and file to report for a drift that was not adopted. The file is the child's
- * declaration if the settings or inline values there may be what sets the field.
+ * declaration if the field may come from its settings or inline values.
  */
 function locateFailure(
   reason: SearchFailure,
@@ -198,8 +198,8 @@ class EditSearch<D extends AdoptableDrift> {
     if (this.#shouldStop()) return "search-limit";
     const field = findRenderedField(unit.objects, drift);
     if (typeof field === "string") return field;
-    // The drift was found adoptable in the active revision. Check again, because a working tree may
-    // encrypt or substitute the value.
+    // The drift was checked against the active revision, but a working tree may encrypt or
+    // substitute the value.
     const reason = findUnadoptableReason(drift, { manifest: field.object, includesRights: true });
     if (reason !== undefined) return reason;
     const { file } = field.object.location;
@@ -254,8 +254,8 @@ class EditSearch<D extends AdoptableDrift> {
   }
 
   /**
-   * Renders each candidate, and keeps the first that changes only the drifted fields. Returns
-   * `undefined` if no candidate affects the field.
+   * Keeps the first candidate that renders the live value and changes only drifted fields. If none
+   * does, returns the reason, or `undefined` if there is no specific one.
    */
   async #tryEdits(
     drift: D,
@@ -319,7 +319,7 @@ interface EditContext {
 
 /**
  * Whether the stack's `kustomize` patches or images set the field. An edit in Git would then either
- * have no effect or defeat the setting.
+ * have no effect or override the setting.
  */
 async function isSetByStackSettings(
   { object, change }: RenderedField,
@@ -332,7 +332,7 @@ async function isSetByStackSettings(
   const settings = { ...overlay.settings, patches: [], images: [] };
   const objects = await draft.render([{ ...build, overlay: { ...overlay, settings } }]);
   const fieldWithoutSettings = objects && findRenderedField(objects, drift);
-  // `git-moved` means here that only the settings give the field its value, or add its list item.
+  // Here `git-moved` means that removing the settings changed the value or dropped its list item.
   if (typeof fieldWithoutSettings !== "object") return fieldWithoutSettings === "git-moved";
   return !isJsonEqual(
     valueAt(fieldWithoutSettings.object.body, ...fieldWithoutSettings.change.steps),
@@ -362,8 +362,8 @@ async function findOverlayEdits(
 }
 
 /**
- * Returns the last values file that is neither shared nor encrypted. The chart's own values.yaml
- * qualifies only if no other stack or environment uses it.
+ * Opens the last configured values file (by default, the chart's values.yaml) that is editable and
+ * not shared. Other values files beside values.yaml suggest that other environments share it.
  */
 async function findValuesFile(
   { path: chartFile, published }: SelectedFile,
@@ -373,7 +373,7 @@ async function findValuesFile(
   const folder = published?.valuesFolder ?? folderOf(chartFile);
   const chartDefaultsPaths = published === undefined ? [posix.join(folder, "values.yaml")] : [];
   const configuredPaths = valuesFiles.map((configuredPath) => valuesPath(folder, configuredPath));
-  const hasOtherEnvironments = [...draft.entries.keys()].some(
+  const hasOtherValuesFiles = [...draft.entries.keys()].some(
     (path) =>
       folderOf(path) === folder &&
       /values[^/]*\.ya?ml$/.test(path) &&
@@ -386,7 +386,7 @@ async function findValuesFile(
     const isShared =
       sharedFiles.isFileShared(path, chartFile) ||
       (chartDefaultsPaths.includes(path) &&
-        (hasOtherEnvironments || sharedFiles.isBuildShared(chartFile)));
+        (hasOtherValuesFiles || sharedFiles.isBuildShared(chartFile)));
     const file = isShared ? undefined : await draft.open(path);
     if (file !== undefined) return file;
   }

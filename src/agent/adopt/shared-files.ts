@@ -24,7 +24,7 @@ export class SharedFiles {
   /** For each path, the kustomizations, charts and symlinks that refer to it. */
   readonly #referrers = new Map<string, Set<TreeEntry>>();
   readonly #otherStacks: readonly StackConfig[];
-  /** The `source.path` of each other stack, unless that stack does not read the files there. */
+  /** The `source.path` of each other stack that may share the files under that path. */
   readonly #otherStackPaths: readonly string[];
   readonly #kustomizationFolders = new Set<string>();
 
@@ -78,7 +78,7 @@ export class SharedFiles {
     );
   }
 
-  /** Whether anything besides the given build reads this patch, resource or values file. */
+  /** Whether the file is referred to by another build, a symlink or another stack's settings. */
   isFileShared(path: string, buildFile: string): boolean {
     return (
       this.#hasOtherReferrer(path, buildFile) ||
@@ -95,16 +95,15 @@ export class SharedFiles {
   }
 
   /**
-   * Whether another build or stack reads a file of a build, directly or through the kustomizations
-   * that lead to it.
+   * Whether another build or stack reads `path`, directly or through a chain of kustomizations.
    *
-   * @param inputs All files that the build reads.
+   * @param buildPaths All files that our own build reads.
    */
-  isSharedTransitively(path: string, inputs: readonly string[]): boolean {
+  isSharedTransitively(path: string, buildPaths: readonly string[]): boolean {
     const fileAndReferrers = new Set([path]);
     for (const file of fileAndReferrers) {
       if (
-        !inputs.includes(file) ||
+        !buildPaths.includes(file) ||
         this.#isInSymlinkedFolder(file) ||
         this.#isSelectedByOtherStack(file)
       ) {

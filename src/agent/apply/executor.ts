@@ -25,8 +25,8 @@ import {
 
 /**
  * A step that a pass attempted. The values of `why` and `kind` appear in the log. `why: "answer"`
- * removes the annotation of a completed revert request, and `kind: "refused"` means that the API
- * request failed.
+ * removes the annotation of a handled revert or hot-fix request, and `kind: "refused"` means that
+ * the API request failed.
  */
 export interface PassStep {
   readonly id: string;
@@ -36,19 +36,20 @@ export interface PassStep {
 
 export interface Execution {
   /**
-   * The executed plan. If a slow write of an earlier pass has just finished, its object has the entry
-   * from that pass's plan.
+   * The executed plan. For a slow write that has just finished, it holds the earlier plan entry
+   * that started the write.
    */
   readonly plan: Plan;
   /** The outcome of each step of the plan. */
   readonly results: ReadonlyMap<ObjectKey, Outcome>;
-  /** The outcome of removing each revert request's annotation. */
+  /** The outcome of removing each revert or hot-fix annotation. */
   readonly acknowledgements: ReadonlyMap<ObjectKey, Outcome>;
   readonly steps: readonly PassStep[];
   /** The number of requests that changed something. */
   readonly writes: number;
   /**
-   * Whether another pass is due at once, because a step succeeded, hit a conflict or was skipped.
+   * Whether another pass is due at once: a slow write finished, or a step succeeded, hit a conflict
+   * or was skipped.
    */
   readonly needsRequeue: boolean;
 }
@@ -97,15 +98,18 @@ export class Executor {
     return this.#isWriting;
   }
 
-  /** Objects that must be held, because the outcome of a write to them has not been recorded. */
+  /** Objects with a slow write that is running or not yet recorded. Passes must skip them. */
   get slowKeys(): readonly ObjectKey[] {
     return [...this.#slowWrites.keys()];
   }
 
-  /** @throws {ClusterError} if the state cannot be recorded. */
-  async execute(plan: Plan, context: PlanContext, isLeader: () => boolean): Promise<Execution> {
+  /**
+   * @param isAllowed The caller's conditions for each write, such as holding the Lease.
+   * @throws {ClusterError} if the state cannot be recorded.
+   */
+  async execute(plan: Plan, context: PlanContext, isAllowed: () => boolean): Promise<Execution> {
     this.#isWriting = hasSteps(plan);
-    const sendResult = await this.#send(plan, context, isLeader).finally(() => {
+    const outcomes = await this.#send(plan, context, isAllowed).finally(() => {
       this.#isWriting = false;
     });
     const finishedWrites = new Map(
@@ -118,41 +122,41 @@ export class Executor {
     for (const { step } of [...mergedPlan.active, ...mergedPlan.orphans]) {
       if (step === undefined) continue;
       const key = objectKey(step.ref.id);
-      const outcome = finishedWrites.get(key)?.outcome ?? sendResult.results.get(key) ?? SKIPPED;
+      const outcome = finishedWrites.get(key)?.outcome ?? outcomes.results.get(key) ?? SKIPPED;
       results.set(key, outcome);
       steps.push(...describeStep(key, "why" in step ? step.why : "prune", outcome));
       writeCount += countWrites(step, outcome);
     }
-    for (const [key, outcome] of sendResult.acknowledgements) {
+    for (const [key, outcome] of outcomes.acknowledgements) {
       steps.push(...describeStep(key, "answer", outcome));
       if (outcome.kind === "written") writeCount += 1;
     }
     for (const key of finishedWrites.keys()) this.#slowWrites.delete(key);
     const needsRequeue =
       finishedWrites.size > 0 ||
-      [...sendResult.results.values(), ...sendResult.acknowledgements.values()].some(
+      [...outcomes.results.values(), ...outcomes.acknowledgements.values()].some(
         ({ kind }) => kind !== "refused",
       );
     return {
       plan: mergedPlan,
       results,
-      acknowledgements: sendResult.acknowledgements,
+      acknowledgements: outcomes.acknowledgements,
       steps,
       writes: writeCount,
       needsRequeue,
     };
   }
 
-  async #send(plan: Plan, context: PlanContext, isLeader: () => boolean): Promise<StepOutcomes> {
+  async #send(plan: Plan, context: PlanContext, isAllowed: () => boolean): Promise<StepOutcomes> {
     const { source, state } = this.#deps;
-    if (isLeader()) await state.read();
-    if (!isLeader() || !state.allowsWrites) return NOTHING_SENT;
+    if (isAllowed()) await state.read();
+    if (!isAllowed() || !state.allowsWrites) return NOTHING_SENT;
     // While a new revision is rendering, send only reverts, because the new revision may make a
     // pending change or prune obsolete.
     const onlyReverts = source.isRendering;
     function mayWrite(): boolean {
       const isCurrent = onlyReverts ? source.isRendering : source.isCurrent(plan.revision);
-      return isLeader() && state.allowsWrites && isCurrent;
+      return isAllowed() && state.allowsWrites && isCurrent;
     }
     const steps = plan.active.flatMap((each) =>
       onlyReverts && !isRevert(each) ? [] : (each.step ?? []),
@@ -164,7 +168,7 @@ export class Executor {
       ),
       this.#setup.stateId.namespace,
     );
-    const isRecorded = await state.writeAhead(
+    const isStateStored = await state.writeAhead(
       {
         revision: plan.revision,
         scope: steps.length > 0 ? unionScopes(context.scope, plannedScope) : undefined,
@@ -178,7 +182,7 @@ export class Executor {
     const options: StepOptions = {
       cluster: this.#setup.ports.cluster,
       concurrency: this.#setup.concurrency,
-      mayWrite: () => isRecorded && mayWrite(),
+      mayWrite: () => isStateStored && mayWrite(),
       send: async (step, request) => this.#sendStep(plan, step, request),
     };
     const writeOutcomes = await executeSteps(steps, options);
@@ -238,7 +242,7 @@ export class Executor {
         });
       }
     } else if (outcome.kind === "written") {
-      // The metric's verb `answer` counts removals of a revert request's annotation.
+      // The metric's verb `answer` counts removals of a revert or hot-fix annotation.
       ports.metrics.written({ stack: config.name, verb: "answer", count: 1 });
     } else if (outcome.kind === "refused") {
       const { code, message } = outcome.error;

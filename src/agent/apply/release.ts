@@ -71,7 +71,7 @@ function describeOwner(live: JsonObject): string {
 }
 
 /**
- * Whether the error indicates a race. That includes `invalid`: if another client has removed a
+ * Whether the error may indicate a race. That includes `invalid`: if another client has removed a
  * label, the server rejects the patch before it compares resource versions.
  */
 function isRetryable(error: unknown): boolean {

@@ -28,7 +28,7 @@ export type Step = WriteStep | DeleteStep;
 export interface StepOptions {
   readonly cluster: ClusterPort;
   readonly concurrency: number;
-  /** Checked before each write: false once a newer commit is selected or the Lease is lost. */
+  /** Checked before each write. It turns false when, for example, the Lease is lost. */
   readonly mayWrite: () => boolean;
   /**
    * Sends a step's requests. Returns `undefined` if they are slow and continue in the background.
@@ -42,10 +42,9 @@ export interface StepOptions {
 export const SKIPPED: Outcome = { kind: "skipped" };
 
 /**
- * Executes steps concurrently. A step waits until the steps in its `after` have succeeded, and
- * those must come earlier in the list.
- *
- * This module is the only one that writes a stack's objects. It never throws `ClusterError`.
+ * Executes steps concurrently. A step waits for the steps in its `after`, which must come earlier
+ * in the list, and is skipped unless they succeed. If one is missing from the list, a write goes
+ * ahead but a delete does not. Never throws `ClusterError`.
  */
 export async function executeSteps(
   steps: readonly Step[],
@@ -70,8 +69,8 @@ export async function executeSteps(
 }
 
 /**
- * A user requests a revert by annotating an object. This removes the annotation once the object has
- * been written. A crash between the write and the removal only repeats the revert.
+ * Removes the annotations that requested a revert or hot-fix, after the object's write if it has
+ * one. A crash between a revert and the removal only repeats the revert.
  */
 export async function acknowledgeRevertRequests(
   objects: readonly ObjectPlan[],
@@ -79,8 +78,7 @@ export async function acknowledgeRevertRequests(
   options: StepOptions,
 ): Promise<ReadonlyMap<ObjectKey, Outcome>> {
   const steps = objects.flatMap(({ acknowledge, ref, step }) => {
-    // `acknowledge` is the step that removes the annotation. If the object also has a write step,
-    // the write must have succeeded.
+    // `live` is `undefined` if the object's write did not succeed, so the annotations stay.
     const live =
       acknowledge &&
       (step === undefined ? acknowledge.live : writes.get(objectKey(ref.id))?.object);
@@ -111,6 +109,7 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
   if (!("why" in step)) return remove({ ...step, mayWrite }, cluster);
   const { ref, why, transfer, desired } = step;
   let { live } = step;
+  // A recreate only deletes the object here; a later pass creates it.
   if (why === "recreate" && live !== undefined) {
     const preconditions = { uid: uidOf(live), resourceVersion: resourceVersionOf(live), mayWrite };
     const propagation = step.keepsPods === true ? { keepsDependents: true } : {};
@@ -145,10 +144,7 @@ async function remove(request: DeleteRequest, cluster: ClusterPort): Promise<Out
   return cluster.delete(request).then((): Outcome => ({ kind: "deleted" }), toFailureOutcome);
 }
 
-/**
- * Removes the annotations of a revert request, unless the object has changed since it was reverted
- * or found to be correct.
- */
+/** Removes the step's annotations. Fails with a conflict if the object is newer than `live`. */
 async function removeAnnotations(
   { ref, live, annotations }: AcknowledgeStep,
   { cluster, mayWrite }: StepOptions,

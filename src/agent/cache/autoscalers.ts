@@ -37,8 +37,8 @@ export class Autoscalers {
   ) {
     this.#cluster = cluster;
     this.#watches = watches;
-    // These entries name their version, so their watch can start before the CRD is installed. That
-    // matters when the CRD is in Git too.
+    // Catalogue and configuration entries name their version, so their watch can start before the
+    // CRD is installed. That matters when the CRD is in Git too.
     for (const entry of autoscalerEntries(configuredEntries)) {
       const { group, kind } = parseKind(entry.kind);
       this.#apiVersions.set(kind, `${group}/${entry.version}`);
@@ -54,7 +54,7 @@ export class Autoscalers {
     for (const { group, kind } of uniqueBy(autoscalers, (each) => each.kind)) {
       let apiVersion = this.#apiVersions.get(kind);
       if (apiVersion === undefined || (apiVersion === "" && this.#isKedaInUse(kinds))) {
-        // `isRarelyServed` keeps a miss from reloading discovery more than once a minute.
+        // With `isRarelyServed`, an unserved kind reloads discovery at most once a minute.
         const isRarelyServed = !this.#isKedaInUse(kinds);
         const servedKind = await this.#cluster.findKind({ group, kind, isRarelyServed });
         apiVersion = servedKind === undefined ? "" : apiVersionOf(servedKind);
@@ -77,18 +77,18 @@ export class Autoscalers {
       const state = this.#watches.stateOf(selection);
       if (state === undefined) continue;
       for (const object of state.objects.values()) live.push(object);
-      const isFailing = state.kind === "unreadable" || state.kind === "syncing";
+      const isUnsynced = state.kind === "unreadable" || state.kind === "syncing";
       // The resource version is empty until the first list has succeeded.
-      if (isFailing && state.resourceVersion === "") {
+      if (isUnsynced && state.resourceVersion === "") {
         listErrors.set(selection.namespace, state.reason);
       }
     }
     return { live, listFailed: listErrors };
   }
 
-  #isKedaInUse(kinds: readonly KindAtVersion[]): boolean {
+  #isKedaInUse(kindsInGit: readonly KindAtVersion[]): boolean {
     return (
-      kinds.some(({ apiVersion }) => groupOf(apiVersion) === AUTOSCALERS.keda.group) ||
+      kindsInGit.some(({ apiVersion }) => groupOf(apiVersion) === AUTOSCALERS.keda.group) ||
       this.read().live.some(isOwnedByKeda)
     );
   }

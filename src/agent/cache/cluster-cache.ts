@@ -55,8 +55,8 @@ import { RoutineUpdates } from "./routine-updates.ts";
 import { Watches } from "./watches.ts";
 
 /**
- * The maximum number of objects watched by name: dependencies outside the stack, and objects in Git
- * that do not have the stack's ApplySet label yet.
+ * The maximum number of objects watched by name, such as dependencies outside the stack, and
+ * objects in Git that do not have the stack's ApplySet label yet.
  */
 const NAMED_WATCHES_MAX = 500;
 
@@ -66,7 +66,10 @@ const NAMED_WATCHES_MAX = 500;
  */
 const OWNER_DEPTH_MAX = 8;
 
-/** The cluster as the watches show it. The maps are updated in place, and only by `observe`. */
+/**
+ * The cluster as the watches show it. The maps are updated in place, by `observe` and (for
+ * `sources`) by `recordReferenceRead`.
+ */
 export interface ObservedState
   extends Pick<
     Snapshot,
@@ -90,13 +93,13 @@ interface ObserveOptions {
   readonly unknownKinds: readonly Pick<ObjectId, "group" | "kind">[];
   /** Objects to watch by name. */
   readonly watchByName: readonly ObjectRef[];
-  /** Whether to create the Secret whose keys hash Secrets and ConfigMaps, if it is missing. */
+  /** Whether to create the Secret `lockstep-digest-keys` if it is missing. */
   readonly mayWrite: boolean;
 }
 
 /**
- * The observed state of one stack. Its members are the live objects with its ApplySet label. The
- * cost of `observe` is proportional to the number of queued keys.
+ * The observed state of one stack. The cost of `observe` is proportional to the number of queued
+ * keys.
  */
 export class ClusterCache {
   readonly watches: Watches;
@@ -179,8 +182,8 @@ export class ClusterCache {
   }
 
   /**
-   * Updates the cache from the watches. It sends requests only for new watches and unknown kinds.
-   * @throws {ClusterError}
+   * Updates the cache from the watches. It sends requests only for what is missing, such as a new
+   * watch or an unknown kind. @throws {ClusterError}
    */
   async observe(desired: DesiredState, options: ObserveOptions): Promise<ObservedState> {
     const index = this.#updateIndex(desired);
@@ -194,7 +197,7 @@ export class ClusterCache {
       index.configSources.length === 0
         ? undefined
         : await this.#digestKeys.read(this.#agentWatches, options.mayWrite);
-    // There is no `await` after the last refresh, so the result is consistent.
+    // A refresh follows every `await` below, so the result is consistent.
     const changedKeys = this.#refresh(index);
     if (this.#relatedObjects.needsNewWatch) {
       // The related objects to watch depend on the live objects, so their watches start only now.
@@ -281,8 +284,8 @@ export class ClusterCache {
   async readOwned(object: JsonObject, lists: OwnedLists): Promise<OwnedResources | undefined> {
     const { namespace } = idOf(object);
     const cachedStatus = this.#rolloutStatuses.get(objectKey(idOf(object)));
-    // Search only the namespaces known to have its workloads: for a cluster-scoped resource,
-    // listing all would take too long.
+    // For a cluster-scoped resource, search only the namespaces known to have its workloads,
+    // because listing all would take too long.
     const usedNamespaces = new Set(
       cachedStatus?.owned?.objects.map((each) => idOf(each).namespace),
     );
@@ -369,11 +372,11 @@ export class ClusterCache {
    * it after it was relabelled.
    */
   #hasCurrentName(key: ObjectKey): boolean {
-    const versions = [
+    const copies = [
       this.#responses.writtenObjects.get(key),
       ...this.watches.covering(key).map((each) => each.state().objects.get(key)),
     ];
-    return versions.some(
+    return copies.some(
       (each) => each && labelOf(each, CONTROL_KEYS.partOf) === this.#setup.rules.applySetId,
     );
   }
