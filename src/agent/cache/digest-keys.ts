@@ -38,8 +38,8 @@ export class DigestKeys {
   }
 
   /**
-   * Returns the keys, and creates their Secret if it is missing. Without `mayCreate` it uses
-   * temporary keys. No stored hash was made with those, so no content counts as changed.
+   * Returns the keys. A missing Secret is created if `mayCreate` is set. Otherwise temporary keys
+   * are used, which cannot check any stored hash, so no content counts as changed.
    */
   async read(watches: Watches, mayCreate: boolean): Promise<KeysResult> {
     const { clock, contentKeys } = this.#ports;

@@ -6,7 +6,7 @@ import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
 import type { KindAtVersion } from "../runtime/selections.ts";
 
-/** The default for a kind that is not served, whose status conventions are unknown. */
+/** The default for a kind that is not served or has not been looked up. */
 export const NO_FACTS: KindFacts = {
   hasStatusSubresource: false,
   declaresObservedGeneration: false,

@@ -125,8 +125,8 @@ export class MemberKinds {
   }
 
   /**
-   * Returns the kinds whose members may not all be visible. Call it when reading the members,
-   * because a watch can fail at any time.
+   * Returns the kinds whose members may not all be visible. A watch can fail at any time, so call
+   * this and read the members without an `await` in between.
    */
   findListFailures(): ListFailures {
     const unservedKinds = new Set(this.#unservedKinds);
@@ -141,11 +141,11 @@ export class MemberKinds {
         continue;
       }
       const reason = state?.reason || "the initial list is still in progress";
-      const isForbidden =
+      const isForbiddenAndNotInGit =
         state?.kind === "unreadable" &&
         state.code === "forbidden" &&
         !this.#kindsInGit.includes(kind);
-      (isForbidden ? listForbidden : listFailed).set(kind, reason);
+      (isForbiddenAndNotInGit ? listForbidden : listFailed).set(kind, reason);
     }
     for (const kind of [...this.#removedKinds, ...listFailed.keys()]) unservedKinds.delete(kind);
     for (const kind of unservedKinds) listFailed.set(kind, NOT_SERVED);
@@ -195,7 +195,7 @@ export class MemberKinds {
 
   /**
    * Returns the kinds in the inventory. An API group that was down when the state was rebuilt is
-   * recorded as a wildcard, which is replaced here once the group responds.
+   * recorded as a wildcard. This replaces the wildcard once no kind of the group is unavailable.
    */
   async #readRecordedKinds(): Promise<ReadonlySet<string>> {
     const kinds = new Set((await this.#state.read()).content.scope.kinds);
@@ -236,7 +236,7 @@ export function withoutUnservedKinds(
 
 /**
  * Whether no CRD defines the kind and no aggregated API server has its group. A CRD is deleted only
- * after its last object, so no members remain.
+ * after its last object, so no members remain. False if a list fails.
  */
 async function isKindRemoved(cluster: ClusterPort, kindName: string): Promise<boolean> {
   const { group, kind } = parseKind(kindName);

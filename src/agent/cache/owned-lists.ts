@@ -21,8 +21,8 @@ interface ListResult {
 }
 
 /**
- * Lists what custom resources own from the API server, bypassing the watches. Resources that are
- * checked together share the lists of their namespace.
+ * Uses fresh lists, instead of the watches, to find what custom resources own. Resources that
+ * are checked together share the lists of their namespace.
  */
 export class OwnedLists {
   readonly #cluster: Pick<ClusterPort, "list">;
@@ -78,8 +78,8 @@ export class OwnedLists {
 }
 
 /**
- * Summarizes what a custom resource owns. Returns `undefined` if it is known to own no workloads,
- * which is the usual case.
+ * Summarizes what a custom resource owns. Returns `undefined` in the usual case: it is known to own
+ * no workloads, and has no template workload.
  */
 export function toOwnedResources(
   descendants: readonly JsonObject[],

@@ -20,7 +20,7 @@ import { Watches } from "./watches.ts";
 /** A warning names at most this many namespaces. */
 const WARNING_NAMESPACES_MAX = 3;
 
-/** A custom resource whose workloads are tracked: the root of an ownerReference tree. */
+/** A custom resource whose workloads are tracked. It is called a root even if it has an owner. */
 interface TrackedResource {
   readonly uid: string;
   readonly name: string;
@@ -80,6 +80,7 @@ export class OwnedObjects {
   /** Starts and stops watches for the tracked resources. */
   async updateWatches(): Promise<void> {
     this.#needsWatchUpdate = false;
+    // A root that has an owner may be an intermediate owner for another root.
     const intermediateOwners = [...this.#index.customOwners].flatMap(([uid, owner]) =>
       this.#isRootWithoutOwner(uid) ? [] : [owner],
     );
@@ -100,7 +101,7 @@ export class OwnedObjects {
     await this.#watches.waitForInitialLists();
   }
 
-  /** Rebuilds the index if a watch has listed or failed. @returns the resources to refresh. */
+  /** Rebuilds the index if the watches need a resync. @returns the resources to refresh. */
   takeResync(): Iterable<ObjectKey> {
     if (!this.#watches.takeResync()) return [];
     this.#index = new OwnerIndex();
@@ -213,8 +214,8 @@ export class OwnedObjects {
   }
 
   /**
-   * Returns the selection's list failure, if any. A relist or an outage is not a failure, because
-   * the last known objects are used.
+   * Returns a failure if the watch is forbidden or has never listed. During a later relist or
+   * outage, the last known objects are used.
    */
   #findFailure(selection: ObjectSelection): readonly ListFailure[] {
     const state = this.#watches.stateOf(selection);
@@ -242,9 +243,9 @@ export class OwnedObjects {
   }
 
   /**
-   * Whether a forbidden list may hide a custom resource's workloads. An intermediate owner that
-   * cannot be read has unknown ownerReferences. It is matched by name instead, because operators
-   * name their objects after the custom resource.
+   * Whether a forbidden list may hide a custom resource's workloads. The ownerReferences of an
+   * unreadable intermediate owner are unknown. It is assumed to belong to a root if its name
+   * contains the root's, because operators name their objects after the custom resource.
    */
   #mayHideWorkloads(selection: ObjectSelection, namespace: string): boolean {
     if (

@@ -29,7 +29,7 @@ export class PodIndex {
   /** The pods and ReplicaSets. */
   readonly #objects = new Map<ObjectKey, JsonObject>();
   readonly #objectsByLabel = new Index<ObjectKey>();
-  /** Each workload is indexed under one label that all its pods have. */
+  /** Each workload is indexed under the rarest of its `indexKeys`. */
   readonly #workloads = new Map<
     ObjectKey,
     { readonly label: string; readonly selector: JsonObject }
@@ -54,10 +54,10 @@ export class PodIndex {
     const previous = this.#objects.get(key);
     if (!setOrDelete(this.#objects, key, object)) return [];
     const affectedWorkloads: ObjectKey[] = [];
-    for (const version of [previous, object].filter((each) => each !== undefined)) {
-      const labels = objectAt(version, "metadata", "labels");
+    for (const oldOrNew of [previous, object].filter((each) => each !== undefined)) {
+      const labels = objectAt(oldOrNew, "metadata", "labels");
       for (const label of indexKeys(namespace, labels)) {
-        if (version === previous) this.#objectsByLabel.delete(label, key);
+        if (oldOrNew === previous) this.#objectsByLabel.delete(label, key);
         else this.#objectsByLabel.add(label, key);
         for (const workload of this.#workloadsByLabel.get(label)) {
           if (matchesLabelSelector(labels, this.#workloads.get(workload)?.selector ?? null)) {

@@ -27,7 +27,7 @@ export class ReferencedObjects {
   readonly #setup: StackSetup;
   readonly #watches: Watches;
   readonly #watchedObjects = new Map<ObjectKey, JsonObject>();
-  /** What the planner sees: a fresh GET, an earlier GET, or "absent" if a watch shows no such object. */
+  /** For the planner: a fresh GET, an earlier GET, or "absent" if a watch by name finds nothing. */
   readonly #reads = new Map<ObjectKey, ConfigSourceRead>();
   /** Results of GETs for objects that no watch covers, without their data. */
   readonly #earlierGetResults = new Map<ObjectKey, ConfigSourceRead>();
@@ -82,7 +82,7 @@ export class ReferencedObjects {
   /**
    * Updates one object from the watches. `writtenObject` is our own write, which the watches may
    * not show yet.
-   * @returns whether the object changed.
+   * @returns whether the object or its read result changed.
    */
   update(key: ObjectKey, writtenObject: JsonObject | undefined): boolean {
     const [namedState, listState] = [

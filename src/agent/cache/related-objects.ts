@@ -8,15 +8,13 @@ import { kindAndNamespaceOf, kindKeyOf } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
 /**
- * Watches the other objects that are needed to assess an object's rollout, such as the StorageClass of a
- * pending PVC. Which are needed depends on the object's live state.
+ * Tracks the other objects that are needed to assess an object's rollout, such as the StorageClass
+ * of a pending PVC. The object's live state determines what to watch.
  */
 export class RelatedObjects {
   readonly #watches: Watches;
   readonly #selections = new Map<ObjectKey, readonly ObjectSelection[]>();
-  /**
-   * The objects that depend on related objects, keyed by the related objects' kind and namespace.
-   */
+  /** The tracked objects, by the kind and namespace of each of their selections. */
   readonly #dependents = new Index<ObjectKey>();
 
   constructor(watches: Watches) {
@@ -40,8 +38,8 @@ export class RelatedObjects {
 
   /**
    * Registers an object's related selections and returns the related objects. Returns `undefined`
-   * unless every required watch is synced, because a subset of the pods cannot show the lowest
-   * running version.
+   * unless every required watch is synced, because a partial result would mislead: for example, a
+   * subset of the pods cannot show the lowest running version.
    */
   track(key: ObjectKey, related: RelatedReads | undefined): readonly JsonObject[] | undefined {
     for (const each of this.#selections.get(key) ?? []) {
@@ -53,10 +51,10 @@ export class RelatedObjects {
     this.#selections.set(key, selections);
     for (const each of selections) this.#dependents.add(scopeKey(each), key);
     const states = selections.map((each) => this.#watches.stateOf(each));
-    const isWatchMissing = related.sources.some(
+    const isIncomplete = related.sources.some(
       ({ isOptional }, index) => isOptional !== true && states[index]?.kind !== "synced",
     );
-    if (isWatchMissing) return undefined;
+    if (isIncomplete) return undefined;
     return related.pick(states.flatMap((state) => [...(state?.objects.values() ?? [])]));
   }
 }

@@ -24,7 +24,7 @@ export class ResponseCache {
     this.#writtenObjects.set(key, object);
   }
 
-  /** Marks a written object that no watch has shown yet as terminating. */
+  /** Marks the cached response to our last write, if there is one, as terminating. */
   recordDelete(key: ObjectKey): void {
     const writtenObject = this.#writtenObjects.get(key);
     if (writtenObject === undefined) return;

@@ -37,18 +37,16 @@ export interface RevisionIndex {
   /** The kinds of autoscaler that could scale an object, in each namespace. */
   readonly autoscalers: readonly Omit<ObjectId, "name">[];
   readonly configSources: readonly Reference[];
-  /**
-   * Dependency targets that are not in Git. They can hold writes, but are never written themselves.
-   */
+  /** Dependency targets outside the stack's manifests. They can hold writes, but are only read. */
   readonly unmanagedTargets: readonly ObjectId[];
   /** The objects whose running version must be known to evaluate a dependency's gate. */
   readonly versionGatedKeys: ReadonlySet<ObjectKey>;
 }
 
-/** A Secret or ConfigMap that a workload uses. */
+/** A Secret or ConfigMap that a workload or custom resource uses. */
 interface Reference {
   readonly id: ObjectId;
-  /** Whether the workload opts in to restarts, regardless of the referenced object's labels. */
+  /** Whether the referring object opts in to restarts, regardless of the source's labels. */
   readonly isOptedIn: boolean;
 }
 
@@ -64,7 +62,7 @@ export function indexRevision({ manifests, graph }: DesiredState, setup: Setup):
   };
 }
 
-/** Whether two revisions have the same index. Only the manifests that differ are examined. */
+/** Whether two revisions are known to have the same index. It indexes only changed manifests. */
 export function haveSameIndex(a: DesiredState, b: DesiredState, setup: Setup): boolean {
   if (a === b) return true;
   if (a.manifests.length !== b.manifests.length || a.graph.edges !== b.graph.edges) return false;

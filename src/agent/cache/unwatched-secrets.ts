@@ -13,7 +13,7 @@ const READS_MAX = 500;
 
 interface SecretReads {
   readonly secrets: readonly JsonObject[];
-  /** The new edits, if a read failed. They may hold a value of the Secret that was not read. */
+  /** The new edits if a read failed, because they may contain a value from the unread Secret. */
   readonly uncheckedEdits: ReadonlySet<PlannedDrift>;
 }
 
@@ -26,7 +26,7 @@ const NO_READS: SecretReads = { secrets: [], uncheckedEdits: new Set() };
 export class UnwatchedSecrets {
   readonly #ports: Pick<StackPorts, "cluster" | "digest">;
   /**
-   * Digests of the edits that caused the last complete read, so that unchanged drift causes no
+   * Digests of the edits that existed at the last complete read, so that unchanged drift causes no
    * further requests.
    */
   #editDigests: ReadonlySet<string> = new Set();
@@ -48,7 +48,7 @@ export class UnwatchedSecrets {
       .map(({ id }) => id)
       .filter((id) => id.kind === "Secret" && !snapshot.members.has(objectKey(id)))
       .filter((id) => snapshot.sources?.watched.has(objectKey(id)) !== true)
-      // If listing Secrets is forbidden, reading them would be too.
+      // If listing Secrets is forbidden, assume that reading them is too.
       .filter((id) => {
         const reason = snapshot.sources?.lists.get(listKey(id));
         return reason !== undefined && !isDenial({ reason });
@@ -63,6 +63,7 @@ export class UnwatchedSecrets {
     const observations = [
       ...(await this.#ports.cluster.readMany(refs.slice(0, READS_MAX))).values(),
     ];
+    // A denied read counts as complete, because a retry would fail too.
     const isComplete = observations.every((each) => each.kind !== "unreadable" || isDenial(each));
     if (isComplete) this.#editDigests = new Set(edits.map((each) => this.#digestOf(each)));
     return {

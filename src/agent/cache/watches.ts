@@ -98,7 +98,10 @@ export class Watches {
     }
   }
 
-  /** Whether a watch started, stopped, listed or failed, so that any object may have changed. */
+  /**
+   * Whether any object may have changed, because a watch started, stopped, listed or failed. A
+   * watch by name that lists or fails only enqueues its key.
+   */
   get needsResync(): boolean {
     return this.#needsResync;
   }

@@ -132,8 +132,8 @@ export class ChildStacks {
   }
 
   /**
-   * Requeues the children that are not in sync or are being removed, because they may wait for
-   * something that causes no event, such as a new permission. Children have no schedule of their own.
+   * Requeues the descendants of `root` that are not in sync or are being removed. They have no
+   * schedule of their own, and may wait for something that causes no event, such as a permission.
    */
   requeueOutOfSync(root: string): void {
     for (const stack of this.#tree.stacks) {
@@ -159,8 +159,8 @@ export class ChildStacks {
   }
 
   /**
-   * Whether a stack has rendered the content that it has at this commit. A child's tip may be an
-   * earlier commit, because a child stays at the last commit that touched it.
+   * Whether a stack has rendered its content as of `commit`. A child's tip may be an earlier
+   * commit, because a child stays at the last commit that touched it.
    */
   hasRendered({ name, parent }: StackConfig, commit: string): boolean {
     const source = this.#findRunningStack(name)?.source;
@@ -288,7 +288,7 @@ export class ChildStacks {
     return this.relayOf(stack.parent.name).findTip(stack.name);
   }
 
-  /** `undefined` for a stack without children, and in a process that does not run them. */
+  /** Summarizes a parent's children. `undefined` if it declares none or this process runs none. */
   summarize(parent: StackConfig): ChildrenStatus | undefined {
     if (!declaresChildren(parent) || !this.runsChildren) return undefined;
     const children = this.#tree.children.get(parent.name);
@@ -334,8 +334,8 @@ export class ChildStacks {
   }
 
   /**
-   * The errors of the parent's unreadable files, if a child is kept only because one of those files
-   * may declare it.
+   * The errors of the parent's unreadable files, if a child is missing from the readable
+   * declarations. Such errors may hold that child's removal.
    */
   #findProblemsHoldingRemoval(
     { name }: StackConfig,
@@ -355,11 +355,11 @@ export class ChildStacks {
   }
 
   /**
-   * An idle child neither fetches nor runs a pass, because its parent does both for it. It reports
-   * its parent's times, so that it does not look stuck.
+   * A stack's health. An idle child that follows its parent neither fetches nor runs passes, so it
+   * reports its parent's times to avoid looking stuck.
    */
   healthOf(config: StackConfig, { errors, health, isIdle }: RunningStack): StackHealth {
-    // The parent already reports the failed fetch. Hide it here, so that one outage raises one alert.
+    // The cause is in the parent. Hide the child's failed fetch, so that it raises no second alert.
     if (errors.get("source")?.code === "held-by-parent") {
       return { ...health, isFetchFailing: false };
     }
@@ -372,34 +372,34 @@ export class ChildStacks {
   }
 
   /**
-   * Call it when a stack's status changes. It requeues the stacks whose prunes wait for that stack, and the
-   * parent if the stack's summary or rollout has changed.
+   * Call it when a stack's status changes. It requeues the stacks whose prunes wait for that stack,
+   * and the parent if the stack's summary or rollout has changed.
    */
-  onStatus(child: StackConfig): void {
-    this.#pruneTotals.requeueWaiters(rootNameOf(child));
-    if (child.parent === undefined) return;
-    const state = this.#childStateOf(child);
-    const rollout = this.#findRunningStack(child.name)?.rollouts.records[0];
-    const isSameRollout = dequal(this.#reportedRollouts.get(child.name), rollout);
-    if (isSameRollout && dequal(this.#reportedStates.get(child.name), state)) return;
-    this.#reportedRollouts.set(child.name, rollout);
-    this.#reportedStates.set(child.name, state);
-    this.#findRunningStack(child.parent.name)?.queue.requestPass();
+  onStatus(stack: StackConfig): void {
+    this.#pruneTotals.requeueWaiters(rootNameOf(stack));
+    if (stack.parent === undefined) return;
+    const state = this.#childStateOf(stack);
+    const rollout = this.#findRunningStack(stack.name)?.rollouts.records[0];
+    const isSameRollout = dequal(this.#reportedRollouts.get(stack.name), rollout);
+    if (isSameRollout && dequal(this.#reportedStates.get(stack.name), state)) return;
+    this.#reportedRollouts.set(stack.name, rollout);
+    this.#reportedStates.set(stack.name, state);
+    this.#findRunningStack(stack.parent.name)?.queue.requestPass();
   }
 
   /** @param name The stack name whose recorded owner changed. `undefined` after a list or a failed watch. */
   #onOwnerChanged(name: string | undefined): void {
-    if (name !== undefined && this.#isRecordedAsDeclared(name)) return;
+    if (name !== undefined && this.#canSkipRebuild(name)) return;
     this.onChange?.();
     if (name !== undefined) return;
     for (const each of this.#relays.keys()) this.#findRunningStack(each)?.queue.requestPass();
   }
 
   /**
-   * Whether a child's state ConfigMap names the parent that declares the child, so that the tree need
-   * not be rebuilt. This is the usual case when a child starts.
+   * Whether a change of owner leaves the tree as it is. That is usual when a child starts: its
+   * state ConfigMap names the parent that declares it, and no stack has former children.
    */
-  #isRecordedAsDeclared(name: string): boolean {
+  #canSkipRebuild(name: string): boolean {
     const { parent } = this.#tree.byName.get(name) ?? {};
     const owner = this.#stateWatch?.owners.get(name) ?? "foreign";
     if (owner === "foreign" || owner.parent !== parent?.name) return false;
@@ -409,8 +409,8 @@ export class ChildStacks {
   #childStateOf({ name }: StackConfig): ChildState {
     const child = this.#findRunningStack(name);
     const state = childStateOf(name, child && currentStatusOf(child));
-    const hasFailedToStart = child === undefined && !this.#lookup.isInTransition(name);
-    return hasFailedToStart ? { ...state, isProgressing: false } : state;
+    const isStopped = child === undefined && !this.#lookup.isInTransition(name);
+    return isStopped ? { ...state, isProgressing: false } : state;
   }
 }
 
