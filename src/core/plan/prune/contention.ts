@@ -1,14 +1,22 @@
-import { type JsonObject, listAt, numberAt, objectAt, valueAt } from "../../model/object/json.ts";
+import { parseTime } from "../../model/base/time.ts";
+import {
+  type JsonObject,
+  listAt,
+  numberAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
 import { podTemplateOrPodOf } from "../../model/object/kind-family.ts";
 import { matchesLabelSelector } from "../../model/object/label-index.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import { findPodRevisions } from "../../rollout/pods/revisions.ts";
-import { conditionStatus } from "../../rollout/status-fields.ts";
+import { conditionOf, conditionStatus } from "../../rollout/status-fields.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";
-import { findLive } from "../model/snapshot.ts";
+import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { findUsedKeys } from "./pod-use.ts";
 
 /**
@@ -31,21 +39,44 @@ export function needsResourceOf(
     return hostPortsOf(rollout.object).some((port) => orphanPorts.includes(port));
   }
   const orphanUsedKeys = findUsedKeys(orphan);
-  const needsSameExclusiveVolume = findUsedKeys(rollout.object).some(
-    (key) =>
-      key.startsWith("PersistentVolumeClaim/") &&
-      orphanUsedKeys.includes(key) &&
-      !listAt(findLive(key, snapshot), "spec", "accessModes").some((mode) =>
-        SHARED_ACCESS_MODES.has(mode),
-      ),
-  );
+  const possiblyExclusiveClaims = findUsedKeys(rollout.object)
+    .filter((key) => key.startsWith("PersistentVolumeClaim/") && orphanUsedKeys.includes(key))
+    .map((key) => findLive(key, snapshot))
+    .filter(
+      (claim) =>
+        !listAt(claim, "spec", "accessModes").some((mode) => SHARED_ACCESS_MODES.has(mode)),
+    );
   // A pod that cannot pull its image is not waiting for the volume.
-  if (!needsSameExclusiveVolume || reason.includes("Image")) return false;
+  if (possiblyExclusiveClaims.length === 0 || reason.includes("Image")) return false;
+  // A claim outside the stack is usually not observed. Only the pods can show that it is exclusive.
+  const isKnownExclusive = possiblyExclusiveClaims.some((claim) => claim !== undefined);
   return (
     message.includes("ReadWriteOncePod") ||
-    findPodRevisions(rollout).updated.some((pod) => conditionStatus(pod, "PodScheduled") === "True")
+    findPodRevisions(rollout).updated.some(
+      (pod) =>
+        conditionStatus(pod, "PodScheduled") === "True" &&
+        (isKnownExclusive || isStuckBeforeMount(pod, snapshot)),
+    )
   );
 }
+
+/**
+ * Whether a scheduled pod shows no sign of mounted volumes after half the progress deadline, which
+ * leaves it the other half to start. The kubelet mounts volumes before it creates the sandbox or any
+ * container.
+ */
+function isStuckBeforeMount(pod: JsonObject, { nowMs, rules }: Snapshot): boolean {
+  const scheduledAt = textAt(conditionOf(pod, "PodScheduled"), "lastTransitionTime") ?? "";
+  return (
+    nowMs - (parseTime(scheduledAt) ?? nowMs) >= rules.progressDeadlineMs / 2 &&
+    conditionStatus(pod, "PodReadyToStartContainers") !== "True" &&
+    ["initContainerStatuses", "containerStatuses"]
+      .flatMap((field) => listAt(pod, "status", field))
+      .every((each) => NOT_CREATED_REASONS.has(textAt(each, "state", "waiting", "reason")))
+  );
+}
+
+const NOT_CREATED_REASONS: ReadonlySet<unknown> = new Set(["ContainerCreating", "PodInitializing"]);
 
 const SHARED_ACCESS_MODES: ReadonlySet<unknown> = new Set(["ReadWriteMany", "ReadOnlyMany"]);
 

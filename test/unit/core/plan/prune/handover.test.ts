@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { objectAt } from "../../../../../src/core/model/object/json.ts";
+import { listAt, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
@@ -8,6 +8,7 @@ import {
   historyOf,
   keyOf,
   NEW_COMMIT,
+  NOW_MS,
   OLD_COMMIT,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -156,6 +157,27 @@ test.each([
   },
 );
 
+/** The actions for a dropped workload whose successor mounts the same claim and has one pod. */
+function actionsWithSameClaim(claimsInGit, podStatus: object): readonly string[] {
+  const mount = { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] };
+  const successor = workload("new", { app: "web" }, mount, "ReplicaSet");
+  const snapshot = snapshotDuringRollout(
+    [...claimsInGit, successor],
+    [workload("old", { app: "web" }, mount)],
+  );
+  const rollouts = new Map(snapshot.rollouts);
+  const rollout = rollouts.get(keyOf(successor.body));
+  const ownerReferences = [{ controller: true, uid: rollout.object.metadata.uid }];
+  const pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "new-1", labels: { app: "web" }, ownerReferences },
+    status: { phase: "Pending", ...podStatus },
+  };
+  rollouts.set(keyOf(successor.body), { ...rollout, pods: [pod], freshness: "fresh" });
+  return orphanActions({ ...snapshot, rollouts });
+}
+
 // A scheduled pod that needs the old pod's exclusive volume cannot start until that pod is deleted.
 test.each([
   ["ReadWriteOnce", "True", "prune"],
@@ -164,26 +186,44 @@ test.each([
 ])(
   "if the successor shares a %s claim and PodScheduled is %s, the action is %s",
   (mode, status, action) => {
-    const mount = { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] };
     const claim = manifest("PersistentVolumeClaim/shop/data", { spec: `accessModes: [${mode}]` });
-    const successor = workload("new", { app: "web" }, mount, "ReplicaSet");
-    const snapshot = snapshotDuringRollout(
-      [claim, successor],
-      [workload("old", { app: "web" }, mount)],
-    );
-    const rollouts = new Map(snapshot.rollouts);
-    const rollout = rollouts.get(keyOf(successor.body));
-    const ownerReferences = [{ controller: true, uid: rollout.object.metadata.uid }];
-    const pod = {
-      apiVersion: "v1",
-      kind: "Pod",
-      metadata: { name: "new-1", labels: { app: "web" }, ownerReferences },
-      status: { phase: "Pending", conditions: [{ type: "PodScheduled", status }] },
-    };
-    rollouts.set(keyOf(successor.body), { ...rollout, pods: [pod], freshness: "fresh" });
-    expect(orphanActions({ ...snapshot, rollouts })).toEqual([action]);
+    const conditions = [{ type: "PodScheduled", status }];
+    expect(actionsWithSameClaim([claim], { conditions })).toEqual([action]);
   },
 );
+
+function waitingFor(reason: string) {
+  return [{ name: "main", state: { waiting: { reason } } }];
+}
+
+const CREATING = { containerStatuses: waitingFor("ContainerCreating") };
+const RUNNING = [{ name: "main", state: { running: {} } }];
+const SANDBOX_READY = { type: "PodReadyToStartContainers", status: "True" };
+
+test.each([
+  // Columns: title, the seconds since the pod was scheduled, the action, and the pod's status.
+  ["is being created", 299, "hold", CREATING],
+  ["is being created", 300, "prune", CREATING],
+  ["awaits its init", 300, "prune", { initContainerStatuses: waitingFor("PodInitializing") }],
+  ["has a sandbox", 300, "hold", { ...CREATING, conditions: [SANDBOX_READY] }],
+  ["runs its init", 300, "hold", { initContainerStatuses: RUNNING }],
+  ["runs", 300, "hold", { containerStatuses: RUNNING }],
+  ["crashes", 300, "hold", { containerStatuses: waitingFor("CrashLoopBackOff") }],
+])(
+  "if the successor shares a claim outside the stack and its pod %s after %i s, the action is %s",
+  (_, seconds, action, status) => {
+    const lastTransitionTime = new Date(NOW_MS - seconds * 1000).toISOString();
+    const scheduled = { type: "PodScheduled", status: "True", lastTransitionTime };
+    const conditions = [scheduled, ...listAt(status, "conditions")];
+    expect(actionsWithSameClaim([], { ...status, conditions })).toEqual([action]);
+  },
+);
+
+test("a dropped workload is pruned at once if the scheduler reports that its claim is ReadWriteOncePod", () => {
+  const message = "node has pod using PersistentVolumeClaim with ReadWriteOncePod access mode";
+  const conditions = [{ type: "PodScheduled", status: "False", message }];
+  expect(actionsWithSameClaim([], { conditions })).toEqual(["prune"]);
+});
 
 test.each([
   ["successor", { app: "web" }],
