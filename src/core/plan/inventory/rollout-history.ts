@@ -87,7 +87,9 @@ function listGood(
   const excludedKeys = new Set(from && keysOf(from));
   return records.filter((record, index) => {
     const keys = keysOf(record);
-    const wasRolledBack = records[index - 1]?.trigger === "rollback";
+    // The stored history has gaps, so the neighbouring record may not be the next rollout.
+    const newer = records[index - 1];
+    const wasRolledBack = newer?.trigger === "rollback" && newer.number === record.number + 1;
     const isGood =
       record.outcome === "succeeded" &&
       !wasRolledBack &&

@@ -3,6 +3,11 @@ import {
   chooseRollback,
   type RollbackRequest,
 } from "../../../../../src/core/plan/inventory/rollback-target.ts";
+import {
+  parseRollouts,
+  ROLLOUTS_MAX,
+  serializeRollouts,
+} from "../../../../../src/core/plan/inventory/rollout-history.ts";
 import type { RolloutRecord } from "../../../../../src/core/report/documents/rollout-record.ts";
 
 /**
@@ -44,6 +49,13 @@ describe("the target of a rollback", () => {
     ["may be a commit that was undone and then rolled out again", "c1! b1 <a1 b1 a1", "b1"],
   ])("%s", (_title, history, to) => {
     expect(choose(history)).toMatchObject({ kind: "chosen", rollback: { to } });
+  });
+
+  it("may be an old rollout that follows a rollback only because those in between were dropped", () => {
+    const history = `${"d1! ".repeat(ROLLOUTS_MAX - 2)} <b1 c1! b1 a1`;
+    const records = parseRollouts(serializeRollouts(recordsOf(history)));
+    expect(records.slice(-2)).toMatchObject([{ trigger: "rollback" }, { commit: "a1" }]);
+    expect(choose("", { records: records.slice(-2) })).toMatchObject({ rollback: { to: "a1" } });
   });
 
   it("is not a rollout with the same manifests as the current one, if digests are compared", () => {
