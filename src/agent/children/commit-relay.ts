@@ -13,16 +13,13 @@ import type { PinForChildren } from "../source/pins.ts";
 import { compareChildren } from "./comparison.ts";
 import type { RunningStack } from "./running-stack.ts";
 
-/**
- * A commit message with a trailer of Lockstep's, which may apply to a child whose files did not
- * change.
- */
+/** Matches a Lockstep trailer. A trailer may apply to a child whose files did not change. */
 const HAS_TRAILER = /^Lockstep-[\w-]+[ \t]*:/im;
 
 interface RelayDeps {
   /** `undefined` unless the stack runs in this process with its current settings. */
   readonly running: (name: string) => RunningStack | undefined;
-  /** The children that are at the parent's commit. */
+  /** The children that get their commits from the parent. */
   readonly sameCommitChildren: () => readonly StackConfig[];
   readonly allChildren: () => readonly StackConfig[];
   /** Whether this process is starting, restarting or stopping the stack. */
@@ -38,6 +35,7 @@ interface CommitChanges {
   readonly commit: string;
   /** `undefined` if the commits cannot be compared. */
   readonly changes: TreeChanges | undefined;
+  /** Also true if Git could not be read. */
   readonly hasTrailer: boolean;
 }
 
@@ -71,7 +69,7 @@ export class CommitRelay {
     this.#deps = deps;
   }
 
-  /** The declarations of the parent's active revision. They are kept when the parent restarts. */
+  /** The declarations that were last passed on. They are kept when the parent restarts. */
   get declarations(): Declarations | undefined {
     return this.#declarations;
   }
@@ -86,7 +84,7 @@ export class CommitRelay {
     const parent = this.#deps.running(this.#parentName);
     return (
       parent !== undefined &&
-      isTipActive(parent) &&
+      isWantedCommitActive(parent) &&
       parent.source.wantedCommit === this.#parentCommit
     );
   }
@@ -102,7 +100,7 @@ export class CommitRelay {
     return source.tip === "" || ![this.#parentCommit, this.#rejectedTip].includes(source.tip);
   }
 
-  /** The parent's pin when it last passed on a commit. */
+  /** The pin that was last passed on to the children. */
   get pin(): PinForChildren {
     return this.#pin;
   }
@@ -132,37 +130,37 @@ export class CommitRelay {
    * have activated or rejected a commit. Calls must not overlap.
    */
   async forwardToChildren(parent: RunningStack, source: SourcePort): Promise<void> {
-    const { active, wantedCommit: tip } = parent.source;
-    const isTipValid = isTipActive(parent);
-    const isNewTip = tip !== "" && tip !== this.#parentCommit && tip !== this.#rejectedTip;
+    const { active, wantedCommit: commit } = parent.source;
+    const isCommitActive = isWantedCommitActive(parent);
+    const isNew = commit !== "" && commit !== this.#parentCommit && commit !== this.#rejectedTip;
     const commitChanges =
-      (isTipValid && tip !== this.#parentCommit) || (hasSourceFailed(parent) && isNewTip)
-        ? await this.readChanges(tip, source)
+      (isCommitActive && commit !== this.#parentCommit) || (hasSourceFailed(parent) && isNew)
+        ? await this.readChanges(commit, source)
         : undefined;
     if (this.#deps.running(this.#parentName) !== parent || parent.source.active !== active) return;
-    if (isTipValid) [this.#parentCommit, this.#rejectedTip] = [tip, ""];
+    if (isCommitActive) [this.#parentCommit, this.#rejectedTip] = [commit, ""];
     // A restarted parent may fall back to an older revision, whose declarations must not replace the
     // current ones.
     const takesActiveDeclarations =
-      active !== undefined && (isTipValid || this.#declarations === undefined);
+      active !== undefined && (isCommitActive || this.#declarations === undefined);
     this.#updateDeclarations(
       takesActiveDeclarations ? active.declarations : this.#declarations,
       hasSourceFailed(parent),
     );
-    if (commitChanges !== undefined) this.#forwardCommit(commitChanges, isTipValid);
+    if (commitChanges !== undefined) this.#forwardCommit(commitChanges, isCommitActive);
     if (this.isAtTip) this.#requeueHeldChildren();
-    this.#forwardPin(parent.source.pins.pinForChildren, isTipValid);
+    this.#forwardPin(parent.source.pins.pinForChildren, isCommitActive);
   }
 
   /**
-   * Passes the parent's pin (a rollback or a closed window) on to the children, and requeues them if it
-   * changed. While the parent has no valid tip, the children stay at their commit, so they keep the previous
-   * pin, except that a rollback which has ended for the parent ends for them too.
+   * Passes the parent's pin on to the children, and requeues them if it changed. Until the parent
+   * has activated its commit, the children keep their commit and their pin. Only the end of a
+   * rollback reaches them at once.
    */
-  #forwardPin(parentPin: PinForChildren, isTipValid: boolean): void {
+  #forwardPin(parentPin: PinForChildren, isCommitActive: boolean): void {
     const previous = this.#pin;
     const rollback = parentPin.rollback && previous.rollback;
-    this.#pin = isTipValid ? parentPin : { ...previous, rollback };
+    this.#pin = isCommitActive ? parentPin : { ...previous, rollback };
     const keys = ["rolledBackAt", "rollback", "window", "overrodeWindow"] as const;
     if (keys.every((key) => dequal(previous[key] || undefined, this.#pin[key] || undefined))) {
       return;
@@ -233,11 +231,11 @@ export class CommitRelay {
   }
 
   /**
-   * Gives a valid commit to the children that it touches. If the commit is invalid, those children
-   * are made to fetch instead. The fetch fails with `held-by-parent`, which they then report.
+   * Gives a commit to the children that it touches. If the parent rejected it or cannot read it,
+   * they are made to fetch instead, so that they fail with `held-by-parent` and report that.
    */
-  #forwardCommit(commitChanges: CommitChanges, isTipValid: boolean): void {
-    if (!isTipValid) this.#rejectedTip = commitChanges.commit;
+  #forwardCommit(commitChanges: CommitChanges, isCommitActive: boolean): void {
+    if (!isCommitActive) this.#rejectedTip = commitChanges.commit;
     const sameCommitChildren = new Map(
       this.#deps.sameCommitChildren().map((each) => [each.name, each]),
     );
@@ -246,7 +244,7 @@ export class CommitRelay {
       const child = this.#deps.running(name);
       if (config === undefined || child === undefined) this.#commitsByChild.delete(name);
       else if (!this.#isTouched(config, commitChanges)) continue;
-      else if (isTipValid) {
+      else if (isCommitActive) {
         this.#commitsByChild.set(name, commitChanges.commit);
         child.source.observeTip(commitChanges.commit);
       } else child.source.fetchTrigger.fire();
@@ -290,9 +288,10 @@ export class CommitRelay {
 }
 
 /**
- * Whether a child needs a commit that changes none of its files. With pending prunes it needs every
- * commit, because a prune confirmation names the parent's tip. It also needs a commit with a Lockstep
- * trailer while it is out of sync, and the commit for which a manual sync was requested.
+ * Whether a child needs a commit that changes none of its files. It needs:
+ * - every commit while it has orphans to prune or move (a confirmation names the parent's tip);
+ * - a commit with a Lockstep trailer while it is out of sync;
+ * - the commit for which a manual sync was requested.
  */
 function needsCommit({ state, status }: RunningStack, commitChanges: CommitChanges): boolean {
   return (
@@ -318,7 +317,7 @@ export function hasSourceFailed({ source, errors }: RunningStack): boolean {
   return (source.tip !== "" && source.isTipRejected) || errors.has("source");
 }
 
-function isTipActive({ source, errors }: RunningStack): boolean {
+function isWantedCommitActive({ source, errors }: RunningStack): boolean {
   if (source.pins.isPinned) return source.isCurrent(source.wantedCommit);
   return source.isCurrent(source.tip) && !source.isTipRejected && !errors.has("source");
 }

@@ -6,13 +6,13 @@ import type { StackLookup } from "./removal-holds.ts";
 
 /**
  * How long a parent may take to pass a commit on before its descendants count as waiting. It
- * usually takes much less, so children that the commit does not touch need no pass.
+ * usually takes much less, and then no pass is needed to report the wait.
  */
 const DELAY_MS = 5_000;
 
 /**
- * Tracks the stacks that wait for a commit which an ancestor has fetched, but not yet passed on. That step
- * needs the ancestor's render and the API server, so it can take long. The stacks are not in sync meanwhile.
+ * Tracks the stacks that wait for an ancestor to pass on a commit it has fetched. That can be slow,
+ * because it needs a render and the API server. Waiting stacks are not in sync.
  */
 export class DelayedCommits {
   readonly #lookup: StackLookup;
@@ -37,7 +37,7 @@ export class DelayedCommits {
     });
   }
 
-  /** Call it when the parent may have passed its tip on. */
+  /** Ends the wait of the parent's descendants, if the parent has passed its tip on. */
   onActivated(parent: string): void {
     if (this.#lookup.relayOf(parent)?.isBehind === true) return;
     const waiting = this.#waiting.get(parent) ?? [];

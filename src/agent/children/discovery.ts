@@ -10,7 +10,7 @@ import { Memos } from "../../core/model/base/memoize.ts";
 
 /**
  * Finds all children once, level by level, for work outside a running agent.
- * @param read Checks out a parent, and returns `undefined` if that fails.
+ * @param read Returns a parent's declarations, or `undefined` if its checkout fails.
  */
 export async function discoverChildren(
   {

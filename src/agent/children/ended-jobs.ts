@@ -7,10 +7,7 @@ import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
-/**
- * How long a Job's outcome is kept after it leaves its stack's state, so that a stack that takes over the
- * Job can find it.
- */
+/** How long an outcome is kept after its stack drops it, so that the Job's next stack finds it. */
 const RETENTION_MS = 3_600_000;
 
 interface Entry {
@@ -54,7 +51,7 @@ export class EndedJobs {
     }
   }
 
-  /** The outcome that another stack recorded for the same Job, converted to this stack's record. */
+  /** The outcome that another stack recorded for the same manifest, rehashed for this stack. */
   find(job: Manifest, { applySetIdOf, ports, rules }: StackSetup): JobResult | undefined {
     const entry = this.#entries.get(objectKey(job.id));
     if (entry === undefined) return undefined;

@@ -24,7 +24,7 @@ interface Deps {
   readonly totals: PruneTotals;
 }
 
-/** What a stack's pass needs to know about its family: the configured stack at its top, and all stacks below that. */
+/** What a stack's pass needs to know about the rest of its family. */
 export class FamilyMember {
   readonly #deps: Deps;
   readonly #findJobs = memoizeScan((manifests: readonly Manifest[]) =>
@@ -36,8 +36,8 @@ export class FamilyMember {
   }
 
   /**
-   * The prunes of the rest of the family, which count toward a shared prune limit. `undefined`
-   * unless the stack has a family, and has orphans or is being removed.
+   * The prunes of the rest of the family, which count toward a shared prune limit. Outside a
+   * preview, `undefined` unless the stack has a family and either has orphans or is being removed.
    */
   familyPrunes(hasOrphans: boolean): FamilyPrunes | undefined {
     const { config, previewedPrunes } = this.#deps.setup;
@@ -97,7 +97,7 @@ export class FamilyMember {
   }
 
   /**
-   * Continues the removal of a child. Call it after the leader has recorded a pass.
+   * Runs `continueRemoval`. Call it for every stack, after the leader has recorded a pass.
    * @param stacks The set of stacks when planning began.
    * @throws {ClusterError}
    */

@@ -16,9 +16,10 @@ import {
 import { explainUnreadyReplacement, findReplacements } from "./replacements.ts";
 import type { RunningStack } from "./running-stack.ts";
 
-/** The counts from a stack's last complete plan. They are summed for the prune limit of its top-level ancestor. */
+/** The counts from a stack's last complete plan. They are summed for its family's prune limit. */
 interface PruneCount {
   readonly revision: string;
+  /** Only those that count toward the limit. */
   readonly orphans: number;
   readonly members: number;
 }
@@ -35,7 +36,7 @@ interface Waiter {
   readonly plannedCount: PruneCount;
   /** The stacks that its orphans are moving to. */
   readonly successors: readonly string[];
-  /** The facts about other stacks that its plan depends on, as JSON. It is requeued when they change. */
+  /** What its plan needs to know about other stacks, as JSON. A change requeues the stack. */
   fingerprint: string;
 }
 
@@ -86,7 +87,7 @@ export class PruneTotals {
     });
   }
 
-  /** Call it with each complete plan, before the plan is executed. */
+  /** Records a complete plan's counts, and whether the stack waits. Call it before execution. */
   onPlanned(config: StackConfig, stack: RunningStack, plan: Plan, snapshot: Snapshot): void {
     const { family, confirmedPrune, members } = snapshot;
     const { revision } = plan;
@@ -106,7 +107,10 @@ export class PruneTotals {
     this.#waiters.set(config.name, { ...waiter, fingerprint });
   }
 
-  /** Call it with the root of a stack that has ended a pass, or with `undefined` if the tree has changed. */
+  /**
+   * Requeues the waiters whose fingerprint has changed.
+   * @param root Limits the check to one family. `undefined` checks all waiters.
+   */
   requeueWaiters(root: string | undefined): void {
     const totalsByRoot = new Map<string, Totals>();
     for (const [name, waiter] of this.#waiters) {
@@ -197,8 +201,10 @@ export class PruneTotals {
 
 function isBroken({ errors, source }: RunningStack): boolean {
   const clusterError = errors.get("cluster");
-  const hasNoRevision = source.pins.isPinned
+  const lacksWantedRevision = source.pins.isPinned
     ? source.active === undefined
     : errors.has("source") || (source.tip !== "" && source.isTipRejected);
-  return hasNoRevision || (clusterError !== undefined && !TRANSIENT_ERRORS.has(clusterError.code));
+  return (
+    lacksWantedRevision || (clusterError !== undefined && !TRANSIENT_ERRORS.has(clusterError.code))
+  );
 }

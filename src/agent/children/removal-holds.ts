@@ -93,8 +93,8 @@ function findDependent(child: StackConfig, lookup: StackLookup): string | undefi
 }
 
 /**
- * Names a stack that depends on the removed child, and that still has orphans or children after its
- * rollback has completed. The child's removal would wait for that stack until the rollback ends.
+ * Names a dependent of the removed child if that dependent has been rolled back, but still has
+ * orphans or children. The child's removal would wait for it until the rollback ends.
  */
 export function findKeptDependent(child: StackConfig, lookup: StackLookup): string | undefined {
   const name = findDependent(child, lookup);
@@ -144,13 +144,13 @@ function explainPossibleDeclaration(
   const [parent] = ancestors;
   const origin = { name: child.name, file: child.parent?.file ?? "" };
   if (parent === undefined) return "its parent is unknown";
-  // The removal was decided by the nearest ancestor that is still declared.
+  // Check up to the nearest ancestor that is still declared, because it decided the removal.
   const ancestorBehindTip = ancestors
     .slice(0, ancestors.findIndex((each) => each.parent?.isRemoved !== true) + 1)
     .find((each) => lookup.relayOf(each.name)?.isAtTip !== true);
   const otherParent = lookup.index().parents.find((each) => {
-    // Do not wait for a failed Flux or Argo CD stack. Instead, its files are searched for each orphan, and a
-    // match holds the prune of that orphan.
+    // Do not wait for a Flux or Argo CD stack whose source has failed. Instead, each orphan that
+    // its files mention is held.
     const runningToolStack = each.parent?.tool && lookup.running(each.name);
     if (runningToolStack && hasSourceFailed(runningToolStack)) return false;
     const relay = lookup.relayOf(each.name);
@@ -170,7 +170,7 @@ function explainPossibleDeclaration(
   );
 }
 
-/** Why writes are not allowed, as when the ancestor is suspended or only observes. */
+/** Why the child may not be removed: the ancestor's state or mode, or a missing manual sync. */
 function explainReadOnly(
   ancestor: StackConfig,
   child: StackConfig,

@@ -25,9 +25,9 @@ export interface RemovalPass {
  * Takes the next step of a child's removal. Each step follows from what is stored, so another
  * replica can take over at any point.
  *
- * - Before the prunes, it records the Secrets that must be kept, because they may hold the password
- *   of data that stays in the cluster. This also applies to a stack that is not being removed.
- * - After the prunes, it deletes the drift report, releases (stops managing) the kept objects, and
+ * - For any stack, removed or not, it releases the Flux or Argo CD objects that are now
+ *   declarations, and records the Secrets that may hold the password of data left in the cluster.
+ * - After a removed child's prunes, it deletes the drift report, releases the kept objects, and
  *   deletes the inputs Secret and the state ConfigMap.
  *
  * @throws {ClusterError}
@@ -52,6 +52,7 @@ export async function continueRemoval(
   if (!mayRemove(snapshot)) return;
   if (isKeptByRollback(plan, snapshot) || !removeReport(plan, stack, mayWrite)) return;
   if (!isPruned(stack) || !mayRelease(plan, snapshot, lookup)) return;
+  // The orphans may be moving to a newly configured stack. If one is found, `mayWrite` fails.
   await setup.stacks.refresh();
   for (const { ref } of plan.orphans) if (mayWrite()) await release(ref, setup);
   if (plan.orphans.length === 0 && mayDeleteState(setup, stack)) {
@@ -124,8 +125,7 @@ function removeReport(
 function mayDeleteState({ config }: StackSetup, { state }: RunningStack): boolean {
   // A kind leaves the inventory only after a fresh list has shown that it has no member.
   const isEmpty = state.current?.content.scope.kinds.length === 0;
-  // Keep the state while a former child's state still names this stack as its parent: that child is found
-  // through it.
+  // Former children are found through this stack's state, so keep it until theirs are deleted.
   return isEmpty && config.parent?.hasFormerChildren !== true;
 }
 
@@ -153,11 +153,11 @@ function mayRelease(plan: Plan, snapshot: Snapshot, lookup: StackLookup): boolea
   }
   // Wait until each stack that receives orphans is in sync, not until it has taken them all over: a stack
   // never takes over a hook that has already run.
-  const isMoving = [...findMoves(plan, snapshot).values()].some((name) => {
+  const hasPendingMove = [...findMoves(plan, snapshot).values()].some((name) => {
     const { ownStatus, source } = lookup.running(name) ?? {};
     return ownStatus?.inSync !== true || ownStatus.revision !== source?.tip;
   });
-  return !isMoving && plan.orphans.every(({ requeueAtMs }) => requeueAtMs === undefined);
+  return !hasPendingMove && plan.orphans.every(({ requeueAtMs }) => requeueAtMs === undefined);
 }
 
 async function deleteState(

@@ -6,8 +6,8 @@ import { childStateOf } from "../../core/report/status/children.ts";
 import type { StackLookup } from "./removal-holds.ts";
 
 /**
- * The stacks that seem to replace a removed child, as after the rename of a folder, and are not in sync
- * yet. Such a stack has most of the child's objects by kind and name, even if their object ids differ.
+ * The out-of-sync stacks that seem to replace a removed child, as after a folder is renamed. Such a
+ * stack has more than half of the child's objects in Git, by kind and name, in any namespace.
  */
 export function findReplacements(removed: StackConfig, lookup: StackLookup): readonly string[] {
   const orphans = [...(lookup.running(removed.name)?.cache.orphans ?? [])];

@@ -31,9 +31,10 @@ export interface RunningStack {
     "allowsWrites" | "awaitsSync" | "current" | "read" | "write"
   >;
   readonly cache: Pick<ClusterCache, "orphans">;
-  /** The method deletes the stack's drift report, and returns whether that has finished. */
+  /** The method starts deleting the drift report, and returns whether the attempt has ended. */
   readonly reports: { removeReportInBackground(): boolean };
   readonly rollouts: {
+    /** Newest first. */
     readonly records: readonly RolloutRecord[];
     recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void>;
   };

@@ -88,7 +88,7 @@ export class StateWatch {
     if (kind !== "syncing") this.#initialListWait.abort();
   }
 
-  /** @returns whether the owner has changed. If not, the map keeps the same object. */
+  /** Reads a stack's owner and Job outcomes from the watch. @returns whether the owner changed. */
   #updateOwner(name: string): boolean {
     const state = this.stateConfigMapOf(name);
     this.endedJobs.update(name, state);

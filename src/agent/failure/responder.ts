@@ -75,7 +75,7 @@ export class FailureResponder {
     const { failure } = this.#storedFailure;
     const { pullRequest, noPullRequest } = this.#describeRevert(failure);
     const obstacle = this.#knownObstacle ?? failure?.noRollback;
-    const noRollback = this.#isRollbackWanted ? obstacle : undefined;
+    const noRollback = this.#isRollbackOnButInactive ? obstacle : undefined;
     const willAct =
       this.#knownObstacle === undefined || this.#deps.setup.config.onFailure?.pullRequest === true;
     const onFailure = {
@@ -89,14 +89,15 @@ export class FailureResponder {
     };
   }
 
-  get #isRollbackWanted(): boolean {
+  get #isRollbackOnButInactive(): boolean {
     const { setup, source, state } = this.#deps;
     const isRolledBack = source.pins.isRollback || Boolean(state.current?.content.rollback);
     return setup.config.onFailure?.rollback === true && !isRolledBack;
   }
 
   /**
-   * A child shows the revert pull request of its top-level stack only while the child itself has a failure.
+   * The revert pull request, or why there is none. A child shows its top-level stack's, but only
+   * while the child itself has a failure.
    */
   #describeRevert(
     failure: UnresolvedFailure | undefined,
@@ -111,7 +112,7 @@ export class FailureResponder {
   }
 
   /**
-   * Call it after each pass with a complete plan, on every replica.
+   * Acts on a failed rollout if leading. Every replica calls it after a pass with a complete plan.
    *
    * @param status Without the stack's children.
    * @throws {ClusterError}
@@ -127,7 +128,7 @@ export class FailureResponder {
       ];
     }
     if (isLeader()) {
-      await this.#respond(snapshot, status, isLeader);
+      await this.#updateFailureAndRollback(snapshot, status, isLeader);
       await this.#revertPublisher?.update(isLeader);
     }
     this.#knownObstacle = this.#actsAtMs === undefined ? undefined : this.explainNoRollback(status);
@@ -161,7 +162,11 @@ export class FailureResponder {
     return parseFailure(this.#deps.state.current?.content.failure);
   }
 
-  async #respond(snapshot: Snapshot, status: StackStatus, isLeader: () => boolean): Promise<void> {
+  async #updateFailureAndRollback(
+    snapshot: Snapshot,
+    status: StackStatus,
+    isLeader: () => boolean,
+  ): Promise<void> {
     const { queue, rollouts, setup, source, state } = this.#deps;
     const { name, onFailure: { pullRequest, rollback } = {}, parent } = setup.config;
     const isEnabled = (pullRequest === true || rollback === true) && parent?.isRemoved !== true;
@@ -219,7 +224,10 @@ export class FailureResponder {
     );
   }
 
-  /** The newest rollout, if one of the stack's own objects has been stalled for long enough. */
+  /**
+   * The newest rollout, if it has stalled for long enough or was rolled back while stalled. If it
+   * is too early to tell, a pass is scheduled.
+   */
   #findFailedRollout(
     { isRollback, nowMs }: Snapshot,
     status: StackStatus,

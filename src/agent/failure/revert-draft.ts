@@ -95,16 +95,16 @@ export class RevertDraft {
     try {
       const good = { commit, tree: await readTree(this.#root, commit) };
       const stack = this.#requireRunningStack(name);
-      const wasRestoredForOtherStack = await this.#restoreOwnFiles(stack, good);
+      const sharesRestoredFile = await this.#restoreOwnFiles(stack, good);
       await this.#restoreDeclaration(stack.setup.config, good);
-      if (wasRestoredForOtherStack || differingPaths(tree, this.#tree).length > 0) return undefined;
+      if (sharesRestoredFile || differingPaths(tree, this.#tree).length > 0) return undefined;
       throw new UnrestorableError(`its files are the same as in ${shortCommit(commit)}`);
     } catch (error) {
       [this.#tree, this.#files] = [tree, files];
       if (error instanceof UnrestorableError) return error.message;
-      const isGone =
+      const isUnreadable =
         error instanceof SourceError && ["lost-commit", "unverified-commit"].includes(error.code);
-      if (!isGone) throw error;
+      if (!isUnreadable) throw error;
       return `the last good commit ${shortCommit(commit)} can no longer be read`;
     }
   }
@@ -116,17 +116,17 @@ export class RevertDraft {
   async #restoreOwnFiles(stack: RegisteredStack, good: Commit): Promise<boolean> {
     const { config } = stack.setup;
     const renderer = this.#rendererOf(stack);
-    const [goodVersion, newerVersion] = [
+    const [goodContent, newerContent] = [
       await renderer.render(good.tree),
       await renderer.render(this.#tree),
     ];
-    const footprint = [...goodVersion.footprint, ...newerVersion.footprint];
+    const footprint = [...goodContent.footprint, ...newerContent.footprint];
     const paths = this.#pathsIn(footprint, config, good);
-    const wasRestoredForOtherStack = paths.some((path) => this.#files.has(path));
+    const sharesRestoredFile = paths.some((path) => this.#files.has(path));
     // Restore only the files that change the render: a parent's folder also holds declarations, and the
     // repository's root holds unrelated files.
     if (declaresChildren(config) || footprint.includes(".")) {
-      await this.#restoreNeeded(paths, createSearch(good, renderer, goodVersion, objectsOf));
+      await this.#restoreNeeded(paths, createSearch(good, renderer, goodContent, objectsOf));
     } else {
       // Restore unchanged files too, because a tree entry does not show a change of the executable bit.
       this.#restoreFiles(
@@ -134,7 +134,7 @@ export class RevertDraft {
         good,
       );
     }
-    return wasRestoredForOtherStack;
+    return sharesRestoredFile;
   }
 
   /**
@@ -149,7 +149,7 @@ export class RevertDraft {
       if (refs.length === 0 || !mayOpenPullRequests(parent.setup)) return;
       const wantedRefs = refs;
       const renderer = this.#rendererOf(parent);
-      const [goodVersion, newerVersion] = [
+      const [goodContent, newerContent] = [
         await renderer.render(good.tree),
         await renderer.render(this.#tree),
       ];
@@ -157,15 +157,15 @@ export class RevertDraft {
         return findDeclaringDocuments(wantedRefs, documentsOf(content)).found;
       }
       // Skip a declaration that did not exist at the good commit, because restoring would remove the child.
-      if (select(goodVersion).length > 0) {
+      if (select(goodContent).length > 0) {
         const paths = this.#pathsIn(
-          [...goodVersion.footprint, ...newerVersion.footprint],
+          [...goodContent.footprint, ...newerContent.footprint],
           config,
           good,
         );
-        await this.#restoreNeeded(paths, createSearch(good, renderer, goodVersion, select));
+        await this.#restoreNeeded(paths, createSearch(good, renderer, goodContent, select));
       }
-      const { missing } = findDeclaringDocuments(wantedRefs, documentsOf(goodVersion));
+      const { missing } = findDeclaringDocuments(wantedRefs, documentsOf(goodContent));
       // The template of an ApplicationSet is part of the declaration of its Applications.
       refs = [...missing, ...(config.applicationSet ? [declarationRefOf(config)] : [])];
     }
@@ -176,9 +176,8 @@ export class RevertDraft {
     const { good, isRestored } = search;
     const tree = this.#tree;
     const changed = new Set(differingPaths(tree, good.tree));
-    // Try to skip the files that were added since the good commit first, then the changed ones,
-    // then the deleted ones. The order matters because files refer to each other: a deleted file
-    // must be restored as long as another restored file lists it.
+    // The search drops candidates in this order: files added since the good commit, changed files,
+    // deleted files. A deleted file cannot be dropped while another restored file lists it.
     function rank(path: string): number {
       return Number(good.tree.has(path)) + Number(!tree.has(path));
     }
@@ -189,8 +188,8 @@ export class RevertDraft {
     if (!(await isRestored(withEntries(tree, candidates, good.tree)))) {
       throw new UnrestorableError(`${shortCommit(good.commit)} no longer renders as it did`);
     }
-    const needed = await findSufficientSubset(candidates, async (kept) =>
-      isRestored(withEntries(tree, kept, good.tree)),
+    const needed = await findSufficientSubset(candidates, async (subset) =>
+      isRestored(withEntries(tree, subset, good.tree)),
     );
     this.#restoreFiles(needed, good);
     for (const path of needed) await this.#keepOtherDocuments(path, tree, search);
@@ -205,20 +204,19 @@ export class RevertDraft {
     newer: EntriesByPath,
     { good, isRestored }: Search,
   ): Promise<void> {
-    const [goodVersion, newerVersion] = [
+    const [goodText, newerText] = [
       await this.#readText(good.tree, path),
       await this.#readText(newer, path),
     ];
-    const merge =
-      goodVersion && newerVersion ? compareDocuments(goodVersion, newerVersion) : undefined;
+    const merge = goodText && newerText ? compareDocuments(goodText, newerText) : undefined;
     if (merge === undefined || merge.changed.length < 2) return;
     const treeWith = (text: string): EntriesByPath => {
       const oid = this.#root.ports.digest(text);
       this.#mergedTextsByOid.set(oid, text);
       return new Map(this.#tree).set(path, { path, kind: "file", oid });
     };
-    const needed = await findSufficientSubset(merge.changed, async (kept) =>
-      isRestored(treeWith(merge.restore(kept))),
+    const needed = await findSufficientSubset(merge.changed, async (subset) =>
+      isRestored(treeWith(merge.restore(subset))),
     );
     if (needed.size === merge.changed.length) return;
     const text = merge.restore(needed);
@@ -312,14 +310,14 @@ function createSearch(
   goodContent: ParsedContent,
   select: (content: ParsedContent) => readonly ParsedManifest[],
 ): Search {
-  function describe(content: ParsedContent): string {
+  function serialize(content: ParsedContent): string {
     // An object with a random value differs in every render, so only its key is compared.
     const texts = select(content).map(({ id, body, rendering }) =>
       (rendering?.generated.length ?? 0) > 0 ? objectKey(id) : canonicalText(body),
     );
     return texts.toSorted().join("\n");
   }
-  const goodText = describe(goodContent);
+  const goodText = serialize(goodContent);
   return {
     good,
     async isRestored(tree) {
@@ -333,7 +331,7 @@ function createSearch(
       if (content.retryAtMs !== undefined) {
         throw new SourceError("unreachable", problem?.what ?? "");
       }
-      return problem === undefined && describe(content) === goodText;
+      return problem === undefined && serialize(content) === goodText;
     },
   };
 }
@@ -344,7 +342,7 @@ function createSearch(
  */
 async function findSufficientSubset(
   items: readonly string[],
-  isSufficient: (kept: ReadonlySet<string>) => Promise<boolean>,
+  isSufficient: (subset: ReadonlySet<string>) => Promise<boolean>,
 ): Promise<ReadonlySet<string>> {
   let kept: ReadonlySet<string> = new Set(items);
   async function tryToDrop(group: readonly string[]): Promise<void> {
