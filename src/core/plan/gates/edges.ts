@@ -167,8 +167,10 @@ function resolveEdge(context: PlanContext, edge: Edge, endpointId: ObjectId): Re
   };
 }
 
-function withUnknownVersionPolicy({ snapshot }: PlanContext, edge: Edge): Edge {
-  return snapshot.rules.unknownVersion === "allow" ? { ...edge, unknownVersion: "allow" } : edge;
+function withUnknownVersionPolicy(context: PlanContext, edge: Edge): Edge {
+  if (context.snapshot.rules.unknownVersion !== "allow") return edge;
+  const extraEdges = edge.extraEdges?.map((each) => withUnknownVersionPolicy(context, each));
+  return { ...edge, unknownVersion: "allow", ...(extraEdges && { extraEdges }) };
 }
 
 /**
@@ -186,7 +188,12 @@ function findEarlierWaveEdges(
   const directEdges = (context.edgesFrom.get(key) ?? []).filter(
     ({ gate }) => gate.kind !== "exists" && gate.kind !== "ready",
   );
-  const awaitedKeys = new Set(directEdges.map(({ target }) => objectKey(target)));
+  const awaitedKeys = new Set(
+    directEdges
+      .flatMap((edge) => [edge, ...(edge.extraEdges ?? [])])
+      .filter(({ gate }) => gate.kind === "rolled-out" || gate.kind === "lockstep")
+      .map(({ target }) => objectKey(target)),
+  );
   const earlierWaveEdges = directEdges.filter(
     ({ target }) => (waves.byObject.get(objectKey(target)) ?? objectWave) < objectWave,
   );

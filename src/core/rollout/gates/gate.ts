@@ -27,12 +27,24 @@ import { assessPresence, assessReady, assessRolledOut } from "./rolled-out.ts";
 import { desiredVersionOf, maxVersionOf, plannedVersionOf } from "./version-bounds.ts";
 
 /**
- * Checks the gate of one edge before a change of its dependent. Informational edges are always
- * open. So are `lockstep` edges, because `checkSkew` checks them.
+ * Checks the gates of one edge before a change of its dependent, and reports the first closed one.
+ * Informational edges are always open. So is a `lockstep` gate, because `checkSkew` checks it.
  *
  * The caller must make sure that the target's rollout status is fresh before it acts on an open gate.
  */
 export function evaluateGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): GateResult {
+  const ownResult = evaluateOwnGate(resolvedEdge, paths);
+  const { extraEdges } = resolvedEdge.edge;
+  if (extraEdges === undefined) return ownResult;
+  const results = [
+    ownResult,
+    ...extraEdges.map((edge) => evaluateOwnGate({ ...resolvedEdge, edge }, paths)),
+  ];
+  const closed = results.find(({ blockers }) => blockers.length > 0);
+  return closed ?? { blockers: [], overrides: results.flatMap(({ overrides }) => overrides) };
+}
+
+function evaluateOwnGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): GateResult {
   const { edge, endpoint: target } = resolvedEdge;
   const { gate } = edge;
   if (edge.informational || gate.kind === "lockstep") return OPEN;

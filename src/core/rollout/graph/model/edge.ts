@@ -41,6 +41,8 @@ export interface Edge {
   readonly externalKind: string;
   /** The edge is dropped if it is part of a dependency cycle. */
   readonly isOptional?: boolean;
+  /** Edges that were merged into this one, and whose gates must be open too. */
+  readonly extraEdges?: readonly Edge[];
 }
 
 /** The dependency graph of a set of objects. */
@@ -139,16 +141,33 @@ export function edgeKey({ dependent, target }: EdgeIds): EdgeKey {
 /**
  * Merges edges to one for each dependent and target, sorted by dependent, target and origin. The
  * strictest gate wins, and any gated edge beats an informational one. Equally strict edges join
- * their origins with `, ` and keep the stricter value of each option. Of two ranges, only the first
- * is kept.
+ * their origins with `, ` and keep the stricter value of each option. A gate that the winner does not
+ * cover is kept in `extraEdges`.
  */
 export function mergeEdges(edges: readonly Edge[]): readonly Edge[] {
   const merged = new Map<EdgeKey, Edge>();
   for (const { edge, key } of edges.map(withSortKeys).toSorted(compareKeyed)) {
     const earlierEdge = merged.get(key);
-    merged.set(key, earlierEdge === undefined ? edge : stricterOf(earlierEdge, edge));
+    merged.set(key, earlierEdge === undefined ? edge : mergePair(earlierEdge, edge));
   }
   return [...merged.values()];
+}
+
+function mergePair(a: Edge, b: Edge): Edge {
+  const winner = stricterOf(a, b);
+  const extraEdges = [a, b]
+    .flatMap((edge) => [edge, ...(edge.extraEdges ?? [])])
+    .filter(({ informational, gate }) => !informational && !covers(winner.gate, gate));
+  return extraEdges.length === 0 ? winner : { ...winner, extraEdges };
+}
+
+/**
+ * Whether a gate makes a lower-ranked one unnecessary. A range checks only versions, and no other
+ * gate checks its bounds. `lockstep` covers `rolled-out`, which would deadlock its downgrades.
+ */
+function covers(winner: Gate, other: Gate): boolean {
+  const hasRange = winner.kind === "range" || other.kind === "range";
+  return !hasRange || formatGate(winner) === formatGate(other);
 }
 
 function stricterOf(a: Edge, b: Edge): Edge {

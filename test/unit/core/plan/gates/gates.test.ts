@@ -1,9 +1,14 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
+import { describeGraph } from "../../../../../src/core/rollout/graph/document.ts";
 import { applyObject } from "../../../../support/agent/server-side-apply.ts";
 import { historyAfterPass, planPass } from "../../../../support/plan/full-pass.ts";
-import { type ManifestOptions, manifest } from "../../../../support/plan/graph-builders.ts";
+import {
+  graphOf,
+  type ManifestOptions,
+  manifest,
+} from "../../../../support/plan/graph-builders.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
@@ -133,6 +138,109 @@ describe("sync wave 2 waits for wave 0, even if its gate on wave 1 is open", () 
     expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(HELD_BY_WAVE_0);
   });
 });
+
+describe("a dependent waits for every gate to one target", () => {
+  const dependsOn = {
+    "config.kubernetes.io/depends-on":
+      "elasticsearch.k8s.elastic.co/namespaces/shop/Elasticsearch/es",
+  };
+  const nextWave = { "argocd.argoproj.io/sync-wave": "1" };
+
+  // Columns: the case, the gates of the associations, the dependent's annotations, the target's
+  // count in Git (2 is a change), and the dependent's plan.
+  test.each<[string, readonly string[], Record<string, string>, number, RegExp]>([
+    ["a range alone ignores the target's change", [">=8"], {}, 2, /^apply/],
+    ["a range and depends-on", [">=8"], dependsOn, 2, /^hold .* RollingOut/],
+    ["a range and a sync wave", [">=8"], nextWave, 2, /^hold .* RollingOut/],
+    ["a range and ready", [">=8", "ready"], {}, 2, /^hold .* RollingOut/],
+    ["two ranges, the first closed", ["<9", ">=8"], {}, 1, /^hold .* VersionOutOfRange/],
+    ["two ranges, the second closed", [">=8", "<9"], {}, 1, /^hold .* VersionOutOfRange/],
+    ["lockstep and a range", ["lockstep", "<9"], {}, 1, /^hold .* VersionOutOfRange/],
+    ["all gates open", [">=8", "<10", "ready"], dependsOn, 1, /^apply/],
+  ])("%s", (_, gates, annotations, count, expected) => {
+    const snapshot = snapshotWithAssociations(gates, {
+      git: [elasticsearchWithCount(count), cache("9.1.0", annotations)],
+      before: [elasticsearchWithCount(1), cache("9.0.0", annotations)],
+      live: [
+        runningAt(elasticsearchWithCount(1), OLD_COMMIT, "9.1.0"),
+        runningAt(cache("9.0.0", annotations), OLD_COMMIT, "9.0.0"),
+      ],
+    });
+    expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(expected);
+  });
+
+  test("with a lockstep gate, the dependent is still downgraded while its target rolls out", () => {
+    const snapshot = snapshotWithAssociations([">=8", "ready", "lockstep"], {
+      git: [elasticsearchWithCount(2), cache("9.0.0", dependsOn)],
+      before: [elasticsearchWithCount(1), cache("9.1.0", dependsOn)],
+      live: [
+        runningAt(elasticsearchWithCount(1), OLD_COMMIT, "9.1.0"),
+        runningAt(cache("9.1.0", dependsOn), OLD_COMMIT, "9.1.0"),
+      ],
+    });
+    expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(/^apply Cache/);
+  });
+
+  test("gates.unknownVersion: allow applies to each gate", () => {
+    const snapshot = snapshotWithAssociations([">=8", "<10"], {
+      git: [es("latest"), cache("9.1.0")],
+      before: [es("latest")],
+      live: [runningAt(es("latest"), OLD_COMMIT, "latest")],
+      rules: { unknownVersion: "allow" },
+    });
+    expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(/^apply Cache/);
+  });
+
+  test("the graph's JSON has one edge, with the strictest gate", () => {
+    const git = [es("9.1.0"), cache("9.1.0", dependsOn)];
+    const { graph } = snapshotWithAssociations([">=8"], { git }).desired;
+    expect(describeGraph(graph).edges).toMatchObject([
+      { gate: ">=8", origin: "association:spec.ref0" },
+    ]);
+  });
+
+  test("a range gate does not replace the wait for a sync wave that is not the previous one", () => {
+    const before = inWave(0, "Elasticsearch/shop/es", { spec: "{ version: 9.1.0, count: 1 }" });
+    const between = configMapInWave(1, 1);
+    const snapshot = snapshotWithAssociations([">=8"], {
+      git: [
+        elasticsearchWithCount(2),
+        between,
+        cache("9.1.0", { "argocd.argoproj.io/sync-wave": "2" }),
+      ],
+      before: [before, between],
+      live: [runningAt(before, OLD_COMMIT, "9.1.0"), appliedAt(between)],
+    });
+    expect(planWithQueryResults(snapshot).lines.at(-1)).toMatch(/^hold Cache.*es RollingOut/);
+  });
+});
+
+/** A custom resource whose fields `ref0` to `ref2` all refer to `es`. */
+function cache(version: string, annotations: Record<string, string> = {}): Manifest {
+  const spec = `{ version: ${version}, ref0: es, ref1: es, ref2: es }`;
+  return manifest("Cache.example.org/shop/cache", { spec, annotations });
+}
+
+/** A snapshot in which each gate belongs to one reference field of `cache`. */
+function snapshotWithAssociations(gates: readonly string[], options: SnapshotOptions): Snapshot {
+  const associations = gates.map(
+    (gate, index) =>
+      ({
+        kind: "Cache.example.org",
+        field: `spec.ref${index}`,
+        target: "Elasticsearch.elasticsearch.k8s.elastic.co",
+        gate,
+        enabled: true,
+        compare: "full",
+        informational: false,
+        unknownVersion: "hold",
+        trust: "status",
+      }) as const,
+  );
+  const snapshot = snapshotOf({ ...options, rules: { ...options.rules, associations } });
+  const graph = graphOf(options.git, { associations });
+  return { ...snapshot, desired: { ...snapshot.desired, graph } };
+}
 
 function elasticsearchWithCount(count: number): Manifest {
   return manifest("Elasticsearch/shop/es", { spec: `{ version: 9.1.0, count: ${count} }` });
