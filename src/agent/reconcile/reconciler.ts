@@ -41,12 +41,10 @@ import { RolloutRecorder } from "./rollout-recorder.ts";
 import { PassSecretCollector } from "./secret-collector.ts";
 import { StatusTracker } from "./status-tracker.ts";
 
-/**
- * The retry delay after an error that affects the whole stack, from the cluster, Git or the forge.
- */
+/** The retry delay after an error that affects the whole stack. */
 const RETRY_MS = 5_000;
 
-/** The maximum number of plans in one pass. */
+/** The maximum number of times that one pass activates and plans a revision. */
 const PLANS_MAX = 4;
 
 export interface PassOutcome {
@@ -56,7 +54,7 @@ export interface PassOutcome {
   readonly steps: readonly PassStep[];
   /** Set only for a preview with a complete plan. */
   readonly planned?: PlannedPass | undefined;
-  /** The drift with unmasked values. Empty while the plan still has pending queries. */
+  /** The drift with unmasked values. Empty if the pass has no complete plan. */
   readonly drifts: readonly PlannedDrift[];
   /**
    * Whether another pass is due at once, for example because a write succeeded or hit a conflict.
@@ -69,11 +67,11 @@ export interface PassOutcome {
 export interface PassOptions {
   /** Observe and plan, but write nothing. */
   readonly isPreview?: boolean;
-  /** No further pass follows, so no write is delayed to batch it with later changes. */
+  /** No further pass follows, so work such as a restart is not left for a later one. */
   readonly isSinglePass?: boolean;
 }
 
-/** Components that the simulation replaces, to skip parsing and to check each plan. */
+/** Components that pull request previews, tests and the simulation may replace. */
 interface Overrides {
   readonly checkOut?: typeof checkOut;
   readonly readManifests?: typeof readManifests;
@@ -85,9 +83,7 @@ type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
   readonly waits?: StackWaits;
 };
 
-/**
- * Reconciles one stack. It wires up the components, each of which owns its state, and runs the passes.
- */
+/** Reconciles one stack: wires up the components, which own their state, and runs the passes. */
 export class Reconciler {
   readonly setup: StackSetup;
   readonly queue = new WorkQueue();
@@ -216,9 +212,7 @@ export class Reconciler {
     return this.#registry.children.followsParent(this.setup.config);
   }
 
-  /**
-   * Whether the stack has settled at the tip, or is stopped by something that waiting does not fix.
-   */
+  /** Whether the stack has settled, or is stopped by something that waiting does not fix. */
   get hasFinished(): boolean {
     const hasErrors = this.errors.has("cluster") || this.errors.has("source");
     return this.#hasStoppedProgressing && (hasErrors || !this.#manualSync.isRunning);
@@ -266,7 +260,10 @@ export class Reconciler {
     return this.#registry.isWaitingForProgress(this.setup.config.name);
   }
 
-  /** One pass: observe, plan, apply, record. An API error becomes the stack's status; an internal error is thrown. */
+  /**
+   * One pass: observe, plan, apply, record. An API error becomes the stack's status; an internal
+   * error is thrown.
+   */
   async pass(options: PassOptions = {}): Promise<PassOutcome> {
     const { clock, metrics } = this.setup.ports;
     const stack = this.setup.config.name;
@@ -281,7 +278,7 @@ export class Reconciler {
         this.errors.set("cluster", error);
         // API errors are called `refusals` in the status, and `refusal` in the metrics.
         const details = { refusals: this.errors.list() };
-        // A busy server or a lost race only delays the pass.
+        // Throttling or a conflict only delays the pass.
         if (["throttled", "conflict"].includes(error.code)) this.#status.markUnknown(details);
         else this.#status.markNotEnforcing(details);
         return this.#idleResult();
@@ -302,10 +299,7 @@ export class Reconciler {
     return { ...result, status, startedAtMs, durationMs };
   }
 
-  /**
-   * Requests a pass if the configured stacks have changed in a way that may concern this one. Any other
-   * stack gets no pass.
-   */
+  /** Requests a pass if a change of the configured stacks may concern this one. */
   onStacksChanged(wasStackRemoved: boolean): void {
     const { status } = this;
     this.source.recheckReservedNames(wasStackRemoved);
@@ -350,8 +344,8 @@ export class Reconciler {
   }
 
   /**
-   * Marks the stored status as outdated before the first pass. @returns whether a status was
-   * stored. @throws {ClusterError}
+   * Restores the stored status before the first pass, and marks it as not enforcing.
+   * @returns whether there was a status to restore. @throws {ClusterError}
    */
   async markStoredStatusOutdated(): Promise<boolean> {
     await this.restore();
@@ -467,11 +461,11 @@ export class Reconciler {
 
     errors.clear("cluster");
     planning.updateHistory({ ...planned, plan }, execution.results);
-    const reported = await this.#secretCollector.collect(execution, planned);
+    const executionToReport = await this.#secretCollector.collect(execution, planned);
     await this.#healthChecks.update(planned, isSinglePass || isPreview);
     await this.hotfixes.update(plan, () => mayWrite && isLeader());
     const previous = this.status;
-    const summary = this.#status.summarize(planned.snapshot, reported, isPreview);
+    const summary = this.#status.summarize(planned.snapshot, executionToReport, isPreview);
     if (mayWrite) {
       await this.rollouts.recordOutcome(planned.snapshot, execution, this.ownStatus);
       await this.recorder.record({ ...summary, ...planned, plan, previous }, isLeader);
@@ -488,7 +482,7 @@ export class Reconciler {
     return {
       steps: execution.steps,
       planned: isPreview ? planned : undefined,
-      drifts: reported.plan.active.flatMap(({ drifts }) => drifts),
+      drifts: executionToReport.plan.active.flatMap(({ drifts }) => drifts),
       needsRequeue: needsRequeue || hasManualSyncEnded,
       requeueAtMs: this.#nextRequeueAtMs(plan.requeueAtMs, planned.snapshot.nowMs),
       waits: findWaits(plan, planned.snapshot, this.#dependencies.awaitedStacks),
@@ -496,8 +490,8 @@ export class Reconciler {
   }
 
   /**
-   * Activates a revision and plans it. If the plan shows that the Helm release needs another revision
-   * number, that revision is rendered and planned instead.
+   * Activates a revision and plans it. Starts again if planning shows that it was the wrong one,
+   * because a rollback has begun or ended, or the Helm release needs another revision.
    */
   async #activateAndPlan(
     isLeader: () => boolean,
@@ -514,14 +508,14 @@ export class Reconciler {
         slowWriteKeys: executor.slowKeys,
       });
       if (planned.plan.queries.length > 0) return { ...planned, isComplete: false };
-      // Planning rereads the state ConfigMap. If that shows that a rollback has begun or ended, the
-      // wrong revision was planned.
+      // Planning rereads the state ConfigMap, which may show that a rollback has begun or ended.
       const isComplete =
         !source.pins.hasRollbackChanged && (await source.confirmRelease(planned.snapshot));
       if (isComplete || attempt === PLANS_MAX) return { ...planned, isComplete };
     }
   }
 
+  /** Ends a pass if no revision is active, or the active revision failed the history check. */
   async #passWithoutRevision(isLeader: () => boolean): Promise<PassResult> {
     const { tip, problems } = this.source;
     // No watch runs before the first plan, so read the state again to detect a new suspension.
@@ -548,7 +542,7 @@ export class Reconciler {
   }
 
   /** The earliest of the plan's timer, the retries and the end of a suspension. */
-  #nextRequeueAtMs(plannedMs: number | undefined, passStartMs?: number): number | undefined {
+  #nextRequeueAtMs(planRequeueAtMs: number | undefined, passStartMs?: number): number | undefined {
     const nowMs = this.setup.ports.clock.now();
     const retryAtMs = this.errors.list().length > 0 ? nowMs + RETRY_MS : this.source.retryAtMs;
     const futureTimesMs = [
@@ -557,7 +551,7 @@ export class Reconciler {
       ...[...this.planning.history.retryTimesMs].filter((atMs) => atMs > (passStartMs ?? nowMs)),
     ];
     const earliestMs = [
-      plannedMs,
+      planRequeueAtMs,
       retryAtMs,
       this.source.pins.retryAtMs,
       this.#dependencies.retryAtMs,

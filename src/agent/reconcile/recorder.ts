@@ -51,7 +51,10 @@ interface RecordedPass extends Omit<PassSummary, "status">, PlannedPass {
   readonly previous: StackStatus;
 }
 
-/** Records a pass in metrics, the publishers, Events and the state ConfigMap. Async methods throw `ClusterError`. */
+/**
+ * Records a pass in metrics, the publishers, Events and the state ConfigMap. Async methods throw
+ * `ClusterError`.
+ */
 export class Recorder {
   readonly #deps: Deps;
   readonly #timer: Timer;
@@ -68,12 +71,12 @@ export class Recorder {
     this.#timer = new Timer(deps.setup.ports.clock);
   }
 
-  /** Records one pass. @param pass `undefined` if no revision is active. */
+  /** Records one pass. @param pass `undefined` if there was no revision to enforce. */
   async record(pass: RecordedPass | undefined, isLeader: () => boolean): Promise<void> {
     const { cache, commitStatuses, pullRequests, reports, requests, setup, state } = this.#deps;
     const status = this.#deps.currentStatus();
     this.#recordMetrics(pass?.drift ?? []);
-    // Report what this pass reverted, even after losing the Lease.
+    // Report the drift even after losing the Lease, because this pass may have reverted it.
     if (pass !== undefined) reports.publish([...pass.drift, ...pass.stillContested]);
     if (!isLeader()) return;
     await this.#deps.notifier.publish(pass?.drift);
@@ -162,9 +165,8 @@ export class Recorder {
   }
 
   /**
-   * Keeps a child's stored commit if nothing else would change. After a restart, a child starts at
-   * its parent's tip, which may be many commits after the last one that touched the child. That
-   * alone should not cause a write of its state.
+   * Avoids a write that would change only a child's stored commit after a restart. The child starts
+   * at its parent's tip, which may be many commits after the last one that touched the child.
    */
   #keepStoredCommit(stored: StoredState, changes: Partial<StoredState>): Partial<StoredState> {
     const status = this.#deps.currentStatus();
@@ -241,12 +243,12 @@ export class Recorder {
     if (setup.config.parent?.isRemoved === true) return cache.mayHaveMembers(kind);
     const nowMs = setup.ports.clock.now();
     if (nowMs < (this.#slowKindsUntilMs.get(kind) ?? 0)) return true;
-    const hasMembers = await requests.run({
+    const mayHaveMembers = await requests.run({
       keys: [],
       send: async () => cache.mayHaveMembers(kind),
     });
-    if (hasMembers === undefined) this.#slowKindsUntilMs.set(kind, nowMs + SLOW_KIND_RETRY_MS);
-    return hasMembers ?? true;
+    if (mayHaveMembers === undefined) this.#slowKindsUntilMs.set(kind, nowMs + SLOW_KIND_RETRY_MS);
+    return mayHaveMembers ?? true;
   }
 
   #recordMetrics(drift: readonly DriftStatus[]): void {

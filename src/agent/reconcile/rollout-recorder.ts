@@ -59,15 +59,16 @@ interface Deps {
 }
 
 /**
- * Keeps the history of a stack's rollouts in its state. The start of a rollout is stored before its first
- * write. Its outcome can be observed again after a crash, so it is stored with the next status write.
+ * Keeps the history of a stack's rollouts in its state. The start of a rollout is stored before its
+ * first write. Its outcome can be observed again after a crash, so it is stored with the next
+ * status write.
  */
 export class RolloutRecorder {
   readonly #deps: Deps;
   #parsed: { readonly text: string; readonly records: Records } = { text: "", records: [] };
   /** A history that is not stored yet. It is valid only while the stored history equals `base`. */
   #unstored: { readonly base: string; readonly text: string } | undefined;
-  /** The last commit that was fully rolled out. Only a change of its inputs can make it roll out again. */
+  /** The last commit that was fully rolled out. It may have no record if it changed nothing. */
   #rolledOutCommit = "";
   readonly #memos = new Memos();
   readonly #childRecordQueue = pLimit(1);
@@ -76,7 +77,7 @@ export class RolloutRecorder {
     this.#deps = deps;
   }
 
-  /** Newest first, with an outcome that may not be stored yet. */
+  /** The rollouts, newest first, including any outcome that is not stored yet. */
   get records(): Records {
     const text = this.historyToStore(this.#deps.state.current?.content);
     if (text !== this.#parsed.text) this.#parsed = { text, records: parseRollouts(text) };
@@ -94,7 +95,7 @@ export class RolloutRecorder {
     this.#rolledOutCommit = status && rolloutOf(status) === "complete" ? status.revision : "";
   }
 
-  /** The history to store before the plan's steps, or `undefined` if the stored one needs no change. */
+  /** The history to store before the plan's steps, or `undefined` if it is unchanged. */
   async prepare({ plan, snapshot }: PlannedPass): Promise<string | undefined> {
     const { records } = this;
     const children = this.#deps.children.listRolloutChildren(this.#deps.setup.config);
@@ -122,9 +123,9 @@ export class RolloutRecorder {
   }
 
   /**
-   * Stores this stack's rollout before a child begins its part of it, because the child's pass may run
-   * first. If another replica leads this stack, that replica stores the rollout once it sees the child's
-   * record.
+   * Stores this stack's rollout before a child begins its own, because the child's pass may run
+   * first. If another replica leads this stack, that replica stores the rollout once it sees the
+   * child's record.
    * @throws {ClusterError}
    */
   async recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void> {
@@ -145,8 +146,8 @@ export class RolloutRecorder {
   }
 
   /**
-   * Adds `manualRepairs` to a status: objects that a person edited or skipped, which may be why the stack is
-   * healthy. They do not count if the active revision has succeeded before.
+   * Marks a status as out of sync if objects that a person edited or skipped may be why the stack
+   * is healthy. Such repairs do not count in a rollback, or if the same content succeeded before.
    */
   withManualRepairs(status: StackStatus, previous: StackStatus, snapshot: Snapshot): StackStatus {
     const { records } = this;
@@ -195,8 +196,8 @@ export class RolloutRecorder {
   }
 
   /**
-   * Prefixes the cause with the commit that failed first. After `lockstep resume`, the newest commit may be
-   * unrelated to the failure.
+   * Prefixes the cause with the commit that failed first. After `lockstep resume`, the newest
+   * commit may be unrelated to the failure.
    */
   #withFirstFailure(progress: RolloutProgress, records: Records): RolloutProgress {
     if (progress.cause === undefined) return progress;
@@ -207,9 +208,9 @@ export class RolloutRecorder {
   }
 
   /**
-   * Returns the history with the rollout that `progress` is about as its newest record. A revision that is
-   * complete without any write gets a record only if it is the stack's first, or follows a rollout that did
-   * not succeed.
+   * Returns the history with the active revision's rollout first, or `undefined` if no rollout
+   * ends. A revision that is complete without any write gets a record only if it is the stack's
+   * first, or follows a rollout that did not succeed.
    */
   async #findRecordsToEnd(
     records: Records,
@@ -220,8 +221,8 @@ export class RolloutRecorder {
     const [newest] = records;
     if (!isDone && (cause === undefined || newest?.outcome !== "in-progress")) return undefined;
     const origin = this.#origin(snapshot);
-    // A commit that repairs a child leaves the parent's content unchanged, so compare commits instead of
-    // content.
+    // A commit that repairs a child leaves the parent's content unchanged, so compare commits
+    // instead.
     const mayBeRepair =
       newest?.outcome === "failed" && children.listRolloutChildren(setup.config).length > 0;
     if (mayBeRepair ? isRolloutOf(newest, origin) : hasSameContent(newest, origin)) return records;
@@ -247,12 +248,12 @@ export class RolloutRecorder {
     if (isRollback === true) return { trigger: "rollback", ...revision };
     const [newest] = this.records;
     const isKnownCommit = [this.#rolledOutCommit, newest?.commit].includes(revision.commit);
-    const hasNewInputs =
+    const hasNewInputsOrLocation =
       isKnownCommit && (newest?.inputs !== revision.inputs || hasMoved(newest, revision.location));
-    return { trigger: hasNewInputs ? "inputs" : "commit", ...revision };
+    return { trigger: hasNewInputsOrLocation ? "inputs" : "commit", ...revision };
   }
 
-  /** Whether a rollout begins although none of the stack's own objects may change. */
+  /** Whether a rollout begins even if none of the stack's own objects change. */
   async #beginsWithoutWrites(
     origin: RolloutOrigin,
     childRollouts: readonly RolloutStart[],
@@ -265,19 +266,19 @@ export class RolloutRecorder {
     if (newest === undefined || ["observe", "off"].includes(setup.config.mode)) return false;
     // A change of the stack's namespace or path gets a record, because a rollback cannot cross it.
     if (hasMoved(newest, origin.location)) return true;
-    // A changed declaration begins a rollout by itself: it takes effect without a write, and its child may
-    // follow another repository.
+    // A changed declaration begins a rollout by itself: it takes effect without a write, and its
+    // child may follow another repository.
     if (newest.declarations !== origin.declarations) return true;
     // The digest of the declarations omits the content of Flux and Argo CD objects that may contain
-    // secrets. If there are any, compare the two revisions. A string means that there is no result.
+    // secrets. If there are any, compare the revisions. The result may be `pending` or `unknown`.
     if (source.active?.declarations?.toolObjects?.some(mayContainSecret) !== true) return false;
     const difference = await source.pins.comparer.compare(newest, origin);
     return typeof difference !== "string" && difference.has(setup.config.name);
   }
 
   /**
-   * Whether a rollback of this stack still needs a record. It gets one even if it changes nothing, because
-   * `lockstep rollback` waits for it.
+   * Whether a rollback of this stack still needs a record. `lockstep rollback` waits for the
+   * record, so even a rollback that changes nothing gets one.
    */
   #rollbackNeedsRecord(origin: RolloutOrigin): boolean {
     const [newest] = this.records;

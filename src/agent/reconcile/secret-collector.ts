@@ -34,7 +34,11 @@ export class PassSecretCollector {
     this.#hasRestoredDrift = hasDrift;
   }
 
-  /** @returns the execution to report. It withholds the edits that a failed read left unchecked. */
+  /**
+   * Collects the secrets that the pass's output may contain.
+   * @returns the execution to report. If a Secret could not be read, new edits are marked as
+   * sensitive, because they may contain its values.
+   */
   async collect(execution: Execution, { snapshot, index }: PlannedPass): Promise<Execution> {
     const { plan, steps } = execution;
     const { otherStacks, registry } = this.#deps;

@@ -93,7 +93,7 @@ export class StatusTracker {
     return true;
   }
 
-  /** Whether `clearInSyncForChildren` has changed the status since this was last called. */
+  /** Whether `clearInSyncForChildren` produced the current status. It returns true only once. */
   takeClearedForChildren(): boolean {
     const isCleared = this.#clearedForChildren === this.current;
     this.#clearedForChildren = undefined;
@@ -137,7 +137,7 @@ export class StatusTracker {
     this.#own = reuseIfEqual(this.#own, { ...this.#own, drift });
   }
 
-  /** Records a pass without a complete plan. The objects keep their last known state. */
+  /** Clears `inSync` while there is no complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
     const { rollout: _, reconciling: __, suspended, ...lastKnown } = this.#own;
     const { state } = this.#deps;
@@ -157,8 +157,8 @@ export class StatusTracker {
   }
 
   /**
-   * Records a pass that could not compare the cluster with Git at all. The status shows when they
-   * were last compared.
+   * Like `markUnknown`, for when the cluster cannot be compared with Git at all. The status shows
+   * when they were last compared.
    */
   markNotEnforcing(details: Partial<StackStatus> = {}): void {
     const notEnforcing = { lastSeenAt: this.#lastComparedAt };
@@ -242,7 +242,7 @@ export class StatusTracker {
     return summary;
   }
 
-  /** Whether the plan of this revision covered every object, and nothing newer is waiting. */
+  /** Whether nothing newer than this revision may be waiting, and no object had a slow request. */
   #isUpToDate(revision: string): boolean {
     const { planning, source } = this.#deps;
     return (
@@ -255,7 +255,7 @@ export class StatusTracker {
     );
   }
 
-  /** Adds what else can keep a stack out of sync: unmet health checks, hot-fixes and manual repairs. */
+  /** Adds the other reasons to be out of sync: unmet health checks, hot-fixes, manual repairs. */
   #withOtherSyncConditions(summarized: StackStatus, snapshot: Snapshot): StackStatus {
     const { healthChecks, hotfixes, rollouts, source } = this.#deps;
     const unmet = source.inputs.secrets.maskMessages(healthChecks.unmet);
@@ -266,7 +266,7 @@ export class StatusTracker {
 
   /**
    * Sets the `rollback` and `window` fields, which show what pins the stack to an earlier revision.
-   * Their restored values are kept until a revision has been chosen.
+   * Until a revision has been chosen, both keep their restored values.
    */
   #withPins(status: StackStatus): StackStatus {
     const { pins } = this.#deps.source;
@@ -275,8 +275,8 @@ export class StatusTracker {
   }
 
   /**
-   * The warning about a rejected configuration file. Only top-level stacks show it, so that a typo does not
-   * rewrite the status of thousands of children.
+   * The warning about a rejected configuration file. Only top-level stacks show it, so that a typo
+   * does not rewrite the status of thousands of children.
    */
   get #configWarnings(): StackStatus["lints"] {
     const { registry, setup } = this.#deps;
@@ -289,13 +289,13 @@ export class StatusTracker {
   }
 
   /**
-   * The suspension to report. A stack that awaits a manual sync counts as suspended, except in a preview,
-   * which shows what the sync would do.
+   * The suspension to report. A stack that awaits a manual sync counts as suspended, except in a
+   * preview, which shows what the sync would do.
    */
   #suspension(isPreview: boolean): StackStatus["suspended"] {
     const { setup, state } = this.#deps;
-    const isManual = state.awaitsSync && !isPreview;
-    return state.suspension ?? (isManual ? manualSuspension(setup.config) : undefined);
+    const awaitsManualSync = state.awaitsSync && !isPreview;
+    return state.suspension ?? (awaitsManualSync ? manualSuspension(setup.config) : undefined);
   }
 
   #describeProgress(
@@ -320,15 +320,15 @@ export class StatusTracker {
 }
 
 /**
- * Removes the "waiting for a manual sync" suspension from a stack that is in sync, because there is nothing
- * to sync.
+ * Removes the "waiting for a manual sync" suspension from a stack that is in sync, because there is
+ * nothing to sync.
  */
 function withoutNeedlessManualSuspension(status: StackStatus): StackStatus {
   const { suspended, ...otherFields } = status;
   return suspended?.manual === true && status.inSync ? otherFields : status;
 }
 
-/** Unseen orphans count like known ones: they delay a promotion, but not dependent stacks. */
+/** A failed list may hide orphans. Like known ones, they delay a promotion but not dependents. */
 function assessRolloutWithUnseenOrphans(
   status: StackStatus,
   mayHaveUnseenOrphans: boolean,

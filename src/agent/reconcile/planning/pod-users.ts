@@ -54,23 +54,23 @@ export class PodUsers {
   }
 
   /**
-   * Returns the cached pods and controllers that still block an orphan. A watched pod blocks it
-   * until the pod stops. Any other entry expires after a short time, or when the stack changes.
+   * Drops outdated entries and returns the rest. A watched pod is kept until it finishes or starts
+   * terminating. Any other entry expires after a short time, or when the stack changes.
    */
   read(watches: Watches, hasStackChanged: boolean, nowMs: number): ReadonlyMap<ObjectKey, PodUser> {
     for (const [key, { user, listedAtMs }] of this.#blockers) {
       const { kind, namespace } = kindAndNamespaceOf(user.key);
       const watch = kind === "Pod" ? watches.stateOf(podSelection(kind, namespace)) : undefined;
-      const stillBlocks =
+      const isStillValid =
         watch?.kind === "synced"
-          ? isRunning(watch.objects.get(user.key), user.uid)
+          ? isActivePod(watch.objects.get(user.key), user.uid)
           : !hasStackChanged && nowMs - listedAtMs < POD_USE_RECHECK_MS;
-      if (!stillBlocks) this.#blockers.delete(key);
+      if (!isStillValid) this.#blockers.delete(key);
     }
     return new Map([...this.#blockers].map(([key, { user }]) => [key, user]));
   }
 }
 
-function isRunning(pod: JsonObject | undefined, uid: string): boolean {
+function isActivePod(pod: JsonObject | undefined, uid: string): boolean {
   return pod !== undefined && uidOf(pod) === uid && !isPodFinished(pod) && !isTerminating(pod);
 }

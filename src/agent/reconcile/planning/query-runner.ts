@@ -20,7 +20,7 @@ import { searchDependents } from "./dependents.ts";
 /** If there are more reads than this, they form one batch, which the adapter may send as a LIST. */
 const SINGLE_READS_MAX = 16;
 
-/** After a slow read, an object gets a longer time-out. This is how long that extension lasts. */
+/** How long an object keeps the longer time-out that it gets after a slow read. */
 const EXTENDED_WAIT_TTL_MS = 120_000;
 
 /**
@@ -129,7 +129,7 @@ export class QueryRunner {
       onLateResult: (result, durationMs) => {
         // Discard a late successful read, because only a read in the current pass may open a gate.
         // The next pass repeats it and waits longer.
-        if (isSuccessfulRead(result)) this.#extendWait(key, durationMs);
+        if (mustBeFresh(result)) this.#extendWait(key, durationMs);
         else this.#lateResults.push(result);
       },
     });
@@ -220,8 +220,8 @@ export class QueryRunner {
           value,
         }));
       },
-      // Keep a late result only if a list failed, which closes the gate. Only a result of the current pass may
-      // open it.
+      // Keep a late result only if a list failed, which closes the gate. Only a result of the
+      // current pass may open it.
       keepsLateResult: (result) =>
         result.type === "dependents" && result.value.listFailed.length > 0,
     });
@@ -271,21 +271,22 @@ export function ofType<Type extends Query["type"]>(
   return queries.filter((each): each is QueryOf<Type> => types.some((type) => type === each.type));
 }
 
-/** The result for an object that already has a slow request. */
+/** Answers a query for an earlier manifest with `unreachable`, without asking Git. */
 function asUnreachable({ type, ref, commit, digest }: QueryOf<"manifest-at">): QueryResult {
   const object = objectKey(ref.id);
   return { type, object, key: manifestAtKey(object, commit, digest), value: "unreachable" };
 }
 
-function isSuccessfulRead(result: QueryResult): boolean {
+/** Whether the result is a successful read that could allow a write or a prune. */
+function mustBeFresh(result: QueryResult): boolean {
   if (result.type === "pods") return result.value !== "unreadable";
   if (result.type === "config-source") return result.value.observation.kind !== "unreadable";
   return result.type === "object" && result.value.kind !== "unreadable";
 }
 
 /**
- * Maps items with limited concurrency. Unlike p-limit, it creates no promise for an item until its
- * turn, which matters for the thousands in a first sync.
+ * Maps items with limited concurrency, returning results in order of completion. Unlike p-limit, it
+ * creates no promise for an item until its turn, which matters for the thousands in a first sync.
  */
 async function mapConcurrently<Item, Result>(
   items: readonly Item[],

@@ -27,7 +27,7 @@ const REJECTION_TTL_MS = 60_000;
 /** How long the warning Events of a stalled object are cached. */
 const WARNING_TTL_MS = 300_000;
 
-/** How long to wait before reading a commit again, if Git no longer has it (`lost`) or is down. */
+/** How long to wait before reading a commit again, if it is unusable (`lost`) or Git is down. */
 const COMMIT_RETRY_MS = { lost: 60_000, unreachable: 5_000 } as const;
 
 type KeyedParts = Pick<
@@ -101,8 +101,8 @@ export class SnapshotBuilder {
   }
 
   /**
-   * Starts a pass, so that earlier reads no longer count as fresh. An object with a slow request
-   * keeps its dry runs, so that it makes progress even if each one is slow.
+   * Starts a pass, so that earlier reads no longer count as fresh. The results of an object with a
+   * slow request do not expire, so that it makes progress even if each dry run is slow.
    */
   beginPass(observed: ObservedState, nowMs: number): void {
     for (const results of this.#allResults) results.expire(nowMs, this.#slowKeys);
@@ -188,12 +188,12 @@ export class SnapshotBuilder {
     this.#markOverridden(object);
   }
 
-  /** Keeps the dry runs of drift that is not reverted. They are valid until the object changes. */
+  /** Keeps the dry runs that found an object's drift. They are valid until the object changes. */
   keepDriftDryRuns(object: ObjectKey): void {
     this.#dryRuns.keep(object, (key, { kind }) => kind === "accepted" && !isPreflightKey(key));
   }
 
-  /** Forgets that other stacks' repositories were checked for objects. Each commit needs a new check. */
+  /** Forgets which objects were looked up in other stacks. Each commit needs a new check. */
   forgetStackChecks(): void {
     for (const key of this.#stackChecks.keys()) this.#changedKeys.add(key);
     this.#stackChecks.clear();
@@ -210,14 +210,14 @@ export class SnapshotBuilder {
 }
 
 /**
- * Whether to cache a rejected dry run. Accepted dry runs and rejected preflights (the dry runs that
- * precede a change) are stored in the object's history instead.
+ * Whether a dry run is a rejection that should be cached. Temporary errors are not cached, and the
+ * outcome of a preflight is stored in the object's history instead.
  */
 function isCacheableRejection({ key, value }: KeyedResult<DryRunResult>): boolean {
   return value.kind === "refused" && value.error.retry !== "after-wait" && !isPreflightKey(key);
 }
 
-/** Whether to cache a dry-run create. One for a recreate must be fresh, as a delete follows it. */
+/** Whether to cache a dry-run create. A recreate needs a fresh one before it deletes anything. */
 function isCacheableDryRunCreate({ key, value }: KeyedResult<DryRunCreateResult>): boolean {
   return (
     (value.kind === "created" || value.retry !== "after-wait") &&
@@ -232,8 +232,8 @@ interface KeyedResult<Value> {
 }
 
 /**
- * The maximum number of results kept per object. The oldest is dropped first, and queried again if
- * needed.
+ * How many earlier results without an expiry an object keeps. The oldest is dropped first, and
+ * queried again if needed.
  */
 const PER_OBJECT_MAX = 4;
 
