@@ -27,6 +27,19 @@ const STALLED_POLL_MS = 30_000;
 
 const FINAL_PHASES: ReadonlySet<string> = new Set(["Ready", "Done", "Skipped"]);
 
+const BEING_READ: readonly HealthCheckStatus[] = [
+  { target: "gates.healthChecks", message: "they are being read", isProgressing: true },
+];
+
+/** The checks of one revision. A late result is stored here, so it cannot count for another revision. */
+interface RevisionChecks {
+  readonly desired: DesiredState;
+  unmet: readonly HealthCheckStatus[];
+  isRunning: boolean;
+  /** Whether `unmet` arrived in the background, and no pass has used it yet. */
+  hasLateResult: boolean;
+}
+
 interface Deps {
   readonly setup: StackSetup;
   readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned">;
@@ -44,6 +57,7 @@ export class HealthChecks {
   /** When the checks first ran for the manifests with the digest `content`. */
   #deadlineStart: { readonly content: string; readonly atMs: number } | undefined;
   #unmet: readonly HealthCheckStatus[] = [];
+  #checks: RevisionChecks | undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -65,6 +79,7 @@ export class HealthChecks {
     if (config.gates.healthChecks === undefined || this.#passedDesiredState === desired) return;
     if (!plan.objects.every(({ phase }) => FINAL_PHASES.has(phase))) {
       this.#unmet = [];
+      this.#checks = undefined;
       return;
     }
     const nowMs = ports.clock.now();
@@ -72,16 +87,39 @@ export class HealthChecks {
     const content = memos.call(digestContent, desired.manifests, digest);
     if (this.#deadlineStart?.content !== content) this.#deadlineStart = { content, atMs: nowMs };
     const isPastDeadline = nowMs >= this.#deadlineStart.atMs + rules.progressDeadlineMs;
-    // `run` returns `undefined` if the checks are slow. Their late result is discarded.
-    const unmet = (await this.#deps.requests.run({
-      keys: [],
-      send: async () => this.#runChecks(desired, isSinglePass),
-    })) ?? [{ target: "gates.healthChecks", message: "they are being read", isProgressing: true }];
+    const unmet = await this.#refreshUnmet(desired, isSinglePass);
     this.#unmet = unmet.map((each) => ({
       ...each,
       isProgressing: each.isProgressing && !isPastDeadline,
     }));
     if (unmet.length === 0) [this.#passedDesiredState, this.#deadlineStart] = [desired, undefined];
+  }
+
+  /** Runs the checks, unless they are still running or have just finished. Returns their latest result. */
+  async #refreshUnmet(
+    desired: DesiredState,
+    isSinglePass: boolean,
+  ): Promise<readonly HealthCheckStatus[]> {
+    if (this.#checks?.desired !== desired) {
+      this.#checks = { desired, unmet: BEING_READ, isRunning: false, hasLateResult: false };
+    }
+    const checks = this.#checks;
+    if (!checks.isRunning && !checks.hasLateResult) {
+      checks.isRunning = true;
+      await this.#deps.requests.run({
+        keys: [],
+        send: async () => {
+          checks.unmet = await this.#runChecks(desired, isSinglePass).finally(() => {
+            checks.isRunning = false;
+          });
+        },
+        onLateResult: () => {
+          checks.hasLateResult = true;
+        },
+      });
+    }
+    checks.hasLateResult = false;
+    return checks.unmet;
   }
 
   async #runChecks(

@@ -125,6 +125,58 @@ test("a gate opens although every read of its target is slow", async () => {
   expect(liveValues(fake)).toBe("122");
 });
 
+describe("slow health checks", () => {
+  const OUTSIDE = "ConfigMap/shop/outside";
+  const outside = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name: "outside", namespace: "shop" },
+  };
+
+  /** Starts a stack that checks a ConfigMap. A read sees the object at once and answers after 20 seconds. */
+  function openChecked(): FakeStack {
+    const config = [
+      "gates: { healthChecks: [{ apiVersion: v1, kind: ConfigMap, name: outside }] }",
+    ];
+    const fake = openFakeStack({ config });
+    const { cluster, clock } = fake;
+    const read = cluster.read.bind(cluster);
+    const abortController = new AbortController();
+    cluster.read = async (ref) => {
+      const observation = await read(ref);
+      if (ref.id.name === "outside") await pause(clock, 20_000, abortController.signal);
+      return observation;
+    };
+    cluster.put(outside);
+    fake.source.commit(files("1"));
+    runFakeStack(fake);
+    onTestFinished(() => abortController.abort());
+    return fake;
+  }
+
+  test("pass with their late result, and are sent once", async () => {
+    const fake = openChecked();
+    await fake.clock.advance(15_000);
+    expect(fake.reconciler.status.inSync).toBe(false);
+    await fake.clock.advance(15_000);
+    expect(fake.reconciler.status.inSync).toBe(true);
+    expect(fake.cluster.requests.filter((line) => line === `read ${OUTSIDE}`)).toHaveLength(1);
+  });
+
+  test("do not pass a newer commit, and are repeated until they pass for it", async () => {
+    const fake = openChecked();
+    await fake.clock.advance(10_000);
+    fake.cluster.remove(OUTSIDE);
+    fake.source.commit(files("2"));
+    await fake.clock.advance(60_000);
+    expect([liveValues(fake), fake.reconciler.status.inSync]).toEqual(["222", false]);
+    expect(fake.reconciler.status.healthChecks?.[0]?.message).toBe("it does not exist");
+    fake.cluster.put(outside);
+    await fake.clock.advance(60_000);
+    expect(fake.reconciler.status.inSync).toBe(true);
+  });
+});
+
 test("an object that leaves Git during its slow create is pruned", async () => {
   const fake = await openSynced();
   delayRequests(fake, "apply Secret/shop/s", 30_000);
