@@ -37,7 +37,7 @@ const INTERVAL_MS = 1_000;
 const BACKOFF: Backoff = { firstMs: 60_000, maxMs: 3_600_000 };
 /** The longest that a preview waits for a running pass to end. */
 const IDLE_WAIT_MS_MAX = 10_000;
-const POLL_MS = 50;
+const IDLE_CHECK_MS = 50;
 /**
  * How long stopping waits for the running round. Its requests are not aborted, because other stacks
  * may share them.
@@ -74,7 +74,7 @@ export class PreviewPublisher {
   readonly #statusContext: string;
   #stateAfterLastPass = "";
   #isRoundRequested = false;
-  #isPollDue = false;
+  #isRepostDue = false;
   #wasLeader = false;
 
   constructor(stack: Stack, ports: PublisherPorts) {
@@ -100,7 +100,7 @@ export class PreviewPublisher {
 
   /** Responds to the stack's schedule. */
   poll(): void {
-    this.#isPollDue = true;
+    this.#isRepostDue = true;
     this.#repository.pulls.poll();
     this.#requestRound();
   }
@@ -111,7 +111,7 @@ export class PreviewPublisher {
   }
 
   /**
-   * Refreshes the previews if the pass changed the leader, tip or revision, or finished a rollout.
+   * Requests a round if the leader, tip, revision or chart version changed, or the stack settled.
    */
   onPassEnded(): void {
     const { elector, source, hasFinished } = this.#stack;
@@ -183,13 +183,13 @@ export class PreviewPublisher {
     for (const number of this.#lastPreviews.keys()) {
       if (!openNumbers.has(number)) this.#lastPreviews.delete(number);
     }
-    if (this.#isPollDue) await this.#repostStatuses(pulls, signal);
+    if (this.#isRepostDue) await this.#repostStatuses(pulls, signal);
     if (source.tip === tip) await this.#updateAll(pulls, signal);
   }
 
   /** Posts the commit statuses again if a new GitLab pipeline may lack them. */
   async #repostStatuses(pulls: readonly OpenPullRequest[], signal: AbortSignal): Promise<void> {
-    this.#isPollDue = false;
+    this.#isRepostDue = false;
     for (const pull of pulls) {
       if (signal.aborted || !this.#stack.elector.isLeader) return;
       const record = this.#lastPreviews.get(pull.number);
@@ -207,7 +207,7 @@ export class PreviewPublisher {
     return hasDescendantBehindTip(this.#stack.setup.config, this.#ports.localStacks);
   }
 
-  /** Whether the stack has planned its tip, or rejected it. */
+  /** Whether the stack has planned its tip, rejected it, or is pinned to another revision. */
   get #hasSeenTip(): boolean {
     const { source, status } = this.#stack;
     return (
@@ -242,12 +242,12 @@ export class PreviewPublisher {
   }
 
   /**
-   * Returns the pull requests that need a preview. Existing previews are not refreshed during a
-   * rollout.
+   * Returns the pull requests that need a preview. If only the stack or the merge base changed, the
+   * preview waits until the stack has settled.
    */
   #findDuePulls(
     pulls: readonly OpenPullRequest[],
-    baseKey: string,
+    stackKey: string,
     hasFinished: boolean,
   ): readonly OpenPullRequest[] {
     const nowMs = this.#stack.setup.ports.clock.now();
@@ -258,7 +258,7 @@ export class PreviewPublisher {
       if (record?.head !== pull.headCommit) pushedPulls.push(pull);
       else if (
         (record.retry?.atMs ?? Infinity) <= nowMs ||
-        (hasFinished && record.baseKey !== `${baseKey} ${pull.mergeBase}`)
+        (hasFinished && record.baseKey !== `${stackKey} ${pull.mergeBase}`)
       ) {
         outdatedPulls.push(pull);
       }
@@ -270,7 +270,7 @@ export class PreviewPublisher {
     const { clock } = this.#stack.setup.ports;
     const untilMs = clock.now() + IDLE_WAIT_MS_MAX;
     while (!this.#stack.isIdle && !signal.aborted && clock.now() < untilMs) {
-      await pause(clock, POLL_MS, signal);
+      await pause(clock, IDLE_CHECK_MS, signal);
     }
   }
 
@@ -295,7 +295,7 @@ export class PreviewPublisher {
     });
   }
 
-  /** Plans and posts one preview. */
+  /** Plans and posts one preview, unless it is current. A result with no fingerprint is retried. */
   async #update(
     pull: OpenPullRequest,
     { family, tip, stackState, signal }: Round,
@@ -332,6 +332,7 @@ export class PreviewPublisher {
       preview.isTransient === true
         ? {}
         : { fingerprint: await fingerprintOf(preview), footprint: preview.footprint };
+    // A pull request that does not affect the stack gets no comment, but an old one is updated.
     if ((preview.review ?? comment) === undefined) return result;
     return this.#post(pull, preview, { ...result, comment });
   }
@@ -339,8 +340,7 @@ export class PreviewPublisher {
   /** @param inputs `undefined` if the pull request does not affect the stack. */
   #fingerprintOf(head: string, inputs: readonly unknown[] | undefined): string {
     const { config, ports, version } = this.#stack.setup;
-    // Include all other settings, because any of them may have caused a preview to fail, such as a host
-    // that is not allowed.
+    // Any setting but these four may have made a preview fail, such as the list of allowed hosts.
     const { notifications: _, promote: __, reports: ___, schedule: ____, ...settings } = config;
     return ports.digest(JSON.stringify([head, inputs && [inputs, version, settings]])).slice(0, 32);
   }
@@ -388,7 +388,7 @@ export class PreviewPublisher {
     return marker;
   }
 
-  /** @returns the status if it may have to be posted again, because a later pipeline would lack it. */
+  /** Posts the commit status. @returns it if a later GitLab pipeline may need it posted again. */
   async #postStatus(
     pull: OpenPullRequest,
     status: PostedStatus,

@@ -61,9 +61,9 @@ export function incidentBranchOf({ clusterName, config }: StackSetup, subject: s
 }
 
 /**
- * Keeps one branch and its pull request up to date in the background. The branch's name identifies the pull
- * request, so nothing is stored. Once it is merged or closed, no other is opened. Repeating a call sends no
- * request, so every pass may call `propose`, `close` or `watch`.
+ * Keeps one branch and its pull request up to date in the background. The branch's name identifies
+ * the pull request, so nothing is stored. A merged or closed pull request is never replaced.
+ * Repeating a call sends no request, so every pass may call `propose`, `close` or `watch`.
  */
 export class BranchPullRequest {
   readonly branch: string;
@@ -114,7 +114,7 @@ export class BranchPullRequest {
     this.#setGoal({ kind: "watch", key: "" });
   }
 
-  /** Reads the forge at once, unless a retry after an error is already scheduled. */
+  /** Starts an attempt at once, unless a retry after an error is already scheduled. */
   refresh(): void {
     this.#isDue = true;
     if (this.#failureCount === 0) this.#startIfDue();
@@ -190,7 +190,7 @@ export class BranchPullRequest {
       if (openPullRequest !== undefined) return;
       throw takenBranchError(this.branch);
     }
-    this.#assertLeader();
+    this.#assertMayWrite();
     const { kind } = await branch.rebuild({ ...change, expected: tip?.commit });
     if (kind === "empty") return;
     if (kind === "lost-race") {
@@ -201,7 +201,7 @@ export class BranchPullRequest {
       title: truncate(title, forge.limits.title - 10),
       body: truncate(body, forge.limits.body - 1_000),
     };
-    this.#assertLeader();
+    this.#assertMayWrite();
     if (openPullRequest === undefined) {
       this.#needsLabels = labels.length > 0;
       this.#recordPullRequest(
@@ -220,7 +220,7 @@ export class BranchPullRequest {
     { comment }: { readonly comment: string },
   ): Promise<void> {
     const note = `> ${comment}\n\n`;
-    this.#assertLeader();
+    this.#assertMayWrite();
     if (!openPullRequest.body.startsWith(note.trim())) {
       const body = truncate(note + openPullRequest.body, forge.limits.body);
       await forge.updatePullRequest(openPullRequest.number, { title: openPullRequest.title, body });
@@ -240,7 +240,7 @@ export class BranchPullRequest {
     this.#deps.queue.requestPass();
   }
 
-  #assertLeader(): void {
+  #assertMayWrite(): void {
     if (!this.#deps.elector.isLeader || this.#isStopped) throw new AbandonedAttempt();
   }
 
@@ -258,7 +258,7 @@ export class BranchPullRequest {
     this.#schedule(nextAttemptAtMs(BACKOFF, { atMs, count: this.#failureCount, error }) - atMs);
   }
 
-  /** Clears the error only if this instance set it, as a stack's pull requests share one entry. */
+  /** Resets the backoff and clears our own error. A stack's pull requests share one error entry. */
   #clearError(): void {
     const { errors, queue } = this.#deps;
     this.#failureCount = 0;

@@ -62,7 +62,7 @@ export class CommitStatusPublisher {
     const { elector, errors, setup } = this.#context;
     // The forge client is in `proposals`, the ports for the drift pull request.
     const { clock, proposals } = setup.ports;
-    // Post nothing during a cluster error, because the status is then out of date.
+    // Post nothing during a cluster error, because the stack's status is then out of date.
     if (
       proposals === undefined ||
       this.#delivery !== undefined ||
@@ -180,7 +180,7 @@ function findDueTime(
     return postedStatus !== "none" && postedStatus.state === "pending" ? retryAtMs : undefined;
   }
   if (postedStatus === "none") return retryAtMs;
-  // Later trouble, such as a replaced pod, is not caused by the commit, so success is final.
+  // Success is final: the commit does not cause later changes of health, such as a replaced pod.
   if (postedStatus.state === "success") return undefined;
   if (postedStatus.state !== desiredStatus.state && desiredStatus.state !== "pending") {
     return retryAtMs;

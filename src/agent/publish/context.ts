@@ -7,8 +7,8 @@ import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
 
 /**
- * The parts of a stack that its publishers use. Publishers run in the background, so passes never
- * wait for them.
+ * The parts of a stack that its publishers use. Publishers deliver in the background, so passes
+ * never wait for a delivery.
  */
 export interface PublisherContext {
   readonly setup: StackSetup;

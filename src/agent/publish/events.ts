@@ -50,21 +50,21 @@ export async function recordEvents(
     ...fights.keys(),
     ...restarts.flatMap(({ consumers }) => consumers),
   ]);
-  // The indexes of the changed entries in `status.objects`. They are compared by reference,
-  // because an unchanged entry is reused between passes.
-  const changedPositions = [
+  // The indexes of the entries in `status.objects` that changed or are in `affectedIds`. Entries
+  // are compared by reference, because an unchanged one is reused between passes.
+  const positionsToCheck = [
     ...new Set([
       ...findDifferingIndexes(previous.objects, status.objects),
       ...[...affectedIds].flatMap((id) => positions.get(id) ?? []),
     ]),
   ].toSorted((a, b) => a - b);
   const previousById = new Map(
-    changedPositions
+    positionsToCheck
       .flatMap((position) => previous.objects[position] ?? [])
       .map((each) => [each.id, each]),
   );
   const nameObject = createObjectNamer(status);
-  const events = changedPositions
+  const events = positionsToCheck
     .flatMap((position) => status.objects[position] ?? [])
     .flatMap((object) => {
       const { id } = object;
@@ -122,7 +122,7 @@ function eventsOf(change: ObjectChange, nameObject: ObjectNamer): readonly Objec
   const { id } = change.object;
   return [
     heldEvents(change, nameObject),
-    stallEvents(change),
+    stallOrErrorEvents(change),
     skipEvents(change),
     driftEvents(change),
     fightEvents(change),
@@ -150,7 +150,7 @@ function heldEvents(
   return [{ type: "Normal", reason: "Held", note: notes.join("; ") }];
 }
 
-function stallEvents({ object, before }: ObjectChange): readonly EventContent[] {
+function stallOrErrorEvents({ object, before }: ObjectChange): readonly EventContent[] {
   const { cause } = object;
   if (cause === undefined || before?.cause?.message === cause.message) return [];
   const reason = object.phase === "Stalled" ? "Stalled" : "Refused";

@@ -29,7 +29,7 @@ export class HistoryBranch {
     this.#location = location;
   }
 
-  /** Adds those of the records that the branch lacks. @returns the commit, if one was needed. */
+  /** Adds the records that the branch lacks. @returns the commit, if one was needed. */
   async append(records: readonly RolloutRecord[], links: LinkedStack): Promise<string | undefined> {
     const lastPage = await this.#readLastPage();
     const change = appendRollouts(lastPage, records, { location: this.#location, links });

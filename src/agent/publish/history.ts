@@ -39,9 +39,7 @@ export class HistoryPublisher {
   #delivery: Promise<void> | undefined;
   #committedAtMs = -Infinity;
   #retryAtMs = 0;
-  /**
-   * False until a pass is recorded. A read-only command also calls `flush`, which must then write nothing.
-   */
+  /** Set by `publish`. A read-only command calls only `flush`, which must then write nothing. */
   #hasRecordedPass = false;
 
   constructor(context: HistoryContext) {

@@ -47,13 +47,13 @@ export class Notifier {
   /** The leadership term in which `notified` was read. */
   #restoredTerm: number | undefined;
   /**
-   * Whether this replica reported an outage while it lacked the Lease. Only the leader writes the
-   * state, so no other replica knows of that report.
+   * Whether `onPassEnded` has reported an outage since the last `publish`. Storing that report
+   * needs the Lease and the API server, so other replicas may not know of it.
    */
-  #hasUnstoredOutage = false;
+  #mayHaveUnstoredOutage = false;
   #hasPublishedPass = false;
   #rejectedTip: { readonly commit: string; readonly subject: string } | undefined;
-  #lastAttemptedText: string | undefined;
+  #lastAttemptedWrite: string | undefined;
   #writes: Promise<void> = Promise.resolve();
 
   constructor(deps: Deps) {
@@ -84,15 +84,15 @@ export class Notifier {
     const { elector } = this.#deps;
     if (!this.#hasReceivers || !elector.isLeader) return;
     const stored = parseNotified(content.notified);
-    // After a lost connection, this process may have sent notifications that it could not store. Keep its
-    // record, unless another leader has sent more.
-    const isOwnRecordNewer =
+    // After a lost connection, this process may have sent notifications that it could not store.
+    // Keep the state in memory, unless another leader has sent more.
+    const isMemoryUpToDate =
       this.#restoredTerm !== undefined && this.#notificationCount >= (stored?.count ?? 0);
     this.#restoredTerm = elector.term;
-    if (isOwnRecordNewer) return;
+    if (isMemoryUpToDate) return;
     const { outage } = this.#stateChanges.notified;
     this.#stateChanges.restore(stored, status && this.#view(status));
-    if (this.#hasUnstoredOutage) {
+    if (this.#mayHaveUnstoredOutage) {
       this.#stateChanges.restore({ ...this.#stateChanges.notified, outage });
     }
     this.#notificationCount = Math.max(this.#notificationCount, stored?.count ?? 0);
@@ -109,7 +109,7 @@ export class Notifier {
     while (state.current === undefined) await state.read();
     if (!elector.isLeader) return;
     this.#hasPublishedPass = true;
-    this.#hasUnstoredOutage = false;
+    this.#mayHaveUnstoredOutage = false;
     const view = this.#view();
     // A suspended stack does not revert drift, so also report the drift that is still open.
     const unreverted = view.status.drift.filter(({ action }) => action === "open");
@@ -137,7 +137,7 @@ export class Notifier {
       elector.isLeader || hasClusterError ? status : { ...status, refusals: [noLease] },
     );
     const changes = this.#stateChanges.trackOutage(view);
-    this.#hasUnstoredOutage ||= changes.length > 0;
+    this.#mayHaveUnstoredOutage ||= changes.length > 0;
     this.#send(changes);
     if (hasClusterError) this.#storeInBackground();
   }
@@ -159,8 +159,8 @@ export class Notifier {
 
   #yieldToOtherLeader(): void {
     const summary = "recovered: the cluster is reachable, and another replica leads";
-    if (this.#hasUnstoredOutage) this.#send([{ event: "recovered", summary, details: [] }]);
-    this.#hasUnstoredOutage = false;
+    if (this.#mayHaveUnstoredOutage) this.#send([{ event: "recovered", summary, details: [] }]);
+    this.#mayHaveUnstoredOutage = false;
     this.#restoredTerm = undefined;
     this.#stateChanges.restore(undefined);
     this.#deadlineTimer.stop();
@@ -236,9 +236,9 @@ export class Notifier {
 
   async #write(): Promise<void> {
     const { elector, state } = this.#deps;
-    const { notified = this.#lastAttemptedText } = this.fieldsToStore;
-    if (!elector.isLeader || notified === this.#lastAttemptedText) return;
-    this.#lastAttemptedText = notified;
+    const { notified = this.#lastAttemptedWrite } = this.fieldsToStore;
+    if (!elector.isLeader || notified === this.#lastAttemptedWrite) return;
+    this.#lastAttemptedWrite = notified;
     try {
       await state.write(() => (elector.isLeader ? this.fieldsToStore : {}));
     } catch (error) {

@@ -48,8 +48,8 @@ export class MergeBases {
   async #isValidAt(tip: string, cached: CachedComparison): Promise<boolean> {
     if (cached.tip === tip) return true;
     if (cached.commits === undefined) return false;
-    // Ignore errors: the forge may no longer have the old tip, and any other error recurs when the caller
-    // compares the commits.
+    // Ignore errors: the forge may no longer have the old tip. Any other error recurs when `find`
+    // compares the new tip with the head.
     const tipComparison = await this.#compare(cached.tip, tip).catch(() => undefined);
     if (tipComparison?.mergeBase !== cached.tip || tipComparison.commits === undefined) {
       return false;

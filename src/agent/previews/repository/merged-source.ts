@@ -15,8 +15,9 @@ import { type SourcePort } from "../../../ports/source-port.ts";
 const MERGED_LINES_MAX = 2_000;
 
 /**
- * A file that both sides changed gets the synthetic blob id `merged:<ours>:<base>:<theirs>`, and is
- * merged when it is read. An id is empty if that version is missing or not a regular file.
+ * A file that both the tip (ours) and the pull request (theirs) changed gets the synthetic blob id
+ * `merged:<ours>:<base>:<theirs>`, and is merged when it is read. A part is empty if that version
+ * is missing or not a regular file.
  */
 const MERGED_ID_PREFIX = "merged:";
 
@@ -62,7 +63,7 @@ export async function openMergedSources(
   const { tip, mergeBase, head } = commits;
   const entries = applyChanges(await source.readRepositoryTree(tip), changes);
   const changedBlobs = new Set([...changes.values()].map(([, after]) => after?.oid));
-  /** Fetches the commits that hold a blob, in case the clone was replaced since `changes` were read. */
+  /** Fetches a blob's commits, in case the clone was replaced after `changes` was read. */
   async function ensureFetched(blobId: string): Promise<void> {
     const isMerged = blobId.startsWith(MERGED_ID_PREFIX);
     if (isMerged) await source.readCommit(mergeBase);
@@ -141,6 +142,7 @@ async function mergeBlobs(source: SourcePort, blobIds: readonly string[]): Promi
   );
 }
 
+/** Merges `[ours, base, theirs]`. @returns `undefined` if they conflict or are too long. */
 function mergeLines(versions: readonly (readonly string[])[]): readonly string[] | undefined {
   const [first = []] = versions;
   const shortestLength = Math.min(...versions.map(({ length }) => length));

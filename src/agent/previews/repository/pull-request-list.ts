@@ -40,9 +40,8 @@ export class PullRequestList {
   }
 
   /**
-   * Returns `undefined` until there is a listing that started after `tip` was seen. An older
-   * listing would still include the pull request that `tip` merged, whose preview must stay as it
-   * is.
+   * The open pull requests, or `undefined` until a listing has started after `tip` was first seen.
+   * An older listing may include a pull request that `tip` merged. Its preview must not change.
    *
    * @throws {ForgeError}
    */

@@ -8,7 +8,7 @@ import { SharedReads } from "./reads.ts";
 
 /** The maximum number of changed files that are kept, over all pull requests. */
 const CHANGED_FILES_MAX = 100_000;
-/** The total length of the comments that are kept. */
+/** The maximum total length of the comments that are kept. */
 const COMMENTS_LENGTH_MAX = 8 * 1024 * 1024;
 
 export interface RepositoryAccess {

@@ -36,11 +36,11 @@ export class OutputPool {
 
   /**
    * Returns the outputs of `stack`. Closing their report branch removes the stack from the pool.
-   * @param open Opens the outputs of `root`, and sends no request.
+   * @param open Opens the outputs of `root`. It must send no request.
    * @throws {SourceError}
    */
   join(stack: StackConfig, root: StackConfig, open: () => ReportOutputs): ReportOutputs {
-    const shared = this.#openOrReuse(root, open);
+    const shared = this.#openOrUpdate(root, open);
     const { branch, notifications, stackOutputs } = shared;
     const isChild = stack.parent !== undefined;
     const waitMs = isChild ? BATCH_WAIT_MS : 0;
@@ -69,7 +69,7 @@ export class OutputPool {
     return outputs;
   }
 
-  #openOrReuse(root: StackConfig, open: () => ReportOutputs): SharedOutputs {
+  #openOrUpdate(root: StackConfig, open: () => ReportOutputs): SharedOutputs {
     const settingsKey = JSON.stringify([root.source, root.reports, root.notifications]);
     const existing = this.#byRoot.get(root.name);
     if (existing?.settingsKey === settingsKey) return existing;

@@ -4,7 +4,7 @@ import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ReportBranchChange, ReportBranchPort } from "../../../ports/report-branch-port.ts";
 import { pause } from "../../runtime/timers.ts";
 
-/** The maximum number of reports in one commit or read. */
+/** The maximum number of requests that are combined into one commit or read. */
 const BATCH_MAX = 200;
 
 interface Batch<Item, Result> {
@@ -48,7 +48,7 @@ export class SharedReportBranch implements ReportBranchPort {
     return new Map([...files].filter(([path]) => paths.includes(path)));
   }
 
-  /** Each stack has its own files, so a commit that loses a race is simply made again on the new tip. */
+  /** Commits the change together with those of other stacks. Each stack has its own files. */
   async commit(change: ReportBranchChange, waitMs = 0): Promise<string | undefined> {
     return this.#addToBatch(this.#commitBatches, { item: change, waitMs }, async (all) =>
       this.#branch.commit({
@@ -62,7 +62,7 @@ export class SharedReportBranch implements ReportBranchPort {
     await this.#queue(async () => this.#branch.close());
   }
 
-  /** Adds an item to a batch that has not begun, or starts one. */
+  /** Adds an item to the last unsent batch, or to a new one if that is missing or full. */
   async #addToBatch<Item, Result>(
     batches: Batch<Item, Result>[],
     { item, waitMs }: { readonly item: Item; readonly waitMs: number },
