@@ -21,15 +21,15 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus"> {
 /** The notifications of a stack that no receiver has accepted yet. They are sent in order. */
 export class Outbox {
   readonly #deps: Deps;
-  readonly #onDelivered: () => void;
+  readonly #onDeliveryEnded: () => void;
   readonly #timer: Timer;
   #unsent: readonly Notification[] = [];
   readonly #deliveries = new Map<Notification, Promise<void>>();
   #isStopped = false;
 
-  constructor(deps: Deps, onDelivered: () => void) {
+  constructor(deps: Deps, onDeliveryEnded: () => void) {
     this.#deps = deps;
-    this.#onDelivered = onDelivered;
+    this.#onDeliveryEnded = onDeliveryEnded;
     this.#timer = new Timer(deps.setup.ports.clock);
   }
 
@@ -48,8 +48,8 @@ export class Outbox {
     // request when it is sent, so the duplicate would add nothing.
     const added = notifications.filter((each) => !this.#unsent.some(isSameHotfixMessage(each)));
     const all = [...this.#unsent, ...added].slice(-PENDING_MAX);
-    // A pending failure notification will link to the revert pull request too. `repeats` keeps
-    // `revert-proposed` from the receivers that get that notification.
+    // An unsent failure notification will link to the revert pull request too. With `repeats` set,
+    // the receivers of the failure do not also get `revert-proposed`.
     const lastFailure = all.findLast(({ event }) => FAILURE_EVENTS.has(event));
     this.#unsent = all.map((each) =>
       lastFailure && each.event === "revert-proposed"
@@ -104,7 +104,7 @@ export class Outbox {
       wasLeftToNextLeader = !elector.isLeader && elector.term !== term;
       return wasLeftToNextLeader;
     }
-    // A rollback may have begun while a stall waited for its link, which makes the stall's advice outdated.
+    // A rollback may have begun while a `stalled` notification waited for its link.
     const hasOutdatedAdvice =
       notification.event === "stalled" && currentStatus().rollback !== undefined;
     const message = {
@@ -114,9 +114,9 @@ export class Outbox {
     };
     await sendToAll(setup.ports.receivers ?? [], message, isLeftToNextLeader);
     this.#deliveries.delete(notification);
-    // Keep an abandoned notification, because this process may become the leader again.
+    // Keep the skipped notification, because this process may become the leader again.
     if (wasLeftToNextLeader) this.#unsent = [...this.#unsent, notification];
-    else if (!this.#isStopped) this.#onDelivered();
+    else if (!this.#isStopped) this.#onDeliveryEnded();
   }
 
   #findPullRequestLink({ event, object, url }: Notification): {
@@ -132,8 +132,8 @@ export class Outbox {
       return { isExpected, url: hotfix?.pullRequest?.url };
     }
     if (!FAILURE_EVENTS.has(event)) return { isExpected: false, url };
-    // The revert pull request opens, and an automatic rollback starts, once a failure has lasted for
-    // `onFailure.after`.
+    // The revert pull request opens once a failure has lasted for `onFailure.after`. An automatic
+    // rollback starts at the same time.
     const { pullRequest, after = Infinity } = config.onFailure ?? {};
     const opensSoon =
       event === "stalled" ? after < PULL_REQUEST_WAIT_MS : rollback?.automatic === true;
@@ -153,8 +153,9 @@ function keyOf({ time, event, summary, object }: Notification): string {
 }
 
 /**
- * Waits until one receiver has accepted the notification, or all have given up. If it waited for all, one
- * receiver that is down would keep the notification stored, and the others would get it again after a restart.
+ * Sends a notification to every receiver. Returns true as soon as one accepts it, or false once all
+ * have given up. Waiting for a receiver that is down would keep the notification stored, and the
+ * others would get it again after a restart.
  */
 export async function sendToAll(
   receivers: readonly NotificationPort[],

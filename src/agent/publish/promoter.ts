@@ -111,8 +111,8 @@ export class Promoter {
 
   /**
    * Updates the stacks that must be healthy, and restarts the healthy period if they changed.
-   * @returns whether this stack is the first of those that are promoted together, and so promotes for all
-   * of them.
+   * @returns whether this stack promotes. Among stacks that are promoted together, only the first
+   * one does.
    */
   #updateRequiredStacks(): boolean {
     const { config, stacks } = this.#deps.setup;
@@ -132,8 +132,8 @@ export class Promoter {
   }
 
   /**
-   * Checks the health, and promotes the commit if it is due. @returns `undefined` if there is
-   * nothing new to report.
+   * Checks the health, and promotes the commit if it is due.
+   * @returns `undefined` if there is nothing new to report.
    */
   async #promoteIfDue(target: Target, commit: string): Promise<Outcome | undefined> {
     const { clock } = this.#deps.setup.ports;
@@ -229,6 +229,7 @@ export class Promoter {
     );
     const content = describePromotionRequest({ commit, cluster, stacks, afterMs });
     const existing = await forge.findPullRequest({ head, base });
+    // Do not propose a commit twice, even if its pull request was closed.
     if (existing?.body.includes(commit) === true) return existing.url;
     if (existing?.state !== "open") {
       return (await forge.createPullRequest({ head, base, ...content })).url;
@@ -279,10 +280,7 @@ export function isOutdatedHold(promotion: PromotionStatus, status: StackStatus):
   );
 }
 
-/**
- * Returns why a stack blocks the promotion. A skipped object counts as in sync, but has not tested
- * the commit.
- */
+/** Returns why a stack blocks the promotion. */
 function findObstacle(status: StackStatus, commit: string): string | undefined {
   const stack = `stack ${status.name}`;
   if (status.suspended !== undefined) return `${stack} is suspended`;
@@ -301,6 +299,7 @@ function findRolloutObstacle(status: StackStatus): string | undefined {
   // The stack may be healthy only because of the hot-fix's edits, which are not in the commit.
   if (status.hotfixes?.some(({ edits = 0 }) => edits > 0)) return `${stack} has a live hot-fix`;
   if (status.rollout === "pruning") return `${stack} has not finished pruning`;
+  // Skipped objects count as in sync, but the commit was not tested on them.
   const isSkipped =
     isStackOff(status) || withoutReady(status.objects).some(({ skip }) => skip !== undefined);
   return isSkipped ? `${stack} has skipped objects` : undefined;

@@ -53,7 +53,7 @@ export class ReportPublisher {
   readonly #timer: Timer;
   readonly #history: HistoryPublisher;
   readonly #location: Parameters<typeof reportPaths>[0];
-  readonly #hideBlockers = memoize(hideBlockerDetails);
+  readonly #hideBlockerDetails = memoize(hideBlockerDetails);
   #queue = EMPTY_QUEUE;
   /** The report at the tip of the branch. `undefined` until the branch is read. */
   #branchContent: { readonly report: DriftReport | undefined } | undefined;
@@ -84,7 +84,7 @@ export class ReportPublisher {
     this.#location = { path: config.reports.path, cluster: clusterName, stack: config.name };
   }
 
-  /** The report's files at the tip of the branch, by path. */
+  /** The report's files at the tip of the branch, by path, with values masked again if needed. */
   get files(): ReadonlyMap<string, string> {
     return this.#files;
   }
@@ -133,11 +133,11 @@ export class ReportPublisher {
     }
     const decision = this.#planReport(drifts);
     this.#updateQueue(decision);
-    const isBranchKnown =
+    const canTrustDecision =
       this.#delivery === undefined &&
       !this.#context.errors.has("reports") &&
       (this.#branchContent !== undefined || !this.#branchMayReportDrift);
-    if (isBranchKnown && decision.kind !== "commit") return this.#scheduleIfWaiting(decision);
+    if (canTrustDecision && decision.kind !== "commit") return this.#scheduleIfWaiting(decision);
     this.#needsDelivery = true;
     this.#startIfDue();
   }
@@ -302,8 +302,8 @@ export class ReportPublisher {
       decision.kind === "commit" || (decision.kind === "wait" && decision.hasChanges);
     // Until the branch is read, it is unknown which entries are new. Meanwhile, store the queue if
     // it was restored, or has past drift that no later pass could detect again.
-    const wasBranchRead = this.#branchContent !== undefined || this.#context.errors.has("reports");
-    this.#hasUnsentEntries = wasBranchRead
+    const wasReadTried = this.#branchContent !== undefined || this.#context.errors.has("reports");
+    this.#hasUnsentEntries = wasReadTried
       ? hasNewEntries
       : hadUnsentEntries || hasPastDrift(decision.queue);
     // The next pass removes the queue from the state ConfigMap.
@@ -325,7 +325,7 @@ export class ReportPublisher {
       everyMs: isUrgent || !elector.isLeader ? 0 : setup.config.reports.everyMs,
       status: setup.config.reports.values
         ? source.privateValues.hideInBlockers(status)
-        : this.#hideBlockers(status),
+        : this.#hideBlockerDetails(status),
       graph: source.desired?.graph ?? EMPTY_GRAPH,
     });
   }

@@ -73,7 +73,7 @@ export interface PullRequestContext
   readonly exchange: Pick<ProposalExchange, "findEditableChildren">;
 }
 
-/** What the edits of one stack are planned with: its own settings, renderers and secrets. */
+/** The context for planning one stack's edits, with its own settings, renderers and secrets. */
 interface EditContext extends Pick<PullRequestContext, "setup" | "source" | "elector"> {
   readonly pullRequestState: Pick<PullRequestState, "proposals" | "renderedEditsCache">;
   readonly desired: DesiredState;
@@ -85,7 +85,7 @@ interface EditContext extends Pick<PullRequestContext, "setup" | "source" | "ele
 
 /** The edits to propose for a commit. */
 export interface PlannedEdits extends AdoptionWithinLimits {
-  /** The commit that the edits are based on. The stack's revision may change meanwhile. */
+  /** The commit that the edits are based on. The active revision may change before the push. */
   readonly revision: string;
   readonly publishedInputs: Pick<PullRequestInputs, "proposalsKey" | "resolvedIds">;
 }
@@ -97,16 +97,16 @@ export interface PlannedEdits extends AdoptionWithinLimits {
 const PARSED_CHARACTERS_MAX = 32 * 1024 * 1024;
 
 /**
- * The reasons for not adopting a drift that mean a later commit resolved it: Git already has the
- * live value, has changed the field, or has dropped the manifest.
+ * A drift that is not adopted for one of these reasons was resolved by a later commit: Git already
+ * has the live value, has changed the field, or has dropped the manifest.
  */
 const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "no-manifest"]);
 
 /**
  * Plans the edits for all proposals that were not declined, and drops those that a commit has
  * resolved.
- * @returns `undefined` while the tip is not the active revision, because the tip may resolve some
- * of them.
+ * @returns `undefined` while the stack is pinned or behind the tip, or a child is catching up. The
+ * tip may resolve some of the proposals.
  * @throws {SourceError}
  */
 export async function planEdits(context: PullRequestContext): Promise<PlannedEdits | undefined> {
@@ -165,18 +165,18 @@ async function planStacks(
   }));
   const parts: Partial<Adoption<ProposedDrift>>[] = [];
   const editedFiles = new Set<string>();
-  let capacity = findProposalBudget(context.pullRequestState.proposals);
+  let proposalBudget = findProposalBudget(context.pullRequestState.proposals);
   let deferredCount = 0;
   for (const { stack, drifts } of stacks) {
-    const { adoption, deferredCount: count } = await planFiles(stack, drifts, capacity);
-    // Two stacks' edits of the same file were not verified together, so defer those of the second stack.
+    const { adoption, deferredCount: count } = await planFiles(stack, drifts, proposalBudget);
+    // Two stacks' edits of one file were not verified together. Defer all edits of the later stack.
     const isOverlapping = [...adoption.files.keys()].some((path) => editedFiles.has(path));
     deferredCount += count + (isOverlapping ? adoption.edited.length : 0);
     parts.push(isOverlapping ? { unadopted: adoption.unadopted } : adoption);
     if (isOverlapping) continue;
     for (const path of adoption.files.keys()) editedFiles.add(path);
-    capacity = spendProposalBudget(
-      capacity,
+    proposalBudget = spendProposalBudget(
+      proposalBudget,
       adoption.edited.map(({ drift }) => drift),
     );
   }
@@ -193,7 +193,7 @@ async function planStacks(
 async function planFiles(
   context: EditContext,
   drifts: readonly ProposedDrift[],
-  initialCapacity: ProposalBudget,
+  initialProposalBudget: ProposalBudget,
 ): Promise<AdoptionWithinLimits> {
   const {
     budget,
@@ -213,10 +213,10 @@ async function planFiles(
   });
   const driftsByFile = groupBy(plain.toReversed(), ({ file }) => file);
   const partialAdoptions: Partial<Adoption<ProposedDrift>>[] = [{ unadopted }];
-  let capacity = initialCapacity;
+  let proposalBudget = initialProposalBudget;
   let deferredCount = 0;
   for (const [file, fileDrifts] of driftsByFile) {
-    if (capacity.count === 0 || budget.remaining < 0) {
+    if (proposalBudget.count === 0 || budget.remaining < 0) {
       deferredCount += fileDrifts.length;
       continue;
     }
@@ -231,18 +231,18 @@ async function planFiles(
         includesRights,
         budget,
       },
-      capacity,
+      proposalBudget,
     );
-    capacity = spendProposalBudget(
-      capacity,
+    proposalBudget = spendProposalBudget(
+      proposalBudget,
       part.adoption.edited.map(({ drift }) => drift),
     );
     deferredCount += part.deferredCount;
     partialAdoptions.push(part.adoption);
   }
   const fittingDrifts = takeFitting(
-    built.toReversed().slice(0, capacity.count),
-    capacity.bytes,
+    built.toReversed().slice(0, proposalBudget.count),
+    proposalBudget.bytes,
     ({ drift }) => serializeAtMaxSize(drift),
   );
   partialAdoptions.push(await planRenderedEdits(context, fittingDrifts));
@@ -276,9 +276,9 @@ async function planRenderedEdits(
   const cache = pullRequestState.renderedEditsCache.get(desired);
   // If a Flux or Argo CD object declares the child, the edits may be in the parent's files. Those
   // can change while the child's `desired` stays the same, so the revision must match too.
-  const hasSameFiles = setup.config.parent?.tool === undefined || cache?.revision === revision;
-  if (cache !== undefined && hasSameFiles && isDeepStrictEqual(cache.drifts, drifts)) {
-    // Callers look drifts up by identity, and a pass may have replaced them with equal objects.
+  const isCacheCurrent = setup.config.parent?.tool === undefined || cache?.revision === revision;
+  if (cache !== undefined && isCacheCurrent && isDeepStrictEqual(cache.drifts, drifts)) {
+    // Callers look drifts up by reference, and a pass may have replaced them with equal objects.
     const currentDrifts = new Map(
       cache.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]),
     );

@@ -76,7 +76,7 @@ export class ProposalExchange {
     return applyPullRequestOutcomes(proposals, rootCopies);
   }
 
-  /** Requeues the stacks that read this one's proposals, if any replica has changed the stored ones. */
+  /** If this stack's stored proposals have changed, requeues the stacks that read them. */
   onPassEnded(): void {
     const { config } = this.#setup;
     const text = this.#storedTextOf(config.name);
@@ -91,8 +91,9 @@ export class ProposalExchange {
 
   /**
    * The children that have proposals and are up to date with the tip, so that their files can be
-   * edited there. A child that is pinned or has an error (`broken`) is left out, so that it does
-   * not block the others. Returns `undefined` while a child is still catching up.
+   * edited there. A child is left out if it or a stack between it and this one is pinned or has an
+   * error (`broken`), so that it does not block the others. Returns `undefined` while a child is
+   * still catching up.
    */
   findEditableChildren(proposals: ProposalList): ReadonlyMap<string, RegisteredStack> | undefined {
     const editable = new Map<string, RegisteredStack>();
@@ -111,7 +112,7 @@ export class ProposalExchange {
     return editable;
   }
 
-  /** This stack, and then all stacks below it. */
+  /** For a top-level stack: the stack itself, and then its descendants. */
   get #family(): readonly StackConfig[] {
     const { config, stacks } = this.#setup;
     if (!declaresChildren(config)) return [config];

@@ -257,8 +257,8 @@ export class PullRequestPublisher {
   }
 
   /**
-   * Schedules an update, unless one is already scheduled sooner. Waiting to make a change must not
-   * delay reading the forge.
+   * Schedules an update. An earlier timer is kept, so that the wait for the next change does not
+   * postpone a poll of the forge.
    */
   #schedule(delayMs: number): void {
     const atMs = this.#now() + delayMs;

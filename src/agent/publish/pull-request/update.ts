@@ -69,8 +69,8 @@ async function rebuildPullRequest(update: Update): Promise<UpdateOutcome> {
   const { context, latest, branches } = update;
   const { pullRequestState } = context;
   // `notes.newest` is the number of the newest pull request before Lockstep last tried to open one.
-  const wasJustOpened = latest !== undefined && latest.number > pullRequestState.notes.newest;
-  const currentProposals = wasJustOpened
+  const isFromLastAttempt = latest !== undefined && latest.number > pullRequestState.notes.newest;
+  const currentProposals = isFromLastAttempt
     ? setOpenedNumber(pullRequestState.proposals, latest.number)
     : pullRequestState.proposals;
   pullRequestState.proposals = applyPullRequestState(currentProposals, latest, branches.base);
@@ -132,6 +132,7 @@ async function publishOrClose(update: Update, plannedEdits: PlannedEdits): Promi
   const { context, ports, latest } = update;
   const uneditedIds = findUneditedIds(plannedEdits);
   const openNumber = latest?.state === "open" ? latest.number : undefined;
+  // Drift without an edit opens a pull request only once.
   const hasDriftToReport = context.pullRequestState.proposals.some(
     ({ drift, reportedIn }) =>
       (reportedIn === undefined || reportedIn === openNumber) &&
@@ -144,8 +145,8 @@ async function publishOrClose(update: Update, plannedEdits: PlannedEdits): Promi
 }
 
 /**
- * The ids of the drifts that have no edit and are only reported. It excludes removed fields that
- * Git does not set either.
+ * The ids of the drifts that have no edit and are only reported. The removal of a field that Git
+ * does not set is left out.
  */
 function findUneditedIds({ adoption }: PlannedEdits): ReadonlySet<string> {
   return new Set(
@@ -272,11 +273,11 @@ async function pushBranch(
 ): Promise<RebuildResult["kind"]> {
   const { pullRequestState } = context;
   const tip = await ports.branch.findTip();
-  const ownCommits = [
+  const replaceableCommits = [
     pullRequestState.notes.pushed,
     latest?.state === "merged" ? latest.headCommit : "",
   ];
-  if (tip !== undefined && !tip.isOurs && !ownCommits.includes(tip.commit)) {
+  if (tip !== undefined && !tip.isOurs && !replaceableCommits.includes(tip.commit)) {
     throw takenBranchError(branches.head);
   }
   const rebuildResult = await ports.branch.rebuild({ ...edit, expected: tip?.commit });
@@ -362,8 +363,8 @@ export async function labelPullRequest({
 }
 
 /**
- * The maximum number of times that the wait for the next pull request doubles, once per consecutive
- * close. The wait limits pull requests for intermittent drift.
+ * The wait for the next pull request doubles with each consecutive close, at most this many times.
+ * That limits the number of pull requests for intermittent drift.
  */
 const DOUBLINGS_MAX = 6;
 

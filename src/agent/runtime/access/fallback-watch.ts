@@ -13,8 +13,8 @@ import type {
 export interface WatchPart {
   readonly selection: ObjectSelection;
   /**
-   * Whether Git has objects in this part. A part that is not required is skipped if it is
-   * forbidden.
+   * Whether Git has objects in this part. Any other part is skipped if its watch is forbidden and
+   * has no cached objects.
    */
   readonly isRequired: boolean;
 }
@@ -30,8 +30,8 @@ interface FallbackOptions {
 type Edits = NonNullable<ReturnType<NonNullable<WatchState["edits"]>["get"]>>;
 
 /**
- * Watches a kind cluster-wide. If RBAC forbids that, it watches the stack's namespaces or named
- * objects one by one.
+ * Watches a kind cluster-wide. If RBAC or the stack's allowed namespaces forbid that, it watches
+ * the stack's namespaces or named objects one by one.
  */
 export class FallbackWatch implements ResourceWatch {
   readonly selection: ObjectSelection;
@@ -44,7 +44,8 @@ export class FallbackWatch implements ResourceWatch {
   readonly #deletedJobs = new Map<ObjectKey, JsonObject>();
   readonly #edits = new Map<ObjectKey, Edits>();
   /**
-   * The least healthy state among the parts. `undefined` while the cluster-wide watch is in use.
+   * The state of a syncing part, else of a failed one, else of any. `undefined` while the
+   * cluster-wide watch is in use.
    */
   #worstPartState: WatchState | undefined;
   #version = 0;
