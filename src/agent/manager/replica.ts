@@ -40,7 +40,10 @@ export class Replica {
     this.#childGroupBalancer = new StackBalancer(this.#membership, options.clock);
   }
 
-  /** Resolves once the other replicas are known, so that a stack takes no Lease beyond our share. */
+  /**
+   * Resolves after the first attempt at a heartbeat, which discovers the other replicas. Stacks
+   * wait for it, so that this replica takes no more than its share of Leases.
+   */
   get joined(): Promise<void> {
     return this.#joined;
   }

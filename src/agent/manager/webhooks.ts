@@ -11,7 +11,10 @@ const FETCH_INTERVAL_MS = 250;
  */
 const FORGE_INTERVAL_MS = 10_000;
 
-/** Routes webhooks to stacks. A payload is not trusted: it only causes a throttled fetch, so a replay does no harm. */
+/**
+ * Routes webhooks to stacks. A payload is not trusted: it only causes a throttled fetch and a
+ * refresh of pull requests and previews, so a replay does no harm.
+ */
 export class WebhookRouter {
   /** Called for each webhook that concerns a stack. */
   onAccepted: (() => void) | undefined;

@@ -43,8 +43,8 @@ export interface UnknownResult {
 /**
  * Reads one object and describes who owns each of its fields. Writes nothing.
  *
- * @param requestedId Without a namespace, the only matching object in Git is used, or else the
- * stack's namespace.
+ * @param requestedId A missing namespace is taken from Git if exactly one object there matches.
+ * Otherwise the stack's namespace is used.
  * @throws {ClusterError}
  */
 export async function blameObject(stack: Reconciler, requestedId: ObjectId): Promise<BlameResult> {
@@ -137,27 +137,27 @@ async function readDesired(
 }
 
 /**
- * The manifest that was last applied. Falls back to the newest one if the object is not a member
- * of the stack yet, or the earlier commit cannot be read.
+ * The manifest that was last applied. Falls back to the active revision's if the object is not a
+ * member of the stack yet, or the earlier manifest is unavailable.
  */
 async function readApplied(
   stack: Reconciler,
   live: JsonObject,
   manifest: Manifest,
 ): Promise<{ readonly applied: Manifest; readonly revision: string }> {
-  const newest = { applied: manifest, revision: stack.source.desired?.revision ?? "" };
+  const active = { applied: manifest, revision: stack.source.desired?.revision ?? "" };
   const revision = annotationOf(live, CONTROL_KEYS.revision) ?? "";
   const digest = appliedDigestOf(live);
-  const isNewest = revision === "" || (revision === newest.revision && digest === manifest.digest);
-  if (isNewest || !isMember(live, stack.setup.rules)) return newest;
+  const useActive = revision === "" || (revision === active.revision && digest === manifest.digest);
+  if (useActive || !isMember(live, stack.setup.rules)) return active;
   const earlierManifests = await stack.source.readEarlierManifests(
     revision,
     new Map([[objectKey(manifest.id), digest]]),
   );
   // A string is the reason why the commit cannot be read.
-  if (typeof earlierManifests === "string") return newest;
+  if (typeof earlierManifests === "string") return active;
   const applied = earlierManifests.get(objectKey(manifest.id));
-  return applied?.apiVersion === manifest.apiVersion ? { applied, revision } : newest;
+  return applied?.apiVersion === manifest.apiVersion ? { applied, revision } : active;
 }
 
 function findManifest(manifests: readonly Manifest[], requestedId: ObjectId): Manifest | undefined {
@@ -169,7 +169,7 @@ function findManifest(manifests: readonly Manifest[], requestedId: ObjectId): Ma
   return nameMatches.length === 1 ? nameMatches[0] : undefined;
 }
 
-/** Returns `undefined` if the object is not in Git and the cluster does not serve its kind. */
+/** The reference to read, or `undefined` if the object is not in Git and its kind is not served. */
 async function findRef(
   stack: Reconciler,
   requestedId: ObjectId,

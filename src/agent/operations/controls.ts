@@ -21,9 +21,8 @@ export async function suspendStack(
 }
 
 /**
- * Records in the state ConfigMap that the user allows the branch tip, or the commit that a rollback or
- * a closed window pins, to exceed the prune limit.
- * @param revision That commit's SHA, or a prefix of it.
+ * Records in the state ConfigMap that the user allows a commit to exceed the prune limit.
+ * @param revision The SHA of the tip or of the pinned commit, or a prefix of it.
  * @returns false if `revision` matches neither commit.
  * @throws {ClusterError}
  */
@@ -56,8 +55,8 @@ export async function requestSync({ setup, source, state }: Reconciler): Promise
 }
 
 /**
- * Records the tip as the stack's revision, so that the leader applies it even if it is older than
- * the previous one.
+ * Records the tip, if valid, as the stack's revision, so that the leader applies it even if it is
+ * older than the previous one.
  *
  * @param revision The tip's SHA, or a prefix of it.
  * @returns false if `revision` is not the tip.

@@ -58,7 +58,7 @@ async function readOlder(
   stored: readonly RolloutRecord[],
   { limit, mayReadGit }: HistoryRequest,
 ): Promise<OlderRollouts> {
-  // Read the report branch also if the state has no records, because the cluster may have been rebuilt.
+  // With no stored records, the cluster may have been rebuilt, so the branch may still have some.
   if (stored.length > 0 && limit <= ROLLOUTS_MAX) return { records: [] };
   // Rollouts are numbered consecutively, so the newest one's number is the total count.
   const hasOlder = (stored[0]?.number ?? 0) > stored.length;

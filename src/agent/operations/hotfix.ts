@@ -45,9 +45,9 @@ function changeOf(before: HotfixRecord | undefined, after: HotfixRecord | undefi
 }
 
 /**
- * Waits until the leader's status lists the hot-fix. From then on an edit is not reverted: the leader has
- * executed every plan that it made without the hot-fix, and a later leader reads the state before it plans.
- * @returns the leader's entry, `no-agent` if there is no leader, or `undefined` after the timeout.
+ * Waits until the leader's status lists the hot-fix. From then on an edit is not reverted: the
+ * leader has finished its earlier plans, and a later leader reads the state before it plans.
+ * @returns the leader's entry, `no-agent` without a leader, or `undefined` on timeout or abort.
  * @throws {ClusterError}
  */
 export async function waitForHotfix(

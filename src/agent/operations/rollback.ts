@@ -19,7 +19,7 @@ const DESCENDANTS_MAX = 5;
 
 /**
  * Stores a rollback for the leader.
- * @throws {ClusterError} `conflict` if a rollout or another rollback has begun since it was chosen.
+ * @throws {ClusterError} `conflict` if a rollout or another rollback has begun in the meantime.
  */
 export async function requestRollback(
   { state }: Reconciler,
@@ -74,7 +74,7 @@ export async function followRollback(
     try {
       stack.state.invalidate();
       status = (await readStatusWithLiveness(stack)) ?? status;
-      const isAgentRunning = (status.watch?.state ?? "unwatched") !== "unwatched";
+      const agentMayBeRunning = (status.watch?.state ?? "unwatched") !== "unwatched";
       const stored = parseRollback(stack.state.current?.content.rollback);
       const outcome = isSameRequest(stored, rollback) ? assessRollback(status, rollback) : "ended";
       if (signal.aborted) break;
@@ -83,7 +83,7 @@ export async function followRollback(
         return await withUnfinishedDescendants(stack, { outcome, status });
       }
       // Keep waiting if an agent was running earlier, because it may only be restarting.
-      if (!isAgentRunning && !hasSeenAgent) {
+      if (!agentMayBeRunning && !hasSeenAgent) {
         return { outcome: "no-agent", status, descendantStatuses: [] };
       }
       hasSeenAgent = true;

@@ -48,8 +48,8 @@ interface ListedChild {
 }
 
 /**
- * Like `readStatusWithLiveness`, but for the descendants of a stack. It sends one request for each
- * Lease. The stack in the first argument must already have read its state.
+ * Like `readStatusWithLiveness`, but for the descendants of a stack. That stack must already have
+ * read its state. Each Lease is read only once.
  * @param children Each child must come after its parent.
  */
 export async function readChildStatuses(
@@ -61,6 +61,7 @@ export async function readChildStatuses(
   const nowMs = ports.clock.now();
   const ownSuspension = activeSuspension(state.current?.content, nowMs);
   const topName = setup.config.name;
+  // Without `ownSuspension`, `state.suspension` is one that this stack inherits, if any.
   const suspensionForDescendants = new Map([
     [
       topName,

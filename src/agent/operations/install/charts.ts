@@ -13,9 +13,9 @@ import { Lookups } from "../../source/release/lookups.ts";
 
 /** What a stack's charts read from the cluster. */
 export interface ChartReads {
-  /** The Helm `lookup` calls that the stack's access policy allows. Absent if it has no chart. */
+  /** The Helm `lookup` calls that the stack's access policy allows. Absent without a chart. */
   readonly lookups?: readonly LookupRequest[];
-  /** Whether Helm has installed the release, so that a take-over reads Helm's records. */
+  /** Whether Helm has installed the release. Taking it over then reads Helm's records. */
   readonly hasHelmRecords?: boolean;
 }
 

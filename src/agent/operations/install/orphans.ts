@@ -22,9 +22,8 @@ import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";
 
-/** An object of a stack that is no longer in Git. */
 interface Orphan extends ObjectId {
-  /** The mode in the object's annotation. */
+  /** The mode that the object itself asks for, by Lockstep's annotation or another tool's mark. */
   readonly ownMode?: Mode | undefined;
 }
 
@@ -67,8 +66,8 @@ export async function findOrphans(
   const [currentSetId = "", ...earlierSetIds] = stateIds.map((id) => applySetId(id, sha256));
   const labelSelector = memberLabelSelector(currentSetId, ...earlierSetIds);
   const recordedKinds = [...new Set(states.flatMap(({ scope }) => scope.kinds))];
-  // Without a state ConfigMap, search every kind for members. Children skip this search, because it would
-  // take thousands of requests for all of them.
+  // Without a state ConfigMap, search every kind for members. Children skip this, because one
+  // search per child would add up to thousands of requests.
   const kinds =
     states.length > 0 || stack.parent !== undefined
       ? recordedKinds
@@ -98,11 +97,11 @@ export async function findOrphans(
       (live) => trustedNamespaces.has(idOf(live).namespace) && isMember(live, membershipRules),
     )
     .map((live) => ({ ...idOf(live), ownMode: modeInManifest(live) }));
-  const members = new Map(
+  const orphansByKey = new Map(
     [...statusObjects, ...listedMembers].map((each) => [objectKey(each), each]),
   );
-  for (const { id } of manifests) members.delete(objectKey(id));
-  return { orphans: [...members.values()], recordedKinds };
+  for (const { id } of manifests) orphansByKey.delete(objectKey(id));
+  return { orphans: [...orphansByKey.values()], recordedKinds };
 }
 
 /**

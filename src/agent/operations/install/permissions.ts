@@ -68,9 +68,8 @@ export interface StackPermissions {
 const CRD = parseKind("CustomResourceDefinition.apiextensions.k8s.io");
 
 /**
- * Computes the permissions that the agent needs for one stack. Kinds missing from `resources` need
- * none.
- * @param otherStacks The stacks of the same configuration.
+ * Computes the permissions needed to sync one stack. Kinds missing from `resources` are skipped.
+ * @param otherStacks The stacks of the same configuration. They may include this one.
  */
 export function permissionsOf(
   content: StackContent,
@@ -79,10 +78,10 @@ export function permissionsOf(
   otherStacks: readonly StackContent[] = [],
 ): StackPermissions {
   const { stack, desired } = content;
-  const restartRules = desired.manifests.flatMap((each) => configSourceAccess(each, stack));
+  const configSourceRules = desired.manifests.flatMap((each) => configSourceAccess(each, stack));
   // The rules for the agent's own account, even if the stack has a service account.
   const agentRules = [
-    ...stateAccess(content, agent.namespace, restartRules.length > 0),
+    ...stateAccess(content, agent.namespace, configSourceRules.length > 0),
     ...childAccess(stack, agent.namespace),
     ...otherAgentAccess(stack),
     ...crdAccess(content, resources),
@@ -94,7 +93,7 @@ export function permissionsOf(
       ...workloadAccess(each, stack),
       ...roleGrantAccess(each),
     ]),
-    ...restartRules,
+    ...configSourceRules,
     ...relatedObjectAccess(content),
     ...ownedWorkloadAccess(content, resources),
     ...orphanAccess(content),
@@ -183,7 +182,7 @@ function isCustomKind(kind: Kind): boolean {
 function objectAccess(manifest: Manifest, stack: StackConfig): readonly AccessRule[] {
   const { id } = manifest;
   const mode = modeInStack(id, modeInManifest(manifest.body), stack);
-  // An implicit manifest is the Namespace that `createNamespace` adds. It is never deleted.
+  // Implicit: a Namespace from `createNamespace` without `namespaceMetadata`. It is never deleted.
   const deletes = manifest.isImplicit === true ? [] : deleteVerbs(id, { ...stack, mode });
   const writes = [...(mode === "off" ? [] : APPLY), ...deletes];
   const isLimitedByName = ["Namespace", kindKey(CRD)].includes(kindKey(id));
@@ -340,8 +339,8 @@ function orphanAccess({ stack, orphans }: StackContent): readonly AccessRule[] {
   return orphans.flatMap(({ ownMode, ...id }) => {
     const mode = modeInStack(id, ownMode, stack);
     const verbs = deleteVerbs(id, { ...stack, mode });
-    // Releasing an orphan (leaving it in the cluster, unmanaged) needs `patch`. A removed child
-    // releases the orphans that it keeps, and any stack releases Flux and Argo CD objects.
+    // Releasing an orphan needs `patch`. A removed child releases the orphans that it does not
+    // prune, and a stack configured for Flux or Argo CD releases that tool's objects.
     const releasesOrphans = stack.parent !== undefined || ownAndInheritedTools(stack).length > 0;
     const mayRelease = releasesOrphans && !["off", "observe"].includes(stack.mode);
     const releaseVerbs = mayRelease ? ["patch"] : [];
@@ -354,8 +353,8 @@ function orphanAccess({ stack, orphans }: StackContent): readonly AccessRule[] {
 }
 
 /**
- * Read access to an object's kind. For a cluster-scoped object, access by name is enough to sync
- * it, but a restarted agent then cannot find it as an orphan.
+ * Read access to an object's whole kind. That is optional for a cluster-scoped object: access by
+ * name is enough to sync it, but not to find it as an orphan after a restart.
  */
 function readAccess(id: ObjectId): readonly AccessRule[] {
   const wholeKind = { ...id, name: "", verbs: READ };
@@ -369,11 +368,11 @@ function readAccess(id: ObjectId): readonly AccessRule[] {
 
 function dependencyAccess({ stack, desired }: StackContent): readonly AccessRule[] {
   const keysInGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
-  const targets = desired.graph.edges.filter(
+  const externalEdges = desired.graph.edges.filter(
     ({ informational, target }) => !informational && !keysInGit.has(objectKey(target)),
   );
   return [
-    ...targets.flatMap(({ target }) => readinessAccess(target, stack)),
+    ...externalEdges.flatMap(({ target }) => readinessAccess(target, stack)),
     ...listHealthCheckRefs(stack).flatMap(({ id }) => readinessAccess(id, stack)),
     ...inputSourcesOf(stack).map((id) => ({ group: "", ...id, verbs: READ })),
   ];
@@ -417,8 +416,8 @@ function pruneCheckAccess({ stack, desired, orphans }: StackContent): readonly A
 }
 
 /**
- * Access to the kinds that can refer to an object in Git. Lowering an object's version waits until
- * these possible dependents have been read in each namespace of the stack.
+ * Access to the kinds that can have an `@lockstep` gate to an object in Git. A downgrade waits
+ * until these possible dependents have been read in each namespace of the stack.
  */
 function downgradeAccess({ stack, desired, orphans }: StackContent): readonly AccessRule[] {
   const ids = desired.manifests.map(({ id }) => id);

@@ -19,7 +19,7 @@ interface StateInputs extends ChartReads {
 /**
  * Access to a stack's state in the agent's namespace.
  * @param needsDigestKeys Whether the stack restarts workloads when a Secret or ConfigMap changes.
- * That needs the keys with which their content is hashed.
+ * Changes are detected with keyed hashes of the content.
  */
 export function stateAccess(
   { stack, desired, lookups }: StateInputs,
@@ -51,8 +51,8 @@ export function stateAccess(
 }
 
 /**
- * What a parent needs for children that later commits declare. RBAC has no name prefixes, so the
- * rules for their state cover the agent's namespace.
+ * Access that a parent needs for future children. RBAC cannot match name prefixes, so the rules
+ * for their state cover the agent's whole namespace.
  */
 export function childAccess(stack: StackConfig, namespace: string): readonly AccessRule[] {
   if (!declaresChildren(stack)) return [];

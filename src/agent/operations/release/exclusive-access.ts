@@ -17,10 +17,10 @@ interface ExclusiveAccessOptions {
 }
 
 /**
- * Runs `work`, which releases objects (leaves them in the cluster, unmanaged), when no agent can
- * take them over again: while this process holds the Lease, or once the Lease holder ignores them.
- * @param work Must call `assertLeader` before each write.
- * @throws {ClusterError} `conflict` after the time-out, or when the Lease is lost.
+ * Runs `work` when no agent can take the released objects over again: while this process holds the
+ * Lease, or once the Lease holder ignores them.
+ * @param work Releases the objects. It must call `assertLeader` before each write.
+ * @throws {ClusterError} `conflict` on timeout or abort, or when the Lease is lost.
  */
 export async function withExclusiveAccess<Result>(
   stack: StackToRelease,

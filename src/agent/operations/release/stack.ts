@@ -20,9 +20,8 @@ export interface ReleaseResult {
 }
 
 /**
- * Releases every member of a stack (leaves it in the cluster, unmanaged), and then deletes the
- * stack's state and Leases. If anything fails, the state is kept, because it records where members
- * may be.
+ * Releases every member of a stack, and then deletes the stack's state and Leases. If anything
+ * fails, the state is kept, because it records where members may be.
  * @throws {ClusterError} if the state ConfigMap cannot be read, or belongs to another tool.
  */
 export async function releaseStack(
@@ -41,9 +40,9 @@ export async function releaseStack(
     );
   }
   // Any failed release has the outcome `refused`.
-  const isComplete = results.every(({ outcome }) => outcome !== "refused");
+  const hasNoFailures = results.every(({ outcome }) => outcome !== "refused");
   const mayHaveMoreMembers = members.listFailures.length > 0;
-  if (!isComplete || isDryRun) return { objects: results, mayHaveMoreMembers };
+  if (!hasNoFailures || isDryRun) return { objects: results, mayHaveMoreMembers };
   await beforeEachWrite();
   return { objects: [...results, ...(await deleteStackState(stack))], mayHaveMoreMembers };
 }
@@ -71,6 +70,7 @@ function belongsToStack(
 
 interface Members {
   readonly refs: readonly ObjectRef[];
+  /** Failed lists of kinds, and failed reads of earlier state ConfigMaps. */
   readonly listFailures: readonly ReleasedObject[];
 }
 
@@ -101,9 +101,9 @@ async function findKinds(
 ): Promise<readonly string[]> {
   const { cluster } = stack.ports;
   const recordedKinds = stateConfigMaps.flatMap((live) => readStoredState(live).scope.kinds);
-  const isComplete =
+  const isInventoryComplete =
     stateConfigMaps.length > 0 && !recordedKinds.some((kind) => parseKind(kind).kind === ANY_KIND);
-  if (isComplete) return [...new Set(recordedKinds)].toSorted();
+  if (isInventoryComplete) return [...new Set(recordedKinds)].toSorted();
   const applySetIds = [stack.applySetId, ...stack.earlierApplySetIds];
   const labelSelector = `${CONTROL_KEYS.partOf} in (${applySetIds.join(",")})`;
   const { kinds, unavailableKinds } = await cluster.findKindsOf(labelSelector);

@@ -17,10 +17,7 @@ import { failedRelease } from "../../apply/release.ts";
 import { liveOrThrow, retryConflicts } from "../../runtime/errors.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 
-/**
- * A stack of which some or all objects are released: left in the cluster, but no longer managed.
- * The stack may already have left the configuration.
- */
+/** A stack to release objects from. It may no longer be in the configuration. */
 export interface StackToRelease extends Pick<StackConfig, "name" | "parent"> {
   readonly applySetId: string;
   readonly earlierApplySetIds: ReadonlySet<string>;
@@ -43,8 +40,8 @@ interface StateConfigMaps {
 }
 
 /**
- * Reads the state ConfigMaps of the stack's current and earlier names. @throws {ClusterError} like
- * `readCurrentState`.
+ * Reads the state ConfigMaps of the stack's current and earlier names.
+ * @throws {ClusterError} like `readCurrentState`.
  */
 export async function readStateConfigMaps(stack: StackToRelease): Promise<StateConfigMaps> {
   const currentState = await readCurrentState(stack);
@@ -76,7 +73,7 @@ export async function readCurrentState(stack: StackToRelease): Promise<JsonObjec
 }
 
 /**
- * Reads the state ConfigMap of an earlier name, unless it belongs to another stack.
+ * Reads the state ConfigMap of an earlier name, if Lockstep wrote it for this stack.
  * @throws {ClusterError} if it cannot be read.
  */
 async function readEarlierState(
@@ -103,8 +100,8 @@ export async function readStatusJson(stack: StackToRelease): Promise<string> {
 }
 
 /**
- * Deletes a released stack's inputs Secrets, state ConfigMaps and Leases. A Lease that a running
- * agent holds stays.
+ * Deletes a released stack's inputs Secrets, state ConfigMaps and Leases. A Lease with another
+ * holder is kept.
  *
  * @returns the deletes that failed.
  */
