@@ -101,15 +101,15 @@ export async function retryConflicts<Result>(attempt: () => Promise<Result>): Pr
     try {
       return await attempt();
     } catch (error) {
-      const isRace = error instanceof ClusterError && error.code === "conflict";
-      if (!isRace || attemptCount === CONFLICTS_MAX) throw error;
+      const isConflict = error instanceof ClusterError && error.code === "conflict";
+      if (!isConflict || attemptCount === CONFLICTS_MAX) throw error;
     }
   }
 }
 
 /**
- * Returns the object that a read found, or `undefined` if it is absent. @throws {ClusterError} if
- * it is unreadable.
+ * Returns the object that a read found, or `undefined` if it is absent.
+ * @throws {ClusterError} if it is unreadable.
  */
 export function liveOrThrow(observation: Observation, prefix = ""): JsonObject | undefined {
   if (observation.kind === "unreadable") {

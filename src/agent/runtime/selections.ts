@@ -71,8 +71,8 @@ export function kindAndNamespaceOf(key: ObjectKey): {
 }
 
 /**
- * Whether a watch has reached the object's resourceVersion. An object that is missing from such a
- * watch is gone.
+ * Whether a watch has reached the object's resourceVersion. If so, and the watch lacks the object,
+ * the object is gone.
  */
 export function hasCaughtUp(state: WatchState, object: JsonObject): boolean {
   return (

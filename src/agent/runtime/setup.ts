@@ -44,7 +44,7 @@ export interface StackPorts {
    * can name must use it.
    */
   readonly cluster: ScopedCluster;
-  /** The cluster with the agent's identity. It is used only for the agent's own state. */
+  /** The cluster with the agent's identity and no access policy, mainly for the agent's state. */
   readonly agentCluster: ClusterPort;
   readonly source: SourcePort;
   readonly reportBranch: ReportBranchPort;
@@ -94,7 +94,7 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly otherStacksOnBranch: () => readonly StackConfig[];
   /** All stacks of the configuration. */
   readonly stacks: ConfiguredStacks;
-  /** The setup for planning another stack without publishing anything. */
+  /** The setup for planning a stack without publishing anything. */
   readonly readOnlySetupOf: (
     stack: StackConfig,
     overrides?: Partial<Pick<SetupOptions, "stacks" | "openOtherSource" | "openRenderers">>,
@@ -102,8 +102,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly proposalRules: ProposalRules;
   readonly renderers: readonly Renderer[];
   /**
-   * Whether this setup previews an unmerged pull request. Variables from Secrets are then replaced
-   * by placeholders.
+   * Whether this setup previews an unmerged pull request. If so, placeholders replace all secret
+   * values.
    */
   readonly isUnmerged?: boolean;
   /** In a preview: what the other stacks under the same top-level stack would prune. */
@@ -121,7 +121,7 @@ interface SetupOptions {
   };
   readonly clusterAs: (account: NonNullable<StackConfig["serviceAccount"]>) => ClusterPort;
   readonly version: string;
-  /** The default is the stacks of the configuration, which then never change. */
+  /** The default is a fixed set of the stacks in the configuration. */
   readonly stacks?: ConfiguredStacks | undefined;
   /** SHA-256 of a text in base64url without padding. */
   readonly sha256: (text: string) => string;
@@ -162,7 +162,7 @@ export function createSetup(
   options: SetupOptions,
 ): StackSetup {
   const { stacks = new ConfiguredStacks(config.stacks) } = options;
-  const liveConfig = {
+  const latestConfig = {
     agent: config.agent,
     get stacks(): readonly StackConfig[] {
       return stacks.current.all;
@@ -179,14 +179,14 @@ export function createSetup(
         : options.clusterAs(each.serviceAccount);
     // Members may also be in the agent's namespace. The inventory does not say so, because an
     // ApplySet leaves out the namespace of its parent object, the state ConfigMap.
-    return new ScopedCluster(cluster, new AccessPolicy(liveConfig, each), [
+    return new ScopedCluster(cluster, new AccessPolicy(latestConfig, each), [
       each.namespace,
       stateId.namespace,
     ]);
   }
   return {
     config: stack,
-    policy: new AccessPolicy(liveConfig, stack),
+    policy: new AccessPolicy(latestConfig, stack),
     clusterFor,
     rules: compileRules(stack, config.agent, ids),
     idsOf,

@@ -31,8 +31,8 @@ export class SlowRequests {
   readonly #watchdog: Watchdog;
   readonly #backgroundRequests = new Map<Promise<void>, readonly ObjectKey[]>();
   readonly #internalErrors: unknown[] = [];
-  #isEnabled = false;
-  #wasDisabled = false;
+  #isBackgroundEnabled = false;
+  #wasBackgroundDisabled = false;
 
   constructor(setup: StackSetup, queue: WorkQueue, watchdog: Watchdog) {
     this.#setup = setup;
@@ -45,20 +45,21 @@ export class SlowRequests {
    * can use a late result. A one-off pass waits for every request.
    */
   get movesToBackground(): boolean {
-    return this.#isEnabled;
+    return this.#isBackgroundEnabled;
   }
 
   /** Whether the stack's loop has run and stopped. */
   get hasLoopStopped(): boolean {
-    return this.#wasDisabled && !this.#isEnabled;
+    return this.#wasBackgroundDisabled && !this.#isBackgroundEnabled;
   }
 
+  /** The objects with a request running in the background. */
   get heldKeys(): readonly ObjectKey[] {
     return [...this.#backgroundRequests.values()].flat();
   }
 
   enableBackground(): void {
-    this.#isEnabled = true;
+    this.#isBackgroundEnabled = true;
   }
 
   /**
@@ -66,8 +67,8 @@ export class SlowRequests {
    * time-out.
    */
   async disableBackgroundAndDrain(): Promise<void> {
-    this.#isEnabled = false;
-    this.#wasDisabled = true;
+    this.#isBackgroundEnabled = false;
+    this.#wasBackgroundDisabled = true;
     await Promise.all(this.#backgroundRequests.keys());
     this.throwInternalError();
   }
@@ -79,7 +80,7 @@ export class SlowRequests {
 
   /** Sends a request. @returns `undefined` if it moved to the background. */
   async run<Result>(request: Request<Result>): Promise<Result | undefined> {
-    if (!this.#isEnabled) return request.send();
+    if (!this.#isBackgroundEnabled) return request.send();
     const { clock } = this.#setup.ports;
     const startedAtMs = clock.now();
     const response = request.send();

@@ -54,7 +54,10 @@ export class Timer {
   }
 }
 
-/** Runs the callback at once, then at most once per interval. Calls within an interval are merged into one at its end. */
+/**
+ * Returns a function that runs the callback at most once per interval. The first call runs it at
+ * once. Further calls within the interval are merged into one at its end.
+ */
 export function throttle(timer: Timer, intervalMs: number, callback: () => void): () => void {
   let state: "idle" | "cooling-down" | "call-pending" = "idle";
   function run(): void {

@@ -9,8 +9,8 @@ import { kindKey } from "../../core/model/object/object-id.ts";
 import type { StackRules } from "../../core/plan/model/snapshot.ts";
 
 /**
- * Rules that allow the installer of Flux or Argo CD to keep co-owning the fields of the Namespace that it
- * created.
+ * Rules that let a tool's CLI, such as `flux`, add fields to Namespaces, because it applies the
+ * tool's own Namespace.
  */
 export function installerAllowRules(stack: StackConfig): readonly AllowRule[] {
   return ownAndInheritedTools(stack)
@@ -60,8 +60,8 @@ export function compileToolRules(
 }
 
 /**
- * Why the child of a Flux or Argo CD object does not prune. `undefined` if it does prune, if its
- * declaration is invalid, or if an ancestor's `prune.enabled` is the cause.
+ * Why a child declared by a Flux or Argo CD object does not prune. `undefined` if it does prune, if
+ * its declaration is invalid, or if an ancestor's `prune.enabled` is the cause.
  */
 function explainPruneBan({ parent, prune }: StackConfig): string | undefined {
   if (prune.isEnabled || parent?.tool === undefined) return undefined;

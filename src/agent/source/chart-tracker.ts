@@ -39,14 +39,14 @@ interface FailedCheck {
 }
 
 /**
- * Chooses the version of a stack's published chart (one from a Helm or OCI repository). A range or moving
- * tag is checked in the background, so that a repository that hangs delays no pass.
+ * Chooses the version of a stack's published chart (from a Helm, OCI or Git repository). A floating
+ * version is checked in the background, so that a repository that hangs delays no pass.
  */
 export class ChartTracker {
   readonly #setup: Pick<StackSetup, "config" | "ports" | "renderers">;
   readonly #deps: Deps;
-  /** The configured chart, if its version is a range. */
-  readonly #rangedChart: PublishedChart | undefined;
+  /** The configured chart, if its version is a range, or a tag or branch that may move. */
+  readonly #floatingChart: PublishedChart | undefined;
   /** The result of the last successful check. */
   #newestMatch: string | undefined;
   #failure: FailedCheck | undefined;
@@ -60,8 +60,8 @@ export class ChartTracker {
     const { helm } = setup.config;
     this.#setup = setup;
     this.#deps = deps;
-    this.#rangedChart = hasFloatingVersion(helm.chart) ? helm.chart : undefined;
-    this.#chosen = { helm, isChecked: this.#rangedChart === undefined };
+    this.#floatingChart = hasFloatingVersion(helm.chart) ? helm.chart : undefined;
+    this.#chosen = { helm, isChecked: this.#floatingChart === undefined };
   }
 
   /** Whether the version is provisional, because the first check has not ended. */
@@ -74,7 +74,7 @@ export class ChartTracker {
     return hasFloatingVersion(this.#chosen.helm.chart);
   }
 
-  /** The validation error that explains why no version is known. Empty during an outage of the repository. */
+  /** Why no version is known, if the cause is a validation error and not a repository outage. */
   get problems(): readonly Problem[] {
     return this.#problems;
   }
@@ -85,7 +85,7 @@ export class ChartTracker {
 
   /** Looks for the newest match of the range, and requests a pass if the result is new. */
   startVersionCheck(): void {
-    const chart = this.#rangedChart;
+    const chart = this.#floatingChart;
     if (chart === undefined) return;
     this.#runningCheck ??= this.#check(chart).finally(() => {
       this.#runningCheck = undefined;
@@ -108,7 +108,7 @@ export class ChartTracker {
     readApplied: () => Promise<PublishedChart | undefined>,
   ): Promise<HelmSettings> {
     const { helm } = this.#setup.config;
-    const chart = this.#rangedChart;
+    const chart = this.#floatingChart;
     if (chart === undefined) return helm;
     await this.#checkIfDue();
     const appliedVersion = findVersionToKeep(chart, await readApplied());
@@ -141,7 +141,7 @@ export class ChartTracker {
       repository,
       name,
       version,
-      ...(this.#rangedChart && { range: this.#rangedChart.version }),
+      ...(this.#floatingChart && { range: this.#floatingChart.version }),
       ...(version !== chosen.version && !this.isUnresolved && { pending: chosen.version }),
     };
   }

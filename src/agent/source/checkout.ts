@@ -45,14 +45,11 @@ import type { BuildOptions } from "./render/desired-state.ts";
 const PROBLEMS_MAX = 200;
 
 export interface CheckOutOptions extends ContentOptions, BuildOptions {
-  /** The policy to check the manifests against. Absent for earlier commits, which may predate the policy. */
+  /** The policy to check the manifests against. Absent when one stack reads another's manifests. */
   readonly policy?: AccessPolicy | undefined;
   /** The stack's variables, or the errors from reading them. */
   readonly variables?: Parsed<Variables | undefined>;
-  /**
-   * Provides the digest functions for rendered manifests. Absent when the result will not be
-   * applied.
-   */
+  /** Provides the digest functions for rendered manifests. If absent, they get no digests. */
   readonly digests?: (needsKey: boolean) => Promise<Digests>;
   /** Receives the secret values that went into the manifests. */
   readonly onSecrets?: (secrets: readonly string[]) => void;
@@ -60,14 +57,14 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   readonly declarationProblems?: readonly Problem[] | undefined;
   /** The health rules, whose CEL expressions are validated here. */
   readonly health?: readonly HealthConfig[];
-  /** Set for a removed child, whose checkout is empty. Its earlier manifests are read as usual. */
+  /** Set for a removed child. `checkOut` then returns no objects; `readManifests` ignores this. */
   readonly isRemoved?: boolean | undefined;
 }
 
 export interface Checkout {
   readonly desired: DesiredState;
   readonly warnings: readonly Warning[];
-  /** Files that contain no Kubernetes object, sorted by path. */
+  /** Files from which no Kubernetes object could be read, sorted by path. */
   readonly skippedInputs: readonly SkippedInput[];
   /** Kinds whose scope is unknown. They were assumed to be namespaced. */
   readonly unknownKinds: readonly GroupKind[];
@@ -109,8 +106,8 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const { skippedInputs, retryAtMs } = content;
   const assemblyResult = await builder.assemble(content.objects, options);
   const { assembly, samples: oneObjectPerKind, scopeOf } = assemblyResult;
-  const isPartial = content.problems.length > 0;
-  const graph = builder.buildGraph(assemblyResult, options, isPartial);
+  const hasContentErrors = content.problems.length > 0;
+  const graph = builder.buildGraph(assemblyResult, options, hasContentErrors);
   const secrets = secretsOf(content, variables, options);
   options.onSecrets?.(secrets);
   const secretValues = new SecretValues(secrets);
@@ -122,7 +119,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
         ]
       : [];
   const typos = rejectMisspelledKinds(content.children, oneObjectPerKind, options);
-  if (!assembly.ok || isPartial || policyViolations.length + typos.length > 0) {
+  if (!assembly.ok || hasContentErrors || policyViolations.length + typos.length > 0) {
     const problems = [
       ...content.problems,
       ...typos,
@@ -168,7 +165,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
 }
 
 /**
- * The manifests of an earlier commit, sorted by key; none if it has errors. Unlike `checkOut`, this builds
+ * The manifests of a commit, sorted by key; none if it has errors. Unlike `checkOut`, this builds
  * no graph, and leaves the base revision of incremental builds unchanged.
  */
 export async function readManifests(
@@ -185,9 +182,9 @@ export async function readManifests(
 }
 
 /**
- * Whether the stack's path declares children. A path with neither objects nor children counts as
- * empty, which may mean that `source.path` is mistyped. A child folder outside the path is ignored,
- * because it would be found even with a mistyped path.
+ * Whether the stack's path declares children. If it has neither children nor objects, `source.path`
+ * may be mistyped. A child folder outside the path is ignored, because it would be found even with
+ * a mistyped path.
  */
 function declaresChildrenIn(path: string, { children }: ParsedContent): boolean {
   const { documents, toolDocuments, folders } = children;

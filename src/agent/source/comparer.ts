@@ -9,7 +9,7 @@ import { findChildrenWithChangedDeclaration, haveSameContent } from "./revision-
 /** How long to wait before a failed comparison is repeated. */
 export const COMPARISON_RETRY_MS = 30_000;
 
-/** How many results are cached. Checking a rollback or a window needs up to four each. */
+/** How many results are cached. A rollback and a window each need up to four. */
 const RESULTS_MAX = 8;
 
 /** A commit, and the id of the inputs (settings and variables) that it is rendered with. */
@@ -19,8 +19,9 @@ export interface CommitWithInputs {
 }
 
 /**
- * The names of the stack and its descendants whose content differs between two commits with their inputs.
- * `pending`: a child is starting. `unknown`: a commit or its inputs cannot be read.
+ * The stacks, among this one and its descendants, whose content differs between two revisions.
+ * `pending`: children cannot be compared yet, for example while one is starting.
+ * `unknown`: a commit or its inputs cannot be read.
  */
 export type ChangedStacks = ReadonlySet<string> | "pending" | "unknown";
 
@@ -84,7 +85,7 @@ export class Comparer {
     return difference;
   }
 
-  /** Compares two commits of a child's parent, with the child's current inputs. */
+  /** Compares this stack at two commits of its parent, both with this stack's current inputs. */
   async compareCommits(
     before: string,
     after: string,

@@ -5,9 +5,9 @@ import type { StoredState } from "../../core/plan/inventory/state-config-map.ts"
 import type { InputOptions, StackInputs } from "./inputs.ts";
 
 /**
- * The inputs (settings and variables) for rendering the last applied commit, which a stack keeps
- * enforcing while its tip cannot be used. `undefined` if the render might differ from what was
- * applied, or if that commit is the tip and has just failed with the same inputs.
+ * The inputs (settings and variables) for rendering the last applied commit while the tip cannot be
+ * used. `undefined` if the render might differ from what was applied, or if that commit is the tip
+ * and has just failed with the same inputs.
  * @throws {ClusterError}
  */
 export async function findFallbackInputs(
@@ -16,9 +16,10 @@ export async function findFallbackInputs(
   { inputs, tip }: { readonly inputs: StackInputs; readonly tip: string },
 ): Promise<InputOptions | undefined> {
   const { invalid } = config.parent ?? {};
-  const hasSameSettings =
+  // The key is empty for a top-level stack or a removed child.
+  const hasUsableSettings =
     appliedSettings === undefined || ["", appliedSettings].includes(appliedSettingsKey(config));
-  if (revision === "" || hasPlaceholderSettings(config) || !hasSameSettings) return undefined;
+  if (revision === "" || hasPlaceholderSettings(config) || !hasUsableSettings) return undefined;
   const lastGood = await inputs.readLastGood();
   if (hasFloatingVersion(lastGood.helm.chart)) return undefined;
   if (lastGood !== inputs.current) return lastGood;

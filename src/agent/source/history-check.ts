@@ -78,9 +78,8 @@ export class HistoryCheck {
       return await this.#checkRewrite(recordedRevision, commit);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
-      // A mirror may not have the recorded commit yet. Waiting would not fix a signature error,
-      // though: the commit is there, but its signing key may have been removed from the trusted
-      // keys.
+      // Block only if waiting may help: the error is temporary, or a mirror may be lagging. A
+      // signature error is not lag: the commit is there, but its key may no longer be trusted.
       const mayLag =
         this.#setup.config.source.mirror === true && error.code !== "unverified-commit";
       if (this.#hasCaughtUpWithCluster || (error.retry !== "after-wait" && !mayLag)) {
@@ -127,7 +126,7 @@ function leavesHistoryToParent({ parent, source }: StackConfig): boolean {
   return parent?.sharesCommit === true && source.mirror !== true;
 }
 
-/** Why a tip does not descend from the revision before it. */
+/** Why a commit does not descend from the revision before it. */
 const REWRITE_DESCRIPTIONS = {
   reset: "the branch was reset to an earlier commit",
   replaced: "the branch's history was rewritten",
@@ -144,9 +143,9 @@ type Rewrite = keyof typeof REWRITE_DESCRIPTIONS;
 async function findRewrite(
   source: SourcePort,
   recordedRevision: string,
-  tip: string,
+  commit: string,
 ): Promise<Rewrite | undefined> {
-  const relation = await source.relate(recordedRevision, tip).catch((error: unknown) => {
+  const relation = await source.relate(recordedRevision, commit).catch((error: unknown) => {
     if (!(error instanceof SourceError)) throw error;
     return "unknown";
   });
@@ -155,8 +154,8 @@ async function findRewrite(
   try {
     // Fall back to commit dates, because the history has diverged or the clone is too shallow.
     const { committedAtMs: recordedMs = -Infinity } = await source.readCommit(recordedRevision);
-    const { committedAtMs: tipMs = Infinity } = await source.readCommit(tip);
-    if (tipMs <= recordedMs) return "older";
+    const { committedAtMs: commitMs = Infinity } = await source.readCommit(commit);
+    if (commitMs <= recordedMs) return "older";
     return relation === "diverged" ? "replaced" : undefined;
   } catch (error) {
     if (!(error instanceof SourceError) || error.code !== "lost-commit") throw error;
@@ -165,8 +164,8 @@ async function findRewrite(
 }
 
 /**
- * Whether the rewrite could be a lagging mirror. A tag or commit in the configuration may go back
- * on purpose.
+ * Whether the rewrite could be a lagging mirror. A configured tag or commit may be older than the
+ * recorded revision on purpose.
  */
 function mayBeMirrorLag(rewrite: Rewrite, { mirror, tag, commit }: SourceConfig): boolean {
   if (mirror !== true || commit !== undefined) return false;

@@ -183,8 +183,8 @@ export class InputHistory {
   }
 
   /**
-   * Selects the entries that fit in the Secret, and keeps their order. The priority is: the newest, those
-   * that a rollback needs, the recent ones, and those of older rollouts.
+   * Selects the entries that fit in the Secret, and keeps their order. The priority is: the newest,
+   * those that a current or future rollback needs, the recent ones, and those of older rollouts.
    */
   #selectEntriesToKeep(entries: readonly Inputs[], unappliedId?: string): readonly Inputs[] {
     const state = this.#currentState?.();
@@ -233,7 +233,7 @@ export class InputHistory {
     const olderEntries = this.#entries.filter((each) => JSON.stringify(each) !== text);
     const entries = historySchema.parse([inputs, ...olderEntries]);
     const retained = this.#selectEntriesToKeep(entries);
-    // If the entry is too large to store, keep it in memory for this process.
+    // If the entry is too large to store, keep it in memory until `read` next loads the Secret.
     this.#entries = retained.length > 0 ? retained : entries.slice(0, RECENT_ENTRIES_MAX);
     if (this.#accessError !== undefined) throw this.#accessError;
     await this.#store(retained);
@@ -300,8 +300,8 @@ export class InputHistory {
 }
 
 /**
- * A damaged history is treated as empty. An object whose last applied state cannot be rendered
- * without it then shows as a pending change.
+ * Parses a stored history, or returns an empty one if it is damaged. An object then shows as a
+ * pending change if its last applied state cannot be rendered without the lost inputs.
  */
 export function parseInputHistory(text: string): readonly Inputs[] {
   try {

@@ -145,8 +145,8 @@ export class ScopedCluster implements ClusterPort {
     if (!isClusterWide(selection)) return this.#cluster.list(selection);
     const { lists, denials } = await this.#listParts(selection, []);
     const knownNamespaces = this.#knownNamespaces();
-    // Callers treat a list as proof of absence, so it must succeed in every namespace that the
-    // stack is known to use.
+    // Callers treat a list as proof of absence, so it must succeed for every object listed by name,
+    // and in every namespace that the stack is known to use.
     const fatalDenial = denials.find(
       ({ part }) =>
         part.name !== "" || (part.namespace !== "" && knownNamespaces.has(part.namespace)),
@@ -297,6 +297,7 @@ export class ScopedCluster implements ClusterPort {
     return { lists, denials, isComplete: false };
   }
 
+  /** Whether the access policy allows a cluster-wide list. RBAC may still forbid it. */
   #mayListAll(selection: ObjectSelection): boolean {
     return (
       this.policy.namespaces.length === 0 ||
@@ -304,11 +305,12 @@ export class ScopedCluster implements ClusterPort {
     );
   }
 
-  /** Until discovery knows the kind, it is cluster-scoped if Git has had it without a namespace. */
+  /** Before discovery, a kind counts as cluster-scoped if Git has used it without a namespace. */
   #isClusterScoped(kind: string): boolean {
     return !(this.#isNamespacedByKind.get(kind) ?? !this.#clusterScopedNames.has(kind));
   }
 
+  /** Splits a cluster-wide selection by namespace or, for a cluster-scoped kind, by name. */
   #partsOf(
     selection: ObjectSelection,
     extraNamespaces: readonly string[] = [],
