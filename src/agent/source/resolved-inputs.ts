@@ -33,7 +33,7 @@ export type SourceState =
 
 /** The inputs of a render that depend on ConfigMaps and Secrets. */
 export interface ResolvedInputs {
-  /** With `valuesFrom` merged into the values. */
+  /** With `valuesFrom` merged into the values, unless `variables` has problems. */
   readonly helm: HelmSettings;
   /** The value is `undefined` when substitution is off. The problems include those of `helm.valuesFrom`. */
   readonly variables: Parsed<Variables | undefined>;
@@ -57,6 +57,7 @@ interface Source {
 }
 
 /**
+ * Resolves `substitute` and `helm.valuesFrom` into variables and Helm values.
  * @param stateOf Looks up a ConfigMap or Secret. Not called for one that an ancestor has in Git.
  */
 export function resolveInputs(
@@ -105,16 +106,16 @@ export function resolveInputs(
 
 function checkSource(
   { where, sourceState, optional }: Reference & Source,
-  key: "substitute.from" | "helm.valuesFrom",
+  setting: "substitute.from" | "helm.valuesFrom",
   { serviceAccount }: InputSettings,
 ): readonly Problem[] {
-  const subject = `this source of ${key === "substitute.from" ? "variables" : "values"}`;
+  const subject = `this source of ${setting === "substitute.from" ? "variables" : "values"}`;
   if (sourceState.state === "unreadable") {
     const expected = `permission to get, list and watch it; run ${serviceAccount === undefined ? "lockstep install and apply its output" : "lockstep check and grant what it lists"}`;
     return [{ where, what: `${subject} cannot be read: ${sourceState.reason}`, expected }];
   }
   if (sourceState.state !== "absent" || optional === true) return [];
-  const expected = `the object in the cluster, or optional: true in ${key}`;
+  const expected = `the object in the cluster, or optional: true in ${setting}`;
   return [{ where, what: `${subject} does not exist`, expected }];
 }
 
@@ -153,7 +154,7 @@ function readText(
   }
   const { data, secrets: embeddedSecrets = [] } = sourceState;
   const text = data[valuesKey] ?? "";
-  // Skip a text that is encrypted as a whole and was not decrypted, because it cannot be parsed as values.
+  // Without decryption, a fully encrypted text is one placeholder, and cannot be parsed as values.
   if (isPlaceholder(text) && targetPath === undefined) return undefined;
   function onValue(value: string | number): string | number {
     const effectiveValue = preview === undefined ? value : placeholderForSecret(value);
@@ -205,7 +206,7 @@ function collectVariables(
     value.trim().includes("\n") ? [name] : [],
   );
   return {
-    // Flux removes line breaks, so that a value from a file has no trailing newline.
+    // Like Flux, remove all line breaks, such as the trailing newline of a file.
     values: Object.fromEntries(
       entries.map(([name, { value }]) => [name, value.replaceAll("\n", "")]),
     ),

@@ -80,8 +80,8 @@ function toolBodiesOf({ declarations }: Checkout): ReadonlyMap<string, ToolObjec
 }
 
 /**
- * Compares manifests by digest, which ignores the generated values that differ in each render. The digest
- * also ignores the mode annotation, which is therefore compared separately.
+ * Compares manifests by digest if both have one, to ignore the generated values that differ in each
+ * render. The digest also ignores the mode annotation, which is therefore compared separately.
  */
 function isSameManifest(a: Manifest, b: Manifest | undefined): boolean {
   if (a === b || b === undefined) return a === b;

@@ -40,11 +40,11 @@ import { mayUseVariables, parseRendered } from "./parsing.ts";
 
 export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "children" | "allow"> {
   readonly source: SourcePort;
-  /** The stack's folder; `.` for the repository's root. */
+  /** The stack's folder or its only file; `.` for the repository's root. */
   readonly path: string;
   readonly reportsPath: string;
   readonly conventions?: ToolName | undefined;
-  /** `source.ignore`. */
+  /** Flux's ignore rules from `source.ignore`. */
   readonly sourceIgnore?: string | undefined;
   readonly kustomize?: KustomizeSettings | undefined;
   readonly commonMetadata?: CommonMetadata | undefined;
@@ -52,7 +52,7 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
   readonly createNamespace?: boolean | undefined;
   readonly namespaceMetadata?: CommonMetadata | undefined;
   readonly isChartOnly?: boolean | undefined;
-  /** Set unless the stack is a child. */
+  /** The stack's own configuration, unless it is a child. */
   readonly topLevelStack?: StackConfig | undefined;
   /** Set if the stack runs the generators of an ApplicationSet instead of selecting files. */
   readonly applicationSetStack?: ApplicationSetStack | undefined;
@@ -75,6 +75,7 @@ export interface ParsedContent {
   readonly problems: readonly Problem[];
   readonly warnings: readonly Warning[];
   readonly skippedInputs: readonly SkippedInput[];
+  /** All secret values that went into the renders, not only decrypted ones. */
   readonly decryptedValues: readonly string[];
   readonly retryAtMs: number | undefined;
   readonly children: ChildContent;
@@ -229,9 +230,9 @@ async function selectOwnFiles(
 }
 
 /**
- * Whether a top-level stack without `source.directory` has its own Argo CD Application in its folder, and
- * that Application reads no subfolders. The stack then skips them too, or it would apply files that Argo CD
- * never did.
+ * Whether the stack's folder holds an Argo CD Application that reads this folder without its
+ * subfolders. A top-level stack without `source.directory` then skips them too, so that it applies
+ * only the files that Argo CD did.
  */
 async function ownApplicationSkipsSubfolders(
   commit: string,
@@ -253,8 +254,8 @@ async function ownApplicationSkipsSubfolders(
 }
 
 /**
- * Renders and parses the selected files. A file that depends only on its blob is cached in parsed
- * form, and is not rendered again.
+ * Renders and parses the selected files. An unencrypted plain file without variables is cached in
+ * parsed form, and is not rendered again.
  */
 async function parseSelection(
   commit: string,

@@ -55,8 +55,9 @@ export interface ChildContent {
   readonly documents: readonly ParsedManifest[];
   /** The objects of Flux or Argo CD, and of its installation. None of them is applied. */
   readonly toolDocuments: readonly ParsedManifest[];
-  /** The files of declarations that cannot be parsed, and their errors. */
+  /** The declaration files that cannot be parsed. */
   readonly unparsed: readonly UnreadDeclaration[];
+  /** The errors in those files, or in an ApplicationSet. */
   readonly problems: readonly Problem[];
 }
 
@@ -69,7 +70,8 @@ export async function findChildFolders(
 }
 
 /**
- * The children's declared paths that lie inside the stack's path. Their files are not the stack's.
+ * The paths below the stack's path that Stack documents assign to children. A path that contains
+ * its own Stack document is left out.
  */
 export function findDeclaredPaths(
   documents: readonly ParsedManifest[],
@@ -85,22 +87,22 @@ export function findDeclaredPaths(
 }
 
 /**
- * The paths that a Stack document may name. If it has no `path` but has a misspelled key, any of its values
- * may be the path.
+ * The paths that a Stack document may name. If its `spec` or `path` key may be misspelled, any
+ * string value outside `metadata` may be the path.
  */
 function possiblePathsOf(document: JsonObject): readonly string[] {
   const { metadata: _, ...body } = document;
   const spec = objectAt(body, "spec");
   const path = spec && declaredPathOf({ spec });
   if (path !== undefined) return [path];
-  const isMisspelled = spec === undefined || findRefusedKeys(spec, "").length > 0;
-  return isMisspelled ? (JSON.stringify(body).match(/(?<=:")[^"]+/g) ?? []) : [];
+  const mayBeMisspelled = spec === undefined || findRefusedKeys(spec, "").length > 0;
+  return mayBeMisspelled ? (JSON.stringify(body).match(/(?<=:")[^"]+/g) ?? []) : [];
 }
 
 /**
- * Whether a file that cannot be parsed clearly has only Stack documents, so that the rest of the commit can
- * be applied without it. False if it may name a subfolder of the stack, because the stack would then apply
- * that child's files as its own.
+ * Whether an unparsable file has only Stack documents, so that the rest of the commit can be
+ * applied without it. False if it may name a subfolder of the stack, because the stack would then
+ * apply that child's files as its own.
  */
 export function containsOnlyDeclarations(text: string, { children, path }: ChildOptions): boolean {
   if (children?.from.includes("lockstep") !== true) return false;
@@ -117,8 +119,8 @@ export function containsOnlyDeclarations(text: string, { children, path }: Child
 }
 
 /**
- * The unreadable files and unknown kinds that may be a child's declaration. While there are any, no
- * child counts as removed.
+ * The unreadable files and unknown kinds that may be a child's declaration. A child that they may
+ * declare does not count as removed.
  * @param unknownObjects An object of each kind that the cluster does not serve.
  */
 export function findUnreadableInputs(
@@ -206,10 +208,10 @@ export class DeclarationCache {
   /** Separates a file's declarations from its objects. An unchanged file gives the same arrays. */
   readonly split = memoize(
     (manifests: readonly ParsedManifest[], from: readonly string[] | undefined) => {
-      const isParent = from?.includes("lockstep") === true;
+      const readsStackDocuments = from?.includes("lockstep") === true;
       const tools = toolsNamed(from);
       const documents = manifests.filter(
-        (each) => isDeclaration(each) || (isParent && isMisspelledDeclaration(each)),
+        (each) => isDeclaration(each) || (readsStackDocuments && isMisspelledDeclaration(each)),
       );
       const toolDocuments = manifests.filter((each) => belongsToTool(each, tools));
       const notApplied = new Set([...documents, ...toolDocuments]);
@@ -228,8 +230,8 @@ export class DeclarationCache {
   readonly #locations = new FieldLocations();
 
   /**
-   * Finds the file and line of each Flux or Argo CD field that Lockstep does not honour, for `read` to
-   * report.
+   * Finds the file and line of each Flux or Argo CD object and of its unsupported fields, for
+   * `read` to report.
    */
   async locateFields(
     commit: string,
@@ -249,7 +251,7 @@ export class DeclarationCache {
     objects.flatMap((each) => this.#readDataObject(each, namespace) ?? []),
   );
 
-  /** @param files The objects of each file. */
+  /** The ConfigMaps and Secrets in `files`, which children may take inputs from. */
   readDataObjects(
     files: readonly (readonly ParsedManifest[])[],
     { children, defaultNamespace }: ChildOptions,

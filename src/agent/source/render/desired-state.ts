@@ -57,7 +57,7 @@ export class DesiredStateBuilder {
     { readonly keyFingerprint: string; readonly manifest: Manifest }
   >();
 
-  /** The manifests that have `rendering` details, and so need a digest. */
+  /** The manifests that depend on more than the commit, and so need a digest. */
   readonly findRendered = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(({ rendering }) => rendering !== undefined),
   );
@@ -127,8 +127,8 @@ async function assembleIncrementally(
 ): Promise<AssemblyResult | undefined> {
   const removedObjects = [...base.files].filter((each) => !files.has(each)).flat();
   const addedObjects = [...files].filter((each) => !base.files.has(each)).flat();
-  // The incremental path assembles the changed objects twice, so skip it if most have changed, as
-  // with a chart.
+  // `reassemble` can only replace objects. It also assembles them twice, so skip it if most have
+  // changed, as with a chart.
   if (
     removedObjects.length !== addedObjects.length ||
     addedObjects.length > base.assembledManifests.manifests.length / 2

@@ -27,9 +27,9 @@ interface Options {
 }
 
 /**
- * Selects files according to `source.directory`, after applying Argo CD's override files
- * (`.argocd-source*.yaml`) to the settings. Those files are in the stack's own repository, so they are read
- * with each commit rather than with the declaration.
+ * Selects files according to `source.directory`. If that names an Application, Argo CD's override
+ * files (`.argocd-source*.yaml`) are first applied to the settings. They are in the stack's own
+ * repository, so they are read with each commit rather than with the declaration.
  */
 export async function selectDirectory(
   select: (filter?: FolderFilter) => FileSelection,

@@ -19,7 +19,7 @@ export class FieldLocations {
   readonly #objectsWithLocations = new WeakMap<ToolObject, ToolObject>();
 
   /**
-   * Reads files only for new objects that have findings or come from a chart or kustomization.
+   * Locates the new objects that have findings or come from a chart or kustomization.
    *
    * @param buildPaths The paths that the commit's builds have read.
    */
@@ -55,7 +55,7 @@ export class FieldLocations {
   }
 }
 
-/** Empty if there is no such file, or if it is too large. */
+/** The file's text. Empty if the file is missing or too large. */
 async function readFile(
   path: string,
   commit: string,

@@ -62,7 +62,7 @@ interface SourceOptions {
   readonly defaultNamespace: string;
   readonly sourceIgnore?: string | undefined;
   readonly childPaths?: ReadonlySet<string> | undefined;
-  /** The chart comes from a repository or registry, so only its values files are in Git. */
+  /** The stack has `helm.chart` and no `source.path`, so only its values files are in Git. */
   readonly isChartOnly?: boolean | undefined;
 }
 
@@ -136,8 +136,8 @@ export async function selectSource(
 }
 
 /**
- * Explains a path whose files are all excluded. It would otherwise be reported as missing, although Git has
- * it.
+ * Rewords the error for a stack path that seems to be missing only because Flux's rules exclude all
+ * of its files.
  */
 function explainExcludedPath(
   problems: readonly Problem[],
@@ -232,8 +232,8 @@ async function warnOfDefaultRules(
 }
 
 /**
- * Whether a chart or kustomization in a subfolder has Argo CD's skip marker. Argo CD reads
- * subfolders as plain files, so it honours the marker there.
+ * With `conventions: argocd`: whether a chart or kustomization in a subfolder has the skip marker.
+ * Argo CD reads subfolders as plain files, so it honours the marker there.
  */
 async function isSkippedBuild(
   { path, entry, published }: SelectedFile,
@@ -263,7 +263,7 @@ async function readText({ oid }: TreeEntry, source: SourceOptions["source"]): Pr
   return decodeText(await source.readBytes(oid)).text;
 }
 
-/** Returns one entry if a file that no renderer reads may define objects, and otherwise none. */
+/** Reports a file that no renderer reads if it may define objects. Such a file blocks pruning. */
 async function inspectUnrenderedFile(
   file: SelectedFile,
   { source, cache }: SourceOptions,
@@ -278,7 +278,6 @@ async function inspectUnrenderedFile(
     if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
     reason = error.message;
   }
-  // `fault` is why its objects, if any, are not rendered. Such a file blocks pruning.
   const skippedInputs = reason === undefined ? [] : [{ where: file.path, fault: reason }];
   cache.inspectedFiles.set(key, skippedInputs);
   return skippedInputs;

@@ -3,7 +3,7 @@ import type { ParsedManifest } from "../../../core/manifests/manifest.ts";
 import { kindKey } from "../../../core/model/object/object-id.ts";
 import type { SourceCache } from "./source-cache.ts";
 
-type Objects = readonly (readonly ParsedManifest[])[];
+type ObjectsByFile = readonly (readonly ParsedManifest[])[];
 
 interface Options {
   readonly defaultNamespace: string;
@@ -15,14 +15,14 @@ interface Options {
  * Adds the Namespace for `createNamespace`, unless Git defines it. A revision without objects gets
  * none, so that it still counts as empty and its prune needs a confirmation.
  */
-export function withNamespace(objects: Objects, options: Options): Objects {
+export function withNamespace(objects: ObjectsByFile, options: Options): ObjectsByFile {
   const { defaultNamespace: name, namespaceMetadata, cache } = options;
   const isInGit = objects.some((file) =>
     file.some(({ id }) => id.name === name && kindKey(id) === "Namespace"),
   );
   if (isInGit || objects.every((file) => file.length === 0)) return objects;
   // The API server sets this label anyway. Without a field to own, the apply would leave
-  // `managedFields` empty, and a later manifest would find fields of an unknown manager.
+  // `managedFields` empty, and a later apply would assign the fields to `before-first-apply`.
   const labels = { ...namespaceMetadata?.labels, "kubernetes.io/metadata.name": name };
   // With `namespaceMetadata`, the stack owns the Namespace to keep that metadata in sync, but never deletes
   // it.

@@ -107,11 +107,11 @@ export async function renderFiles(
 ): Promise<RenderOutputs> {
   const { cache } = options;
   const jobs = withoutNestedBuilds(await prepareJobs(commit, selectedFiles, options));
-  const release = once(async () => chooseRelease(jobs, options));
+  const getRelease = once(async () => chooseRelease(jobs, options));
   const results = await mapAll(jobs, async ({ path, job }) =>
     job instanceof RenderError
       ? job
-      : catchRenderError(path, runCached(path, job, release, options)),
+      : catchRenderError(path, runCached(path, job, getRelease, options)),
   );
   const errors = results.filter((each) => each instanceof RenderError);
   const transientErrors = errors.filter(({ isTransient }) => isTransient);

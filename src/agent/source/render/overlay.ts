@@ -82,7 +82,7 @@ function changesNothing(settings: KustomizeSettings): boolean {
   );
 }
 
-/** Why a file is skipped, by the same rules as without kustomize. Empty if it may hold objects. */
+/** Why a file is skipped, by the same rules as without kustomize. Empty if it is not skipped. */
 async function findSkippedInputs(
   { path, entry }: SelectedFile,
   { source, cache, conventions }: Options,

@@ -78,8 +78,8 @@ function withOnlyCrds(parsed: ParsedFile): ParsedFile {
 }
 
 /**
- * Removes empty documents (`fault: null`) from `skippedInputs`, because a disabled template renders to
- * nothing.
+ * Removes an output without objects (`fault: null`) from `skippedInputs`, because a disabled
+ * template renders to nothing.
  */
 function withoutEmptyOutput(parsed: ParsedFile): ParsedFile {
   if (!parsed.ok) return parsed;

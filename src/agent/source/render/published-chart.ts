@@ -22,16 +22,16 @@ interface Options {
   readonly helm: HelmSettings;
 }
 
-/** The path in the repository of an entry of `helm.valuesFiles`. */
+/** The repository path of an entry of `helm.valuesFiles` or `helm.fileParameters`. */
 export function valuesPath(folder: string, reference: string): string {
   return posix.join(reference.startsWith("/") ? "." : folder, reference.replace(/^\/+/, ""));
 }
 
 /**
- * Adds the stack's chart from a Helm or OCI repository (`helm.chart`) to its builds, and removes values
- * files from its manifests. That includes the values files of other environments. Read as manifests, they
- * could be rejected for having a `kind` key, or block pruning because they are encrypted or list extra
- * objects.
+ * Adds the stack's chart from a Helm or OCI repository (`helm.chart`) to its builds, and removes
+ * all values files from its manifests, even those of other environments. If read as a manifest, a
+ * values file could be rejected for having a `kind` key, or block pruning because it is encrypted
+ * or lists extra objects.
  */
 export async function withPublishedChart(
   selection: FileSelection,

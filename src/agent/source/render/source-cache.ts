@@ -26,7 +26,7 @@ export interface SourceCache {
   >;
   /** The last large output of each template or build, by path. A chart's CRDs rarely change. */
   readonly largeOutputs: LRUCache<string, ParsedOutput>;
-  /** Plain files without variables, by path and blob id. */
+  /** Unencrypted plain files without variables, by path and blob id. */
   readonly blobs: VersionCache<{
     readonly parsed: ParsedFile;
     readonly textLength: number;
@@ -66,15 +66,12 @@ export function openSourceCache(): SourceCache {
 }
 
 /**
- * The cache size in characters of rendered text. Parsed objects live as long as their text and take
- * several times as much memory.
+ * The size of each text cache, in characters. Parsed objects live as long as their rendered text
+ * and take several times as much memory.
  */
 const TOTAL_SIZE_MAX = 96 * 2 ** 20;
-const PATH_SIZE_MAX = 4 * 2 ** 20;
-/**
- * The number of versions that are kept even above `PATH_SIZE_MAX`: the active one and its
- * predecessor.
- */
+const SIZE_PER_PATH_MAX = 4 * 2 ** 20;
+/** This many of a path's most recently used versions are kept even above `SIZE_PER_PATH_MAX`. */
 const VERSIONS_MIN = 2;
 const VERSIONS_MAX = 20;
 
@@ -112,7 +109,7 @@ class VersionCache<Value> {
       0,
       VERSIONS_MAX,
     );
-    while (keptVersions.length > VERSIONS_MIN && totalSize(keptVersions) > PATH_SIZE_MAX) {
+    while (keptVersions.length > VERSIONS_MIN && totalSize(keptVersions) > SIZE_PER_PATH_MAX) {
       keptVersions.pop();
     }
     this.#byPath.set(path, keptVersions);
@@ -178,7 +175,7 @@ class FailureCache {
     }
   }
 
-  /** Epoch milliseconds at which the first of these errors expires. */
+  /** The earliest time at which the backoff of one of these errors ends. */
   retryAtMs(errors: readonly Error[]): number | undefined {
     if (errors.length === 0) return undefined;
     const failures = [...this.#failures.values()].filter(({ error }) => errors.includes(error));
