@@ -15,7 +15,7 @@ import {
   type SourceState,
 } from "./resolved-inputs.ts";
 
-/** The ConfigMaps and Secrets that a stack must read from the cluster, because Git does not have them. */
+/** The ConfigMaps and Secrets to read from the cluster: those that no ancestor has in Git. */
 export function clusterSourcesOf(config: InputSettings): readonly DataObjectId[] {
   const { dataObjects = [] } = config.parent ?? {};
   return inputSourcesOf(config).filter(
@@ -35,7 +35,7 @@ interface CachedInputs {
   readonly inputs: ResolvedInputs;
 }
 
-/** Reads the variables and values of a stack, and reads them again only after a watch showed a change. */
+/** Reads a stack's variables and Helm values. Reuses a valid result while watches see no change. */
 export class InputSources {
   readonly #config: InputSettings;
   readonly #cluster: ClusterPort;
@@ -77,9 +77,10 @@ export class InputSources {
   }
 
   /**
-   * Reads the inputs for the settings of an unmerged pull request, with placeholders for secret values.
+   * Reads the inputs for an unmerged pull request. Secret Helm values become placeholders, but
+   * variables keep their real values.
    * @param trustedConfigMaps The ConfigMaps that the running stack takes values from. Any other
-   * ConfigMap is treated as a Secret.
+   * ConfigMap with Helm values in the cluster is treated as a Secret.
    */
   async readUnmerged(
     helm: HelmSettings,

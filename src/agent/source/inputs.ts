@@ -22,7 +22,7 @@ import { LookupReader } from "./release/lookup-reader.ts";
 import { type ReleaseRevision, releaseIdOf, toStoredRelease } from "./release/release.ts";
 import { HelmRevisions } from "./release/revisions.ts";
 
-/** The maximum number of secret values that stay masked. The oldest are forgotten first. */
+/** How many earlier secret values stay masked when new ones are found. The newest are kept. */
 const SECRETS_MAX = 20_000;
 
 /** The inputs of one checkout: everything that it depends on besides the commit. */
@@ -44,7 +44,7 @@ export type InputOptions = Pick<
 export interface RenderedInputs {
   readonly checkout: Checkout;
   readonly inputs: InputOptions;
-  /** See `StackInputs.identify`. */
+  /** See `StackInputs.idIfUsedBy`. */
   readonly inputsId: string | undefined;
   readonly release: ReleaseRevision | undefined;
 }
@@ -67,7 +67,7 @@ interface ActiveInputs {
   recordedLevel: "nothing" | "settings" | "all";
 }
 
-interface Connections extends WriteGuard {
+interface Deps extends WriteGuard {
   readonly onChange?: () => void;
   readonly sharedSecrets?: StackSecrets;
   readonly currentState?: () => StoredState | undefined;
@@ -96,7 +96,7 @@ export class StackInputs {
 
   constructor(
     setup: InputsSetup,
-    { onChange, sharedSecrets, currentState, mayWrite }: Connections = {},
+    { onChange, sharedSecrets, currentState, mayWrite }: Deps = {},
   ) {
     this.#sharedSecrets = sharedSecrets;
     this.#secretValues = new SecretValues([], sharedSecrets);
@@ -132,7 +132,7 @@ export class StackInputs {
     return this.#history.isAccessible;
   }
 
-  /** False after `deactivate`. */
+  /** Whether the inputs of a revision have been activated, and not deactivated since. */
   get isActive(): boolean {
     return this.#active !== undefined;
   }
@@ -198,9 +198,7 @@ export class StackInputs {
     return this.#secretValues;
   }
 
-  /**
-   * The decrypted values and the variables from Secrets. The set is replaced when a value is added.
-   */
+  /** The secret values that went into checkouts. The set is replaced when a value is added. */
   get secretStrings(): ReadonlySet<string> {
     return this.#secretStrings;
   }
@@ -236,7 +234,7 @@ export class StackInputs {
     return true;
   }
 
-  /** The inputs that the stack was applied with before, newest first. */
+  /** The recent inputs in the history, newest first. */
   async readHistory(): Promise<readonly InputOptions[]> {
     const entries = (await this.#history.read()).slice(0, RECENT_ENTRIES_MAX);
     return entries.map((inputs) => this.#optionsOf(inputs));
@@ -261,7 +259,7 @@ export class StackInputs {
     const { substitute, helm, kustomize, commonMetadata, parent } = this.#setup.config;
     // `partial`: a child with an invalid declaration was restored without its values, variables and
     // patches, which only the history has.
-    const hasInputs =
+    const mayHaveInputs =
       parent?.invalid?.restored === "partial" ||
       substitute !== undefined ||
       (kustomize ?? commonMetadata) !== undefined ||
@@ -269,7 +267,7 @@ export class StackInputs {
       (helm.chart ?? helm.valuesFrom) !== undefined ||
       this.#capabilities !== undefined ||
       helm.valuesFiles.length + Object.keys(helm.values).length > 0;
-    return (hasInputs ? (await this.readHistory())[0] : undefined) ?? this.#current;
+    return (mayHaveInputs ? (await this.readHistory())[0] : undefined) ?? this.#current;
   }
 
   activate({ checkout, inputs: options, inputsId: id, release }: RenderedInputs): void {
@@ -296,8 +294,8 @@ export class StackInputs {
   }
 
   /**
-   * Stores the active inputs before a pass writes. A change of the cluster's APIs is stored only if
-   * the pass has objects to write.
+   * Stores the active inputs before a pass writes. A change of the cluster's capabilities is stored
+   * only if the pass has objects to write.
    */
   async storeActive(hasWrites: boolean): Promise<void> {
     const active = this.#active;
@@ -322,6 +320,7 @@ export class StackInputs {
         capabilities: hasWrites ? usedCapabilities : (newest?.capabilities ?? usedCapabilities),
       });
     } catch (error) {
+      // Keyed digests must not be applied unless their key is stored.
       const mayContinueWithoutStoring =
         error instanceof ClusterError &&
         error.code === "forbidden" &&
@@ -346,7 +345,8 @@ export class StackInputs {
    * The Helm revision to store. The first is stored only once a pass has objects to write. Later
    * ones are stored even without writes, unless the mode is `observe` or `off`. A revision without
    * `lookups` was installed by an earlier version of Lockstep, and is never stored.
-   * @returns `undefined` without a chart, and `null` for a chart that has not been applied yet.
+   * @returns `null` for a chart that has not been applied yet, and `undefined` without a chart or
+   * for a revision without `lookups`.
    */
   #releaseToStore(
     { release, options }: ActiveInputs,
@@ -357,9 +357,9 @@ export class StackInputs {
     const stored = newest?.release;
     if (isSameRelease(stored, release)) return stored;
     if (release.lookups === undefined) return stored;
-    const isObserveMode = ["observe", "off"].includes(this.#setup.config.mode);
+    const isReadOnlyMode = ["observe", "off"].includes(this.#setup.config.mode);
     const id = releaseIdOf(this.#setup.config.namespace, options.helm);
-    return hasWrites || (stored && !isObserveMode)
+    return hasWrites || (stored && !isReadOnlyMode)
       ? toStoredRelease({ ...release, id })
       : (stored ?? null);
   }
@@ -369,17 +369,16 @@ export class StackInputs {
   }
 
   /**
-   * The secret that authenticates receipts: the stored digests that show after a restart that an
-   * object is unchanged. It is derived from the stack's digest key, and is `undefined` unless the
-   * active revision uses that key.
+   * The secret that authenticates receipts. It is derived from the stack's digest key, and is
+   * `undefined` unless the active revision uses that key.
    */
   get receiptSecret(): string | undefined {
     return this.#active?.keyFingerprint;
   }
 
   /**
-   * Whether another process has stored a different digest key than the one that the active revision
-   * was rendered with. `storeActive` detects this for the leader, but a standby replica never calls it.
+   * Whether another process has stored a different digest key since the active revision was
+   * rendered. `storeActive` checks this too, but runs only on the leader.
    */
   async isDigestKeyOutdated(): Promise<boolean> {
     const fingerprint = this.#active?.keyFingerprint;

@@ -19,7 +19,7 @@ async function refuse(): Promise<never> {
 
 export const NO_EXTERNAL: ExternalPort = { query: refuse };
 
-/** Stands for a repository that must not be contacted. */
+/** A source that rejects every read, without contacting the repository. */
 export const NO_SOURCE: SourcePort = {
   findTip: refuse,
   readTree: refuse,

@@ -37,16 +37,16 @@ export interface LoadedRevision extends RenderedInputs {
   readonly checkout: Checkout & { readonly message: string };
 }
 
-/**
- * What a parent passes on to its children about its pin: the rollback or closed window that keeps it at an
- * earlier revision.
- */
+/** What a parent passes on to its children about its pin. */
 export interface PinForChildren {
-  /** When the rollback was requested, in RFC 3339. Set if the parent is at a rollback's target. */
+  /**
+   * Set if the parent is at a rollback's target: when the rollback was requested or, once it has
+   * ended, when its rollout began. In RFC 3339.
+   */
   readonly rolledBackAt?: string | undefined;
-  /** Absent once that rollback has ended, even if the parent is still at its revision. */
+  /** Absent once the rollback has ended, even if the parent is still at the rollback's target. */
   readonly rollback?: RollbackStatus | undefined;
-  /** Set while a window holds a revision. `stacks` names the stacks that the revision would change. */
+  /** Set while a window holds a revision. `stacks` are those that it is known to change. */
   readonly window?: { readonly status: WindowHoldStatus; readonly stacks: ReadonlySet<string> };
   readonly overrodeWindow?: boolean;
   readonly origin?: DeclarationsOrigin | undefined;
@@ -78,7 +78,7 @@ interface Loader {
 
 /** The result of `choose`. It has no effect until it is passed to `applyChoice`. */
 interface Choice {
-  /** Set if the newest valid revision must not be active. */
+  /** Replaces the newest valid revision. Without `loaded`, no revision is active. */
   readonly pin?: {
     readonly commitWithInputs?: CommitWithInputs;
     readonly loaded?: LoadedRevision | undefined;
@@ -156,8 +156,8 @@ export class Pins {
   }
 
   /**
-   * Whether the windows are closed. Any remaining work then belongs to a rollout that began while they were
-   * open.
+   * Whether the last choice found the windows closed and not overridden. Any remaining work then
+   * belongs to a rollout that has already begun.
    */
   get areWindowsClosed(): boolean {
     return ["held", "unchanged"].includes(this.#choice.window?.kind ?? "");
@@ -262,7 +262,7 @@ export class Pins {
       ? this.#inheritRollback(active?.commit)
       : this.#findEndedRollback(active);
     const windowHold =
-      window?.kind === "held" ? describeHold(window) : this.#inheritWindow(parentPin);
+      window?.kind === "held" ? windowHoldOf(window) : this.#inheritWindow(parentPin);
     this.#pinForChildren = {
       ...(ownRollback ?? inheritedRollback),
       ...(windowHold && { window: windowHold }),
@@ -350,8 +350,8 @@ export class Pins {
   }
 
   /**
-   * The parent's rollback, if this child follows it. A child with its own repository follows it only to a
-   * commit that the child has rolled out before.
+   * The parent's rollback, if this child follows it. A child with its own repository or ref follows
+   * only to a commit that it rolled out before that rollback, or in a rollback.
    */
   #inheritRollback(commit: string | undefined): PinForChildren | undefined {
     const { rolledBackAt, rollback } = this.#deps.parentPin() ?? {};
@@ -370,8 +370,8 @@ export class Pins {
   }
 
   /**
-   * Treats the active revision as a rollback if it was last rolled out by one, even if that rollback has
-   * ended. The stack would otherwise run the old hooks, and prune the data that the rollback kept.
+   * Treats an ended rollback as in effect while its rollout is the newest and its commit is active.
+   * The stack would otherwise run the old hooks, and prune the data that the rollback kept.
    */
   #findEndedRollback(active: LoadedRevision | undefined): PinForChildren | undefined {
     const [newest] = parseRollouts(this.#deps.state.current?.content.rollouts);
@@ -380,7 +380,7 @@ export class Pins {
     return isAtRolledBackRevision ? { rolledBackAt: newest.start } : undefined;
   }
 
-  /** `undefined` if the revision is unavailable, which becomes the stack's error. */
+  /** Loads the revision to pin. On failure, sets the stack's error and returns `undefined`. */
   async #load(
     commitWithInputs: CommitWithInputs,
     active: LoadedRevision | undefined,
@@ -389,10 +389,10 @@ export class Pins {
     const { errors } = this.#deps;
     const { clock } = this.#setup.ports;
     const key = `${commitWithInputs.commit} ${commitWithInputs.inputs}`;
-    const isLoaded =
+    const isSamePin =
       this.commit === commitWithInputs.commit &&
       this.#choice.pin?.commitWithInputs?.inputs === commitWithInputs.inputs;
-    if (isLoaded && active !== undefined) return active;
+    if (isSamePin && active !== undefined) return active;
     if (this.#loadFailure?.key === key && clock.now() < this.#loadFailure.untilMs) return undefined;
     try {
       const loaded = await this.#render(commitWithInputs, isRollback);
@@ -423,7 +423,7 @@ export class Pins {
         "the settings and variables of that rollout are no longer stored",
       );
     }
-    // As with `helm rollback`, the release gets a new revision, which sees the objects as they are now.
+    // As with `helm rollback`, the release gets a new Helm revision. Its lookups are fresh.
     const rendered = isRollback
       ? await renderer.checkOutTip(commit, options)
       : await renderer.checkOutApplied(commit, options);
@@ -444,7 +444,7 @@ function statusOf(rollback: StoredRollback): RollbackStatus {
   return status;
 }
 
-function describeHold({
+function windowHoldOf({
   status,
   difference,
 }: Extract<WindowDecision, { kind: "held" }>): PinForChildren["window"] {

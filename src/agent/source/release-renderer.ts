@@ -47,10 +47,7 @@ export class ReleaseRenderer {
   /** The result of `#readUntrackedInstall`, once it has run. */
   #untrackedInstall: { readonly baseline: ReleaseBaseline | undefined } | undefined;
   #newestRevision: ReleaseRevision | undefined;
-  /**
-   * The id of the lookups that `renderLiveEdits` last tried without effect, so that it does not try
-   * them again.
-   */
+  /** The id of the last edited lookups that had no effect. `renderLiveEdits` skips them. */
   #ineffectiveLookupsId = "";
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
@@ -59,18 +56,18 @@ export class ReleaseRenderer {
     this.#revisions = deps.inputs.revisions;
   }
 
-  /** Whether the newest render may change without a commit, through an object that it looked up. */
+  /** Whether the newest render has a `lookup` that may return objects outside the release. */
   get readsForeignObjects(): boolean {
     return this.#newestRevision?.lookups?.readsForeignObjects === true;
   }
 
-  /** Forgets what was read, because another process may have applied a new revision. */
+  /** Forgets the cached revisions, because another process may have applied a new one. */
   reset(): void {
     this.#untrackedInstall = undefined;
     this.#revisions.reset();
   }
 
-  /** Checks out a commit with the current state of the objects that it looks up. */
+  /** Checks out the tip or a rollback's target, with refreshed `lookup` responses. */
   async checkOutTip(commit: string, inputs: InputOptions): Promise<RenderedCheckout> {
     const rendered = await this.#checkOut(commit, inputs, async (key) => {
       const baseline = await this.#readBaseline(key, inputs);
@@ -95,7 +92,7 @@ export class ReleaseRenderer {
     return this.#recordOutput(advanced);
   }
 
-  /** Checks out the last good commit, with the lookups that it was applied with. */
+  /** Checks out a commit that was applied before, without refreshing its `lookup` responses. */
   async checkOutApplied(commit: string, inputs: InputOptions): Promise<RenderedCheckout> {
     const rendered = await this.#checkOut(commit, inputs, async (key) => {
       const baseline = await this.#readBaseline(key, inputs);
@@ -150,7 +147,7 @@ export class ReleaseRenderer {
 
   /**
    * Renders the same revision again if a user has edited a value that the chart preserves with `lookup`.
-   * Returns `undefined` if there is no such edit, or if the output stays the same.
+   * Returns `undefined` if there is no such edit, or if the output is unchanged or invalid.
    */
   async renderLiveEdits(
     release: ReleaseRevision,
@@ -174,8 +171,8 @@ export class ReleaseRenderer {
     if (rendered.result.ok && this.#hasOutputChanged(release, rendered.result.value)) {
       return this.#recordOutput(rendered);
     }
-    const isFinal = rendered.result.ok || rendered.result.retryAtMs === undefined;
-    if (isFinal) this.#ineffectiveLookupsId = lookups.id;
+    const isRetryPointless = rendered.result.ok || rendered.result.retryAtMs === undefined;
+    if (isRetryPointless) this.#ineffectiveLookupsId = lookups.id;
     return undefined;
   }
 
@@ -288,8 +285,7 @@ export class ReleaseRenderer {
 
   /**
    * Reconstructs the baseline of a commit that an earlier version of Lockstep applied. That version
-   * stored no revisions, and rendered every commit as an install. `undefined` if the commit has no
-   * chart.
+   * stored no revisions, and rendered every commit as an install. `undefined` if no chart is found.
    */
   async #readUntrackedInstall(
     commit: string,
@@ -306,7 +302,8 @@ export class ReleaseRenderer {
         },
       })
       .catch((error: unknown) => {
-        // A registry that only this commit uses must not block the commit that replaces it.
+        // Retry only a transient error from before `key` is known. An outage of a registry that
+        // only this commit uses must not block the next commit.
         const shouldGiveUp =
           error instanceof SourceError && (key !== undefined || error.retry !== "after-wait");
         if (shouldGiveUp) return [];

@@ -31,7 +31,8 @@ export class LookupReader {
 
   /**
    * Runs one lookup. A denial is returned, not thrown, and says how to allow the lookup.
-   * @throws {SourceError} for an outage.
+   * @throws {SourceError} for any other API error.
+   * @throws {RenderError} if the response is too large.
    */
   async read(request: LookupRequest): Promise<Lookup> {
     const { apiVersion, kind, namespace, name } = request;
@@ -64,12 +65,12 @@ export class LookupReader {
     const stack = labelOf(object, CONTROL_KEYS.stack);
     if (stack !== undefined) return [name, ...renamedFrom, parent?.formerName].includes(stack);
     const id = idOf(object);
-    const isDerived =
+    const looksDerived =
       labelOf(object, "app.kubernetes.io/instance") === helm.releaseName &&
       id.namespace === namespace &&
       !["Secret", "ConfigMap"].includes(id.kind);
     return (
-      isDerived ||
+      looksDerived ||
       (annotationOf(object, "meta.helm.sh/release-name") === helm.releaseName &&
         annotationOf(object, "meta.helm.sh/release-namespace") === namespace)
     );
@@ -121,7 +122,7 @@ export class LookupReader {
     });
   }
 
-  /** False for the Secrets and state of this agent, and for the stored inputs and keys of any agent. */
+  /** Hides from a chart what the policy denies, and the stored inputs and keys of any agent. */
   #mayReturn(object: JsonObject): boolean {
     const id = idOf(object);
     const isAgentSecret =
@@ -129,16 +130,14 @@ export class LookupReader {
     return !isAgentSecret && this.#cluster.policy.denyLookup(id, id.namespace !== "") === undefined;
   }
 
-  /**
-   * Tells the user how to allow a lookup. `lockstep install` grants nothing to a stack's own
-   * `serviceAccount`.
-   */
+  /** Tells the user how to allow a lookup. */
   #describeMissingRule(
     { group, plural }: ServedKind,
     { namespace, name }: Pick<LookupRequest, "namespace" | "name">,
   ): string {
     const access = name === "" ? "verbs: [list]" : `resourceNames: [${name}], verbs: [get]`;
     const role = namespace === "" ? "a ClusterRole" : `a Role in namespace ${namespace}`;
+    // `lockstep install` grants nothing to a stack's own `serviceAccount`.
     const command =
       this.#stack.serviceAccount === undefined
         ? "run lockstep install again"

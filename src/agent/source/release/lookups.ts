@@ -38,7 +38,7 @@ export class Lookups implements LookupPort {
   readonly #options: LookupOptions;
   readonly #responses: Map<string, Lookup>;
   readonly #runningReads = new Map<string, Promise<Lookup>>();
-  /** Requests that name an object of the release itself. `refresh` need not repeat them. */
+  /** Requests whose named object `refresh` found to be the release's own. They are not repeated. */
   readonly #ownRequests = new Set<string>();
 
   /** @param seed Distinguishes sets of lookups that start with the same responses. */
@@ -123,20 +123,20 @@ export class Lookups implements LookupPort {
   }
 
   /**
-   * Merges two responses: the release's own objects come from the earlier one, and all others from the live
-   * one.
+   * Takes the release's own objects from `before`, and all others from `live`. Returns `before` if
+   * a named object has disappeared, or a list is newly denied.
    */
   #merge(before: Lookup, live: Lookup): Lookup {
-    const releaseKeys = new Set(live.objects.filter((each) => this.isOwn(each)).map(keyOf));
+    const ownKeys = new Set(live.objects.filter((each) => this.isOwn(each)).map(keyOf));
     if (before.name !== "") {
-      if (releaseKeys.size > 0) this.#ownRequests.add(describeLookup(before));
+      if (ownKeys.size > 0) this.#ownRequests.add(describeLookup(before));
       const hasDisappeared = live.objects.length < before.objects.length;
-      return releaseKeys.size > 0 || hasDisappeared ? before : live;
+      return ownKeys.size > 0 || hasDisappeared ? before : live;
     }
     if (live.denial !== undefined && before.denial === undefined) return before;
     const objects = [
-      ...before.objects.filter((each) => this.isOwn(each) || releaseKeys.has(keyOf(each))),
-      ...live.objects.filter((each) => !releaseKeys.has(keyOf(each))),
+      ...before.objects.filter((each) => this.isOwn(each) || ownKeys.has(keyOf(each))),
+      ...live.objects.filter((each) => !ownKeys.has(keyOf(each))),
     ];
     return { ...live, objects: objects.toSorted((a, b) => compareText(keyOf(a), keyOf(b))) };
   }

@@ -69,7 +69,7 @@ export function toStoredRelease({ lookups, ...release }: ReleaseRevision): Store
   return { ...release, lookups: takeFitting(smallestFirst, STORED_LOOKUPS_BYTES_MAX) };
 }
 
-/** Identifies the rendered objects of the release. `undefined` if they have no digests. */
+/** Identifies the rendered objects of the release. `undefined` if any of them has no digest. */
 export function digestOutput(manifests: readonly Manifest[], digest: Digest): string | undefined {
   const digests = manifests
     .filter(({ rendering }) => rendering?.isInRelease === true)

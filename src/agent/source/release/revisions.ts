@@ -20,8 +20,8 @@ export type ReleaseBaseline =
   /** Lockstep has applied this revision. Without `lookups`, it predates the tracking of revisions. */
   | ({ readonly kind: "applied" } & StoredRelease)
   /**
-   * Only the number is known: from Helm's own record, or from the state ConfigMap if the inputs
-   * Secret was lost. It is 0 if neither has one.
+   * Lockstep has no stored revision. The number comes from Helm's own record, or from the state
+   * ConfigMap if the inputs Secret was lost. It is 0 if neither has one.
    */
   | ({ readonly kind: "inherited"; readonly revision: number } & Partial<HelmRecord>);
 
@@ -50,11 +50,11 @@ export class HelmRevisions {
    * changed.
    */
   numberFor(baseline: ReleaseBaseline, key: string): number {
-    const isUnchanged =
+    const seemsUnchanged =
       baseline.kind === "applied"
         ? baseline.key === key
         : this.#liveComparison?.key !== key || this.#liveComparison.isLive;
-    return isUnchanged && !this.#isMissing
+    return seemsUnchanged && !this.#isMissing
       ? Math.max(baseline.revision, 1)
       : this.nextNumber(baseline);
   }
@@ -74,7 +74,7 @@ export class HelmRevisions {
     const options = {
       reader: this.#reader,
       where: this.#stack.source.path,
-      toleratesDenials: baseline.kind === "applied" && neverHadLookupRights(baseline),
+      toleratesDenials: baseline.kind === "applied" && mayTolerateDenials(baseline),
       hidesOwnObjects: baseline.kind === "inherited" && baseline.revision === 1 && revision === 1,
     };
     return this.remember({
@@ -90,7 +90,7 @@ export class HelmRevisions {
     const options = {
       reader: this.#reader,
       where: this.#stack.source.path,
-      toleratesDenials: neverHadLookupRights(stored),
+      toleratesDenials: mayTolerateDenials(stored),
     };
     return {
       revision,
@@ -108,7 +108,7 @@ export class HelmRevisions {
 
   /**
    * Uses the live objects to decide which number the revision must have.
-   * @returns whether `release` has that number.
+   * @returns whether `release` has that number or, unless the release is missing, a higher one.
    */
   checkAgainstCluster(
     release: ReleaseRevision,
@@ -153,7 +153,7 @@ export function predatesRevisionTracking(baseline: ReleaseBaseline): boolean {
   return baseline.kind === "applied" && baseline.lookups === undefined;
 }
 
-/** Whether the stack was installed before `lookup` worked, and has not had the rights for it since. */
-function neverHadLookupRights({ lookups }: StoredRelease): boolean {
+/** A release that predates `lookup` tolerates denials until one of its revisions has none. */
+function mayTolerateDenials({ lookups }: StoredRelease): boolean {
   return lookups?.some(({ denial }) => denial !== undefined) ?? true;
 }

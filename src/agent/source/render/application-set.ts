@@ -30,7 +30,7 @@ export function isApplicationSetStack(stack: StackConfig): stack is ApplicationS
 }
 
 interface RenderedSet {
-  /** One for each Application. An unchanged one is the same object as for the previous commit. */
+  /** One file for each Application. An unchanged Application reuses its cached `ParsedFile`. */
   readonly files: readonly ParsedFile[];
   /** Errors in the ApplicationSet's generators or templates. Its existing children are left as they are. */
   readonly setProblems: readonly Problem[];
@@ -194,6 +194,7 @@ class TemplateBatcher {
 
   async #runNext(requests: readonly TemplateRequest[]): Promise<readonly string[]> {
     await this.#lastRun;
+    // Let the other generators add their templates to this batch.
     await setImmediate();
     this.#openBatch = undefined;
     return this.#isClosed ? [] : this.#run(requests);
