@@ -41,6 +41,9 @@ type Deps = Omit<PublisherContext, "currentStatus"> & {
  */
 const PENDING_MS_MAX = 60_000;
 
+/** The delay before the next pass while a pull request waits for a Secret to be read. */
+const WITHHELD_RETRY_MS = 5_000;
+
 /** Starts and ends the hot-fixes of one stack. The state ConfigMap holds them, and only the leader changes it. */
 export class HotfixTracker {
   readonly pullRequests: HotfixPullRequests;
@@ -120,9 +123,15 @@ export class HotfixTracker {
    * Updates the stored hot-fixes and their pull requests if this replica leads, and schedules a
    * pass for the next expiry.
    * @param plan `undefined` if no revision is active.
+   * @param withheldEdits Edits that may contain a secret. A hot-fix with such an edit proposes
+   * nothing new until a later pass has checked it.
    * @throws {ClusterError}
    */
-  async update(plan: Plan | undefined, isLeader: () => boolean): Promise<void> {
+  async update(
+    plan: Plan | undefined,
+    isLeader: () => boolean,
+    withheldEdits?: ReadonlySet<PlannedDrift>,
+  ): Promise<void> {
     const { queue, state } = this.#deps;
     const clock = this.#hotfixClock();
     this.#leadingSinceMs = isLeader() ? clock.leadingSinceMs : undefined;
@@ -140,13 +149,19 @@ export class HotfixTracker {
       if (isWritten) queue.requestPass();
     }
     const { records, requests } = this.#currentHotfixes();
-    this.pullRequests.publish(isLeader() ? records : [], (each) => findEdits(each, plan));
     const nowMs = this.#now();
+    let retryAtMs = Infinity;
+    this.pullRequests.publish(isLeader() ? records : [], (record) => {
+      const edits = findEdits(record, plan);
+      if (edits?.some((each) => withheldEdits?.has(each) === true) !== true) return edits;
+      retryAtMs = nowMs + WITHHELD_RETRY_MS;
+      return undefined;
+    });
     for (const [id, { request, seenAtMs }] of this.#pendingRequests) {
       const isExpired = nowMs - seenAtMs > PENDING_MS_MAX;
       if (isExpired || !isNewRequest(request, requests)) this.#pendingRequests.delete(id);
     }
-    const atMs = Math.min(...records.map((each) => nextChangeAtMs(each, clock)));
+    const atMs = Math.min(retryAtMs, ...records.map((each) => nextChangeAtMs(each, clock)));
     if (atMs < Infinity) this.#timer.set(Math.max(atMs - nowMs, 0), () => queue.requestPass());
   }
 

@@ -463,7 +463,7 @@ export class Reconciler {
     planning.updateHistory({ ...planned, plan }, execution.results);
     const executionToReport = await this.#secretCollector.collect(execution, planned);
     await this.#healthChecks.update(planned, isSinglePass || isPreview);
-    await this.hotfixes.update(plan, () => mayWrite && isLeader());
+    await this.hotfixes.update(plan, () => mayWrite && isLeader(), executionToReport.withheldEdits);
     const previous = this.status;
     const summary = this.#status.summarize(planned.snapshot, executionToReport, isPreview);
     if (mayWrite) {

@@ -14,6 +14,11 @@ interface Deps {
   readonly registry: Pick<StackRegistry, "secrets" | "collectSecrets">;
 }
 
+interface ExecutionToReport extends Execution {
+  /** The edits of the original plan that may contain a value of a Secret that could not be read. */
+  readonly withheldEdits?: ReadonlySet<PlannedDrift>;
+}
+
 /**
  * Collects secret values for masking. This is needed only if a pass reports live values or messages
  * from the cluster.
@@ -39,12 +44,15 @@ export class PassSecretCollector {
    * @returns the execution to report. If a Secret could not be read, new edits are marked as
    * sensitive, because they may contain its values.
    */
-  async collect(execution: Execution, { snapshot, index }: PlannedPass): Promise<Execution> {
+  async collect(
+    execution: Execution,
+    { snapshot, index }: PlannedPass,
+  ): Promise<ExecutionToReport> {
     const { plan, steps } = execution;
     const { otherStacks, registry } = this.#deps;
     const hasRestoredDrift = this.#hasRestoredDrift;
     this.#hasRestoredDrift = false;
-    let reported = execution;
+    let reported: ExecutionToReport = execution;
     if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {
       await otherStacks.readSecrets();
       const { secrets, uncheckedEdits } = await this.#unwatchedSecrets.read(plan, snapshot, index);
@@ -64,7 +72,7 @@ export class PassSecretCollector {
   }
 }
 
-function withholdEdits(execution: Execution, edits: ReadonlySet<PlannedDrift>): Execution {
+function withholdEdits(execution: Execution, edits: ReadonlySet<PlannedDrift>): ExecutionToReport {
   function withhold(planned: PlannedDrift): PlannedDrift {
     if (!edits.has(planned)) return planned;
     const path = maskSetItem(planned.drift.path);
@@ -72,5 +80,5 @@ function withholdEdits(execution: Execution, edits: ReadonlySet<PlannedDrift>): 
   }
   const { plan } = execution;
   const active = plan.active.map((each) => ({ ...each, drifts: each.drifts.map(withhold) }));
-  return { ...execution, plan: { ...plan, active } };
+  return { ...execution, plan: { ...plan, active }, withheldEdits: edits };
 }

@@ -1,13 +1,15 @@
 import { describe, expect, test } from "vitest";
 import { requestHotfix, waitForHotfix } from "../../../../src/agent/operations/hotfix.ts";
-import { ForgeError } from "../../../../src/core/model/base/errors.ts";
+import { ClusterError, ForgeError } from "../../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import { FakePullRequests } from "../../../support/agent/fake-pull-requests.ts";
 import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
-import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { applyObject, editObject } from "../../../support/agent/server-side-apply.ts";
+import { secret } from "../../../support/plan/restart-fixture.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+import { consumer } from "../../../support/restarts/fake-restart-stack.ts";
 
 const ID = "ConfigMap/shop/a";
 const HOTFIX_ANNOTATION = "lockstep.dev/hotfix";
@@ -364,6 +366,32 @@ describe("the pull request of a hot-fix", () => {
     const states = [...shop.pulls.branches.values()].map(({ pulls }) => pulls[0]?.state);
     expect(states).toEqual(["closed", "open"]);
     expect(shop.data()).toMatchObject({ x: "second" });
+  });
+
+  test("stays as it is until new edits have been checked against an unwatched Secret", async () => {
+    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
+    const { cluster } = shop.fake();
+    const value = "from-an-operator";
+    const metadata = { name: "cache", namespace: "shop" };
+    const unwatched = { ...secret("cache", { content: "initial" }, {}), metadata };
+    cluster.put(applyObject(undefined, unwatched, "person"));
+    const web = JSON.stringify(consumer("web", "cache"));
+    await shop.commit({ ...filesWith({ x: "git", w: "git" }), "web.yaml": web });
+    shop.edit("operator", { data: { content: btoa(value) } }, "Secret/shop/cache");
+    cluster.onRequest = (line) => {
+      if (line === "read Secret/shop/cache") throw new ClusterError("throttled", "busy");
+    };
+    shop.edit("kubectl-edit", { data: { x: "second", w: value } });
+    await shop.wait(MINUTE_MS);
+    const [branch] = shop.pulls.branches.values();
+    expect(branch?.branchTip?.files.get("a.yaml")).toBe(manifest("a", { x: "fix", w: "git" }));
+    expect(branch?.pulls).toMatchObject([{ state: "open" }]);
+    expect(shop.status().hotfixes).toMatchObject([{ edits: 2 }]);
+
+    cluster.onRequest = () => undefined;
+    await shop.wait(10_000);
+    expect(branch?.branchTip?.files.get("a.yaml")).toBe(manifest("a", { x: "second", w: "git" }));
+    expect(JSON.stringify(branch?.pulls)).not.toContain(value);
   });
 
   test("leaves out a credential, which stays live after the merge until the expiry", async () => {
