@@ -236,25 +236,28 @@ export function withoutUnservedKinds(
 
 /**
  * Whether no CRD defines the kind and no aggregated API server has its group. A CRD is deleted only
- * after its last object, so no members remain. False if a list fails.
+ * after its last object, so no members remain. A wildcard is removed only if no CRD or APIService
+ * has its group. False if a list fails.
  */
 async function isKindRemoved(cluster: ClusterPort, kindName: string): Promise<boolean> {
   const { group, kind } = parseKind(kindName);
+  const isWildcard = kind === ANY_KIND;
   try {
     const apiServices = await cluster.list(
       clusterWideSelection("apiregistration.k8s.io/v1", "APIService"),
     );
-    const isAggregated = apiServices.some(
-      (each) =>
-        textAt(each, "spec", "group") === group && objectAt(each, "spec", "service") !== undefined,
+    const groupServices = apiServices.filter((each) => textAt(each, "spec", "group") === group);
+    const isAggregated = groupServices.some(
+      (each) => objectAt(each, "spec", "service") !== undefined,
     );
-    if (isAggregated) return false;
+    if (isAggregated || (isWildcard && groupServices.length > 0)) return false;
     const crds = await cluster.list(
       clusterWideSelection("apiextensions.k8s.io/v1", "CustomResourceDefinition"),
     );
     return !crds.some(
       (each) =>
-        textAt(each, "spec", "group") === group && textAt(each, "spec", "names", "kind") === kind,
+        textAt(each, "spec", "group") === group &&
+        (isWildcard || textAt(each, "spec", "names", "kind") === kind),
     );
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;

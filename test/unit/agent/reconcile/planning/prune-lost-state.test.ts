@@ -19,6 +19,7 @@ import {
   WITH_BOAT,
   WITH_SECRET,
 } from "../../../../support/manifests/dropped-kinds.ts";
+import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 // The shared fixtures have the ConfigMaps `a` and `c`. `WITH_SECRET` adds a Secret, and `WITH_BOAT`
 // a custom resource of the kind `Boat`. Both depend on `a`.
@@ -132,6 +133,29 @@ describe("after the state ConfigMap is lost", () => {
     expect(listDeleteRequests(fake)).toEqual([]);
     expect(listInventoryKinds(fake)).toEqual(["Boat.sea.example", "ConfigMap"]);
     fake.cluster.unlistableKinds.clear();
+    await runPasses(fake, 6);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${BOAT}`, `delete ${CONFIG_MAP_A}`]);
+  });
+
+  test.each([
+    [
+      "a CRD",
+      "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: boats.sea.example}, spec: {group: sea.example, names: {kind: Boat}}}",
+    ],
+    [
+      "the API server itself",
+      "{apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: {name: v1.sea.example}, spec: {group: sea.example, version: v1}}",
+    ],
+  ])("an unavailable API group that %s defines stays in the inventory", async (_, definition) => {
+    const before = await installStack(WITH_BOAT);
+    before.cluster.put(yaml(definition));
+    before.cluster.unservedKinds.add("Boat.sea.example");
+    before.cluster.unavailableGroups.add("sea.example");
+    before.cluster.remove(STATE);
+    const fake = openFakeStack({ reuseFrom: before });
+    await commitAndRunPasses(fake, C_ONLY);
+    expect(listInventoryKinds(fake)).toEqual(["*.sea.example", "ConfigMap"]);
+    restoreBoatApi(fake);
     await runPasses(fake, 6);
     expect(listDeleteRequests(fake)).toEqual([`delete ${BOAT}`, `delete ${CONFIG_MAP_A}`]);
   });
