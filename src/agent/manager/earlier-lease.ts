@@ -1,8 +1,8 @@
 import { leaseNameOf, recordedLeaseNameOf } from "../../core/config/children/lease-name.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
 import { assessAgentLiveness } from "../../core/plan/inventory/agent-liveness.ts";
 import { leaseRef } from "../../core/plan/inventory/state-config-map.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
-import { warnOnApiError } from "../runtime/errors.ts";
 import { pause } from "../runtime/timers.ts";
 import type { LeaseGroups } from "./lease-group.ts";
 
@@ -25,22 +25,30 @@ export async function yieldToEarlierLease(
 ): Promise<{ readonly standbyEnded?: Promise<void> }> {
   const { config, ports } = stack.setup;
   const { clock, log } = ports;
-  async function isKnownToBeHeld(): Promise<boolean> {
-    return (
-      (await warnOnApiError(log, config.name, async () => isHeldByOther(stack, leases))) ?? false
-    );
+  let lastHeldAtMs = -Infinity;
+  let lastWarning: string | undefined;
+  /** A transient error leaves the holder unknown, so the stack waits. A permanent one must not stop it. */
+  async function mustWait(): Promise<boolean> {
+    try {
+      if (await isHeldByOther(stack, leases)) lastHeldAtMs = clock.now();
+    } catch (error) {
+      if (!(error instanceof ClusterError)) throw error;
+      const { code, message, retry } = error;
+      if (message !== lastWarning) log.warn(message, { stack: config.name, code });
+      lastWarning = message;
+      if (retry === "after-wait") return true;
+    }
+    return clock.now() < lastHeldAtMs + FREE_MS;
   }
   async function resumeWhenFree(resume: () => void): Promise<void> {
     const deadlineMs = clock.now() + WAIT_MS_MAX;
-    let lastHeldAtMs = clock.now();
-    while (clock.now() < Math.min(deadlineMs, lastHeldAtMs + FREE_MS)) {
+    do {
       await pause(clock, POLL_MS, signal);
       if (signal.aborted) return;
-      if (await isKnownToBeHeld()) lastHeldAtMs = clock.now();
-    }
+    } while (clock.now() < deadlineMs && (await mustWait()));
     resume();
   }
-  if (!(await isKnownToBeHeld())) return {};
+  if (!(await mustWait())) return {};
   log.info("waiting for another replica, which may run the stack under its earlier Lease", {
     stack: config.name,
   });

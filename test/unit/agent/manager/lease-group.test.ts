@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { shareLeases } from "../../../../src/agent/state/shared-leases.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -86,27 +87,58 @@ describe("children", () => {
   });
 });
 
-test("a configured stack that becomes a child waits while another replica holds its old Lease", async () => {
-  const agent = runFakeManager();
-  const source = { url: "https://git.example/team/prod", path: "apps/app-0" };
-  agent.repository("prod").commit(appFiles(1));
-  await agent.install({ "app-0": { source, namespace: "app-0" } });
+describe("a configured stack that becomes a child", () => {
   const leaseKey = keyFrom("Lease.coordination.k8s.io/agents/lockstep-app-0");
-  const renewTime = new Date(agent.clock.now()).toISOString();
-  agent.cluster.objects.set(leaseKey, {
-    apiVersion: "coordination.k8s.io/v1",
-    kind: "Lease",
-    metadata: { name: "lockstep-app-0", namespace: "agents" },
-    spec: { holderIdentity: "other", leaseDurationSeconds: 3_600, renewTime },
+
+  /** Makes `app-0` a child while another replica holds its old Lease. Reads of that Lease throw `errors` first. */
+  async function becomeChild(errors: ClusterError[]): Promise<ReturnType<typeof runFakeManager>> {
+    const agent = runFakeManager();
+    const source = { url: "https://git.example/team/prod", path: "apps/app-0" };
+    agent.repository("prod").commit(appFiles(1));
+    await agent.install({ "app-0": { source, namespace: "app-0" } });
+    const renewTime = new Date(agent.clock.now()).toISOString();
+    agent.cluster.objects.set(leaseKey, {
+      apiVersion: "coordination.k8s.io/v1",
+      kind: "Lease",
+      metadata: { name: "lockstep-app-0", namespace: "agents" },
+      spec: { holderIdentity: "other", leaseDurationSeconds: 3_600, renewTime },
+    });
+    agent.cluster.onRequest = (line) => {
+      const error = line === `read ${leaseKey}` ? errors.shift() : undefined;
+      if (error !== undefined) throw error;
+    };
+    agent.repository("prod").commit({ "apps/app-0/a.yaml": configMapText("a", "2") });
+    agent.declare({ prod: { children: { folders: ["apps/*"], allow: { stacks: ["app-0"] } } } });
+    return agent;
+  }
+
+  test.each([0, 1, 20])(
+    "waits while another replica holds its old Lease, with %i failed reads",
+    async (length) => {
+      const agent = await becomeChild(
+        Array.from({ length }, () => new ClusterError("unreachable", "no response")),
+      );
+      await agent.clock.advance(60_000);
+      expect(agent.events).toContain("release lockstep-app-0");
+      expect(agent.cluster.writes().filter((line) => line.includes("app-0"))).toEqual([]);
+      agent.cluster.objects.delete(leaseKey);
+      await agent.clock.advance(20_000);
+      expect(agent.statusOf("app-0")).toMatchObject({ inSync: true, parent: "prod" });
+    },
+  );
+
+  test("starts as soon as a retry shows that its old Lease is free", async () => {
+    const agent = await becomeChild([new ClusterError("unreachable", "no response")]);
+    agent.cluster.objects.delete(leaseKey);
+    await agent.clock.advance(10_000);
+    expect(agent.cluster.writes()).toContain("apply ConfigMap/app-0/a");
   });
-  agent.repository("prod").commit({ "apps/app-0/a.yaml": configMapText("a", "2") });
-  agent.declare({ prod: { children: { folders: ["apps/*"], allow: { stacks: ["app-0"] } } } });
-  await agent.clock.advance(60_000);
-  expect(agent.events).toContain("release lockstep-app-0");
-  expect(agent.cluster.writes().filter((line) => line.includes("app-0"))).toEqual([]);
-  agent.cluster.objects.delete(leaseKey);
-  await agent.clock.advance(20_000);
-  expect(agent.statusOf("app-0")).toMatchObject({ inSync: true, parent: "prod" });
+
+  test("does not wait if it may not read its old Lease", async () => {
+    const agent = await becomeChild([new ClusterError("forbidden", "denied")]);
+    await agent.clock.advance(10_000);
+    expect(agent.cluster.writes()).toContain("apply ConfigMap/app-0/a");
+  });
 });
 
 test("the children of a one-off command release their shared Lease when the last of them has finished", async () => {
