@@ -274,6 +274,7 @@ export function isOutdatedHold(promotion: PromotionStatus, status: StackStatus):
   return (
     promotion.state === "held" &&
     status.rollout === "complete" &&
+    findObstacle(status, promotion.commit) !== promotion.reason &&
     (["incomplete", "pruning"] as const).some(
       (rollout) => findObstacle({ ...status, rollout }, promotion.commit) === promotion.reason,
     )

@@ -15,3 +15,13 @@ test.each([
     expect(isOutdatedHold(promotion, status)).toBe(isOutdated);
   },
 );
+
+test("the hold of a rolled-out stack that is suspended is not outdated", () => {
+  const status = stackStatus({
+    name: "shop",
+    rollout: "complete",
+    suspended: { reason: "freeze" },
+  });
+  const promotion = { state: "held", commit: status.revision, reason: "stack shop is suspended" };
+  expect(isOutdatedHold(promotion, status)).toBe(false);
+});
