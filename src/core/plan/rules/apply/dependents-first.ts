@@ -81,9 +81,9 @@ const REVERSED_GATES: ReadonlySet<string> = new Set(["rolled-out", "lockstep"]);
 /** The edges that a rollback reverses, by target. */
 function indexReversibleEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
   return groupBy(
-    edges.filter(
-      ({ gate, origin }) => REVERSED_GATES.has(gate.kind) && !origin.startsWith("hook:"),
-    ),
+    edges
+      .flatMap((edge) => [edge, ...(edge.extraEdges ?? [])])
+      .filter(({ gate, origin }) => REVERSED_GATES.has(gate.kind) && !origin.startsWith("hook:")),
     ({ target }) => objectKey(target),
   );
 }

@@ -4,6 +4,7 @@ import { type JsonObject, objectAt, valueAt } from "../../../../../src/core/mode
 import { idOf, uidOf } from "../../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
+import { mergeEdges, parseGate } from "../../../../../src/core/rollout/graph/model/edge.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
@@ -92,10 +93,13 @@ function rollBack(
   stack: StackAtVersion,
   {
     isRollback = true,
+    addsRanges = false,
     initialStatuses = {},
     finalStatuses = {},
   }: {
     readonly isRollback?: boolean;
+    /** Gives each edge an open version range as a second gate. */
+    readonly addsRanges?: boolean;
     readonly initialStatuses?: Readonly<Record<string, JsonObject>>;
     readonly finalStatuses?: Readonly<Record<string, JsonObject>>;
   } = {},
@@ -122,7 +126,8 @@ function rollBack(
       fresh: [...live.keys()],
     });
     const rollouts = new Map([...current.rollouts].map(([key, each]) => [key, withPod(each)]));
-    const input = { ...current, rollouts, memos, isRollback };
+    const desired = addsRanges ? withRanges(current.desired) : current.desired;
+    const input = { ...current, desired, rollouts, memos, isRollback };
     const { plan, snapshot } = planWithQueryResults(input, {}, planner);
     history = historyAfterPass(plan, new Map(), snapshot);
     // The objects that the previous pass wrote finish rolling out.
@@ -140,6 +145,12 @@ function rollBack(
   return passes.join(" ").replace(/( \.)+$/, "");
 }
 
+function withRanges(desired: Snapshot["desired"]): Snapshot["desired"] {
+  const { edges } = desired.graph;
+  const rangeEdges = edges.map((edge) => ({ ...edge, gate: parseGate(">=1") }));
+  return { ...desired, graph: { ...desired.graph, edges: mergeEdges([...edges, ...rangeEdges]) } };
+}
+
 function threeTiers(v: string): readonly Manifest[] {
   return [app("db", v), app("api", v, after("db")), app("web", v, after("api"))];
 }
@@ -152,6 +163,10 @@ describe("a rollback", () => {
   test("rolls back dependents first, each after the previous one has rolled out", () => {
     expect(rollBack(threeTiers)).toBe("web . api . db");
     expect(rollBack(threeTiers, { isRollback: false })).toBe("db . api . web");
+  });
+
+  test("rolls back dependents first if their edges also have a version range", () => {
+    expect(rollBack(threeTiers, { addsRanges: true })).toBe("web . api . db");
   });
 
   test("restores a custom resource without pods before the workload of a later wave", () => {
