@@ -76,6 +76,22 @@ function isStuckBeforeMount(pod: JsonObject, { nowMs, rules }: Snapshot): boolea
   );
 }
 
+/**
+ * When to check `needsResourceOf` again, if the orphan mounts a claim that is not observed. A pod
+ * that is stuck before its mount causes no event.
+ */
+export function findContentionRecheckMs(
+  orphan: JsonObject,
+  { snapshot }: PlanContext,
+): number | undefined {
+  const hasUnobservedClaim = findUsedKeys(orphan).some(
+    (key) => key.startsWith("PersistentVolumeClaim/") && findLive(key, snapshot) === undefined,
+  );
+  return hasUnobservedClaim ? snapshot.nowMs + RECHECK_MS : undefined;
+}
+
+const RECHECK_MS = 30_000;
+
 const NOT_CREATED_REASONS: ReadonlySet<unknown> = new Set(["ContainerCreating", "PodInitializing"]);
 
 const SHARED_ACCESS_MODES: ReadonlySet<unknown> = new Set(["ReadWriteMany", "ReadOnlyMany"]);

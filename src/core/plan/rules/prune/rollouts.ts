@@ -1,6 +1,6 @@
 import { objectKey } from "../../../model/object/object-id.ts";
 import { type Queried, withoutQueries } from "../../context/plan-context.ts";
-import { findCapacityDeadlock } from "../../prune/contention.ts";
+import { findCapacityDeadlock, findContentionRecheckMs } from "../../prune/contention.ts";
 import type { Orphan } from "../../prune/dependents.ts";
 import { findCycleMembers, type PruneInputs } from "../../prune/inputs.ts";
 import { causesOutage } from "../../webhooks/repair.ts";
@@ -18,7 +18,8 @@ export function checkRollouts({ orphan, inputs, context }: PruneSubject): PruneC
   const results = findCycleMembers(orphan.key, inputs).map((each) => findRolloutHold(each, inputs));
   const queries = results.flatMap((each) => each.queries);
   const hold = results.find(({ value }) => value !== undefined)?.value;
-  return hold === undefined ? needs(queries) : holdWith(hold, "event", queries);
+  if (hold === undefined) return needs(queries);
+  return holdWith(hold, findContentionRecheckMs(orphan.object, context) ?? "event", queries);
 }
 
 function findRolloutHold(orphan: Orphan, inputs: PruneInputs): Queried<PruneHold | undefined> {

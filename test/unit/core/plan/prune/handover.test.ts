@@ -157,8 +157,12 @@ test.each([
   },
 );
 
-/** The actions for a dropped workload whose successor mounts the same claim and has one pod. */
 function actionsWithSameClaim(claimsInGit, podStatus: object): readonly string[] {
+  return orphanActions(snapshotWithSameClaim(claimsInGit, podStatus));
+}
+
+/** A dropped workload whose successor mounts the same claim and has one pod. */
+function snapshotWithSameClaim(claimsInGit, podStatus: object) {
   const mount = { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] };
   const successor = workload("new", { app: "web" }, mount, "ReplicaSet");
   const snapshot = snapshotDuringRollout(
@@ -175,7 +179,7 @@ function actionsWithSameClaim(claimsInGit, podStatus: object): readonly string[]
     status: { phase: "Pending", ...podStatus },
   };
   rollouts.set(keyOf(successor.body), { ...rollout, pods: [pod], freshness: "fresh" });
-  return orphanActions({ ...snapshot, rollouts });
+  return { ...snapshot, rollouts };
 }
 
 // A scheduled pod that needs the old pod's exclusive volume cannot start until that pod is deleted.
@@ -218,6 +222,11 @@ test.each([
     expect(actionsWithSameClaim([], { ...status, conditions })).toEqual([action]);
   },
 );
+
+test("the hold of a workload with a claim outside the stack is checked again without an event", () => {
+  const { plan } = planWithQueryResults(snapshotWithSameClaim([], CREATING));
+  expect(plan.orphans).toMatchObject([{ action: "hold", requeueAtMs: NOW_MS + 30_000 }]);
+});
 
 test("a dropped workload is pruned at once if the scheduler reports that its claim is ReadWriteOncePod", () => {
   const message = "node has pod using PersistentVolumeClaim with ReadWriteOncePod access mode";
