@@ -46,7 +46,7 @@ export function describeIssue(
   const suggestion =
     issue.code === "invalid_value" ? suggestValue(issue.values, path, yaml) : undefined;
   if (suggestion !== undefined) {
-    const what = `${name} has the unsupported value ${quoteKey(suggestion.written)}`;
+    const what = `${name} has the unsupported value ${quoteTruncated(suggestion.written)}`;
     return [{ where, what, ...didYouMean(suggestion.allowed) }];
   }
   return [
@@ -73,7 +73,7 @@ function describeUnknownKey(
 ): Problem {
   const where = yaml.keyLocation([...path, key]);
   const parent = path.length === 0 ? "the file" : name;
-  const what = `unknown key ${quoteKey(key)} in ${parent}`;
+  const what = `unknown key ${quoteTruncated(key)} in ${parent}`;
   if (SECRET_KEY.test(key)) {
     const keys = allowed.includes("secretFile")
       ? "secretFile or secretEnv"
@@ -111,17 +111,17 @@ function describeExpectedValue(issue: z.core.$ZodIssue): string {
   return issue.code === "invalid_value" ? issue.values.map(String).join(", ") : "another value";
 }
 
-/** Keys that are valid on their own but contradict each other. */
+/** An error that the schema does not catch, such as two keys that contradict each other. */
 export interface Conflict {
-  /** The key whose line and column the error points to. */
+  /** The error points to the line and column of this key's value. */
   readonly path: readonly PathSegment[];
-  /** The key whose name precedes `what` in the message. */
+  /** If set, the message begins with this key's name, followed by `what`. */
   readonly subject?: readonly PathSegment[];
   readonly what: string;
   readonly expected: string;
 }
 
-/** A conflict whose message begins with the name of the key that it points to. */
+/** A conflict with `path` as both its location and the subject of its message. */
 export function conflictAt(path: readonly PathSegment[], what: string, expected: string): Conflict {
   return { path, subject: path, what, expected };
 }
@@ -158,7 +158,7 @@ function pathText(path: readonly PathSegment[], stackPrefix?: string): string {
     .join("");
 }
 
-/** Quotes and truncates a key, which is untrusted text. */
-function quoteKey(key: string): string {
-  return JSON.stringify(key.length > 60 ? cutAt(key, 60) : key);
+/** Quotes and truncates untrusted text. */
+function quoteTruncated(text: string): string {
+  return JSON.stringify(text.length > 60 ? cutAt(text, 60) : text);
 }

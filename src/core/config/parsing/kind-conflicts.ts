@@ -2,7 +2,7 @@ import { type Json, listAt, type PathSegment, textAt, valueAt } from "../../mode
 import { workloadFamilyOfKind } from "../../model/object/kind-family.ts";
 import { type Conflict, conflictAt } from "./issues.ts";
 
-/** An entry of a list that allows each kind once, with the conflicts of its `kind` key. */
+/** An entry of a list of per-kind settings. `conflicts` covers only its `kind` key. */
 interface KindEntry {
   readonly entry: Json;
   readonly kind: string;
@@ -10,9 +10,7 @@ interface KindEntry {
   readonly conflicts: readonly Conflict[];
 }
 
-/**
- * Kinds of the core group. Any other kind without a group is a mistake, and would match nothing.
- */
+/** The core kinds that are accepted without an API group. */
 const CORE_KINDS: ReadonlySet<string> = new Set([
   "ConfigMap",
   "Endpoints",
@@ -29,7 +27,7 @@ const CORE_KINDS: ReadonlySet<string> = new Set([
   "ServiceAccount",
 ]);
 
-/** Checks a stack's list of per-kind settings. A repeated kind is an error, not an override. */
+/** Returns the entries that have a kind, with a conflict if it is repeated or lacks its group. */
 export function checkKindEntries(
   stack: Json,
   index: number,

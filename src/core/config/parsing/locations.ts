@@ -26,11 +26,11 @@ import { isHelmValuesPath, readHelmValues } from "./helm-values.ts";
 /** A YAML document as JSON, with the location of each value. */
 export interface LocatedYaml {
   readonly json: Json;
-  /** Whether the text has a value at this path. */
+  /** Whether the text has a value at this path. Paths inside `helm.values` are not tracked. */
   has(path: readonly PathSegment[]): boolean;
   /** `file:line:column` of the key at the path, or of its nearest existing parent. */
   keyLocation(path: readonly PathSegment[]): string;
-  /** The location of the value, or of the key if there is no value. */
+  /** Like `keyLocation`, but of the key's value if it has one. */
   valueLocation(path: readonly PathSegment[]): string;
 }
 
@@ -164,7 +164,7 @@ function readNode(node: unknown, position: Position, walk: WalkState): Json {
     key: position.keyOffset,
     value: offsetOf(node) ?? position.keyOffset,
   });
-  if (isHelmValuesPath(position.path)) return readValues(node, position, walk);
+  if (isHelmValuesPath(position.path)) return readHelmValuesNode(node, position, walk);
   if (isMap(node)) {
     return Object.fromEntries(node.items.map((pair) => readPair(pair, position, walk)));
   }
@@ -188,7 +188,7 @@ function readNode(node: unknown, position: Position, walk: WalkState): Json {
   return isScalar(node) ? readScalar(node.value, offsetOf(node) ?? position.keyOffset, walk) : null;
 }
 
-function readValues(node: unknown, position: Position, walk: WalkState): Json {
+function readHelmValuesNode(node: unknown, position: Position, walk: WalkState): Json {
   const { value, problems } = readHelmValues(node);
   for (const { offset, what, expected } of problems) reportError(offset, what, expected, walk);
   // Aliases can make the value deeper than the text.
@@ -254,7 +254,7 @@ function pathKey(path: readonly PathSegment[]): string {
   return JSON.stringify(path);
 }
 
-/** Sorts the errors of one file by line and column. */
+/** Compares two errors of one file by line and column. */
 export function compareLocations(a: Problem, b: Problem): number {
   return sortKeyOf(a.where) - sortKeyOf(b.where);
 }

@@ -47,12 +47,12 @@ export function parseConfig(
   if (!input.success || problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
-    value: { config: normalise(input.data), warnings: warnOfProtectedKey(input.data, yaml.value) },
+    value: { config: normalise(input.data), warnings: warnAboutAlias(input.data, yaml.value) },
   };
 }
 
-/** Warns of `prune.protected`. Despite its name, it lists the kinds that may be deleted. */
-function warnOfProtectedKey({ stacks }: ConfigFile, yaml: LocatedYaml): readonly Warning[] {
+/** Warns about `prune.protected`, an alias of `allowKinds` whose name suggests the opposite. */
+function warnAboutAlias({ stacks }: ConfigFile, yaml: LocatedYaml): readonly Warning[] {
   return stacks.flatMap(({ prune }, index) =>
     prune.protected.length === 0
       ? []
@@ -119,7 +119,7 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
       namespace: input.namespace,
       ...input.serviceAccount,
     },
-    // Keep the key order of `gates` and `prune`: it is part of the configuration fingerprint that is
+    // Keep the key order, in `gates`, `prune` and elsewhere: it affects the fingerprint that is
     // stored in preview comments.
     gates: {
       progressDeadlineMs: progressDeadline,
@@ -195,14 +195,12 @@ function normalisePreviews(stack: ConfigFileStack, cluster: string): StackConfig
   return forge && { ...forge, commitStatus: stack.previews.commitStatus };
 }
 
+/** Like `normalisePullRequest`, but also for a stack without `reports.pullRequest`. */
 function normaliseForge(stack: ConfigFileStack, cluster: string): PullRequestConfig | undefined {
   return normalisePullRequest(withForgeSection(stack), cluster);
 }
 
-/**
- * Fills in a missing `reports.pullRequest` with the forge settings of enabled previews. What neither
- * sets is inferred from the source.
- */
+/** Adds `reports.pullRequest` if it is missing, with the forge keys of `previews` if enabled. */
 function withForgeSection(stack: ConfigFileStack): ConfigFileStack {
   const { enabled, commitStatus: _, ...previewForgeKeys } = stack.previews ?? {};
   const pullRequest = stack.reports.pullRequest ?? {

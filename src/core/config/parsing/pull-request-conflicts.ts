@@ -9,7 +9,7 @@ import {
 import { findStackBranches, refsCollide, type StackBranches } from "../values/git.ts";
 import { type Conflict, conflictAt, fileAndEnvConflict } from "./issues.ts";
 
-/** Finds conflicts of `reports.pullRequest` and `previews`, within a stack and between stacks. */
+/** Checks `reports.pullRequest`, `previews`, `onFailure.pullRequest` and `source.githubApp`. */
 export function findPullRequestConflicts(
   config: Json,
   stacks: readonly Json[],
@@ -32,8 +32,8 @@ export function findPullRequestConflicts(
   });
 }
 
-/** The section that holds a stack's forge keys: `reports.pullRequest` or `previews`. */
-interface ForgeSection {
+/** The setting that needs a forge: `reports.pullRequest`, `previews` or `onFailure.pullRequest`. */
+interface ForgeUse {
   /** The stack's index. */
   readonly index: number;
   readonly path: readonly PathSegment[];
@@ -41,12 +41,13 @@ interface ForgeSection {
   readonly action: "opening" | "commenting on";
 }
 
-function findForgeConflicts(stack: Json, section: ForgeSection): readonly Conflict[] {
+/** Checks the forge keys in `reports.pullRequest` and `source`, on behalf of `use`. */
+function findForgeConflicts(stack: Json, use: ForgeUse): readonly Conflict[] {
   return [
-    ...findSourceUrlConflicts(stack, section.path),
-    ...findGitHubAppConflicts(stack, section.index),
-    ...findTokenConflicts(stack, section),
-    ...findRepositoryConflicts(stack, section.path),
+    ...findSourceUrlConflicts(stack, use.path),
+    ...findGitHubAppConflicts(stack, use.index),
+    ...findTokenConflicts(stack, use),
+    ...findRepositoryConflicts(stack, use.path),
   ];
 }
 
@@ -173,7 +174,7 @@ function findSourceUrlConflicts(stack: Json, path: readonly PathSegment[]): read
   ];
 }
 
-function findTokenConflicts(stack: Json, { path, action }: ForgeSection): readonly Conflict[] {
+function findTokenConflicts(stack: Json, { path, action }: ForgeUse): readonly Conflict[] {
   const section = objectAt(stack, "reports", "pullRequest");
   const hasFile = valueAt(section, "tokenFile") !== undefined;
   const hasVariable = valueAt(section, "tokenEnv") !== undefined;
@@ -194,8 +195,8 @@ function findTokenConflicts(stack: Json, { path, action }: ForgeSection): readon
 
 function findRepositoryConflicts(stack: Json, path: readonly PathSegment[]): readonly Conflict[] {
   const { forge, repository } = forgeAddressOf(stack);
-  const depth = repository?.split("/").length ?? 2;
-  if (depth <= 2 || (forge !== "github" && forge !== "gitea")) return [];
+  const segmentCount = repository?.split("/").length ?? 2;
+  if (segmentCount <= 2 || (forge !== "github" && forge !== "gitea")) return [];
   return [
     conflictAt(
       [...path, "repository"],
@@ -206,8 +207,8 @@ function findRepositoryConflicts(stack: Json, path: readonly PathSegment[]): rea
 }
 
 /**
- * Checks that the pull request's branch is not a source or report branch, because Lockstep
- * overwrites that branch each time it updates the pull request.
+ * Lockstep overwrites the pull request's branch on every update, so it must not collide with a
+ * source or report branch.
  */
 function findBranchConflicts(
   stackBranches: StackBranches,

@@ -7,8 +7,8 @@ import { section, text, wholeNumber } from "./fields.ts";
 const dnsLabel = text(STRING_CHECKS.dnsLabel);
 const plainString = text(STRING_CHECKS.plain);
 
-function listen(byDefault: { readonly host: string; readonly port: number }) {
-  return text(STRING_CHECKS.listen).prefault(`${byDefault.host}:${byDefault.port}`);
+function listenAddress(fallback: { readonly host: string; readonly port: number }) {
+  return text(STRING_CHECKS.listen).prefault(`${fallback.host}:${fallback.port}`);
 }
 
 /** `cluster`. */
@@ -42,7 +42,7 @@ export const clusterConfig = section({
 });
 
 const webhooks = section({
-  listen: listen(DEFAULTS.webhooks).describe(
+  listen: listenAddress(DEFAULTS.webhooks).describe(
     "Address for webhooks. Opened only if `agent.hooks` is set.",
   ),
   secretFile: plainString
@@ -66,8 +66,10 @@ export const agentConfig = section({
     .describe(
       "Directory for disposable clones and caches, and for the embedded cluster's only copy of its data.",
     ),
-  page: listen(DEFAULTS.page).describe("Address of the status page and `/status.json`."),
-  probes: listen(DEFAULTS.probes).describe("Address of `/healthz`, `/readyz` and `/metrics`."),
+  page: listenAddress(DEFAULTS.page).describe("Address of the status page and `/status.json`."),
+  probes: listenAddress(DEFAULTS.probes).describe(
+    "Address of `/healthz`, `/readyz` and `/metrics`.",
+  ),
   /** The listener for webhooks from a forge. */
   hooks: webhooks.optional(),
   concurrency: wholeNumber({ min: 1, max: 256 })

@@ -19,7 +19,7 @@ const VERSION_ERROR = {
   expected: 'a version such as "1.2.3", or a range such as "1.x" or ">=1.2.0 <2.0.0"',
 };
 
-/** `stacks[].helm.chart`. A digest becomes part of the version. */
+/** `stacks[].helm.chart`. In the output, `digest` is merged into `version` as `tag@digest`. */
 export const chartConfig = section({
   repository: text(checkRepository).describe(
     "`https://`, `oci://` or `git+` URL of a published chart's repository.",
@@ -111,6 +111,7 @@ function isRegistryVersion(version: string): boolean {
   return isRange(tag) || OCI_TAG.test(tag) || (tag === "" && digest !== undefined);
 }
 
+/** The pattern rejects blank text, which `semver` would read as `*`. */
 function isRange(version: string): boolean {
   return /[\dx*]/i.test(version) && parseVersionRange(version) !== undefined;
 }

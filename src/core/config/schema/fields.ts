@@ -18,8 +18,8 @@ export function section<Shape extends z.ZodRawShape>(
 
 /**
  * A string that `check` validates and converts. For a value of another type, the error carries the
- * expected format for `describeIssue`. That format comes from checking the empty string, which
- * every check rejects.
+ * expected format for `describeIssue`. The format is taken from the error that `check` returns for
+ * the empty string, if any.
  */
 export function text<Value>(
   check: (rawValue: string) => Checked<Value>,
@@ -55,8 +55,8 @@ export function wholeNumber(range: { readonly min: number; readonly max: number 
 const ISSUE_DATA_PREFIX = "lockstep:";
 
 /**
- * Encodes data for `describeIssue` in an issue's message, because zod preserves nothing else for
- * these issues.
+ * Encodes data for `describeIssue` as a message, which is all that zod lets us set on its built-in
+ * issues.
  */
 function encodeIssueData(data: string): string {
   return `${ISSUE_DATA_PREFIX}${data}`;

@@ -6,7 +6,7 @@ import { section, text } from "./fields.ts";
 import { entries, image, patch, stringMap } from "./kustomize.ts";
 import { valuesFromConfig } from "./values-from.ts";
 
-/** A parameter is one argument of `helm`, and Linux allows 128 KiB for that. */
+/** Each parameter is one argument of `helm`, and Linux limits an argument to 128 KiB. */
 const VALUE_LENGTH_MAX = 32_000;
 
 const plainString = text(STRING_CHECKS.plain);
@@ -18,7 +18,7 @@ const parameterValue = z
   });
 const crdPolicy = z.enum(["create", "replace", "skip"]);
 
-/** The keys of `stacks[].helm` that adjust how a chart is rendered. All are optional. */
+/** Optional keys of `stacks[].helm`, shared with the input history and Argo CD's override files. */
 export const helmRenderKeys = {
   ignoreMissingValuesFiles: z
     .boolean()
@@ -150,7 +150,7 @@ function checkReleaseName(value: string): Checked<string> {
   return isValid ? { ok: true, value } : STRING_CHECKS.dnsLabel(value);
 }
 
-/** Rejects `=` and `,`, with which a name could make `--set-file` read an arbitrary file. */
+/** Rejects `=` and `,` in a name, because they could make `--set-file` read an arbitrary file. */
 function checkFileParameter(name: string): Checked<string> {
   if (!/[=,]/.test(name)) return STRING_CHECKS.plain(name);
   return invalid("contains = or a comma", "the path of one value, such as config.script");

@@ -95,8 +95,8 @@ const association = section({
     .describe("`status`, or `pods` to trust the pods' version when `status.version` lags."),
   enabled: z.boolean().default(true).describe("Set to false to disable a built-in association."),
 }).refine((entry) => !entry.enabled || entry.gate !== "lockstep" || !entry.kind.includes("*"), {
-  // Before a downgrade, Lockstep lists the dependents of each `lockstep` gate (a version gate), and
-  // a kind pattern cannot be listed.
+  // Before a downgrade, the `lockstep` gate needs a list of the target's dependents. The API can
+  // list a kind, but not a kind pattern.
   message: "has a kind pattern and the gate lockstep",
   params: { expected: "another gate, or one entry for each kind" },
 });
