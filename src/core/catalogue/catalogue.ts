@@ -37,8 +37,8 @@ import { EXTERNAL_SECRETS } from "./security/external-secrets.ts";
 import { SEALED_SECRETS } from "./security/sealed-secrets.ts";
 
 /**
- * The built-in integrations. Each feature (health, ownership and so on) reads its own section,
- * which a stack's configuration can override.
+ * The built-in integrations. Each has one section per feature (health, ownership and so on). A
+ * stack's configuration can override these rules.
  */
 export const CATALOGUE: readonly Integration[] = [
   APICAST,

@@ -1,6 +1,6 @@
 /** A public registry or file host that redirects its clients to other hosts. */
 interface DownloadService {
-  /** The service's host names. Allowing one that has no `*` allows the others too. */
+  /** The service's host names. Listing one by exact name in `allowHosts` allows the others too. */
   readonly names: readonly string[];
   /** The token and storage hosts that the service redirects to. A `*` stands for any text. */
   readonly redirectsTo: readonly string[];
@@ -8,7 +8,7 @@ interface DownloadService {
   readonly sources: readonly string[];
 }
 
-/** If `source.allowHosts` allows one of these services, the hosts in its `redirectsTo` are allowed too. */
+/** If `source.allowHosts` allows a service, a download from it may go on to its `redirectsTo`. */
 export const DOWNLOAD_SERVICES: readonly DownloadService[] = [
   {
     names: ["docker.io", "registry-1.docker.io"],
@@ -64,8 +64,8 @@ export const DOWNLOAD_SERVICES: readonly DownloadService[] = [
     sources: ["https://github.com/docker/sbx-releases/issues/525"],
   },
   {
-    // Kubernetes does not guarantee a stable list of hosts for this registry, so the entry may become
-    // outdated.
+    // Kubernetes does not guarantee a stable list of hosts for this registry, so the entry may
+    // become outdated.
     names: ["registry.k8s.io"],
     redirectsTo: [
       "*-docker.pkg.dev",

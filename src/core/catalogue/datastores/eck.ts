@@ -59,8 +59,8 @@ const POLICY_SELECTOR = {
 } as const;
 
 /**
- * Where the autoscaler writes CPU and memory: on the node set in newer operators, and on its container
- * in older ones.
+ * Where the autoscaler writes CPU and memory: on the node set in newer operators, and on its
+ * container in older ones.
  */
 const RESOURCE_PATHS = [
   "/resources",
@@ -72,6 +72,7 @@ const RESOURCE_PATHS = [
  */
 const VOLUME_CLAIM_PATTERNS = ["*", "[name=elasticsearch-data]"];
 
+/** Where the HTTP response of an external Elasticsearch or Kibana has its version. */
 const VERSION_RESPONSE_FIELDS = {
   version: "version.number",
   serverless: `version.build_flavor == "serverless"`,
@@ -93,8 +94,8 @@ export const ECK: Integration = {
         podLabel: `${kind.slice(kind.indexOf(".") + 1)}/name`,
       },
     })),
-    // Elasticsearch is also ready when yellow, which is normal for a single node. For the other kinds,
-    // yellow means that only some pods are ready.
+    // Elasticsearch is also ready when yellow, which is normal for a single node. For the other
+    // kinds, yellow means that only some pods are ready.
     {
       kind: ELASTICSEARCH,
       version: { ...VERSION_FIELDS, podLabel: "elasticsearch.k8s.elastic.co/cluster-name" },

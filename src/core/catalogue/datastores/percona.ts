@@ -19,6 +19,7 @@ export const PERCONA: Integration = {
       ready: `status.state == "ready"`,
       failed: `status.state == "error"`,
     },
+    // Backups and restores.
     {
       kind: "*.pxc.percona.com",
       ready: `status.state == "Succeeded"`,
@@ -77,8 +78,7 @@ export const PERCONA: Integration = {
         kinds: ["*.pxc.percona.com", "*.psmdb.percona.com"],
         secrets: [...POD_SECRET_FIELDS, "spec.**.caBundle", "spec.source.credentialsSecret"],
         configMaps: POD_CONFIG_MAP_FIELDS,
-        // `uidLabel: false`: Lockstep does not label these with the uids of the Secrets and
-        // ConfigMaps that they use.
+        // This applies only to this entry's fields. References in the entries above get uid labels.
         uidLabel: false,
       },
     ],

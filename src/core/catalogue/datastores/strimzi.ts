@@ -14,7 +14,7 @@ export const STRIMZI: Integration = {
       kind: "Kafka.kafka.strimzi.io",
       version: { declared: "spec.kafka.version", running: "status.kafkaVersion" },
     },
-    // A node pool has no Ready condition; its readiness is part of its Kafka's.
+    // A node pool has no Ready condition. The Kafka resource reports readiness for its pools.
     { kind: "KafkaNodePool.kafka.strimzi.io", ready: "exists(status.nodeIds)" },
     {
       kind: "KafkaRebalance.kafka.strimzi.io",

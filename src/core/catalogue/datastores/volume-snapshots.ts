@@ -23,7 +23,7 @@ export const VOLUME_SNAPSHOTS: Integration = {
       gate: "exists",
       optional: true,
     },
-    // The snapshot reports an error if its content does not exist yet.
+    // The snapshot reports an error if its VolumeSnapshotContent does not exist yet.
     {
       kind: "VolumeSnapshot.snapshot.storage.k8s.io",
       field: "spec.source.volumeSnapshotContentName",

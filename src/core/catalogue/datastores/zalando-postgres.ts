@@ -18,8 +18,8 @@ export const ZALANDO_POSTGRES: Integration = {
         podLabel: "cluster-name",
         podField: "spec.containers[name=postgres].env[name=PGVERSION].value",
         replicas: "spec.numberOfInstances",
-        // With a maintenance window or on a standby, PGVERSION changes before the data is upgraded, so
-        // the version is not read.
+        // With a maintenance window or on a standby, PGVERSION changes before the data is upgraded,
+        // so the version is not read.
         unless: "exists(spec.maintenanceWindows[0]) || exists(spec.standby)",
       },
       ready: `status.PostgresClusterStatus == "Running"`,

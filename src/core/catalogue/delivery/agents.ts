@@ -7,7 +7,7 @@ interface AgentFacts {
   readonly partOf: string;
   readonly workloadKinds: readonly string[];
   readonly controllers: readonly Controller[];
-  /** The labels and annotations that the agent adds to the objects that it applies, as path patterns. */
+  /** Path patterns of the labels and annotations that the agent adds when it applies an object. */
   readonly trackingPaths: readonly string[];
   /** The field manager of the agent's CLI, which also applies the agent's Namespace. */
   readonly installer?: string;

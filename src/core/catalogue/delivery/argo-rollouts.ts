@@ -39,7 +39,7 @@ const REFERENCE_FIELDS = {
   ],
 } as const;
 
-/** The fields that name an AnalysisTemplate or ClusterAnalysisTemplate, by the kind that has them. */
+/** For each kind, its fields that name an AnalysisTemplate or ClusterAnalysisTemplate. */
 const TEMPLATE_FIELDS = {
   "Rollout.argoproj.io": [
     `${BLUE_GREEN}.prePromotionAnalysis.templates[]`,

@@ -66,8 +66,6 @@ export const KNATIVE: Integration = {
         secrets: POD_SECRET_FIELDS,
         configMaps: POD_CONFIG_MAP_FIELDS,
       },
-      // `uidLabel: false`: Lockstep does not label these with the uids of the Secrets and
-      // ConfigMaps that they use.
       { kinds: ["Broker.eventing.knative.dev"], configMaps: ["spec.config"], uidLabel: false },
       {
         kinds: ["IntegrationSource.sources.knative.dev", "IntegrationSink.sinks.knative.dev"],

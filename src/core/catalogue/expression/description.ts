@@ -3,10 +3,7 @@ import { isJsonList, type Json, listAt, textAt } from "../../model/object/json.t
 import { evaluateExpression } from "./evaluation.ts";
 import { type Expression, type ExpressionPath, fieldAt, type Operand } from "./expression.ts";
 
-/**
- * Limits on the number of fields in a description, and on the length of a value and of a status or
- * condition message.
- */
+/** Limits that keep a description short. */
 const FIELDS_MAX = 4;
 const VALUE_LENGTH_MAX = 60;
 const MESSAGE_LENGTH_MAX = 500;
@@ -14,13 +11,13 @@ const MESSAGE_LENGTH_MAX = 500;
 interface Scope {
   readonly body: Json;
   /**
-   * Prepended to field names. It is the path of `body` and a dot if `body` is a list item, and empty
-   * if `body` is the whole object.
+   * Prepended to field names. It is the path of `body` and a dot if `body` is a list item, and
+   * empty if `body` is the whole object.
    */
   readonly prefix: string;
   /**
-   * `full` lists every field, `brief` only those that decide the result, and `stable` omits
-   * condition messages.
+   * `full` describes every part of `&&` and `||`, and `brief` only those that decide the result.
+   * `stable` is like `full`, but reduces each `condition(…)` to its truth value.
    */
   readonly style: "full" | "brief" | "stable";
 }
@@ -33,14 +30,17 @@ export function describeFields(expression: Expression, body: Json): string {
   return joinDescriptions(describe(expression, { body, prefix: "", style: "full" }));
 }
 
-/** Like `describeFields`, but without condition messages, which may change on every retry. */
+/**
+ * Like `describeFields`, but with no limit on the number of fields. It omits the reason and message
+ * of each `condition(…)`, because they may change on every retry.
+ */
 export function describeFieldsWithoutMessages(expression: Expression, body: Json): string {
   return describe(expression, { body, prefix: "", style: "stable" }).join(", ");
 }
 
 /**
  * Describes only the fields that decide the result, for a reader who has not seen the expression:
- * `phase Busy`.
+ * `phase Busy`. Appends `status.message`.
  */
 export function describeDecidingFields(expression: Expression, body: Json): string {
   return withStatusMessage(
@@ -59,7 +59,7 @@ export function describeCondition(type: string, condition: Json | undefined): st
   );
 }
 
-/** Appends the object's `status.message`, if it has one. */
+/** Appends the object's `status.message`, if it has one and `text` does not contain it yet. */
 export function withStatusMessage(text: string, body: Json): string {
   const message = shorten(textAt(body, "status", "message") ?? "", MESSAGE_LENGTH_MAX);
   return text.includes(message) ? text : `${text}: ${message}`;

@@ -57,7 +57,10 @@ function evaluateReadyCount(text = ""): Truth {
   return readyCount === undefined ? "unknown" : truthOf(readyCount === total && Number(total) > 0);
 }
 
-/** `all` over an empty list is unknown, so that a status that is not written yet opens no gate. */
+/**
+ * Evaluates `any` or `all`. For an empty or missing list, `all` is unknown, so that no gate opens
+ * before the status is written.
+ */
 function evaluateItems(
   { kind, path, inner }: Extract<Expression, { kind: "any" | "all" }>,
   body: Json,
@@ -85,8 +88,8 @@ function negate(truth: Truth): Truth {
 }
 
 /**
- * Combines the operands of `&&` or `||`. Any operand equal to `decisive` decides the result.
- * Otherwise, any unknown operand makes it unknown.
+ * Combines the results for `&&`, `||`, `any` or `all`. One result equal to `decisive` decides the
+ * whole. Otherwise, one unknown result makes the whole unknown.
  */
 function combineTruths(truths: readonly Truth[], decisive: "true" | "false"): Truth {
   if (truths.includes(decisive)) return decisive;
@@ -94,8 +97,8 @@ function combineTruths(truths: readonly Truth[], decisive: "true" | "false"): Tr
 }
 
 /**
- * Applies a comparison operator. Values of different types give `unknown`, and only numbers can be
- * ordered.
+ * Applies a comparison operator. Except for `contains`, the result is unknown unless both sides are
+ * scalars of the same type. Only numbers can be ordered.
  */
 function compare(operator: Comparator, left: Json | undefined, right: Json | undefined): Truth {
   if (operator === "contains") return contains(left, right);
@@ -128,12 +131,15 @@ function isInOrder(operator: "<" | "<=" | ">" | ">=", left: number, right: numbe
   }
 }
 
-/** The fields that are present, but of a type that the expression cannot read. */
+/**
+ * The paths where the value or one of its parents has a type that the expression cannot read.
+ * Missing values and empty strings are not reported.
+ */
 export function findMistypedFields(expression: Expression, body: Json): readonly string[] {
   switch (expression.kind) {
     case "comparison": {
       const { operator, sides } = expression;
-      const [isValidLeft, isValidRight] = OPERAND_TYPES[operator];
+      const [isValidLeft, isValidRight] = OPERAND_TESTS[operator];
       return [
         ...findMistypedOperand(sides.left, body, isValidLeft),
         ...findMistypedOperand(sides.right, body, isValidRight),
@@ -178,7 +184,7 @@ export function isWellFormedCondition(condition: Json): boolean {
 
 type TypeTest = (value: Json) => boolean;
 
-const OPERAND_TYPES: Readonly<Record<Comparator, readonly [left: TypeTest, right: TypeTest]>> = {
+const OPERAND_TESTS: Readonly<Record<Comparator, readonly [left: TypeTest, right: TypeTest]>> = {
   "==": [isScalar, isScalar],
   "!=": [isScalar, isScalar],
   "<": [Number.isFinite, Number.isFinite],

@@ -1,6 +1,6 @@
 import { isJsonObject, type Json, listAt, valueAt } from "../../model/object/json.ts";
 
-/** A parsed health expression. `parseExpression` is the only constructor, and limits the depth. */
+/** A parsed health expression. Only `parseExpression` creates one, so its depth is limited. */
 export type Expression =
   | { readonly kind: "comparison"; readonly operator: Comparator; readonly sides: Sides }
   /** `complete` is true for a count such as `3/3`. */

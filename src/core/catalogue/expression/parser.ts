@@ -68,17 +68,17 @@ function parseText<Value>(text: string, read: (cursor: Cursor) => Value): Parsed
 }
 
 function readOr(cursor: Cursor, depth: number): Expression {
-  return readOperands(cursor, "or", () => readAnd(cursor, depth));
+  return readParts(cursor, "or", () => readAnd(cursor, depth));
 }
 
 function readAnd(cursor: Cursor, depth: number): Expression {
-  return readOperands(cursor, "and", () => readUnary(cursor, depth));
+  return readParts(cursor, "and", () => readUnary(cursor, depth));
 }
 
-function readOperands(cursor: Cursor, kind: "and" | "or", next: () => Expression): Expression {
-  const first = next();
+function readParts(cursor: Cursor, kind: "and" | "or", readPart: () => Expression): Expression {
+  const first = readPart();
   const parts = [first];
-  while (acceptSymbol(cursor, kind === "and" ? "&&" : "||")) parts.push(next());
+  while (acceptSymbol(cursor, kind === "and" ? "&&" : "||")) parts.push(readPart());
   return parts.length === 1 ? first : { kind, parts };
 }
 
@@ -95,8 +95,8 @@ function readUnary(cursor: Cursor, depth: number): Expression {
 }
 
 function isCall({ tokens, index }: Cursor): boolean {
-  const [name, bracket] = tokens.slice(index, index + 2);
-  return name?.kind === "name" && isSymbol(bracket, "(");
+  const [name, next] = tokens.slice(index, index + 2);
+  return name?.kind === "name" && isSymbol(next, "(");
 }
 
 const FUNCTIONS = ["all", "any", "complete", "condition", "exists"] as const;

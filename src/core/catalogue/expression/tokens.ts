@@ -2,7 +2,7 @@ export interface Token {
   readonly kind: "name" | "string" | "number" | "symbol";
   /** For a string, the content without the quotes. */
   readonly text: string;
-  /** Zero-based offsets in the expression. */
+  /** Zero-based offsets in the expression. `to` is exclusive. */
   readonly from: number;
   readonly to: number;
 }
@@ -11,8 +11,8 @@ const TOKEN =
   /\s*(?:(?<name>[A-Za-z_][\w-]*)|(?<number>-?\d+(?:\.\d+)?)(?![\w.])|"(?<double>[^"\\\p{C}]*)"|'(?<single>[^'\\\p{C}]*)'|(?<symbol>&&|\|\||[=!<>]=|[=<>!()[\].,]))/uy;
 
 /**
- * Splits an expression into tokens. A quoted string cannot contain a backslash or its own quote
- * character.
+ * Splits an expression into tokens. A quoted string cannot contain a backslash, a control character
+ * or its own quote character.
  *
  * @returns The tokens, or the offset of the first invalid one.
  */
@@ -55,7 +55,7 @@ export interface Cursor {
   index: number;
   /** Inside `any` or `all`, where paths start at a list item. */
   isInItem: boolean;
-  /** The first error. Setting it moves the cursor to the end, so that parsing stops. */
+  /** The first error that `fail` recorded. */
   error: string | undefined;
 }
 

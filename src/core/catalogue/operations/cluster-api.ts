@@ -1,6 +1,7 @@
 import type { Integration } from "../schema/integration.ts";
 
-const MACHINE_HEALTH = {
+/** The summary condition is Ready in v1beta1, and Available for most kinds in v1beta2. */
+const COMMON_HEALTH = {
   ready: "condition(Ready) || (!exists(status.conditions[type=Ready]) && condition(Available))",
   progressing: `condition(RollingOut) || condition(ScalingUp) || condition(ScalingDown) || condition(Paused) || status.updatedReplicas < status.replicas || status.upToDateReplicas < status.replicas || status.phase in ["Pending", "Provisioning", "ScalingUp", "ScalingDown"]`,
   failed: `status.phase == "Failed" || exists(status.failureReason)`,
@@ -10,12 +11,11 @@ export const CLUSTER_API: Integration = {
   name: "Cluster API",
   sources: ["https://github.com/kubernetes-sigs/cluster-api/tree/HEAD/api/core/v1beta2"],
   health: [
-    // The summary condition is Ready in v1beta1, and mostly Available in v1beta2.
-    { kind: "Cluster.cluster.x-k8s.io", ...MACHINE_HEALTH },
-    { kind: "Machine.cluster.x-k8s.io", ...MACHINE_HEALTH },
-    { kind: "MachineDeployment.cluster.x-k8s.io", ...MACHINE_HEALTH },
-    { kind: "MachinePool.cluster.x-k8s.io", ...MACHINE_HEALTH },
-    { kind: "KubeadmControlPlane.controlplane.cluster.x-k8s.io", ...MACHINE_HEALTH },
+    { kind: "Cluster.cluster.x-k8s.io", ...COMMON_HEALTH },
+    { kind: "Machine.cluster.x-k8s.io", ...COMMON_HEALTH },
+    { kind: "MachineDeployment.cluster.x-k8s.io", ...COMMON_HEALTH },
+    { kind: "MachinePool.cluster.x-k8s.io", ...COMMON_HEALTH },
+    { kind: "KubeadmControlPlane.controlplane.cluster.x-k8s.io", ...COMMON_HEALTH },
     { kind: "MachineHealthCheck.cluster.x-k8s.io", ready: "condition(RemediationAllowed)" },
   ],
   associations: [

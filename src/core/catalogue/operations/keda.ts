@@ -3,11 +3,11 @@ import { POD_CONFIG_MAP_FIELDS } from "../schema/pod-fields.ts";
 
 const SCALER_HEALTH = {
   ready: "condition(Ready)",
-  // The Paused condition is not checked, because a pause is a requested state in which KEDA keeps Ready
-  // true. Flagger pauses a canary's ScaledObject between analyses.
+  // The Paused condition is not checked, because a pause is intentional: Flagger pauses a canary's
+  // ScaledObject between analyses. KEDA keeps Ready true during a pause.
   progressing: "condition(Fallback)",
-  // The message is checked because KEDA sets the same `reason` for both an invalid spec and a workload that does
-  // not exist yet.
+  // The message is checked because KEDA sets the same `reason` for both an invalid spec and a
+  // workload that does not exist yet.
   failed: `!condition(Ready) && status.conditions[type=Ready].message contains "doesn't have correct"`,
 } as const;
 

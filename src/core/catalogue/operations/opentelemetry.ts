@@ -8,8 +8,8 @@ export const OPENTELEMETRY: Integration = {
     "https://github.com/open-telemetry/opentelemetry-operator/tree/HEAD/internal/instrumentation/upgrade",
   ],
   health: [
-    // The Ready condition means only that the operator wrote the workload, so `ready` checks the pods.
-    // `complete` is true for a count such as `3/3`.
+    // The Ready condition means only that the operator wrote the workload, so `ready` checks the
+    // pods. `complete` is true for a count such as `3/3`.
     {
       kind: "OpenTelemetryCollector.opentelemetry.io",
       version: { declared: "spec.image", container: "otc-container" },
@@ -44,7 +44,8 @@ export const OPENTELEMETRY: Integration = {
           "spec.**.configMapKeyRef",
           "spec.**.envFrom.configMapRef",
         ],
-        // The operator copies labels to its pod templates, so a label with a Secret's uid would restart the pods.
+        // The operator copies labels to its pod templates, so a label with a Secret's uid would
+        // restart the pods.
         uidLabel: false,
       },
     ],
