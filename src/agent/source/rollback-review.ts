@@ -25,7 +25,7 @@ export interface DeclarationsOrigin {
 }
 
 type Revision = RenderedInputs & { readonly commit: string };
-/** A tip and its inputs. The stored one (`seen`) is the tip from when the leader first saw the rollback. */
+/** A tip and its inputs: the current tip, or the tip when the leader first saw the rollback. */
 type TipRecord = NonNullable<StoredRollback["seen"]> & { readonly baseline: InputsBaseline };
 
 /**
@@ -86,7 +86,8 @@ export class RollbackReview {
   }
 
   /**
-   * The rollback to store: the same object if nothing has changed, and `undefined` if it is over.
+   * Checks the rollback against the tip, and returns the rollback to store: the same object if
+   * nothing has changed, or `undefined` if it has ended.
    * @param rendered The tip's checkout, if it is valid.
    */
   async assess(
@@ -149,9 +150,9 @@ export class RollbackReview {
   }
 
   /**
-   * Decides whether the tip ends the rollback. A commit that was pushed before the rollback ends it
-   * only if a window held that commit. Without this rule, a commit that was waiting for another
-   * reason, such as a suspension, would end the rollback before it had begun.
+   * Decides whether the tip ends the rollback. A commit that predates the rollback counts only if a
+   * window held it. Otherwise a commit that was waiting for another reason, such as a suspension,
+   * would end the rollback before anything was rolled back.
    */
   async #decide(
     rollback: StoredRollback,
@@ -159,7 +160,7 @@ export class RollbackReview {
     tip: TipRecord,
     isHeldByWindow: () => Promise<boolean>,
   ): Promise<Verdict> {
-    const verdict = await this.#findLaterChange(rollback, recordedTip, tip);
+    const verdict = await this.#assessLaterChanges(rollback, recordedTip, tip);
     if (verdict === "ends") return (await isHeldByWindow()) ? "held" : "ends";
     if (verdict === "undecided" || recordedTip.isHeld === false) return verdict;
     const changeSinceBadCommit = await this.#compare(
@@ -173,8 +174,11 @@ export class RollbackReview {
     return recordedTip.isHeld === true ? "ends" : "continues";
   }
 
-  /** `ends` if the stack's content has changed since the leader first saw the rollback. */
-  async #findLaterChange(
+  /**
+   * Returns `ends` if the stack's content has changed since the leader first saw the rollback, or
+   * now matches the rollback's target.
+   */
+  async #assessLaterChanges(
     rollback: StoredRollback,
     recordedTip: TipRecord,
     tip: TipRecord,
@@ -233,7 +237,7 @@ export class RollbackReview {
     return this.#deps.comparer.compare(before, after, { ignoresSuffix: true });
   }
 
-  /** Whether a mirror may have yet to receive the commit that was rolled back. */
+  /** Whether the source is a mirror that may not have the rolled-back commit (`from`) yet. */
   async #mayMirrorLag(tip: string, from: string): Promise<boolean> {
     const { config, ports } = this.#setup;
     if (config.source.mirror !== true || tip === from) return false;

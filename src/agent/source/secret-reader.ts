@@ -38,8 +38,8 @@ export function openSecretReader(
 }
 
 /**
- * The reader for pull requests, whose settings have not been reviewed. It reads a Secret only if a running
- * stack already sends that Secret to the same URL.
+ * Restricts a reader for pull request previews, whose settings are unreviewed: a Secret is read
+ * only if a running stack already sends it to the same URL.
  */
 export function limitToMergedUses(
   read: SecretReader,

@@ -54,7 +54,7 @@ interface Deps extends PinDeps, SourceLink {
 export type ActiveRevision = LoadedRevision["checkout"];
 
 interface RejectedTip {
-  /** Emptied to render the tip again, while `problems` are still reported. */
+  /** Set to "" to force another render of the tip. `problems` are still reported meanwhile. */
   readonly commit: string;
   readonly problems: readonly Problem[];
   /** Set if the errors may go away without a new commit. */
@@ -93,8 +93,8 @@ export class SourceTracker {
   readonly #historyCheck: HistoryCheck;
   /** A slow checkout of the tip, which continues while passes run without it. */
   #backgroundRender: TipRender | undefined;
-  /** Whether the tip must be checked out again, because a looked-up object may have changed. */
-  #areLookupsDue = false;
+  /** Whether to check out the tip again: a Helm `lookup` may be stale, or a checkout threw. */
+  #mustRerenderTip = false;
   #tip = "";
   #lastSeenTip = "";
   #fetchedAtMs: number | undefined;
@@ -140,7 +140,7 @@ export class SourceTracker {
     return this.#tip;
   }
 
-  /** Like `tip`, but it survives `reset` unless the stack was in sync at it: it may still need applying. */
+  /** Like `tip`, but `reset` keeps it unless the stack was in sync at that commit. */
   get lastSeenTip(): string {
     return this.#lastSeenTip;
   }
@@ -192,7 +192,7 @@ export class SourceTracker {
     return this.#deps.awaitsParentCommit();
   }
 
-  /** Whether a new leader's first fetch is still to come, and may replace `revision`. */
+  /** Whether no tip is known yet, as after a `reset`, and the next fetch may replace `revision`. */
   mayBeOutdatedUntilFetch(revision: string): boolean {
     if (this.#tip !== "") return false;
     // A closed window may be holding a newer commit.
@@ -213,8 +213,8 @@ export class SourceTracker {
   }
 
   /**
-   * Forgets the tip and the active revision. A replica that becomes the leader may have fetched an older
-   * commit than the previous leader applied.
+   * Forgets the tip and the active revision, and triggers a fetch. For example, a new leader must
+   * do so, because its tip may be older than the commit that the previous leader applied.
    */
   reset(lastStatus?: { readonly inSync: boolean; readonly revision: string }): void {
     this.#epoch += 1;
@@ -261,7 +261,7 @@ export class SourceTracker {
   /** Requests a render if a chart's `lookup` reads objects outside the release. */
   recheckLookups(): void {
     if (!this.looksUpForeignObjects) return;
-    this.#areLookupsDue = true;
+    this.#mustRerenderTip = true;
     this.#deps.queue.requestPass();
   }
 
@@ -288,8 +288,8 @@ export class SourceTracker {
   }
 
   /**
-   * Activates the tip if it is valid. Without an active revision, it falls back to the one that the
-   * cluster records. Calls are serialized, because other stacks call it too.
+   * Activates the pinned revision, or else the newest valid one, falling back to the revision that
+   * the cluster records. Calls are serialized, because other stacks call this too.
    */
   async activate(): Promise<void> {
     this.#activation = this.#activation
@@ -307,8 +307,8 @@ export class SourceTracker {
    */
   async reviewRollback(isLeader: () => boolean): Promise<boolean> {
     const { errors } = this.#deps;
-    // Ignore the tip's checkout until the chart repository has been checked for newer versions.
-    // Until then, a version range resolves to the version that was rolled back to.
+    // Ignore the tip's checkout after a source or chart error, and before the chart repository has
+    // been checked: until then, a version range resolves to the version that was rolled back to.
     const isTipReliable =
       !this.chart.isProvisional && !errors.has("chart") && !errors.has("source");
     const rendered = isTipReliable && this.#isTipRendered() ? this.#newestValid : undefined;
@@ -354,7 +354,8 @@ export class SourceTracker {
   /**
    * Compares the active revision with the one that the cluster records, and warns if history was rewritten.
    *
-   * @returns false while a new leader has a commit that may be older than the recorded one.
+   * @returns false if nothing may be applied: a new leader's commit may be older than the recorded
+   * one, or `reset` was called meanwhile.
    */
   async checkHistory(recordedRevision: string): Promise<boolean> {
     const commit = this.desired?.revision ?? "";
@@ -425,7 +426,8 @@ export class SourceTracker {
 
   /** Renders the tip if needed. Without a valid revision, falls back to the one that the cluster records. */
   async #loadNewest(isForced = false): Promise<void> {
-    // `invalid` is about this stack's declaration. `isWaiting`: it refers to an object not read yet.
+    // `parent.invalid` describes this stack's own declaration. `isWaiting` means that the
+    // declaration refers to an object that has not been read yet.
     const { problems, isWaiting } = this.#setup.config.parent?.invalid ?? {};
     if (problems === undefined && !isForced && this.#isTipRendered()) {
       // The branch may have been reset from a rejected commit back to this valid one.
@@ -465,7 +467,7 @@ export class SourceTracker {
       this.#tip === this.#newestValid?.commit &&
       this.#newestValid.inputs === this.inputs.current &&
       (this.pins.isPinned || this.inputs.isActive) &&
-      !this.#areLookupsDue &&
+      !this.#mustRerenderTip &&
       !commitsToRecheck.includes(this.#tip)
     );
   }
@@ -479,7 +481,7 @@ export class SourceTracker {
     }
   }
 
-  /** Checks out the tip. If that is slow, it continues in the background, for a later call. */
+  /** Checks out the tip. A slow checkout continues in the background; a later call finishes it. */
   async #tryLoadTip(commit: string, inputs: InputOptions): Promise<void> {
     const { requests } = this.#deps;
     const previous = this.#backgroundRender;
@@ -489,8 +491,8 @@ export class SourceTracker {
     }
     this.#backgroundRender = undefined;
     const isRetryDue = this.#setup.ports.clock.now() >= (this.retryAtMs ?? Infinity);
-    if (this.isTipRejected && !isRetryDue && !this.#areLookupsDue) return;
-    this.#areLookupsDue = false;
+    if (this.isTipRejected && !isRetryDue && !this.#mustRerenderTip) return;
+    this.#mustRerenderTip = false;
     const rendered = this.#renderer.checkOutTip(commit, inputs);
     const render = { commit, inputs, rendered, epoch: this.#epoch, isSettled: false };
     await requests.run({
@@ -510,8 +512,8 @@ export class SourceTracker {
     try {
       if (epoch === this.#epoch) await this.#tryLoad(commit, inputs, rendered, true);
     } catch (error) {
-      // A read of the cluster failed, so the charts' lookups must still be checked.
-      this.#areLookupsDue = true;
+      // A cluster read failed. Retry, because this render may have been due to a stale `lookup`.
+      this.#mustRerenderTip = true;
       throw error;
     } finally {
       this.#backgroundRender = undefined;
@@ -587,10 +589,10 @@ export class SourceTracker {
    */
   async #isUnknownKindServed(): Promise<boolean> {
     const kinds = this.active?.unknownKinds ?? [];
-    const servedKinds = await Promise.all(
+    const discoveryResults = await Promise.all(
       kinds.map(async (kind) => this.#setup.ports.cluster.findKind(kind)),
     );
-    return servedKinds.some((each) => each !== undefined);
+    return discoveryResults.some((each) => each !== undefined);
   }
 
   #clearSourceError(): void {

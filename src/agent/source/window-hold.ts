@@ -62,12 +62,12 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
   const message = records.some(({ commit }) => commit === candidate.commit)
     ? ""
     : candidate.message;
-  const isInAncestorRollout = deps.state.ancestorRollouts.some((each) =>
+  const isAncestorRolloutPending = deps.state.ancestorRollouts.some((each) =>
     isStillPendingFor(each, newestRollout, config),
   );
-  const wasSkipped = await wasSkippedByAncestorRollout(isInAncestorRollout, deps.state);
+  const wasSkipped = await wasSkippedByAncestorRollout(isAncestorRolloutPending, deps.state);
   const hasBegunInAncestor =
-    candidate.areAncestorWindowsOverridden || (isInAncestorRollout && !wasSkipped);
+    candidate.areAncestorWindowsOverridden || (isAncestorRolloutPending && !wasSkipped);
   // An ancestor's rollout that has begun may finish, so the inherited windows do not apply to it.
   const windows = config.windows?.filter((each) => !hasBegunInAncestor || !each.inheritedFrom);
   const verdict = deps.calendar.assess({ ...config, windows }, nowMs, message);
@@ -101,7 +101,7 @@ async function compareWithBegunRollout(
   // For a stack without children, compare with the digest in the rollout's record, which saves rendering
   // that commit.
   if (!declaresChildren(config) && newest?.content === candidate.contentDigest()) {
-    return compareModes(candidate, deps);
+    return compareModeAnnotations(candidate, deps);
   }
   const begunRollout = await findBegunRollout(newest, deps);
   const difference = begunRollout
@@ -111,11 +111,11 @@ async function compareWithBegunRollout(
 }
 
 /**
- * The content digest omits the mode of a manifest that depends on inputs, and a change of that mode
- * begins no rollout. So a new commit with the same inputs is compared with the recorded commit. If
- * that commit is lost, the equal digest decides.
+ * Looks for a changed mode annotation when the content digests are equal. The digest omits that
+ * annotation for manifests that depend on inputs, and changing it begins no rollout. So a candidate
+ * with the same inputs is compared with the recorded commit. If that fails, it counts as unchanged.
  */
-async function compareModes(
+async function compareModeAnnotations(
   candidate: Candidate,
   { state, inputs, comparer }: Deps,
 ): Promise<Comparison> {
@@ -153,7 +153,7 @@ function findIgnoredOverride(
 }
 
 /**
- * The `closedWindow` field of a status, from the configuration alone.
+ * Checks the configured windows, without a request, and returns a status's `closedWindow` field.
  * @param message The commit message, whose trailer may override the windows.
  */
 export function findClosedWindow(
@@ -192,10 +192,10 @@ function statusOf(
  * windows were closed.
  */
 async function wasSkippedByAncestorRollout(
-  isInAncestorRollout: boolean,
+  isAncestorRolloutPending: boolean,
   state: Deps["state"],
 ): Promise<boolean> {
-  if (!isInAncestorRollout) return false;
+  if (!isAncestorRolloutPending) return false;
   const { suspended, window } = (await state.readStatus()) ?? {};
   const isSuspended = [state.suspension, suspended].some((each) => each && !("manual" in each));
   return isSuspended || window?.wasSuspended === true;
@@ -214,8 +214,8 @@ function isStillPendingFor(
 }
 
 /**
- * The commit and inputs of the newest rollout that has begun. If the state records a later commit that did
- * not change the stack, that commit is returned instead.
+ * Finds the commit and inputs at which a held stack stays: those of its newest rollout. Prefers the
+ * commit in the state ConfigMap if it has the same content, or if no rollout is recorded.
  */
 async function findBegunRollout(
   newest: RolloutRecord | undefined,

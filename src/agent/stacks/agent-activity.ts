@@ -26,8 +26,8 @@ const DISCOVERY_RETRY_MS = 10_000;
 const STOPPED: KindActivity = { state: "stopped" };
 
 /**
- * Watches whether Flux or Argo CD runs, for all stacks of the process and with the agent's own
- * account. The tool's objects are watched only while their controller runs.
+ * Watches whether Flux or Argo CD runs, using the agent's own account. All stacks of the process
+ * share one instance per tool. The tool's objects are watched only while their controller runs.
  */
 export class AgentActivity {
   readonly #tool: (typeof GITOPS_TOOL_FACTS)[ToolName];
@@ -60,7 +60,7 @@ export class AgentActivity {
     return this.#listeners.size > 0;
   }
 
-  /** The watches run while there is a listener. @returns a function that removes it. */
+  /** Adds a listener, and returns a function that removes it. Watches run only while one exists. */
   listen(onChange: () => void): () => void {
     this.#listeners.add(onChange);
     if (this.#listeners.size === 1) this.#update();
@@ -116,17 +116,18 @@ export class AgentActivity {
       name === undefined
         ? []
         : [this.#watch({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", name })];
-    const runningController = findWorkload(workloads, controller) ?? this.#findLeaseHolder(leases);
+    const runningController =
+      describeWorkload(workloads, controller) ?? this.#describeLeaseHolder(leases);
     const unknownActivity = this.#unknownUnlessSynced([...workloads, ...leases]);
     return controller.kinds.map((kind) => [
       kind,
       runningController === undefined
         ? (unknownActivity ?? STOPPED)
-        : this.#readObjects(kind, runningController),
+        : this.#readActivity(kind, runningController),
     ]);
   }
 
-  #findLeaseHolder(states: readonly WatchState[]): string | undefined {
+  #describeLeaseHolder(states: readonly WatchState[]): string | undefined {
     const lease = states
       .flatMap(({ objects }) => [...objects.values()])
       .find((each) => leaseExpiryOf(each) > this.#ports.clock.now());
@@ -135,7 +136,7 @@ export class AgentActivity {
     return `the controller that holds Lease ${idOf(lease).namespace}/${idOf(lease).name}`;
   }
 
-  #readObjects(kind: string, controller: string): KindActivity {
+  #readActivity(kind: string, controller: string): KindActivity {
     const { title } = this.#tool;
     const { apiVersion, failure } = this.#discover(kind);
     if (failure !== undefined) return { state: "unknown", title, reason: failure };
@@ -211,7 +212,7 @@ export class AgentActivity {
   }
 }
 
-/** Without `apiVersion` and `failure`, the cluster does not serve the kind. */
+/** If neither `apiVersion` nor `failure` is set, the cluster does not serve the kind. */
 interface DiscoveryResult {
   readonly apiVersion?: string;
   readonly failure?: string;
@@ -220,7 +221,10 @@ interface DiscoveryResult {
 
 const LOOKING_UP: DiscoveryResult = { failure: "its API is being looked up", retryAtMs: Infinity };
 
-function findWorkload(states: readonly WatchState[], controller: Controller): string | undefined {
+function describeWorkload(
+  states: readonly WatchState[],
+  controller: Controller,
+): string | undefined {
   const workload = states
     .flatMap(({ objects }) => [...objects.values()])
     .find((each) => runsController(each, controller));

@@ -29,7 +29,7 @@ const RESULT_TTL_MS = 2_000;
  */
 const NEW_KIND_WAIT_MS = 15_000;
 
-/** How long after its start a stack waits for a parent that may declare its Argo CD AppProject. */
+/** How long a new stack waits for a parent that may declare the Argo CD AppProject `default`. */
 const PROJECT_WAIT_MS = 120_000;
 
 interface Deps {
@@ -79,12 +79,12 @@ export class StackDependencies {
 
   get retryAtMs(): number | undefined {
     const newKindDeadlineMs = (this.#lastUnblocked?.atMs ?? -Infinity) + NEW_KIND_WAIT_MS;
-    const isKindMissing =
+    const isWaitingForKind =
       this.#passAtMs < newKindDeadlineMs &&
       withoutReady(this.#deps.currentStatus().objects).some(({ blockers }) =>
         blockers.some(({ reason }) => reason === "NotServed"),
       );
-    return isKindMissing || this.#waits.length > 0
+    return isWaitingForKind || this.#waits.length > 0
       ? this.#deps.setup.ports.clock.now() + RESULT_TTL_MS
       : undefined;
   }
@@ -96,7 +96,8 @@ export class StackDependencies {
   beginPass({ revision }: DesiredState, isRollback: boolean): readonly StackWait[] | "unread" {
     const { config, stacks } = this.#deps.setup;
     this.#passAtMs = this.#deps.setup.ports.clock.now();
-    // A rollback must not wait for a dependency that has failed, or that is rolled back too.
+    // A rollback goes in reverse order, so it waits only for dependents. A dependency may have
+    // failed, or be rolled back too.
     if (isRollback) {
       const rollback = this.#deps.registry.get(config.name)?.source.pins.rollback;
       this.#waits = this.#rollbackOrder.findDependentWaits(rollback, this.#deps.currentStatus());
@@ -106,7 +107,7 @@ export class StackDependencies {
     // out at once, even while its own dependencies are still rolling out.
     this.#dependencies = stacks.current.withDependencies([config]).slice(1);
     const knownWaits = [
-      ...findInvalidWaits(config, this.#dependencies, stacks.current),
+      ...findDependsOnErrors(config, this.#dependencies, stacks.current),
       ...this.#findProjectWaits(),
     ];
     if (this.#dependencies.length === 0 || knownWaits.length > 0) {
@@ -232,10 +233,10 @@ function isEarlierWave(dependency: StackConfig, stack: StackConfig): boolean {
 }
 
 /**
- * The waits that never end by themselves: cycles and unknown stacks. Only children can have them, because
- * the configuration file is validated.
+ * Returns waits for a cycle or unknown stacks in `dependsOn`. These never end by themselves, and
+ * occur only in children, because the configuration file is validated.
  */
-function findInvalidWaits(
+function findDependsOnErrors(
   stack: StackConfig,
   dependencies: readonly StackConfig[],
   allStacks: StackSet,

@@ -7,9 +7,7 @@ import type { SourceView, StackReader } from "./stack-reader.ts";
 
 export const UNKNOWN_CHILDREN = "whose children are not known yet";
 
-/**
- * Why some of a stack's manifests may be unknown, and where to search for the objects that they may define.
- */
+/** Why some of a stack's manifests may be unknown. */
 export interface LoadFailure {
   /**
    * A clause that follows "stack db, " in a message. It quotes no file content, because other
@@ -24,8 +22,9 @@ export interface LoadFailure {
 }
 
 /**
- * `undefined` for a stack that is valid, or still loading. A broken child blocks the pruning of objects
- * that may be moving to it. A broken parent or top-level stack blocks all pruning.
+ * Finds why a stack's manifests are not all known; `undefined` if it is valid or still loading. A
+ * broken child blocks the pruning of objects that may be moving to it. A broken parent or top-level
+ * stack blocks all pruning.
  */
 export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFailure | undefined {
   const view = reader.cachedViewOf(stack);
@@ -35,8 +34,8 @@ export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFa
   }
   // A broken parent blocks all pruning. Every Flux or Argo CD child may declare children, and in a
   // large setup one of them is often broken, so such a child does not count as a parent here.
-  const isParent = declaresChildren(stack) && stack.parent?.tool === undefined;
-  return isParent ? { reason } : { reason, search: describeSearch(stack, reader) };
+  const countsAsParent = declaresChildren(stack) && stack.parent?.tool === undefined;
+  return countsAsParent ? { reason } : { reason, search: describeSearch(stack, reader) };
 }
 
 /** Where to search for the objects of a broken child. `undefined` for a top-level stack. */
@@ -99,8 +98,8 @@ function unparsedFilesOf(checkout: SourceView["checkout"]): readonly string[] {
 }
 
 /**
- * Where to search for the objects of these declarations. The declaring file may have many stacks,
- * so it is searched only if the declaration has no usable `spec`.
+ * Where to search for the objects of these declarations. A file may declare many stacks, so the
+ * declaring file is searched only if the declaration has no usable `spec`.
  */
 function searchInputOf(
   declarations: readonly Declaration[],
@@ -118,7 +117,7 @@ function searchInputOf(
   };
 }
 
-/** The paths and namespaces in an object of Flux or Argo CD, apart from those in a chart's values. */
+/** Paths and namespaces in a Flux or Argo CD object, outside values, patches and `sourceRef`. */
 function findPathsAndNamespaces(value: Json | undefined): readonly string[] {
   if (isJsonList(value)) return value.flatMap(findPathsAndNamespaces);
   if (!isJsonObject(value)) return [];

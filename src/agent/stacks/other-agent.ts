@@ -25,7 +25,7 @@ export class OtherAgent {
   readonly #setup: StackSetup;
   readonly #queue: Pick<WorkQueue, "requestPass">;
   readonly #shared: Shared;
-  #listeners:
+  #subscriptions:
     | readonly { readonly activity: AgentActivity; readonly stop: () => void }[]
     | undefined;
   #status: OtherAgentStatus | undefined;
@@ -44,19 +44,19 @@ export class OtherAgent {
     return this.#status;
   }
 
-  /** Whether the other agent has started since the pass began, so that its plan must not be executed. */
+  /** Whether the other agent has started during this pass. If so, the plan must not be executed. */
   get hasStartedSincePlan(): boolean {
     return this.#status === undefined && this.#computeStatus() !== undefined;
   }
 
-  /** @returns the rules to plan with. */
+  /** Updates `status`, and returns the rules to plan with. */
   async beginPass(): Promise<StackRules> {
     const { config, rules } = this.#setup;
-    this.#listeners ??=
+    this.#subscriptions ??=
       config.mode === "off"
         ? []
         : ownAndInheritedTools(config).map(({ name }) => this.#listen(name));
-    for (const { activity } of this.#listeners) await activity.waitUntilLoaded();
+    for (const { activity } of this.#subscriptions) await activity.waitUntilLoaded();
     const status = this.#computeStatus();
     if (!dequal(status, this.#status)) {
       this.#status = status;
@@ -71,8 +71,8 @@ export class OtherAgent {
   }
 
   close(): void {
-    for (const { stop } of this.#listeners ?? []) stop();
-    this.#listeners = [];
+    for (const { stop } of this.#subscriptions ?? []) stop();
+    this.#subscriptions = [];
   }
 
   #listen(tool: ToolName): { readonly activity: AgentActivity; readonly stop: () => void } {
@@ -86,7 +86,7 @@ export class OtherAgent {
   }
 
   #computeStatus(): OtherAgentStatus | undefined {
-    const kinds = (this.#listeners ?? []).flatMap(({ activity }) => [...activity.kinds]);
+    const kinds = (this.#subscriptions ?? []).flatMap(({ activity }) => [...activity.kinds]);
     if (kinds.every(([, { state }]) => state === "stopped")) return undefined;
     const { config, stacks } = this.#setup;
     const ancestors = (config.parent?.lineage ?? []).flatMap(

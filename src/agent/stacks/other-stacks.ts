@@ -50,9 +50,9 @@ export class OtherStacks {
   readonly #registry: StackRegistry;
   readonly #planReadOnly: PlanReadOnly;
   readonly #reader: StackReader;
-  /** The cached tips of the stacks in `dependsOn`, which are checked every few seconds. */
+  /** The tips of awaited stacks, cached because those stacks are checked every few seconds. */
   readonly #tips = new WeakMap<StackConfig, CachedTip>();
-  /** Whether the other stacks' secrets have been read since this stack's last commit. */
+  /** Whether the other stacks' secrets have been read since the last `invalidate`. */
   #hasReadSecrets = false;
 
   constructor(setup: StackSetup, registry: StackRegistry, planReadOnly: PlanReadOnly) {
@@ -137,8 +137,8 @@ export class OtherStacks {
       return { status: emptyStatus(stack.name), hasAgent: true };
     }
     const localStack = this.#registry.get(stack.name);
-    // Prefer the local status of a child or ancestor. Each replica may have a child at another commit, so
-    // the stored commit cannot be compared with ours.
+    // Prefer the local status of our ancestors and of any child stack. Replicas may have a child at
+    // different commits, so the stored commit cannot be compared with ours.
     const isAncestor = descendsFrom(this.#setup.config, stack.name);
     const prefersLocal = isAncestor || stack.parent !== undefined;
     if (
@@ -211,8 +211,8 @@ export class OtherStacks {
   }
 
   /**
-   * Why this stack's own children are not fully known. That matters for pruning, because its
-   * orphans may be moving to a child that is not running yet.
+   * Finds why this stack's own children are not fully known. Unknown children affect pruning,
+   * because an orphan may be moving to a child that is not running yet.
    */
   #findOwnLoadProblem(): LoadProblem | undefined {
     const { config } = this.#setup;
@@ -273,8 +273,8 @@ export class OtherStacks {
       // `undefined` makes the planner wait, so it is used only if this process leads the stack.
       rollouts: cache.rollouts ?? (elector.isLeader ? undefined : EMPTY_MAP),
       referring: cache.crossStackReferrerKeys,
-      // A suspended stack prunes nothing, so it has no blockers. For any other stack, the plan in this
-      // process has the same blockers as its leader's, even if another replica leads it.
+      // A stack that may not write prunes nothing, so it has no blockers. For any other stack, the
+      // plan in this process has the same blockers as its leader's, even on another replica.
       pruneBlockersByOrphan: state.allowsWrites
         ? (this.#registry.waitsOf(name)?.orphans ?? EMPTY_MAP)
         : EMPTY_MAP,
