@@ -15,7 +15,7 @@ interface Options extends ManagerPorts {
   /** The stacks that are known in advance. Their children are discovered while they run. */
   readonly stacks: readonly StackConfig[];
   readonly signal: AbortSignal;
-  /** Whether to end once each stack has been applied, without waiting for its objects. */
+  /** Whether to end once each stack has had a pass at its tip, without waiting for rollouts. */
   readonly isOnePass: boolean;
   readonly deadlineMs: number;
   readonly open: (config: StackConfig, stacks: ConfiguredStacks) => Promise<RunnableStack>;
@@ -26,7 +26,7 @@ interface Options extends ManagerPorts {
 /** What is known about a stack that this process runs. */
 interface Progress {
   readonly config: StackConfig;
-  /** `undefined` until it has finished a pass. */
+  /** `undefined` until the stack has reported a status. */
   readonly stack?: Reconciler;
   readonly needsRequeue?: boolean;
   readonly startErrorStatus?: StackStatus;
@@ -77,8 +77,8 @@ export class SyncWithChildren {
 
   /**
    * Starts one of `stacks`.
-   * @param leaseHolder The reconciler that acquired the stack's Lease. It is closed, and the manager opens a new
-   * one.
+   * @param leaseHolder The reconciler that acquired the stack's Lease. It is closed, and the
+   * manager opens a new reconciler.
    */
   async start(leaseHolder: Reconciler): Promise<void> {
     const { registry, stacks } = this.#options;

@@ -67,15 +67,15 @@ function hideStaleConfirmationPrompts(stack: Reconciler, callerOptions: SyncOpti
     ...callerOptions,
     // Hide a status from before the prune confirmation, which would ask the user to confirm again.
     onStatus: (status, outcome) => {
-      if (outcome !== undefined || !isConfirmationPending(stack, status, callerOptions)) {
+      if (outcome !== undefined || !stillAsksForConfirmation(stack, status, callerOptions)) {
         callerOptions.onStatus(status, outcome);
       }
     },
   };
 }
 
-/** Whether the status still asks for the confirmation that the user has given. */
-function isConfirmationPending(
+/** Whether the status asks for a prune confirmation that the user has already given. */
+function stillAsksForConfirmation(
   { source, state }: Reconciler,
   { orphans }: StackStatus,
   { hasConfirmedPrune }: SyncOptions,
@@ -124,9 +124,9 @@ async function syncUntilSettled(stack: Reconciler, options: SyncOptions): Promis
 
 /**
  * Waits for the Lease holder's final status. Returns `undefined` as soon as this process acquires
- * the Lease.
+ * the Lease. At the time-out, a status that shows the tip in progress is returned with `timedOut`.
  *
- * @throws {ClusterError} `conflict` if the holder reports nothing about this commit in time.
+ * @throws {ClusterError} `conflict` for any other time-out, or if the wait is aborted.
  */
 async function waitForHolder(
   stack: Reconciler,
@@ -197,8 +197,8 @@ export async function withTimeout<Result>(
 }
 
 /**
- * Returns the Lease holder's status if it is final. A killed holder leaves a status too, so it
- * counts only if the Lease has been renewed since this process began to wait.
+ * Returns the Lease holder's status if it is final, or if this process cannot read the source. A
+ * killed holder leaves a status too, so none is final until the Lease is renewed during the wait.
  */
 async function readHolderStatus(
   stack: Reconciler,
@@ -210,9 +210,8 @@ async function readHolderStatus(
   options.onStatus(status);
   if (stack.errors.has("source")) return withLocalErrors(stack, status);
   // After `--confirm-reset`, the status is outdated until the holder has seen the confirmation.
-  // `refusals` are the status's errors, and `behind-cluster` means that the tip may be older than
-  // the applied commit.
-  const isOutdated =
+  // `behind-cluster` means that the tip may be older than the applied commit.
+  const isResetPending =
     stack.state.current?.content.revision === stack.source.tip &&
     status.refusals.some(({ code }) => code === "behind-cluster");
   const isManualSyncPending =
@@ -222,16 +221,16 @@ async function readHolderStatus(
   const isDone =
     hasRenewedLease &&
     !isManualSyncPending &&
-    !isOutdated &&
+    !isResetPending &&
     isQuiescent(status) &&
-    !isConfirmationPending(stack, status, options) &&
+    !stillAsksForConfirmation(stack, status, options) &&
     (await describesTip(stack, status));
   return isDone ? status : undefined;
 }
 
 /**
  * Whether the status is current for the tip. A child stays at the last commit that changed it, so
- * its status also counts if an ancestor has confirmed it at the tip.
+ * its status also counts if an ancestor stack at the tip agrees with it.
  */
 async function describesTip({ setup, source }: Reconciler, status: StackStatus): Promise<boolean> {
   if (status.tip === source.tip) return true;

@@ -13,12 +13,12 @@ const POLL_MS = 1_000;
 export interface WaitProgress {
   readonly status: StackStatus;
   /**
-   * Whether the active revision is the commit or a descendant. `undefined` until the repository has
-   * responded.
+   * Whether the status covers the commit or a descendant of it. `undefined` while the repository is
+   * being queried.
    */
   readonly hasCommit: boolean | undefined;
   readonly isRolledOut: boolean;
-  /** Whether a rollback or a window keeps the commit from rolling out in time, so that the wait has ended. */
+  /** Whether a rollback or window keeps the commit from rolling out in time. It ends the wait. */
   readonly isHeld?: boolean;
 }
 
@@ -30,10 +30,10 @@ interface WaitOptions {
 }
 
 /**
- * Polls a stack's stored status until the commit or a descendant is rolled out. A stall does not
- * end the wait, because it may clear, or a later commit may fix it.
+ * Polls a stack's stored status until the commit or a descendant is rolled out, or a rollback or
+ * window prevents that. A stall does not end the wait: it may clear, or a later commit may fix it.
  *
- * @throws {AgentError} that a retry would not fix.
+ * @throws {AgentError} if a retry would not fix the error.
  */
 export async function waitForCommit(
   setup: StackSetup,
@@ -64,13 +64,13 @@ export async function waitForCommit(
   while (!signal.aborted) {
     try {
       const { status } = await readStoredStatus(setup, stack);
-      // A child stays at the last commit that changed it, so its ancestors' revisions count too.
+      // A child stays at the last commit that changed it, so ancestor stacks' revisions count too.
       const revisions = await readCoveredCommits(setup, status);
       const hasCommit = await includesCommit(revisions, status);
-      const isApplied = hasCommit && !hasUnappliedInputs(status);
-      const isRolledOut = isApplied && rolloutOf(status) === "complete" && !isStackOff(status);
+      const isCommitActive = hasCommit && !hasUnappliedInputs(status);
+      const isRolledOut = isCommitActive && rolloutOf(status) === "complete" && !isStackOff(status);
       const isHeld =
-        !isApplied && (await includesCommit(findHeldCommits(status, deadlineMs), status));
+        !isCommitActive && (await includesCommit(findHeldCommits(status, deadlineMs), status));
       onProgress({ status, hasCommit, isRolledOut, ...(isHeld && { isHeld }) });
       if (isRolledOut || isHeld) return;
     } catch (error) {

@@ -38,9 +38,9 @@ async function removeWaveOwnersOnce(
   const { cluster } = setup.ports;
   const ref = { id, apiVersion: "v1" };
   const baseResult = { name: setup.config.name, id: objectKey(id), dryRun: isDryRun };
-  const configSource = liveOrThrow(await cluster.read(ref));
-  if (configSource === undefined) return { ...baseResult, source: "absent", ...NO_OWNERS };
-  const owners = findWaveOwners(configSource);
+  const secretOrConfigMap = liveOrThrow(await cluster.read(ref));
+  if (secretOrConfigMap === undefined) return { ...baseResult, source: "absent", ...NO_OWNERS };
+  const owners = findWaveOwners(secretOrConfigMap);
   const stackOwners: { readonly key: string; readonly uid: string; readonly live: JsonObject }[] =
     [];
   for (const owner of owners) {
@@ -51,7 +51,10 @@ async function removeWaveOwnersOnce(
   }
   const removedUids = new Set(stackOwners.map(({ uid }) => uid));
   if (removedUids.size > 0 && !isDryRun) {
-    await cluster.patchMetadata({ ref, patch: waveOwnerRemovalPatch(configSource, removedUids) });
+    await cluster.patchMetadata({
+      ref,
+      patch: waveOwnerRemovalPatch(secretOrConfigMap, removedUids),
+    });
   }
   return {
     ...baseResult,

@@ -3,14 +3,14 @@ import type { PostedStatus } from "../../ports/forge-port.ts";
 
 /** What a comment records about its preview, for a restarted agent and the next leader. */
 export interface Marker {
-  /** A digest of the inputs of the preview. Absent if it must be retried. */
+  /** A digest of the preview's inputs. Absent if the preview must be retried. */
   readonly fingerprint?: string | undefined;
   /**
-   * The repository paths that new or redeclared child stacks read. The fingerprint covers the
-   * content of these paths.
+   * The repository paths read by children with a new or changed declaration. The fingerprint covers
+   * the content of these paths.
    */
   readonly footprint?: Footprint | undefined;
-  /** The commit status, if it may have to be posted again. A new GitLab pipeline would lack it. */
+  /** The commit status, if it may have to be posted again for a new GitLab pipeline. */
   readonly watchedStatus?: PostedStatus | undefined;
 }
 

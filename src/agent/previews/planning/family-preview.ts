@@ -83,7 +83,7 @@ export class FamilyPreview {
   readonly #openedSources: SourcePort[] = [];
   /** The stacks after the merge. */
   #mergedTree: StackTree;
-  /** The stacks before the merge. Unlike the running ones, they have the same placeholders as `#mergedTree`. */
+  /** The stacks before the merge, with the same placeholders for secrets as `#mergedTree`. */
   #baseTree: StackTree;
 
   constructor(family: RunningFamily, merge: Merge, impact: Impact) {
@@ -129,9 +129,8 @@ export class FamilyPreview {
   }
 
   /**
-   * The next stacks to visit. A child that its parent no longer declares comes last, as a deeper,
-   * unrendered stack may declare it or free its name. During a name conflict such a child is marked
-   * `invalid`, not `isRemoved`, so an invalid child is looked up in its parent's declarations.
+   * The unvisited children of visited stacks. Children that are no longer declared come last,
+   * because a stack that has not been rendered yet may declare them or free their names.
    */
   #findNextLevel(visited: ReadonlySet<string>): StackConfig[] {
     const next = this.#mergedTree.stacks.filter(
@@ -139,6 +138,7 @@ export class FamilyPreview {
     );
     const stillDeclared = next.filter(({ name, parent }) => {
       if (parent?.invalid === undefined) return parent?.isRemoved !== true;
+      // During a name conflict, an undeclared child is marked `invalid` instead of `isRemoved`.
       return this.#declarationsOf(parent.name)?.children.some((each) => each.name === name);
     });
     return stillDeclared.length > 0 ? stillDeclared : next;
@@ -178,18 +178,18 @@ export class FamilyPreview {
       stack,
       this.#mergedTree,
     );
-    const isRedeclared = change !== "changed" || notes.length > 0;
-    if (!isTouched && !isRedeclared) return;
+    const hasDeclarationChange = change !== "changed" || notes.length > 0;
+    if (!isTouched && !hasDeclarationChange) return;
     const work =
       change === "removed" || this.#affectedStacks.length < RENDERED_STACKS_MAX
-        ? await this.#render(stack, running, isRedeclared)
+        ? await this.#render(stack, running, hasDeclarationChange)
         : {
             review: {
               ...reviewWithProblems([]),
               summary: `not previewed: over ${RENDERED_STACKS_MAX} stacks`,
             },
           };
-    if (isRedeclared && change !== "removed") this.#addFootprint(stack);
+    if (hasDeclarationChange && change !== "removed") this.#addFootprint(stack);
     const hidesValues =
       followsOtherSource(stack, this.#mergedTree) || followsOtherSource(running, this.#family.tree);
     this.#affectedStacks.push({ name, change, hidesValues, notes, work });
@@ -212,8 +212,8 @@ export class FamilyPreview {
   }
 
   /**
-   * Adds a child with an invalid declaration. If it was already invalid, it is added only if the pull
-   * request changes its files.
+   * Adds a child with an invalid declaration, if the declaration has a new error or the pull
+   * request changes the child's files.
    */
   #addInvalid(
     { name, parent }: StackConfig,
@@ -221,8 +221,8 @@ export class FamilyPreview {
     change: AffectedStack["change"],
   ): void {
     const { problems = [] } = parent?.invalid ?? {};
-    const isNew = findNewProblems(problems, running?.parent?.invalid?.problems).length > 0;
-    if (!isNew && !this.#impact.touchedStacks.has(name)) return;
+    const hasNewProblem = findNewProblems(problems, running?.parent?.invalid?.problems).length > 0;
+    if (!hasNewProblem && !this.#impact.touchedStacks.has(name)) return;
     const hidesValues = followsOtherSource(
       this.#mergedTree.byName.get(parent?.name ?? ""),
       this.#mergedTree,
@@ -234,7 +234,7 @@ export class FamilyPreview {
   async #render(
     stack: StackConfig,
     running: StackConfig | undefined,
-    isRedeclared: boolean,
+    hasDeclarationChange: boolean,
   ): Promise<AffectedStack["work"]> {
     const family = this.#family;
     try {
@@ -243,7 +243,7 @@ export class FamilyPreview {
         family.isOnBranch(stack) || stack.parent?.isRemoved === true
           ? this.#merge
           : { head: await source.findTip(), sourceAt: () => source };
-      const planner = isRedeclared
+      const planner = hasDeclarationChange
         ? await this.#openPlanner(stack, running, source)
         : await family.plannerOf(stack);
       const renders = await planner.render(merge);
@@ -271,19 +271,19 @@ export class FamilyPreview {
   ): Promise<PreviewPlanner> {
     const family = this.#family;
     const setup = family.setupOf(stack, source);
-    const hasSettings = running !== undefined && !hasPlaceholderSettings(running);
-    const baseline = hasSettings
+    const hasRealSettings = running !== undefined && !hasPlaceholderSettings(running);
+    const baseline = hasRealSettings
       ? family.baselineOf(running, await this.#openSource(running))
       : undefined;
     const ancestors = (stack.parent?.lineage ?? []).map((name) => family.get(name));
     // A renamed child continues with the inputs that it had under its former name.
     const formerName = stack.parent?.formerName;
-    const formerStack =
+    const existingStack =
       baseline?.stack ?? (formerName === undefined ? undefined : family.get(formerName));
-    const nearestRunningStack = formerStack ?? ancestors.findLast((each) => each !== undefined);
+    const nearestRunningStack = existingStack ?? ancestors.findLast((each) => each !== undefined);
     const inputs = await readDeclaredInputs(setup, nearestRunningStack ?? family.root);
     const placeholderBase = baseline && (await this.#readPlaceholderBase(baseline));
-    const release = formerStack?.source.inputs.release;
+    const release = existingStack?.source.inputs.release;
     return new PreviewPlanner(
       { setup, baseline, inputs, placeholderBase, release },
       family.ports,
@@ -329,7 +329,7 @@ export class FamilyPreview {
         : { planner: work.planner, activeState: this.#family.get(name)?.source.desired, name },
     );
     const moved = await findMovedObjects(origins, this.#findOwners(), signal);
-    const afterMerge = { ...this.#describeOtherStacks(), moved };
+    const afterMerge = { ...this.#otherStacksAfterMerge(), moved };
     const plan = async (affected: AffectedStack, otherOrphans: number): Promise<void> => {
       const { name, work } = affected;
       if (signal.aborted) return;
@@ -394,8 +394,8 @@ export class FamilyPreview {
         ...this.#findNewlyRejectedDeclarations(name),
         ...danglingDependencies,
       ]).failures;
-      const isAffected = change !== "changed" || notes.length + declarationErrors.length > 0;
-      const ownReview = preview.review ?? (isAffected ? emptyReviewOf(change) : undefined);
+      const mustBeListed = change !== "changed" || notes.length + declarationErrors.length > 0;
+      const ownReview = preview.review ?? (mustBeListed ? emptyReviewOf(change) : undefined);
       if (ownReview === undefined) return [];
       const errors = [
         ...declarationErrors,
@@ -422,13 +422,14 @@ export class FamilyPreview {
   }
 
   /**
-   * Validates `dependsOn`. An error is reported even if the base branch has it too, because it holds the
-   * stack's changes.
+   * Validates `dependsOn`. Any error holds the stack's changes, so even one that the base branch
+   * already has is reported.
    */
   #checkDependsOn(stack: StackConfig): readonly Problem[] {
     if (stack.dependsOn === undefined || stack.parent?.isRemoved === true) return [];
     const { stacks, children } = this.#mergedTree;
-    // A child that this pull request removes reports its dependents itself.
+    // Keep the children that this pull request removes, because `findDanglingDependencies` already
+    // reports their dependents.
     const existingStacks = stacks.filter(
       (each) => findChange(this.#family.tree.byName.get(each.name), each) !== undefined,
     );
@@ -459,7 +460,7 @@ export class FamilyPreview {
    * The other stacks as each plan sees them: as this preview rendered them, or at their active
    * revision if they are unaffected.
    */
-  #describeOtherStacks(): Omit<StacksAfterMerge, "moved"> {
+  #otherStacksAfterMerge(): Omit<StacksAfterMerge, "moved"> {
     const family = this.#family;
     const { changes, touchedStacks } = this.#impact;
     const { config } = family.root.setup;
@@ -497,7 +498,7 @@ function hasInvalidDeclaration(stack: StackConfig | undefined): boolean {
   return stack?.parent?.invalid !== undefined;
 }
 
-/** A note on a new child, or on the settings that differ. */
+/** Notes on a new child, a declaration that becomes valid, or the settings that differ. */
 function describeDeclarationChange(
   change: AffectedStack["change"],
   before: StackConfig,
@@ -523,7 +524,7 @@ function findNewProblems(
   return problems.filter(({ what }) => !texts.has(what));
 }
 
-/** Whether a stack or one of its parents follows another repository or ref. */
+/** Whether a stack or an ancestor follows another repository or ref. */
 function followsOtherSource(stack: StackConfig | undefined, tree: StackTree): boolean {
   const { parent } = stack ?? {};
   if (parent === undefined) return false;

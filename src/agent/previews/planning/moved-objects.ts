@@ -3,7 +3,7 @@ import { objectKey } from "../../../core/model/object/object-id.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { MovedObjects, PreviewPlanner } from "./planner.ts";
 
-/** The maximum number of stacks whose objects are compared after a move, because each may take a render. */
+/** The maximum number of origins to read moved objects from. Each may need a render. */
 const ORIGINS_MAX = 200;
 
 /** A stack that may lose objects to another. */
@@ -14,7 +14,7 @@ interface Origin {
 }
 
 /**
- * The objects that move to another stack, as their present stack renders them. They are rendered
+ * The objects that move to another stack, as their current stack renders them. They are rendered
  * again with placeholders, because the manifests of the running stack contain real secrets.
  * @param owners Maps each object key to the stack that has the object after the merge.
  */

@@ -91,7 +91,7 @@ export interface PreviewedStack extends Pick<RegisteredStack, "setup" | "status"
 export interface PreviewBaseline {
   readonly stack: PreviewedStack;
   readonly source: SourcePort;
-  /** A commit with the files of the active revision, if there is one. */
+  /** The commit to render as the active revision, if any. For a pinned stack it may be the tip. */
   readonly commit: string | undefined;
 }
 
@@ -100,9 +100,9 @@ interface StackToPlan {
   readonly setup: StackSetup;
   /** `undefined` for a stack that does not run. */
   readonly baseline: PreviewBaseline | undefined;
-  /** Set if the pull request declares other settings than the running ones. */
+  /** Set if the pull request adds, changes or removes the stack's declaration. */
   readonly inputs?: DeclaredInputs;
-  /** Set if `inputs` is, and the running stack has secrets. Used to render the active revision. */
+  /** Used to render the active revision, if `inputs` is set and the stack may have secrets. */
   readonly placeholderBase?: PlaceholderBase | undefined;
   /** The Helm release to continue, if there is no baseline. */
   readonly release?: ReleaseRevision | undefined;
@@ -115,7 +115,7 @@ interface StackToPlan {
 export interface Renders {
   readonly active: RenderResult | undefined;
   readonly merged: RenderResult;
-  /** Whether the charts were rendered as a first install, because an upgrade failed without `lookup`. */
+  /** Whether a chart calls `lookup` and a render failed, so both were retried as an install. */
   readonly isInstall: boolean;
 }
 
@@ -140,7 +140,7 @@ export class PreviewPlanner {
   readonly #ports: PreviewPorts;
   readonly #mergedOptions: CheckOutOptions;
   readonly #activeOptions: CheckOutOptions;
-  readonly #activeState: DesiredState | undefined;
+  readonly #baseState: DesiredState | undefined;
   readonly #release: PreviewRelease;
   readonly #activeRenders = new Map<CheckOutOptions["release"], RenderResult | undefined>();
   #tipInputKey: string | undefined;
@@ -150,7 +150,7 @@ export class PreviewPlanner {
     const running = baseline?.stack.source;
     this.#stack = stack;
     this.#ports = ports;
-    this.#activeState = running && baseStateOf(running);
+    this.#baseState = running && baseStateOf(running);
     this.#release = new PreviewRelease(running?.inputs.release ?? release, setup.ports.digest);
     const base = placeholderBase ?? {
       setup: baseline?.stack.setup ?? setup,
@@ -299,7 +299,7 @@ export class PreviewPlanner {
         isTransient: mergedRender.retryAtMs !== undefined,
       };
     }
-    const { manifests = [] } = this.#activeState ?? {};
+    const { manifests = [] } = this.#baseState ?? {};
     // A removed stack needs no render, because only the names of its objects are shown.
     const comparison = new PullRequestComparison(
       manifests,
@@ -378,8 +378,7 @@ export class PreviewPlanner {
     const desired = changes.comparison.desiredStateToPlan(mergedRender.desired);
     const previewStack = new Reconciler(setup, new StackRegistry(), {
       checkOut: async (_, { digests }) => {
-        // Load the key that authenticates the stored receipts (digests of earlier checks). They
-        // avoid a dry run for each unchanged object.
+        // Load the key that authenticates the receipts, which save a dry run per unchanged object.
         await digests?.(inputs?.receiptSecret !== undefined);
         return { ok: true, value: { ...mergedRender, desired } };
       },
@@ -388,7 +387,6 @@ export class PreviewPlanner {
     try {
       await previewStack.source.fetch();
       const { status, planned } = await previewStack.pass({ isPreview: true });
-      // `refusals` lists API errors. One without an object id concerns the whole stack.
       const stackError = status.refusals.find(({ id }) => id === "");
       if (planned === undefined) {
         throw new ClusterError("unreachable", stackError?.message ?? "the plan is incomplete");
@@ -406,7 +404,7 @@ export class PreviewPlanner {
           inputs?.secrets ?? new SecretValues([]),
         ),
       });
-      const isTransient =
+      const hasTransientError =
         stackError !== undefined ||
         planned.plan.active.some(
           ({ error, blockers }) =>
@@ -416,7 +414,7 @@ export class PreviewPlanner {
         );
       return {
         review,
-        isTransient: isTransient && review.failures.length > 0,
+        isTransient: hasTransientError && review.failures.length > 0,
         pruneCount: countPlannedPrunes(planned.plan, planned.snapshot),
       };
     } finally {
@@ -425,8 +423,8 @@ export class PreviewPlanner {
   }
 
   /**
-   * Returns the manifests of an applied commit. If none of its objects has a pending change, the
-   * active manifests are used, which saves a render.
+   * Returns the manifests of an applied commit. If all objects applied from it are enforced and
+   * have no pending change, the active manifests are used, which saves a render.
    */
   async #readAppliedManifests(
     commit: string,
@@ -438,8 +436,8 @@ export class PreviewPlanner {
       appliedObjects.every(
         ({ action, mode }) => action === "keep" && (mode ?? "enforce") === "enforce",
       );
-    return hasNoPendingChange && revision === this.#activeState?.revision
-      ? this.#activeState.manifests
+    return hasNoPendingChange && revision === this.#baseState?.revision
+      ? this.#baseState.manifests
       : readManifests(commit, this.#activeOptions);
   }
 

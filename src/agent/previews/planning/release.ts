@@ -29,7 +29,7 @@ export class PreviewRelease {
     return this.#hasLookups;
   }
 
-  /** The release that a sync would render: the active Helm revision, or the next if the charts changed. */
+  /** The Helm revision a sync would render: the active one unless the charts or values changed. */
   readonly next = async (chartsKey: string): Promise<Release> => {
     const active = this.#active;
     const counter = active?.counter;

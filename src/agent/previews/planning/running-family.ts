@@ -42,8 +42,8 @@ export interface Impact {
 }
 
 /**
- * Whether a descendant of `root` is still starting or rendering the tip. A preview would then have
- * no baseline for that stack.
+ * Whether a descendant of `root` on the same ref is still starting or rendering the tip. A preview
+ * would then have no baseline for that stack.
  */
 export function hasDescendantBehindTip(root: StackConfig, localStacks: LocalStacks): boolean {
   return (
@@ -116,14 +116,14 @@ export class RunningFamily {
         keys.push(key, await this.#readChildKeyParts(stack));
       }
     }
-    // Add all stacks to the key, because whether a declaration is accepted depends on the names
-    // that are in use, and on their order.
-    const mayChangeDeclarations = this.stacks.some(
+    // Add all stacks to the key if a declaration or a child's `dependsOn` must be validated. The
+    // result depends on the other stacks' names, order and dependencies.
+    const needsAllStacksInKey = this.stacks.some(
       (each) =>
         touchedStacks.has(each.name) &&
         (declaresChildren(each) || (each.parent !== undefined && each.dependsOn !== undefined)),
     );
-    if (mayChangeDeclarations) {
+    if (needsAllStacksInKey) {
       keys.push(
         this.tree.stacks.map((each) => [each.name, each.parent?.isRemoved, each.dependsOn]),
       );
@@ -207,7 +207,7 @@ export class RunningFamily {
     if (stack === undefined) return undefined;
     // A direct child that is up to date has the same files at the tip as at its own, older
     // revision. Use the tip, which is already fetched.
-    const isAtTip =
+    const isCurrentDirectChild =
       config.parent?.lineage.length === 1 &&
       config.parent.sharesCommit &&
       !this.root.source.isTipRejected &&
@@ -221,7 +221,8 @@ export class RunningFamily {
     return {
       stack,
       source,
-      commit: isAtTip || isPinnedWithValidTip ? this.#tip : stack.source.desired?.revision,
+      commit:
+        isCurrentDirectChild || isPinnedWithValidTip ? this.#tip : stack.source.desired?.revision,
     };
   }
 

@@ -43,7 +43,7 @@ export async function readDeclaredInputs(
       await resolveChartVersion(setup, runningInputs.helm),
       inputSourcesOf({ ...running.setup.config, substitute: undefined }),
     );
-    return { ...inputs, variables: markUntrustedAsSecret(inputs.variables, config, runningInputs) };
+    return { ...inputs, variables: markNonPublicAsSecret(inputs.variables, config, runningInputs) };
   } catch (error) {
     if (!(error instanceof RenderError)) throw error;
     return { helm: config.helm, variables: { ok: false, problems: [error.problem] } };
@@ -66,7 +66,7 @@ async function resolveChartVersion(
  * Marks a variable as secret unless its value is already public, in Git or in the running stack.
  * Otherwise the author of a pull request could print any ConfigMap by naming it as a source.
  */
-function markUntrustedAsSecret(
+function markNonPublicAsSecret(
   variables: Parsed<Variables | undefined>,
   { substitute, parent }: StackConfig,
   { variables: runningResult }: InputOptions,
@@ -102,7 +102,7 @@ export function withoutSecrets(stack: StackConfig): unknown {
   return [{ ...settings, parent }, helm.chart, publicData];
 }
 
-/** Whether a child's settings, or the values that it reads, may hold secrets. */
+/** Whether a stack's settings, or the values that it reads, may hold secrets. */
 export function mayHaveSecretSettings({ parent, helm }: StackConfig): boolean {
   return (parent?.secrets ?? parent?.dataObjects ?? helm.valuesFrom) !== undefined;
 }
