@@ -5,13 +5,13 @@ import { kindKey } from "../model/object/object-id.ts";
 /** Facts about an operator's rollouts that owner references and its status do not reveal. */
 interface RolloutFacts {
   /**
-   * The field of `spec` that names the workload whose pod template the operator copies. Defaults to
-   * `workloadRef`.
+   * If the operator copies another workload's pod template, the field of `spec` that names that
+   * workload. Defaults to `workloadRef`.
    */
   readonly templateRef?: string;
   /** The suffix that the operator appends to ConfigMap and Secret names in the copied template. */
   readonly copySuffix?: string;
-  /** The annotation on an old ReplicaSet that the operator keeps running for a rollback. */
+  /** The annotation that marks an old ReplicaSet as kept running for a rollback. */
   readonly rollbackAnnotation?: string;
   /** The operator does not advance `status.observedGeneration` when a reconciliation fails. */
   readonly observesGenerationOnlyOnSuccess?: boolean;

@@ -55,7 +55,7 @@ export interface ClusterConfig extends Without<ConfigFile["cluster"], "embedded"
   };
 }
 
-/** What the cluster generator of an ApplicationSet sees. */
+/** The cluster's labels and annotations, for the cluster generator of an ApplicationSet. */
 export type ClusterMetadata = Pick<ClusterConfig, "labels" | "annotations">;
 
 /** The settings that choose a commit's files: `source.path`, and the globs of `source.directory`. */
@@ -70,13 +70,13 @@ export interface StackConfig
   extends NormalisedStackKeys,
     Without<ConfigFileStack, keyof NormalisedStackKeys & keyof ConfigFileStack> {}
 
-/** The keys of a stack whose shape differs from the file's. */
+/** The stack keys that differ in shape from the configuration file, or are not in it. */
 interface NormalisedStackKeys {
   /** Set for a child stack. Apart from the parent's `name`, its fields describe the child. */
   readonly parent?: ChildInfo;
   /** Set for a parent and the stacks below it, if the cluster has labels or annotations. */
   readonly clusterMetadata?: ClusterMetadata;
-  /** `cluster.name`. Set for stacks that read Argo CD Applications, whose `destination.name` may use it. */
+  /** `cluster.name`. Set if the stack reads Argo CD Applications, to match `destination.name`. */
   readonly clusterName?: string;
   readonly applicationSet?: { readonly namespace: string; readonly spec: JsonObject } | undefined;
   readonly source: SourceConfig;

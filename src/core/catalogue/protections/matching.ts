@@ -3,8 +3,8 @@ import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { type Effect, PROTECTIONS, type Protection } from "./protections.ts";
 
 /**
- * A label or annotation (a "mark") that was found on an object, and by which another deployment
- * tool protects it from deletion or change.
+ * A label or annotation (a "mark") found on an object. Another deployment tool reads it as a
+ * request not to delete or change the object.
  */
 export interface ProtectionMark extends Protection {
   readonly field: "labels" | "annotations";

@@ -2,11 +2,11 @@
  * What a protection means in Lockstep.
  * - `keep`: the object is never pruned or recreated.
  * - `confirm`: it is pruned only after a prune confirmation, and never recreated.
- * - `create-once`: in Git, it sets the mode `create-only`. On the live object, it makes Lockstep skip
- * the object.
+ * - `create-once`: on a manifest, it sets the mode `create-only`. On a live object, it makes
+ * Lockstep skip the object.
  * - `hands-off`: both `create-once` and `keep`.
- * - `unmanaged`: like `hands-off`, but in Git it sets the mode `off`, because the tool would not
- * create the object either.
+ * - `unmanaged`: like `hands-off`, but on a manifest it sets the mode `off`, because the tool would
+ * not create the object either.
  * - `unsupported`: the tool would keep live edits, but Lockstep reverts them and shows a warning.
  */
 export type Effect = "keep" | "confirm" | "create-once" | "hands-off" | "unmanaged" | "unsupported";

@@ -15,10 +15,9 @@ interface MarkWarning {
 }
 
 /**
- * Annotations that instruct another deployment tool, apart from protections (keys such as
- * `helm.sh/resource-policy`, which keep an object from being deleted or changed). The prefixes of
- * Argo CD and helm-controller are not matched as a whole, because most of their keys are for those
- * tools' own resources.
+ * Keys that instruct another deployment tool. Keys in `PROTECTIONS` are checked separately. The
+ * prefixes of Argo CD and helm-controller are not matched as a whole, because most of their keys
+ * are for those tools' own resources.
  */
 const OTHER_TOOL_KEY =
   /^(?:kustomize\.toolkit\.fluxcd\.io\/|kapp\.k14s\.io\/|kluctl\.io\/|client\.lifecycle\.config\.k8s\.io\/|config\.kubernetes\.io\/apply-time-mutation$|argocd\.argoproj\.io\/(?:compare-options|ignore-healthcheck)$|configmanagement\.gke\.io\/(?:cluster|namespace)-selector$|configsync\.gke\.io\/cluster-name-selector$)/;
@@ -34,7 +33,7 @@ const HARMLESS_VALUE =
 /** Apart from its protections, this is the only key that Flux also reads from labels. */
 const FLUX_FORCE_KEY = "kustomize.toolkit.fluxcd.io/force";
 
-/** The labels and annotations of a manifest that instruct another tool and that Lockstep does not follow. */
+/** Warns of a manifest's labels and annotations for other tools that Lockstep does not follow. */
 export function findMarkWarnings(body: JsonObject): readonly MarkWarning[] {
   return (["annotations", "labels"] as const).flatMap((field) =>
     Object.entries(objectAt(body, "metadata", field) ?? {}).flatMap(([key, value]) => {

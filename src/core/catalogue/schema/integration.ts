@@ -50,7 +50,8 @@ export interface HealthEntry {
 }
 
 /**
- * An entry of `stacks[].associations`: `field` of `kind` names a dependency of the kind `target`.
+ * An entry of `stacks[].associations`: an object of `kind` depends on the object of the kind
+ * `target` that its `field` names.
  */
 export interface AssociationEntry {
   readonly kind: string;
@@ -128,6 +129,7 @@ export interface AutoscalerEntry {
   readonly kind: string;
   /** The API version to watch, without the group. */
   readonly version: string;
+  /** The kind that the autoscaler scales. */
   readonly target: string;
   /** The autoscaler's field that names the target. */
   readonly targetName: string;

@@ -15,9 +15,7 @@ const STATE_KINDS: ReadonlySet<string> = new Set([
   "Lease.coordination.k8s.io",
 ]);
 
-/**
- * Read `stacks` again on each use, because stacks are added and removed while a policy is in use.
- */
+/** Do not cache `stacks`: stacks are added and removed while a policy is in use. */
 type PolicyConfig = Pick<AgentConfig, "agent" | "stacks">;
 
 /**
@@ -93,14 +91,14 @@ export class AccessPolicy {
     if (spansNamespaces && project !== undefined) {
       return `it reads all namespaces, and project ${project.name} permits only some`;
     }
-    return this.#isAgentSecret(id) ? "the Secret belongs to the agent" : this.denyWrite(id);
+    return this.#isProtectedSecret(id) ? "the Secret belongs to the agent" : this.denyWrite(id);
   }
 
-  #isAgentSecret(id: ObjectId): boolean {
+  #isProtectedSecret(id: ObjectId): boolean {
     const { namespace } = this.#config.agent;
     if (kindKey(id) !== "Secret" || id.namespace !== namespace) return false;
-    // Only a top-level stack in the agent's namespace may read Secrets there. A child may not, because
-    // any committer can choose a child's namespace.
+    // Only a top-level stack in the agent's namespace may read Secrets there, and never the agent's
+    // own. A child may read none, because any committer can choose a child's namespace.
     const isTopLevel = this.#stack.parent === undefined;
     return this.#stack.namespace !== namespace || !isTopLevel || this.#hasAgentPrefix(id.name);
   }
@@ -169,8 +167,8 @@ export function mayReadStack(stack: StackConfig, other: StackConfig): boolean {
 }
 
 /**
- * Whether an object could move between two stacks. If not, they need not wait for each other before
- * pruning.
+ * Whether two stacks may share a namespace, so that an object could move between them. If not, they
+ * do not wait for each other before pruning, even for cluster-scoped objects.
  */
 export function mayOverlap(stack: StackConfig, other: StackConfig): boolean {
   const [namespaces, otherNamespaces] = [

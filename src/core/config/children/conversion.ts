@@ -28,7 +28,7 @@ interface LeftOutObject {
   readonly reason: string;
   /** Set if the object declares a stack that is already running. No warning is shown for it. */
   readonly declaresRunningStack?: true;
-  /** Set if the object declares the top-level stack itself: the stack keys that the object converts to. */
+  /** The object's stack keys, if it declares the top-level stack. Empty if it has secrets. */
   readonly selfSpec?: JsonObject;
   /** Set if the object declares the top-level stack and is among that stack's own manifests. */
   readonly selfDeclaration?: SelfDeclaration;
@@ -64,8 +64,8 @@ export function listConversionWarnings({
 }
 
 /**
- * A mutable cell, memoized per declaration, that holds its last conversion. An equal conversion is
- * returned as the same object, because later steps are memoized by identity.
+ * Creates a cache for a declaration's last conversion. `convertDeclarations` reuses the cached
+ * object if a new conversion equals it, because later steps are memoized by identity.
  */
 function conversionCacheOf(declaration: Declaration): { last: Conversion } {
   return { last: { declaration, warnings: [] } };
@@ -220,7 +220,7 @@ interface MappingResult {
   readonly usedObjects: readonly ToolObject[];
   /** Errors for referenced objects that are defined more than once, with different specs. */
   readonly conflicts: readonly Problem[];
-  /** Whether an object that it refers to was not found. */
+  /** Whether a referenced object was not found. */
   readonly hasMissingReference: boolean;
 }
 

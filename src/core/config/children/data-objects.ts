@@ -19,8 +19,8 @@ interface Tree {
  * them in the same commit as a change to its declaration.
  */
 export function withDataObjects(child: ChildConfig, tree: Tree): ChildConfig {
-  // Only a child declared by Flux or Argo CD takes variables from Git. Others read them from the
-  // cluster.
+  // Only a child declared by Flux or Argo CD takes `substitute.from` objects from Git. Other
+  // children read them from the cluster.
   const substitute = child.parent.tool && child.substitute;
   const inputSources = inputSourcesOf({ ...child, substitute });
   if (inputSources.length === 0) return child;

@@ -18,7 +18,7 @@ export interface Declaration {
   readonly file: string;
   /** The location for errors. */
   readonly where: string;
-  /** Errors that were found before `spec` was read. */
+  /** Errors found before `spec` is validated. */
   readonly problems: readonly Problem[];
   /** Set for an object of Flux or Argo CD. `spec` is empty until `convertDeclarations` fills it in. */
   readonly object?: ToolObject;
@@ -39,7 +39,7 @@ export interface Declarations {
   readonly isComplete: boolean;
   /** Errors that belong to no single child, such as a syntax error in a file of declarations. */
   readonly problems?: readonly Problem[];
-  /** The errors of the files and objects that make `isComplete` false. */
+  /** An error for each unreadable file or unknown kind that may be a child's declaration. */
   readonly unreadable?: readonly Problem[];
   /** The files that could not be parsed. Set only if nothing else makes `isComplete` false. */
   readonly unparsed?: readonly UnreadDeclaration[];
@@ -63,8 +63,8 @@ export function scanUnreadDeclaration(file: string, text: string): UnreadDeclara
 }
 
 /**
- * Whether one of `unread` may be the child's declaration: it is in the same file, or mentions its
- * name or folder.
+ * Whether one of `unread` may be the child's declaration, because it is in the child's declaring
+ * file or mentions the child's name or folder.
  */
 export function mayBeDeclaredIn(
   unread: readonly UnreadDeclaration[],

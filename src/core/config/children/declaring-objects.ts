@@ -26,9 +26,9 @@ export function declarationRefOf({ name, parent }: StackConfig): DocumentRef {
 }
 
 /**
- * The documents that `refs` name, and those that they take inputs from, such as a HelmRelease's
+ * Finds the documents that `refs` name and, recursively, their inputs, such as a HelmRelease's
  * source and the ConfigMaps with its values. `missing` lists the references that match none of
- * `documents`, and whose targets may be in another stack.
+ * `documents`. Their targets may be in another stack.
  */
 export function findDeclaringDocuments(
   refs: readonly DocumentRef[],

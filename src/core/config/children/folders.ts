@@ -59,16 +59,17 @@ export function declareFolder(folder: string, mayCreateNamespace: boolean): Decl
 }
 
 /**
- * Whether `declareFolder` made the declaration. Only then does `where` equal `file`: a
- * document's `where` also has a line and column.
+ * Whether a declaration from Git was made by `declareFolder`. Only then does `where` equal `file`:
+ * a document's `where` also has a line and column.
  */
 export function isFolderDeclaration({ file, where }: Declaration): boolean {
   return file === where;
 }
 
 /**
- * Adds a folder's default settings to the Stack document for that folder, unless the document sets a
- * namespace. Adding a document therefore does not move objects to another namespace.
+ * Adds a folder's default settings to its Stack document, so that adding a document does not move
+ * objects to another namespace. Does nothing if the document sets a namespace, or if the folder's
+ * name is not a DNS label.
  */
 export function withFolderDefaults(document: Declaration, folder: Declaration): Declaration {
   if ("namespace" in document.spec || !STRING_CHECKS.dnsLabel(folder.name).ok) return document;

@@ -137,9 +137,9 @@ function inheritSuspension(
 }
 
 /**
- * The settings that a declaration inherits. A Flux or Argo CD object takes no settings from the object
- * that applied it, so it starts from `toolChildDefaultsOf(parent)`. It keeps `children.from`, because it may
- * apply further Flux or Argo CD objects.
+ * The settings that a declaration inherits. In Flux and Argo CD, objects do not inherit from each
+ * other, so a child declared by one gets `toolChildDefaultsOf(parent)` and no variables. It keeps
+ * `children.from`, because it may apply further Flux or Argo CD objects.
  */
 export function inheritableSettingsOf(parent: StackConfig, { tool }: Declaration): StackConfig {
   if (tool === undefined) return parent;
@@ -153,7 +153,6 @@ export function inheritableSettingsOf(parent: StackConfig, { tool }: Declaration
   };
 }
 
-/** Whether the declaration names no other repository or ref than its parent's. */
 function hasParentsRepositoryAndRef(source: SourceConfig, declared: ParsedDeclaration): boolean {
   const own = declared.own.source;
   const setsRef = ["branch", "tag", "semver", "commit", "revision", "artifact"].some((key) =>
@@ -250,8 +249,8 @@ function mergeVariables(parent: StackConfig, own: StackConfig): StackConfig["sub
 }
 
 /**
- * Combines `allow` lists. An empty list allows everything, so the child's list replaces the parent's
- * only if it has entries.
+ * Combines `allow` lists. An empty list allows everything, so the child's list replaces the
+ * parent's only if it has entries. `permissions.ts` rejects entries that the parent does not allow.
  */
 function narrowAllow(
   parent: StackConfig["allow"],
@@ -286,8 +285,8 @@ function withoutValuesOrPullRequests(reports: StackConfig["reports"]): StackConf
 }
 
 /**
- * All descendants of a stack with `apply.manual` are manual too, because a change to their declarations
- * is a change to that stack.
+ * Overrides the inherited `apply` settings with the child's. A child of a stack with `apply.manual`
+ * is always manual, because a change to its declaration is a change to that stack.
  */
 function mergeApply(
   inherited: StackConfig["apply"],

@@ -6,8 +6,8 @@ import { isFluxGroup } from "../tools/flux/names.ts";
 import type { DeclaringKind, Tool } from "../tools/tool.ts";
 
 /**
- * Reports a Flux or Argo CD declaration with a typo in its kind or API group. It declares no child, so its
- * application would otherwise count as removed, and be deleted.
+ * Reports a Flux or Argo CD declaration with a typo in its kind or API group. Without this error,
+ * its child would count as removed, and be pruned.
  */
 export function checkKindSpelling(
   { id, apiVersion, location }: ParsedManifest,
@@ -24,7 +24,7 @@ export function checkKindSpelling(
   return [{ where: formatLocation(location), what, expected: describeDeclaringKind(intendedKind) }];
 }
 
-/** The kind of a Flux or Argo CD declaration with this name, or with a close one. */
+/** The Flux or Argo CD declaration kind that equals or resembles `name`. */
 export function findSimilarKind(name: string, tools: readonly Tool[]): DeclaringKind | undefined {
   const kinds = declaringKindsOf(tools);
   const closest = suggestKey(
@@ -43,8 +43,8 @@ function declaringKindsOf(tools: readonly Tool[]): readonly DeclaringKind[] {
 }
 
 /**
- * Whether `group` may be a typo for `intendedGroup`. That includes any group without a dot, because
- * only built-in groups have none, and they have no Flux or Argo CD kinds.
+ * Whether `group` may be a mistake for `intendedGroup`. Any Flux group counts. So does any group
+ * without a dot: it can only be built in, and so has no Flux or Argo CD kinds.
  */
 function isSimilarGroup(group: string, intendedGroup: string): boolean {
   return (

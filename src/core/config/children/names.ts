@@ -165,9 +165,9 @@ export class StackNames {
   }
 
   /**
-   * Whether `stack`, or one of its ancestors, is a child that `ancestor` no longer declares. Such a child
-   * must give up the names of its own children now. Otherwise `ancestor`'s declarations of those names
-   * would be rejected, and that rejection would in turn prevent the child's removal.
+   * Whether `stack` is, or descends from, a child that `ancestor` no longer declares. `ancestor`
+   * may then take over the names of `stack`'s children at once. Waiting for the removal would
+   * deadlock, because `ancestor`'s rejected declarations of those names would block it.
    */
   #isBeingRemoved(stack: StackConfig, ancestor: StackConfig): boolean {
     const path = [...(stack.parent?.lineage ?? []), stack.name];
