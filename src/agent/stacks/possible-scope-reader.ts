@@ -27,12 +27,12 @@ export interface SearchInput {
   readonly commit: string;
   /** Files and folders, from the repository's root. */
   readonly paths: readonly string[];
-  /** The text of declarations. Any word may be a namespace or a path, because its key may be misspelled. */
+  /** Keys may be misspelled, so every word of `text` counts as a possible namespace or path. */
   readonly declarations: readonly { readonly file: string; readonly text: string }[];
   readonly namespaces: readonly string[];
   /**
-   * Whether the files are outside the parent's repository. No single commit can move an object
-   * there, so a failure to read them is ignored.
+   * Whether the files are in another repository or ref than the parent's. No single commit can move
+   * an object there, so a failure to read them is ignored.
    */
   readonly isOtherRepository: boolean;
 }
@@ -51,11 +51,12 @@ interface Search {
 export class PossibleScopeReader {
   readonly #searches = new WeakMap<StackConfig, Search>();
 
-  /** The stack's possible scope. `undefined` unless `read` has finished with the same input. */
+  /** `undefined` until `read` has succeeded with this input, or if the files exceed the limits. */
   get(stack: StackConfig, input: SearchInput): PossibleScope | undefined {
     return this.#searchOf(stack, input)?.possibleScope;
   }
 
+  /** Searches once per input. A `SourceError` is ignored, and the next call tries again. */
   async read(stack: StackConfig, input: SearchInput, openSource: () => SourcePort): Promise<void> {
     const search: Search = this.#searchOf(stack, input) ?? {
       input,
@@ -142,9 +143,9 @@ function entriesAt(tree: SourceTree, path: string): readonly TreeEntry[] {
 function referencesOf(file: string, text: string): readonly string[] {
   if (/lockstep\.dev\/v\d/.test(text)) return pathsIn(text, [".", folderOf(file)]);
   if (BUILD_FILE.test(file)) return pathsIn(text.replaceAll("file://", ""), [folderOf(file)]);
-  const declaresChild = /kustomize\.toolkit\.fluxcd\.io\/v\d|argoproj\.io\/v\d/.test(text);
+  const isFluxOrArgo = /kustomize\.toolkit\.fluxcd\.io\/v\d|argoproj\.io\/v\d/.test(text);
   // `(?! )` skips the lookbehind at each space, which would take quadratic time.
-  const paths = declaresChild ? text.match(/(?! )(?<=\bpath: +["']?)\.?\/?\w[^\s"'*]*/g) : [];
+  const paths = isFluxOrArgo ? text.match(/(?! )(?<=\bpath: +["']?)\.?\/?\w[^\s"'*]*/g) : [];
   return pathsIn(paths?.join(" ") ?? "", ["."]);
 }
 

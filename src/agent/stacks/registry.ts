@@ -68,7 +68,7 @@ export interface StackWaits {
   readonly orphans: OtherStack["pruneBlockersByOrphan"];
 }
 
-/** How long to wait for another stack to start, and then for its first observation. */
+/** How long to wait for another stack to start or stop, or for its first observation. */
 const START_WAIT_MS = 20_000;
 
 const POLL_MS = 50;
@@ -94,7 +94,7 @@ export class StackRegistry {
   /** The stacks that may have secret values which have not been collected. */
   readonly #stacksWithNewSecrets = new Set<string>();
   readonly #referringStacks = new Set<string>();
-  /** For each waiting stack, the progress of each awaited stack when the waiter was last requeued. */
+  /** By waiter, then by awaited stack: the progress that last requeued the waiter. */
   readonly #notifiedProgress = new Map<string, Map<string, string>>();
   readonly #runningPlans = new Map<string, Promise<StackStatus>>();
   readonly #inTransition = new Set<string>();
@@ -139,8 +139,8 @@ export class StackRegistry {
   }
 
   /**
-   * The stacks with live objects that may refer to objects of other stacks, and those whose running pass
-   * may find such objects.
+   * The stacks whose live objects may refer to objects of other stacks. A stack is included until a
+   * pass ends without finding such a reference.
    */
   get referringStacks(): ReadonlySet<string> {
     return this.#referringStacks;
@@ -196,8 +196,8 @@ export class StackRegistry {
   }
 
   /**
-   * Records what a pass waited for, and requeues the stacks that wait for this one. They are
-   * requeued only on progress, or two stacks that wait for each other would loop forever.
+   * Records what a pass waited for. Requeues the stacks that wait for this one, but only if it has
+   * made progress: otherwise two stacks that wait for each other would loop forever.
    */
   onPassEnded(name: string, waits: StackWaits | undefined): void {
     const currentWaits = waits ??
@@ -231,7 +231,7 @@ export class StackRegistry {
     setOrDelete(this.#waits, name, waits);
   }
 
-  /** Whether a stack waits for another that is still making progress. */
+  /** Whether a stack waits for an unfinished stack that this process leads. */
   isWaitingForProgress(name: string): boolean {
     return [...(this.#waits.get(name)?.stacks ?? [])].some((awaitedName) => {
       const awaited = this.#stacks.get(awaitedName);
@@ -240,9 +240,9 @@ export class StackRegistry {
   }
 
   /**
-   * Waits for a stack to finish starting or stopping.
-   * @returns false if `waiter` is in transition too. It must then stop waiting, because the other stack may
-   * be waiting for it to stop.
+   * Waits up to `START_WAIT_MS` for a stack to finish starting or stopping.
+   * @returns false at once if `waiter` is in transition too, because the other stack may be waiting
+   * for `waiter` to stop.
    */
   async waitForTransition(name: string, waiter: string, clock: ClockPort): Promise<boolean> {
     const deadlineMs = clock.now() + START_WAIT_MS;

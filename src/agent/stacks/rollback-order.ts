@@ -16,7 +16,7 @@ import type { StackSetup } from "../runtime/setup.ts";
  */
 const REPORT_WAIT_MS = 15_000;
 
-/** Makes the stacks that follow an ancestor's rollback go in reverse order: dependents first. */
+/** When an ancestor rolls back, orders the rollbacks of its descendants: dependents go first. */
 export class RollbackOrder {
   readonly #setup: StackSetup;
   readonly #statusOf: (name: string) => StackStatus | undefined;
@@ -32,8 +32,8 @@ export class RollbackOrder {
   }
 
   /**
-   * Waits for a dependent that is still rolling back, for at most the progress deadline. A stalled stack
-   * does not wait, because its dependents may be unable to become ready until it has rolled back.
+   * Returns a wait for a dependent that is still rolling back, until the progress deadline. A
+   * stalled stack does not wait, because its dependents may stay unready until it has rolled back.
    */
   findDependentWaits(
     rollback: RollbackStatus | undefined,
@@ -82,8 +82,8 @@ export class RollbackOrder {
 }
 
 /**
- * Whether a version gate holds the stack. Such a stack is not waited for, because its dependency
- * may have to roll back first to open the gate.
+ * Whether one of the stack's objects waits for a target to be created or to change its version.
+ * Such a stack is not waited for, because its dependency may have to roll back to open the gate.
  */
 function needsTargetChange({ objects }: StackStatus): boolean {
   return withoutReady(objects).some(({ blockers }) =>

@@ -34,7 +34,7 @@ export const NO_CHECKOUT_REASONS = {
   pinned: "whose newest commit waits for a window, or for the end of a rollback",
 };
 
-/** The checkout of a stack that is in the configuration but does not run in this process. */
+/** The checkout of a stack that does not run in this process. */
 export class StackCheckout {
   readonly #setup: StackSetup;
   readonly #stack: StackConfig;
@@ -134,8 +134,8 @@ export class StackCheckout {
   }
 
   /**
-   * Renders the charts at the Helm revision that the stack's leader would choose. A version range resolves
-   * to the version that the leader stored; the chart repository is asked only if there is none.
+   * Checks out the tip at the Helm revision that the stack's leader would choose. A chart's version
+   * range resolves to the version that the leader stored, or else through the chart repository.
    */
   async #checkOut(
     tip: string,

@@ -23,7 +23,7 @@ export interface SourceView {
    * stacks must not prune the objects of either.
    */
   readonly tipCheckout?: Checkout | undefined;
-  /** Whether `checkout` is that of the commit that the stack should be at: its tip, or its pinned commit. */
+  /** Whether `tipCheckout`, or else `checkout`, is up to date with the tip or the pinned commit. */
   readonly isAtTip: boolean;
   /** Why the tip has no checkout; `undefined` if it has one, or is still loading. */
   readonly fault: string | undefined;
@@ -105,15 +105,15 @@ export class StackReader {
     }
     const { tip, active: checkout } = localStack.source;
     if (!this.#hasParentCommit(stack, localStack)) return { ...LOADING, checkout };
-    if (localStack.source.pins.isPinned) return this.#readPinned(stack, localStack);
+    if (localStack.source.pins.isPinned) return this.#pinnedViewOf(stack, localStack);
     return { tip, checkout, isAtTip: isAtTip(localStack), fault: faultOf(localStack) };
   }
 
   /**
-   * Reads a pinned stack. Its tip is included, because an object may be moving there and be applied when
-   * the pin ends.
+   * Includes the tip, because an object may be moving there and be applied when the pin ends. The
+   * tip is ignored for this stack and its ancestors, and if both stacks are rolled back.
    */
-  #readPinned({ name }: StackConfig, localStack: RegisteredStack): SourceView {
+  #pinnedViewOf({ name }: StackConfig, localStack: RegisteredStack): SourceView {
     const { source, errors } = localStack;
     const { config } = this.#setup;
     const { tip, wantedCommit, active, tipRevision } = source;
@@ -140,7 +140,7 @@ export class StackReader {
     return { tip, checkout, tipCheckout: tipRevision, isAtTip: isTipKnown, fault };
   }
 
-  /** Fetches and checks out the stacks for which `isWanted` holds, and their parents. */
+  /** Discovers children, then fetches and checks out the wanted stacks and their ancestors. */
   async refresh(isWanted: (stack: StackConfig) => boolean = () => true): Promise<void> {
     const refreshByStack = new Map<StackConfig, Promise<void>>();
     const refresh: Refresh = async (stack) => {
@@ -183,7 +183,7 @@ export class StackReader {
     return source;
   }
 
-  /** Closes what was opened for stacks that have since been changed or removed. */
+  /** Closes the sources of stacks that have since been changed or removed. */
   async closeOutdated(): Promise<void> {
     const { current } = this.#setup.stacks;
     const outdated = [...this.#sources].filter(
@@ -292,7 +292,7 @@ export class StackReader {
 
   /**
    * Fetches and activates the tip of a stack in this process. A child that already has its parent's
-   * commit is not fetched, because it would then report the parent's errors as its own.
+   * commit is not fetched, because a fetch would report the parent's errors as the child's.
    */
   async #fetch(stack: StackConfig, localStack: RegisteredStack): Promise<void> {
     const { children } = this.#registry;

@@ -6,7 +6,7 @@ export type LocalStacks = Pick<StackRegistry, "get" | "isInTransition" | "childr
 /**
  * Whether a stack's active revision is its tip. A stack that is `behind` will catch up. One that is
  * `broken` may never catch up, so nothing should wait for it. That includes a stack that a rollback
- * or window keeps at an earlier commit.
+ * or window keeps at an earlier commit, and one that does not run in this process.
  */
 export function findTipState(
   name: string,

@@ -37,7 +37,7 @@ export async function checkNameOfChild(
   throw new ClusterError("not-ours", `${conflict.what}; expected ${conflict.expected}`);
 }
 
-/** Why a child may not have its name; `undefined` if it may. @throws {ClusterError} */
+/** Why a child cannot use its name; `undefined` if it can. @throws {ClusterError} */
 export async function findNameConflict(
   stack: NamedStack,
   state: JsonObject | undefined,
@@ -45,9 +45,9 @@ export async function findNameConflict(
   const { config, findStack } = stack;
   const { name, parent: childInfo } = config;
   if (childInfo === undefined) return undefined;
-  const existing = state ?? (await readInputsSecret(stack));
-  const recordedParent = existing && labelOf(existing, CHILD_LABELS.parent);
-  if (existing === undefined || recordedParent === childInfo.name) return undefined;
+  const stateOrInputs = state ?? (await readInputsSecret(stack));
+  const recordedParent = stateOrInputs && labelOf(stateOrInputs, CHILD_LABELS.parent);
+  if (stateOrInputs === undefined || recordedParent === childInfo.name) return undefined;
   const owner = recordedParent === undefined ? "foreign" : { parent: recordedParent };
   // The check needs the parent's `children.allow`. A child inherits that setting, so the child's
   // own configuration is used if the parent is not loaded.

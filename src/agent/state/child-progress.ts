@@ -5,9 +5,9 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { readStoredStatus } from "./stored-status.ts";
 
 /**
- * The commits that a stack's stored status is known to describe: its revision, and those of its
- * ancestors. A child stays at the last commit that touched it, so only its parent can tell that a
- * newer commit does not affect it.
+ * The commits that a stack's stored status is known to describe: its revision, then those of its
+ * ancestors as long as each confirms its child's status. A child stays at the last commit that
+ * touched it, so only the parent knows that a newer commit does not affect the child.
  *
  * @throws {ClusterError}
  */

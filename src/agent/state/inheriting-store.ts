@@ -82,8 +82,8 @@ export class InheritingStateStore extends StateStore {
     const { config, stacks } = this.#setup;
     if (config.apply.manual !== true) return false;
     if (this.#runningStacks.get(config.name)?.source.pins.rollback !== undefined) return false;
-    // A sync request names a commit of the stack that stores it. Compare it with this stack's commit,
-    // unless a stack in between follows another repository or ref.
+    // A sync request, here or in an ancestor, counts once this stack has rendered its commit. Where
+    // a parent and its child follow different repositories or refs, the parent is checked instead.
     let stackToCompare: StackConfig = config;
     let sharesCommit = true;
     let stack: StackConfig | undefined = config;
@@ -109,6 +109,7 @@ export class InheritingStateStore extends StateStore {
     return isWritten;
   }
 
+  /** Also false while a manual sync is awaited, or an ancestor's state is unknown. */
   override get allowsWrites(): boolean {
     const names = suspensionSourcesOf(this.#setup.config);
     return (
@@ -148,10 +149,10 @@ export class InheritingStateStore extends StateStore {
   }
 
   #contentOf(ancestor: string): StoredState | undefined {
-    return this.#watchedContentOf(ancestor) ?? this.#fetchedAncestorStates.get(ancestor)?.content;
+    return this.#localContentOf(ancestor) ?? this.#fetchedAncestorStates.get(ancestor)?.content;
   }
 
-  #watchedContentOf(ancestor: string): StoredState | undefined {
+  #localContentOf(ancestor: string): StoredState | undefined {
     const state = this.#runningStacks.get(ancestor)?.state;
     return state instanceof InheritingStateStore ? state.#lastKnownState : undefined;
   }
@@ -160,7 +161,7 @@ export class InheritingStateStore extends StateStore {
     const { agentNamespace, ports } = this.#setup;
     // The ancestor runs in this process. Drop the fetched copy, or that stale copy would be used while the
     // ancestor restarts.
-    if (this.#watchedContentOf(name) !== undefined) {
+    if (this.#localContentOf(name) !== undefined) {
       return void this.#fetchedAncestorStates.delete(name);
     }
     const atMs = ports.clock.now();

@@ -60,6 +60,7 @@ export class LeaderElector {
   readonly #followers = new Set<LeaderElector>();
   /** The elector that this one follows. */
   #groupElector: LeaderElector | undefined;
+  /** Infinite before the first `acquire`, and `undefined` after stepping down. */
   #leadsUntilMs: number | undefined = Number.POSITIVE_INFINITY;
   #otherHolder: string | undefined;
   #otherExpiresAtMs = Number.POSITIVE_INFINITY;
@@ -90,9 +91,8 @@ export class LeaderElector {
   }
 
   /**
-   * Makes this elector lead whenever `group` does. `group` holds one Lease for several stacks. If it
-   * already leads, this elector reports `acquired`, because another process may have written this stack
-   * before.
+   * Makes this elector lead whenever `group` does. `group` holds one Lease for several stacks. If
+   * `group` already leads, reports `acquired`, because another process may have written this stack.
    * @returns a function that stops following. This elector then leads until the group's last renewal runs
    * out.
    */
@@ -108,7 +108,7 @@ export class LeaderElector {
     };
   }
 
-  /** Stops leading, even if this process holds the Lease. @returns a function that ends the suspension. */
+  /** Stops leading, even if this process holds the Lease, until the returned function is called. */
   suspend(): () => void {
     this.#isSuspended = true;
     this.#report("lost");

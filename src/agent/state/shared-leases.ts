@@ -8,8 +8,8 @@ const REUSE_MS = 500;
 
 /**
  * Lets the stacks of a one-off command hold and release their Leases independently, although a
- * group of child stacks shares one Lease. Requests for that Lease are merged, and its last user
- * releases it.
+ * group of child stacks shares one Lease. Requests for that Lease are merged, and it is released
+ * when no stack holds it any more.
  *
  * @returns a function that opens the port of one stack.
  */

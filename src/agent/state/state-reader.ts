@@ -20,7 +20,7 @@ interface WaitingRead {
 
 /**
  * Reads state ConfigMaps from the server, for many stacks at once, as after a restart. A read never
- * joins a list that has begun, so its result is as fresh as that of its own request.
+ * joins a list that has begun, so the result is as fresh as a separate GET would be.
  */
 class StateReader {
   readonly #cluster: ClusterPort;

@@ -119,8 +119,8 @@ export class StateStore {
   }
 
   /**
-   * Applies a change to the newest content. `change` is called again just before the request is sent,
-   * because the Lease may be lost or the status outdated while it is queued.
+   * Applies a change to the newest content. While the request is queued, the Lease may be lost or
+   * the status may change, so `change` is called again just before the request is sent.
    * @returns false if nothing had to be written.
    */
   async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
@@ -214,8 +214,8 @@ export class StateStore {
   }
 
   /**
-   * Handles a watch that does not show the ConfigMap. If it was deleted, the next write recreates
-   * it from the cached content.
+   * Marks the ConfigMap as deleted, unless it is missing only because the watch lags. The next
+   * write recreates it from the cached content.
    */
   onWatchAbsence(watch: WatchState): void {
     const cached = this.#current;
@@ -303,8 +303,8 @@ export class StateStore {
     const unavailableKinds = searchResult.unavailableKinds.filter(
       (kind) => parseKind(kind).kind !== ANY_KIND,
     );
-    // If the search finds no trace of the stack, it is new, and has no members of forbidden kinds
-    // either.
+    // If the search finds no trace of the stack, it is new. Kinds that Lockstep is forbidden to
+    // list are then assumed to have no members.
     const isNew = searchResult.kinds.length + unavailableKinds.length + earlierStates.length === 0;
     // After a rename, the earlier inventory already records which forbidden kinds have members.
     const forbiddenKinds = earlierStates.length === 0 ? searchResult.forbiddenKinds : [];

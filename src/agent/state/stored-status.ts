@@ -42,13 +42,13 @@ export async function readStoredStatus(
     readStatus(storedState?.status ?? "") ?? emptyStatus(name),
     activeSuspension(storedState, livenessInputs.nowMs),
   );
-  // A leader records a revision before it applies it, and the status afterwards. If the two differ,
-  // the status is outdated.
+  // A leader stores a revision before applying it, and the status afterwards. A status with another
+  // revision is therefore outdated.
   const { rollout: _, ...withoutRollout } = status;
   const checkedStatus =
     storedState?.revision === status.revision ? status : { ...withoutRollout, inSync: false };
   return {
-    // `watch` is whether a running agent holds the stack's Lease.
+    // `watch` tells whether a running agent holds the stack's Lease.
     status: { ...checkedStatus, watch: assessAgentLiveness(livenessInputs) },
     isInherited: isStatusInherited(livenessInputs),
   };
