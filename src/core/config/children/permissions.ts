@@ -28,15 +28,15 @@ const CHECKS: readonly ((request: ChildRequest) => Denial | undefined)[] = [
   checkSelfHeal,
 ];
 
-/** Reports each right that a declaration asks for but that its parent lacks or may not pass on. */
+/** Reports the rights that a declaration asks for and its parent cannot grant. */
 export function findPermissionErrors(request: ChildRequest): readonly Problem[] {
   const { where } = request.declared.declaration;
   return CHECKS.flatMap((check) => check(request) ?? []).map((each) => ({ where, ...each }));
 }
 
 /**
- * Another repository must be in `children.allow.repositories`. So must another ref of the parent's
- * repository, because commits to that ref might get less review than those to the parent's branch.
+ * A source that is not inherited must be in `children.allow.repositories`. That includes another
+ * ref of the parent's repository, whose commits might get less review.
  */
 function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
   // An artifact's host must be in `source.allowHosts`, like a chart's.
@@ -53,7 +53,10 @@ function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
   };
 }
 
-/** A `*` matches within the host or within one path segment. It never matches `/`, `:`, `@`, `?` or `#`. */
+/**
+ * A `*` matches within the host or within one path segment. It never matches `/`, `:`, `@`, `?` or
+ * `#`.
+ */
 function matchesUrl(pattern: string, url: string): boolean {
   return new RegExp(`^${globToRegexSource(withoutGitSuffix(pattern), String.raw`[\w.-]`)}$`).test(
     url,
@@ -83,8 +86,8 @@ function checkServiceAccount({ parent, child }: ChildRequest): Denial | undefine
     ({ serviceAccount }) => serviceAccount && `${serviceAccount.namespace}/${serviceAccount.name}`,
   );
   if (childAccount === undefined || childAccount === parentAccount) return undefined;
-  // A tenant must not become another tenant, so only a top-level stack, or a child without a service
-  // account, may choose its children's accounts.
+  // A tenant must not become another tenant, so only a top-level stack, or a child without a
+  // service account, may choose its children's accounts.
   const mayChoose = parent.parent === undefined || parentAccount === undefined;
   const isListed = parent.children?.allow.serviceAccounts.some((each) =>
     new RegExp(`^${globToRegexSource(each, "[^/]")}$`).test(childAccount),
@@ -109,8 +112,8 @@ function checkNamespaces({ parent, child }: ChildRequest): Denial | undefined {
 }
 
 /**
- * A child may not add to `allow.kinds`. That holds even if the parent has only `allow.namespaces`:
- * cluster-scoped kinds are then denied, and listing one would allow it.
+ * A child of a restricted parent may not add to `allow.kinds`, even if the parent sets only
+ * `allow.namespaces`: that denies cluster-scoped kinds, and listing one would allow it.
  */
 function checkKinds({ parent, child }: ChildRequest): Denial | undefined {
   const { namespaces = [], kinds = [] } = parent.allow ?? {};
@@ -151,8 +154,8 @@ function checkInputSources({ child, declared, agentNamespace }: ChildRequest): D
  * A parent with `allowSkip: false` forbids exemptions from reverts, and `selfHeal: false` is one.
  */
 function checkSelfHeal({ parent, declared }: ChildRequest): Denial | undefined {
-  const isAllowed = parent.allowSkip || parent.apply.selfHeal === false;
-  if (isAllowed || declared.own.apply.selfHeal !== false) return undefined;
+  const mayDisable = parent.allowSkip || parent.apply.selfHeal === false;
+  if (mayDisable || declared.own.apply.selfHeal !== false) return undefined;
   return {
     what: "spec.apply.selfHeal may not be false, because the parent has allowSkip: false",
     expected: "self-healing, or allowSkip: true in the agent's configuration",
@@ -160,8 +163,8 @@ function checkSelfHeal({ parent, declared }: ChildRequest): Denial | undefined {
 }
 
 /**
- * Checks the Secrets that the declaration names against the parent's `allow`, because the parent reads
- * them.
+ * Checks the Secrets that the declaration names against the parent's `allow`, because they are read
+ * with the parent's service account.
  */
 function checkSecretRefs({ parent, declared, agentNamespace }: ChildRequest): Denial | undefined {
   const { namespaces = [], kinds = [] } = parent.allow ?? {};
@@ -187,7 +190,10 @@ function checkIgnore({ parent, declared }: ChildRequest): Denial | undefined {
   };
 }
 
-/** Reading Helm's release records from a namespace outside `allow` would reveal another tenant's objects. */
+/**
+ * Reading Helm's release records from a namespace outside `allow` would reveal another tenant's
+ * objects.
+ */
 function checkStorageNamespace({ child }: ChildRequest): Denial | undefined {
   const { storageNamespace } = child.helm;
   const allowed = child.allow?.namespaces ?? [];

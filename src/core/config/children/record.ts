@@ -29,8 +29,8 @@ const toolSchema = z.object({
 
 /**
  * Builds the record that a child's state ConfigMap stores. Once Git no longer declares the child,
- * it is pruned with the settings in this record. The record includes inherited rights, so that this
- * prune cannot use rights that the parent gains later.
+ * its objects are pruned with these settings. They include inherited rights, so that pruning cannot
+ * use rights that the parent gains later.
  *
  * @param validSpec The `spec` of the child's declaration, if that is valid.
  */
@@ -44,7 +44,8 @@ export function recordOf(child: ChildConfig, validSpec: JsonObject | undefined):
     tool: parent.tool,
     sharesCommit: parent.sharesCommit,
     spec: {
-      // Pruning needs the source, to read an orphan's mode annotation from the commit that applied it.
+      // Pruning needs the source, to read an orphan's mode annotation from the commit that applied
+      // it.
       source: spec["source"],
       helm: {
         chart: helm.chart && withAccount(helm.chart, undefined),
@@ -54,7 +55,8 @@ export function recordOf(child: ChildConfig, validSpec: JsonObject | undefined):
       namespace: child.namespace,
       serviceAccount: serviceAccount && `${serviceAccount.namespace}/${serviceAccount.name}`,
       allow: child.allow,
-      // Only the declared mode is stored. It is capped at the parent's mode when the child is removed.
+      // Only the declared mode is stored. It is capped at the parent's mode when the child is
+      // removed.
       mode: spec["mode"],
       prune: { enabled: parent.tool?.prunesOnRemoval ?? child.prune.isEnabled },
       dependsOn: spec["dependsOn"],
@@ -76,18 +78,19 @@ function withInheritedManual(spec: JsonObject, { apply }: ChildConfig): JsonObje
 }
 
 /**
- * The part of the record that `restoreDeclaration` reads. It leaves out values, variables and patches,
- * which may be large or private and are stored in a separate Secret. `isPartial` says that the
- * child has such inputs.
+ * The part of the record that `restoreDeclaration` reads. It leaves out values, variables and
+ * patches, which may be large or private and are stored in a separate Secret. `isPartial` says that
+ * the child has such inputs.
  */
 function storedDeclarationOf(spec: JsonObject): JsonObject {
-  // An ApplicationSet's declaration is not stored at all, because its template contains its Applications' values.
+  // An ApplicationSet's declaration is not stored at all, because its template contains its
+  // Applications' values.
   if ("applicationSet" in spec) return {};
   const { helm: _, substitute: __, kustomize, commonMetadata, ...otherKeys } = spec;
   const { values, parameters, postRenderers, ...helm } = objectAt(spec, "helm") ?? {};
   const { vars, ...substitute } = objectAt(spec, "substitute") ?? {};
-  // Nor is the declaration of a parent with variables. If it were restored without them, its children,
-  // which inherit the variables, would render new commits wrongly.
+  // A parent with variables stores no declaration either. It would be restored without the
+  // variables that its children inherit, so they would render new commits wrongly.
   if (vars !== undefined && "children" in spec) return {};
   return {
     declared: { ...otherKeys, helm, ...("substitute" in spec && { substitute }) },
@@ -99,7 +102,7 @@ function storedDeclarationOf(spec: JsonObject): JsonObject {
   };
 }
 
-/** The last valid declaration, as far as the record has it. It must be validated again. */
+/** Reads the stored part of the last valid declaration. The result must be validated again. */
 export function restoreDeclaration(
   recorded: RecordedChild,
 ): { readonly declaration: Declaration; readonly isPartial: boolean } | undefined {
@@ -115,17 +118,17 @@ export function hasPlaceholderSettings({ parent }: StackConfig): boolean {
 }
 
 /**
- * The namespace, mode and path that a child's revision was applied with, as one string to compare. With
- * other settings, that revision would produce objects or writes that no commit has asked for.
- * Empty for a top-level stack or a removed child.
+ * A child's namespace, mode and path as one string, stored with the applied revision. With other
+ * settings, that revision would produce objects or writes that no commit has asked for. Empty for a
+ * top-level stack or a removed child.
  */
 export function appliedSettingsKey({ parent, source, namespace, mode }: StackConfig): string {
   return parent === undefined || parent.isRemoved ? "" : `${namespace} ${mode} ${source.path}`;
 }
 
 /**
- * The record to store for a stack. A child without a valid declaration keeps the stored record,
- * which has the settings that its objects were applied with.
+ * The record to store for a stack. A removed child, or an invalid one with no last valid
+ * declaration, keeps the stored record: its objects were applied with those settings.
  */
 export function chooseRecord(
   { parent }: Pick<StackConfig, "parent">,
@@ -136,8 +139,8 @@ export function chooseRecord(
 }
 
 /**
- * The settings that the record keeps for pruning, as a declaration. It must be validated like one from
- * Git, because users can edit the ConfigMap.
+ * The settings that the record keeps for pruning, as a declaration. It must be validated like one
+ * from Git, because users can edit the ConfigMap.
  */
 export function recordedDeclarationOf({ name, settings }: RecordedChild): Declaration {
   const json = parseSettings(settings);

@@ -56,8 +56,9 @@ export class ToolObjectIndex {
   }
 
   /**
-   * The objects with this id that `referrer` may use: those in `referrer` itself, or else in its nearest
-   * ancestor that has any, or else in all stacks that it trusts. A namespace of `*` matches any.
+   * Finds the objects with this id. Searches `referrer`, then each ancestor upwards, and stops at
+   * the first stack with a match. If none has one, searches all stacks that `referrer` trusts. A
+   * namespace of `*` matches any.
    */
   find(id: ObjectId, referrer: StackConfig): readonly ToolObject[] {
     const entries = (this.#byKindAndName.get(keyOf(id)) ?? []).filter(({ object }) =>
@@ -87,8 +88,8 @@ function rightsOf(stack: StackConfig): Pick<StackConfig, "allow" | "serviceAccou
 }
 
 /**
- * Whether `referrer` may use the objects of `other`, which must have at least the same rights.
- * Otherwise a tenant could define the source of a stack that has more rights than the tenant.
+ * Whether `other` has the same top-level stack as `referrer`, and at least the same rights. Without
+ * this check, a tenant could define the source of a more privileged stack.
  */
 function trusts(referrer: StackConfig, other: StackConfig): boolean {
   const [referrerRights, otherRights] = [rightsOf(referrer), rightsOf(other)];

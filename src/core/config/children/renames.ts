@@ -4,8 +4,8 @@ import type { ChildConfig } from "./inheritance.ts";
 import type { StateOwners } from "./names.ts";
 
 /**
- * Returns a function that finds a renamed child's former name. That is the name of an undeclared sibling
- * with the same Helm release, or else the same files in the same namespace.
+ * Returns a function that finds a renamed child's former name. It looks for an undeclared sibling
+ * in the same namespace with the same Helm release, or else the same source URL and path.
  *
  * @param undeclared The children that the parent no longer declares, as their state ConfigMaps
  * record them.

@@ -20,7 +20,8 @@ export const RENDER_KEYS = [
 
 /**
  * Whether `spec` points at the top-level stack's own folder, like the Kustomization of
- * `flux bootstrap`.
+ * `flux bootstrap`. Below a child declared by a Stack document or folder, that child's folder
+ * counts instead.
  */
 export function pointsAtTopLevelFolder(spec: JsonObject, parent: StackConfig): boolean {
   const { source: rootSource } = toolChildDefaultsOf(parent);
@@ -88,7 +89,10 @@ export function readSelfDeclaration(
   };
 }
 
-/** Passes the errors, suspension and prune setting of a `SelfDeclaration` on to a child's declaration. */
+/**
+ * Passes the errors, suspension and prune setting of a `SelfDeclaration` on to a child's
+ * declaration.
+ */
 export function withSelfDeclarationLimits(
   declaration: Declaration,
   { problems, pruneBan, suspension }: SelfDeclaration,
@@ -109,8 +113,8 @@ export function withSelfDeclarationLimits(
 }
 
 /**
- * Reports each render setting in which the top-level stack differs from the object that declares it.
- * With such a difference, Lockstep would not render what Flux or Argo CD renders.
+ * Reports the settings that make the top-level stack render differently from the Flux or Argo CD
+ * object that declares it. `decryption` is not compared.
  */
 function findRenderDifferences(
   object: ToolObject,
@@ -152,7 +156,10 @@ function selectsOtherFiles(
   );
 }
 
-/** Compares Helm values. The release name is ignored, because Argo CD sets one for every Application. */
+/**
+ * Whether the object sets Helm values that differ from the stack's. The release name is ignored,
+ * because Argo CD sets one for every Application.
+ */
 function hasOtherValues({ helm: wanted }: StackConfig, { helm }: StackConfig): boolean {
   const declaresValues = wanted.valuesFiles.length + Object.keys(wanted.values).length > 0;
   return (

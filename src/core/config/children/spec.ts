@@ -61,10 +61,7 @@ const CHILD_KEYS: ReadonlyMap<string, readonly string[] | "all"> = new Map<
 
 const KEY_PREFIX = "spec.";
 
-/**
- * Validates a declaration as a stack of the configuration file. In the result, the keys that it does
- * not set have their defaults.
- */
+/** Validates a declaration as a stack of the configuration file. Unset keys get their defaults. */
 export function parseSpec(
   { name, spec, where }: Declaration,
   parentUrl: string,
@@ -87,7 +84,8 @@ export function parseSpec(
         KEY_PREFIX,
       ),
     ),
-    // The names in `dependsOn` are checked while the child runs, because they may be declared later.
+    // The names in `dependsOn` are checked while the child runs, because they may be declared
+    // later.
     ...findConflicts(asConfigFile({ ...stack, dependsOn: [] }, where), KEY_PREFIX),
   ];
   if (!parsed.success || problems.length > 0) return { ok: false, problems };

@@ -19,14 +19,14 @@ export function toolsNamed(from: readonly string[] = []): readonly Tool[] {
   return Object.values(TOOLS).filter(({ name }) => from.includes(name));
 }
 
-/** The tools that a stack or one of its ancestors reads. */
+/** The tools in the `children.from` of a stack or any of its ancestors. */
 export function ownAndInheritedTools({ children, parent }: StackConfig): readonly Tool[] {
   return toolsNamed([...(children?.from ?? []), ...(parent?.tools ?? [])]);
 }
 
 /**
- * Whether an object is a Flux or Argo CD resource, or part of their installation. Neither is ever
- * applied.
+ * Whether an object is a resource of one of `tools`, or part of its installation. Such objects are
+ * never applied.
  */
 export function belongsToTool(manifest: ParsedManifest, tools: readonly Tool[]): boolean {
   return tools.some(

@@ -38,13 +38,15 @@ export interface Children extends Pick<ConvertedDeclarations, "leftOut" | "warni
   readonly stacks: readonly ChildConfig[];
   /** The declarations, valid or not. */
   readonly declarations: readonly Declaration[];
-  /** Declarations that produce no stack: their name is invalid or in use, or a limit is reached. */
+  /**
+   * Errors that belong to no child, such as a syntax error, an unusable name or an exceeded limit.
+   */
   readonly rejected: readonly Problem[];
-  /** Whether a stack that is not in `stacks` is certainly not declared. */
+  /** Whether every declaration was read and none was rejected. */
   readonly isComplete: boolean;
   /**
-   * Whether the given child is certainly not declared. A broken declaration prevents the removal only
-   * of the children that it may refer to.
+   * Whether the given child is certainly not declared. False if an unreadable or rejected
+   * declaration may refer to it.
    */
   readonly isUndeclared: (child: ChildOrigin) => boolean;
 }
@@ -66,7 +68,9 @@ interface TreeInput extends NameInput {
   readonly agentNamespace: string;
   /** Memoizes across builds, so an unchanged declaration yields the identical settings object. */
   readonly memos: Memos;
-  /** The result of the previous build. Its children keep their names and their last valid settings. */
+  /**
+   * The result of the previous build. Its children keep their names and their last valid settings.
+   */
   readonly previous?: StackTree | undefined;
   /** Whether a parent is still reading its first commit. */
   readonly isStarting?: (parent: StackConfig) => boolean;
@@ -217,8 +221,9 @@ class TreeBuilder {
   }
 
   /**
-   * While declarations are unreadable, drops the default declaration of each folder that had a Stack
-   * document. The child must not fall back to the defaults because its document has a syntax error.
+   * While declarations are unreadable, drops the default declaration of each folder that had a
+   * Stack document. The child must not fall back to the defaults because its document has a syntax
+   * error.
    */
   #withoutFallbackFolderDeclarations(
     declarations: Declarations,
@@ -250,8 +255,8 @@ class TreeBuilder {
         continue;
       }
       const unread = unreadDeclarationOf(recorded);
-      // An ApplicationSet generates its declarations, so "cannot be read" would be misleading. Report the
-      // ApplicationSet's own errors instead.
+      // An ApplicationSet generates its declarations, so "cannot be read" would be misleading.
+      // Report the ApplicationSet's own errors instead.
       const hasGeneratorErrors =
         parent.applicationSet !== undefined && children.rejected.length > 0;
       const declaration = hasGeneratorErrors ? { ...unread, problems: children.rejected } : unread;
@@ -283,8 +288,8 @@ class TreeBuilder {
 }
 
 /**
- * Whether a folder belongs to a sibling with an invalid declaration, such as one with a misspelled
- * path. It must not be applied twice.
+ * Whether an invalid sibling still uses this folder through its earlier settings, for example after
+ * a typo in its path. The folder must not be applied twice.
  */
 function isFolderOfInvalidSibling(
   { file }: Declaration,
@@ -351,15 +356,18 @@ function resolveChild(
 }
 
 /**
- * Whether the declaration only lacks an object that may be in a stack that has not been read yet.
- * Once it has been reported as an error, it does not go back to waiting when another stack starts.
+ * Whether the declaration waits for a missing object, which an unread stack may contain. A child
+ * that is already reported as invalid does not go back to waiting when another stack starts.
  */
 function isWaiting(declaration: Declaration, previous: StackTree | undefined): boolean {
   const { invalid } = previous?.byName.get(declaration.name)?.parent ?? {};
   return declaration.isWaiting === true && (invalid === undefined || invalid.isWaiting === true);
 }
 
-/** The settings of a child's last valid declaration, from its state ConfigMap and under its parent's current limits. */
+/**
+ * The settings of a child's last valid declaration, from its state ConfigMap and under its parent's
+ * current limits.
+ */
 function restoreFromState(
   parent: StackConfig,
   name: string,
@@ -400,8 +408,8 @@ function configureChild(
 
 /**
  * The settings of a child, from its state ConfigMap (`readRecordedChild`) and without Git. They are
- * enough to read its state and to prune it. If the parent no longer has the rights that the child
- * had, the result is `invalid`.
+ * enough to read its state and to prune it. The result is `invalid` if the record fails validation
+ * or exceeds the parent's current rights.
  */
 export function childConfigFromRecord(
   recorded: RecordedChild,
@@ -411,8 +419,8 @@ export function childConfigFromRecord(
   const declaration = recordedDeclarationOf(recorded);
   const result = configureChild(declaration, parent, agentNamespace);
   if (result.ok) {
-    // Prune only if the parent prunes too. If it does not, Flux or Argo CD would never delete the child's
-    // Kustomization or Application, and so would keep the child's objects.
+    // Prune only if the parent prunes too. This matches Flux and Argo CD, where a parent that does
+    // not prune keeps the child's Kustomization or Application, and so its objects.
     const { prune } = result.value;
     const isEnabled = prune.isEnabled && parent.prune.isEnabled;
     return { ...result.value, prune: { ...prune, isEnabled } };
@@ -426,7 +434,9 @@ function withRecord(child: ChildConfig, spec: JsonObject | undefined): ChildConf
   return withChildInfo(child, { record: recordOf(child, spec) });
 }
 
-/** A stack with only its parent's settings, which stands for an invalid declaration in the status. */
+/**
+ * A stack with only its parent's settings, which stands for an invalid declaration in the status.
+ */
 function placeholderChildOf(parent: StackConfig, invalid: Declaration): ChildConfig {
   const declaration = { ...invalid, spec: {} };
   const own = parseSpec(declaration, parent.source.url);
@@ -447,7 +457,8 @@ function buildUndeclaredCheck(
   states: TreeInput["states"],
 ): Children["isUndeclared"] {
   // A rejected declaration whose name has a state ConfigMap may be a child that is moving to this
-  // parent. Remove no child then, or the moving child would be pruned together with its former parent.
+  // parent. Remove no child then, or the moving child would be pruned together with its former
+  // parent.
   if (rejected.some(({ name }) => (states?.get(name) ?? "foreign") !== "foreign")) {
     return () => false;
   }

@@ -16,8 +16,9 @@ export function isLeftOut(
 }
 
 /**
- * The settings of a child that Git no longer declares. It syncs its parent's commit, because that is the
- * commit that removed it. Its own source and stored inputs are used only to read the commits that applied its objects.
+ * The settings of a child that Git no longer declares. It syncs its parent's commit, because that
+ * is the commit that removed it. Its own source and stored inputs are used only to read the commits
+ * that applied its objects.
  *
  * @param byParent The declared children of each parent.
  */
@@ -37,9 +38,10 @@ export function asRemoved(
 }
 
 /**
- * Whether Flux or Argo CD would keep the removed child's objects. They do if the declaring object is
- * still in Git but is now left out (for example, it targets another cluster), or if an Application lost
- * only one of its sources and does not prune.
+ * Whether Flux or Argo CD would keep the removed child's objects. They do if the declaring object
+ * is still in Git but is now left out (for example, it targets another cluster), or if an
+ * Application lost only one of its sources and does not prune. An invalid Application counts as not
+ * pruning.
  */
 function wouldToolKeepObjects(
   { parent: { name, tool } }: ChildConfig,

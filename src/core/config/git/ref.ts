@@ -14,12 +14,12 @@ export interface Artifact extends SecretRefs {
 }
 
 /**
- * Selects the commit to sync. At most one of `tag`, `semver`, `commit`, `revision` and `artifact` is set,
- * and it overrides `branch`.
+ * Selects the commit to sync. At most one of `tag`, `semver`, `commit`, `revision` and `artifact`
+ * is set, and it overrides `branch`.
  */
 export interface SourceRef {
   readonly branch: string;
-  /** Set by `plan --ref`: if `branch` does not exist, the tag of that name is used. */
+  /** Whether to use the tag of the same name if `branch` does not exist. */
   readonly mayBeTag?: boolean;
   readonly tag?: string | undefined;
   /** A version range; the highest tag in it is synced. */

@@ -30,7 +30,7 @@ export function deriveStackName(url: string, path: string): string {
   return dnsLabelOf(`${repository}/${path}`.slice(-NAME_LENGTH_MAX), NAME_LENGTH_MAX) || "stack";
 }
 
-/** Comments to append to the first line of the file that matches each pattern. */
+/** Each comment is appended to the first line that matches its pattern. */
 const COMMENTS: readonly (readonly [RegExp, string])[] = [
   [/^ {2}name: .*/m, "used in the names of report branches"],
   [/^ {2}connect: .*/m, "lockstep install changes this to in-cluster for the pod"],

@@ -32,12 +32,15 @@ export interface ImportResult {
   }[];
 }
 
-/** The kinds that Lockstep can run only as child stacks, so they cannot be imported as top-level stacks. */
+/**
+ * The kinds that Lockstep can run only as child stacks, so they cannot be imported as top-level
+ * stacks.
+ */
 const CHILD_ONLY_KINDS: ReadonlySet<string> = new Set(["HelmRelease", "ApplicationSet"]);
 
 /**
- * An AppProject spec that permits everything. It replaces a project that is missing from the imported
- * objects.
+ * An AppProject spec that permits everything. It replaces a project that is missing from the
+ * imported objects.
  */
 const UNRESTRICTED_PROJECT = {
   sourceRepos: ["*"],
@@ -85,7 +88,10 @@ export function importStacks(
   return { stacks, unmapped };
 }
 
-/** Converts the Kustomizations or Applications that apply a folder with this path, in any repository. */
+/**
+ * Converts the Kustomizations or Applications that apply a folder with this path, in any
+ * repository.
+ */
 export function convertObjectsApplyingFolder(
   tool: Tool,
   bodies: readonly JsonObject[],
@@ -114,9 +120,7 @@ function readObject(body: JsonObject, tool: Tool): ToolObject | undefined {
   return object && { ...object, where };
 }
 
-/**
- * A dummy parent without limits or a repository. `Tool.map` needs one, because it builds children.
- */
+/** A parent without limits or a repository, because `Tool.map` converts only to child stacks. */
 function placeholderParent({ name }: Tool): StackConfig {
   const settings = { name: "stack", source: { url: "." }, children: { from: [name] } };
   const parsed = parseDraft(settings);
@@ -141,7 +145,8 @@ function convert(object: ToolObject, { tool, objects, parent }: ImportContext): 
   }
   const usedObjects = new Set([object]);
   const notes: string[] = [];
-  // `peek` only looks an object up. `find` also records it, so that its unsupported fields are reported.
+  // `peek` only looks an object up. `find` also records it, so that its unsupported fields are
+  // reported, and replaces a missing AppProject.
   function peek(id: ObjectId): ToolObject | undefined {
     return objects.find(
       (each) =>
@@ -194,7 +199,9 @@ function parseDraft(settings: JsonObject): ReturnType<typeof parseConfig> {
   return parseConfig(renderDraft(cluster, [{ settings, notes: [] }]), "", "");
 }
 
-/** Validates the draft. It ignores `dependsOn`, because the names of the stacks are chosen later. */
+/**
+ * Validates the draft. It ignores `dependsOn`, because the names of the stacks are chosen later.
+ */
 function validate(conversion: Conversion): Conversion {
   if (typeof conversion === "string") return conversion;
   const { settings } = withImportedNames(conversion, new Map());
@@ -202,7 +209,9 @@ function validate(conversion: Conversion): Conversion {
   return parsed.ok ? conversion : parsed.problems.map(({ what }) => what).join("; ");
 }
 
-/** Names each stack after its object. If several objects share a name, the namespace is prepended. */
+/**
+ * Names each stack after its object. If several objects share a name, the namespace is prepended.
+ */
 function chooseNames(objects: readonly ToolObject[]): ReadonlyMap<ToolObject, string> {
   const byName = groupBy(objects, ({ id }) => id.name);
   const usedNames = new Set<string>();
@@ -221,8 +230,8 @@ function chooseNames(objects: readonly ToolObject[]): ReadonlyMap<ToolObject, st
 }
 
 /**
- * Rewrites `dependsOn` from child stack names to the imported stacks' names. Dependencies that are not
- * imported, and `gates.healthChecks`, are dropped with a note.
+ * Rewrites `dependsOn` from child stack names to the imported stacks' names. Dependencies that are
+ * not imported, and `gates.healthChecks`, are dropped with a note.
  */
 function withImportedNames(
   { settings, notes }: StackDraft,

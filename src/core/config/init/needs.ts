@@ -38,7 +38,8 @@ const URL_FIELDS = [
  * Collects what the children of `tree` need their top-level stack to allow, for `lockstep init`.
  *
  * @param deniedHosts The hosts that renders tried to reach and were denied.
- * @param secretHosts If set, a host that would be sent a Secret is left out unless it is listed here.
+ * @param secretHosts If set, a host that would be sent a Secret is left out unless it is listed
+ * here.
  */
 export function findRequiredSettings(
   tree: StackTree | undefined,
@@ -62,13 +63,13 @@ export function findRequiredSettings(
       hasSecret && secretHosts?.includes(host) === false ? host : [],
     ),
   );
-  function isAllowed(host: string): boolean {
+  function mayAllow(host: string): boolean {
     return host !== "" && !withheldHosts.has(host);
   }
-  const chartHosts = remotes.flatMap(({ host, isGit }) => (isGit ? [] : host));
+  const chartAndArtifactHosts = remotes.flatMap(({ host, isGit }) => (isGit ? [] : host));
   const repositories = remotes.filter(
     ({ url, host, isGit }) =>
-      isGit && (isRemoteUrl(url) ? isAllowed(host) : url === tree?.stacks[0]?.source.url),
+      isGit && (isRemoteUrl(url) ? mayAllow(host) : url === tree?.stacks[0]?.source.url),
   );
   // An object that declares the top-level stack's own folder does not become a child, so it is in
   // `leftOut`. Search all parents, because an ApplicationSet or an app of apps may contain it.
@@ -77,7 +78,7 @@ export function findRequiredSettings(
       .flatMap(({ leftOut = [] }) => leftOut)
       .find((each) => each.selfSpec !== undefined)?.selfSpec ?? {};
   return {
-    hosts: sortedUnique([...deniedHosts, ...chartHosts].filter(isAllowed)),
+    hosts: sortedUnique([...deniedHosts, ...chartAndArtifactHosts].filter(mayAllow)),
     repositories: sortedUnique(repositories.map(({ url }) => url)),
     serviceAccounts: sortedUnique(specs.flatMap((spec) => textAt(spec, "serviceAccount") ?? [])),
     selfSettings: selfSettingsOf(selfSpec),
@@ -118,8 +119,8 @@ export function withRequiredSettings(
 }
 
 /**
- * Guesses `children.aliases`: a URL probably names this repository if most paths declared for it exist
- * here.
+ * Guesses `children.aliases`: a URL probably names this repository if most paths declared for it
+ * exist here.
  */
 export function findAliases(
   declarations: readonly Declaration[],

@@ -18,7 +18,7 @@ export interface Installation extends PodConfig {
 export const CONFIG_MAP_SUFFIX = "-agent.config";
 export const CONFIG_KEY = "agent.config.yaml";
 
-/** The name of the agent's ServiceAccount, ConfigMap, Deployment and Service. */
+/** The name of the agent's ServiceAccount, Deployment and Service, and its ConfigMap's prefix. */
 export function installName({ agent }: AgentConfig): string {
   return dnsLabelOf(agent.name, 50) || "lockstep";
 }
@@ -46,8 +46,8 @@ export function installationManifestsOf(install: Installation): readonly JsonObj
     {
       apiVersion: "v1",
       kind: "ConfigMap",
-      // Tenant stacks may not write names that start with the agent's, so they cannot change this
-      // ConfigMap. Stack names have no dots, so it cannot collide with a stack's state ConfigMap.
+      // The agent's name is a reserved prefix, so tenants cannot change this ConfigMap. The dot
+      // prevents a collision with a state ConfigMap, because stack names have no dots.
       metadata: { ...metadata, name: name + CONFIG_MAP_SUFFIX },
       data: { [CONFIG_KEY]: stringifyConfig(config) },
     },

@@ -11,7 +11,9 @@ import type { AgentConfig } from "../agent-config.ts";
 import { isRemoteUrl, isSshUrl } from "../git/address.ts";
 import { parseLocatedYaml } from "../parsing/locations.ts";
 
-/** A file or variable that the configuration names. In the pod it comes from a key of one Secret. */
+/**
+ * A file or variable that the configuration names. In the pod it comes from a key of one Secret.
+ */
 interface Credential {
   readonly kind: "file" | "env";
   readonly key: string;
@@ -91,7 +93,8 @@ function rewriteCredentialKeys(value: Json, credentials: Credential[]): Json {
 
 /**
  * Returns the Secret key for a file or variable, and adds it to the list. The key derives from the
- * whole path, so that reordering stacks cannot send a token to the wrong server.
+ * whole path, so that reordering stacks does not swap their tokens. Only colliding keys get a
+ * suffix that depends on the order.
  */
 function registerCredential(
   kind: Credential["kind"],
@@ -122,8 +125,8 @@ export function findPodProblems({ cluster, stacks }: AgentConfig): readonly Prob
         { where, what: "a pod cannot read a local repository", expected: "an HTTPS or SSH URL" },
       ];
     }
-    const hasKeys = source.sshKeyFile !== undefined && source.knownHostsFile !== undefined;
-    if (hasKeys || !isSshUrl(source.url)) return [];
+    const hasSshFiles = source.sshKeyFile !== undefined && source.knownHostsFile !== undefined;
+    if (hasSshFiles || !isSshUrl(source.url)) return [];
     return [
       { where, what: "a pod cannot use your SSH setup", expected: "sshKeyFile and knownHostsFile" },
     ];

@@ -17,7 +17,9 @@ export interface Permission {
 
 export const RBAC_GROUP = "rbac.authorization.k8s.io";
 
-/** The one permission of `install --rbac cluster`. It includes `bind`, `escalate` and `impersonate`. */
+/**
+ * The one permission of `install --rbac cluster`. It includes `bind`, `escalate` and `impersonate`.
+ */
 export const EVERY_PERMISSION: Permission = {
   namespace: "",
   group: "*",
@@ -37,7 +39,10 @@ export function grantsEverything(rules: readonly Json[]): boolean {
 
 const VERB_ORDER = "get list watch create patch delete bind escalate impersonate".split(" ");
 
-/** Drops duplicates, and permissions that a wider one includes. A required permission outranks an optional one. */
+/**
+ * Drops duplicates, and permissions that a wider one includes. An optional permission never
+ * replaces a required one.
+ */
 export function minimalPermissions(permissions: readonly Permission[]): readonly Permission[] {
   const byKey = new Map<string, Permission>();
   for (const each of permissions) {
@@ -72,8 +77,8 @@ export function rulesByNamespace(
 function rulesOf(permissions: readonly Permission[]): readonly JsonObject[] {
   const byResourceAndName = groupBy(permissions, (each) => keyOf({ ...each, verb: "" }));
   // A rule grants every combination of its resources and names, so it may list either several
-  // resources or several names. Unnamed permissions merge if their group and verbs match. Named ones must
-  // also have the same resource.
+  // resources or several names. Unnamed permissions merge if their group and verbs match. Named
+  // ones must also have the same resource.
   const byRule = groupBy([...byResourceAndName.values()], (sameResource) =>
     sameResource
       .map(({ group, resource, name, verb }) => `${group} ${verb} ${name && resource}`)

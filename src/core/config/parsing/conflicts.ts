@@ -55,8 +55,8 @@ function findDuplicateNames(stacks: readonly Json[]): readonly Conflict[] {
 }
 
 /**
- * Finds report branches that collide with a source branch. Drift reports that were pushed to a source
- * branch would be synced to the cluster.
+ * Finds report branches that collide with a source branch. Drift reports that were pushed to a
+ * source branch would be synced to the cluster.
  */
 function findReportBranchConflicts(config: Json, stacks: readonly Json[]): readonly Conflict[] {
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
@@ -78,7 +78,10 @@ function findReportBranchConflicts(config: Json, stacks: readonly Json[]): reado
   );
 }
 
-/** Reports a source with both `tokenFile` and `tokenEnv`, and a source folder inside the reports folder. */
+/**
+ * Reports a source with both `tokenFile` and `tokenEnv`, and a source folder inside the reports
+ * folder.
+ */
 function findTokenAndFolderConflicts(stack: Json, index: number): readonly Conflict[] {
   const conflicts: Conflict[] = [];
   if (
@@ -135,8 +138,8 @@ function findPortConflicts(config: Json): readonly Conflict[] {
 }
 
 /**
- * Rejects `kubeconfig` and `context` if `connect` ignores them, because the user would expect another
- * cluster than the one that Lockstep connects to.
+ * Rejects `kubeconfig` and `context` if `connect` ignores them, because Lockstep would not connect
+ * to the cluster that they name.
  */
 function findUnusedClusterKeys(config: Json): readonly Conflict[] {
   const connect = textAt(config, "cluster", "connect") ?? "";
