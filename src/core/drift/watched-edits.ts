@@ -23,7 +23,7 @@ import { fieldPath, formatPath } from "./ownership/fields/path.ts";
 import { isPathPrefixOf } from "./ownership/fields/pattern.ts";
 import { isAttributable } from "./ownership/rules/field-managers.ts";
 
-/** A write that the watch saw, kept to attribute drift whose writer `managedFields` does not show. */
+/** A write that the watch saw. It identifies the writer of a drift when `managedFields` cannot. */
 export type WatchedEdit = ValueEdit | AtomicEdit;
 
 /** A removal, or a value set by another manager's apply, as seen by the watch. */
@@ -53,9 +53,9 @@ const EDITS_MAX = 16;
 const VALUE_CHARACTERS_MAX = 4096;
 
 /**
- * Records what one write removed, and what another manager's apply set. Afterwards, `managedFields`
- * does not show who made either change. Earlier edits of the same paths are dropped. `before` and
- * `after` must be consecutive versions, so they must come from a watch and not from a list.
+ * Records the changes of one write that `managedFields` cannot attribute later: removals, values
+ * set by another manager's apply, and edits inside a custom resource's atomic values. It drops
+ * edits that the write replaced. `before` and `after` must be consecutive versions from a watch.
  * @returns `earlierEdits` itself if no compared field changed.
  */
 export function recordEdits(
@@ -119,8 +119,8 @@ function isSmall(value: Json = null): boolean {
  * Whether the entry is another manager's Apply. Lockstep's is recognized by the `part-of` label
  * that it owns.
  */
-function isForeignApply(writer: ManagerEntry | undefined): boolean {
-  return writer?.operation === "Apply" && !hasPath(writer.fields, PART_OF);
+function isForeignApply(entry: ManagerEntry | undefined): boolean {
+  return entry?.operation === "Apply" && !hasPath(entry.fields, PART_OF);
 }
 
 const PART_OF = fieldPath(["metadata", "labels", CONTROL_KEYS.partOf]);
@@ -136,8 +136,8 @@ function writerOf(writer: ManagerEntry | undefined): WatchedEdit["writer"] {
  * Finds the manager that made a write: the one entry that is new, has a new time, or gained fields.
  * Other entries can only lose fields.
  *
- * The writer is unknown if the write only removed fields, or if the server merged old entries in the
- * same write, so that two entries gained fields.
+ * The writer is unknown if the write only removed fields, went to a subresource, or made the server
+ * merge old entries.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 function findWriter(
@@ -157,7 +157,7 @@ function hasNewTimeOrFields(before: ManagerEntry | undefined, after: ManagerEntr
   return !isEmptySet(differenceSets(after.fields, before.fields));
 }
 
-/** The parts of an object that Git can set. */
+/** The object without `status`, and with only the labels and annotations of `metadata`. */
 function comparedPart(object: JsonObject): JsonObject {
   const { status: _, metadata, ...otherFields } = object;
   if (!isJsonObject(metadata)) return otherFields;
@@ -171,7 +171,7 @@ function pathsOverlap(a: string, b: string): boolean {
 }
 
 /**
- * Names the writer of a drift for which `managedFields` shows none, if the watch saw the write.
+ * If `managedFields` does not show who caused a drift, takes the writer from a watched edit.
  * Lockstep's own applies are never blamed.
  *
  * For a removal, that write must have removed the whole desired value. For a value that only Apply

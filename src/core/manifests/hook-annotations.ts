@@ -78,7 +78,7 @@ export function waveOf(body: JsonObject): number {
   return integerAnnotationOf(body, SYNC_WAVE) ?? 0;
 }
 
-/** Whether Argo CD's `Skip` asks that the object is neither applied nor pruned. */
+/** Whether the object has Argo CD's `Skip` hook, so it is neither applied nor pruned. */
 export function isSkipHook(body: JsonObject): boolean {
   return hookEventsOf(body).includes("skip");
 }

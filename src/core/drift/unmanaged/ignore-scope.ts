@@ -17,8 +17,8 @@ import { matchesSegment } from "../ownership/fields/pattern.ts";
 import type { IgnoreRule } from "./unmanaged-path.ts";
 
 /**
- * Whether an ignore rule selects this manifest. Like Flux, it reads the labels in Git, not the live
- * ones.
+ * Whether an ignore rule selects this manifest. As in Flux, selectors match the labels and
+ * annotations in Git, not the live ones.
  */
 export function selectsObject(
   {

@@ -10,8 +10,8 @@ import type { UnmanagedPath } from "./unmanaged-path.ts";
 type Managers = Pick<OwnershipRules, "manager" | "renamedFrom">;
 
 /**
- * The labels and annotations that protect the live object from deletion and do not come from Git. Those
- * that Lockstep applied are excluded, so that a commit can remove them again.
+ * The live object's labels and annotations that protect it from deletion and are not in Git. Any
+ * that Lockstep applied earlier are left out, so that a commit can remove them.
  */
 export function findLiveProtections(
   live: JsonObject,
@@ -33,7 +33,7 @@ export function findLiveProtections(
 
 /**
  * Treats live protections as unmanaged, so that no revert, commit or first sync removes them, even
- * if Git sets another value.
+ * if Git sets another value. Paths in `revertPaths` stay managed.
  */
 export function findProtectedPaths(
   { body, live }: { readonly body: JsonObject; readonly live: JsonObject | undefined },

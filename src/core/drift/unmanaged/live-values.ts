@@ -16,9 +16,7 @@ type Patterns = readonly (readonly string[])[];
 
 interface Walk {
   readonly patterns: Patterns;
-  /**
-   * Whether the walk is inside a list item. Items that Git lacks are copied only into nested lists.
-   */
+  /** Whether the walk is inside a list item. Only there are live items added to Git's lists. */
   readonly isInItem: boolean;
   /** Remove the matching values instead of copying them. */
   readonly isRemoving: boolean;
@@ -95,13 +93,13 @@ function copyItems(git: readonly Json[], live: readonly Json[], walk: Walk): rea
   const field = isEmbedded ? ["metadata", "name"] : ["name"];
   const [gitItems, liveItems] = [git, live].map((list) => itemsByName(list, field));
   if (gitItems === undefined || liveItems === undefined) return git;
-  const copiedItems = [...gitItems].map(([name, item]) => {
+  const mergedGitItems = [...gitItems].map(([name, item]) => {
     const isMissingFromLive = !liveItems.has(name) && !walk.isRemoving;
     return isMissingFromLive
       ? item
       : (copyValue(item, liveItems.get(name), stepInto(walk, namedItem(name))) ?? item);
   });
-  if (!walk.isInItem) return copiedItems;
+  if (!walk.isInItem) return mergedGitItems;
   // An item that Git lacks is kept only if a pattern names it without a wildcard.
   const walkWithoutWildcards = {
     ...walk,
@@ -114,5 +112,5 @@ function copyItems(git: readonly Json[], live: readonly Json[], walk: Walk): rea
     if (!isJsonObject(values)) return [];
     return [isEmbedded ? item : { name, ...values }];
   });
-  return [...copiedItems, ...liveOnlyItems];
+  return [...mergedGitItems, ...liveOnlyItems];
 }

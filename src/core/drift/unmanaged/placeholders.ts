@@ -27,8 +27,8 @@ export interface DesiredAndLive {
 }
 
 /**
- * Finds values that are blank in Git and that a controller or other program has filled: CA bundles, and
- * the keys of a Secret that has or had no data in Git.
+ * Finds blank values in Git that a program has filled in the cluster: CA bundles, and the keys of a
+ * Secret without data in Git. Once Git sets some data, only keys filled by `dataWriters` count.
  */
 export function findFilledPlaceholders(
   { body, live, dataWriters = readDataWriters(live) }: DesiredAndLive,

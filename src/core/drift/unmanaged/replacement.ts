@@ -30,7 +30,7 @@ export interface Replacement {
 
 /**
  * Replaces or omits each unmanaged value in a body. A map or list that becomes empty is omitted
- * too. A list item that remains keeps its merge keys.
+ * too, unless `keepsEmptiedMap` applies. A list item that remains keeps its merge keys.
  */
 export function replaceUnmanaged(
   body: JsonObject,
@@ -43,8 +43,8 @@ export function replaceUnmanaged(
       remainingSegments: escapedSegments(unmanagedPath.path),
     }));
   const unmanagedValues: UnmanagedValue[] = [];
-  // Whether to keep a map that became empty. In a custom resource, omitting it could make the
-  // server remove other managers' fields in it too.
+  // If a custom resource omits an emptied map, the server may remove the whole map, including other
+  // managers' fields.
   function keepsEmptiedMap(cursor: Cursor): boolean {
     const mayExistLive = shape === undefined || cursor.shape !== undefined;
     return (

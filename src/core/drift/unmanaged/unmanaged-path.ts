@@ -6,8 +6,8 @@ import { formatManagerPattern } from "../ownership/rules/allow-rules.ts";
 import type { ManagerPattern } from "../ownership/rules/field-managers.ts";
 
 /**
- * A path that Lockstep does not manage on one object. It is sent only on create, and never counts
- * as drift.
+ * A path that Lockstep does not manage on one object. It never counts as drift. Git's value is sent
+ * only on create, unless the kind is `node-only`.
  */
 export interface UnmanagedPath {
   /**
@@ -44,7 +44,7 @@ export function findUnmanaged(
   return unmanaged.find((each) => covers(each, pointer));
 }
 
-/** The unmanaged path inside the atomic list at this path, if any. */
+/** Finds a `copied` path inside the atomic list at `pointer`. */
 export function findUnmanagedInside(
   unmanaged: readonly UnmanagedPath[],
   pointer: string,
@@ -82,8 +82,8 @@ export function explainUnmanaged({ by, controllerOrRule }: UnmanagedPath): strin
 }
 
 /**
- * The unmanaged paths of a set that an apply omits. The merge keys of a list item that stays
- * managed are never omitted.
+ * Narrows `set` to the unmanaged paths that an apply omits. A managed list item's merge keys are
+ * never omitted.
  */
 export function filterUnmanaged(set: FieldSet, unmanaged: readonly UnmanagedPath[]): FieldSet {
   const omittedFromApply = unmanaged.filter(

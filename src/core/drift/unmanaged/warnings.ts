@@ -8,7 +8,8 @@ import { findUnmanagedPaths, type UnmanagedPaths } from "./detection.ts";
 import { replaceUnmanaged, type UnmanagedValue } from "./replacement.ts";
 
 /**
- * Warns about fields that a manifest sets at unmanaged paths, and about rules that have no effect.
+ * Warns about fields that a manifest sets at unmanaged paths, ignore rules that have no effect, and
+ * autoscaled fields that `ownership.strict` reverts.
  */
 export function warnOfUnmanagedPaths(
   { id, location }: Manifest,

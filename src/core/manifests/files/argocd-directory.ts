@@ -22,8 +22,8 @@ const CHART_FILE = /(?:^|\/)Chart\.yaml$/;
 const BUILD_FILE_BY_TOOL = { helm: CHART_FILE, kustomize: KUSTOMIZATION_FILE };
 
 /**
- * Selects the files that Argo CD reads in a folder: the folder's own chart or kustomization if it has
- * one, and otherwise plain manifests.
+ * Selects the files that Argo CD reads in a folder: its own kustomization or chart, or else plain
+ * manifests. `recurse`, `include` and `exclude` force plain manifests.
  */
 export function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
   const { recurse = false, include, exclude, build } = settings;

@@ -30,8 +30,8 @@ const NEW_LOCATION_BY_KEY: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Reports an override file that has settings. Rendering without them would silently undo them, for
- * example by rolling an image back.
+ * Reports an override file that has settings or does not parse. Rendering without the settings
+ * would silently undo them, for example by rolling an image back.
  */
 export function checkOverrideFile(path: string, text: string): readonly Problem[] {
   const [document] = parseYaml(text);

@@ -43,8 +43,8 @@ function findCiphertextPath(value: Json): readonly PathSegment[] | undefined {
 
 /**
  * Whether a file is encrypted and may be a manifest. SOPS leaves field names such as `kind`
- * readable, unless it encrypts the whole file into one `data` field. Other files, such as the
- * values of another tool, are not decrypted.
+ * readable, unless it encrypts the whole file into one `data` field. Files with neither field, such
+ * as another tool's values, are not decrypted.
  */
 export function mayBeEncryptedManifest(text: string): boolean {
   return text.includes("ENC[") && /^kind:|"kind":|^[ \t]*"data": ?"ENC\[/m.test(text);

@@ -1,4 +1,4 @@
-/** Two versions of a YAML file, which can be mixed document by document. */
+/** Two versions of a YAML file, which can be combined document by document. */
 export interface DocumentMerge {
   /** The keys (kind, name and namespace) of the documents that differ. */
   readonly changed: readonly string[];

@@ -1,8 +1,8 @@
 import { ancestorsOf, isWithin, type TreeEntry } from "./source-tree.ts";
 
 /**
- * The files and folders that a stack's render depends on. They need not exist. A commit that touches
- * none of them cannot change the render.
+ * The paths that a stack's render depends on, whether or not they exist. A commit that touches none
+ * of them cannot change the render.
  */
 export type Footprint = readonly string[];
 

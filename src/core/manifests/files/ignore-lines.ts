@@ -12,8 +12,8 @@ export function withoutLongRules(text: string): string {
 }
 
 /**
- * Reports each rule that is too long. The matchers skip such a rule, so without an error the files
- * that it excludes would be applied.
+ * Reports each rule that is too long. The matchers skip such rules, so files meant to be ignored
+ * would otherwise be applied.
  */
 export function findLongRules(file: string, text: string): readonly Problem[] {
   return text.split(/\r?\n/).flatMap((line, index) => {

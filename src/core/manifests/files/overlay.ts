@@ -32,7 +32,7 @@ interface Labels {
   readonly includeTemplates?: boolean | undefined;
 }
 
-/** A stack's `kustomize` settings, to be merged into the kustomization that it builds. */
+/** The `kustomize` settings to merge into a stack's kustomization. */
 export interface StackOverlay {
   readonly settings: KustomizeSettings;
   readonly conventions?: ToolName | undefined;

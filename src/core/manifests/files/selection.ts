@@ -37,9 +37,7 @@ interface SelectOptions {
   /** The folders and files of child stacks, which are never read as this stack's manifests. */
   readonly childPaths?: ReadonlySet<string> | undefined;
   readonly filter?: FolderFilter | undefined;
-  /**
-   * The content of an entry for which `isTextNeeded` is true. For a symlink, that is its target.
-   */
+  /** Reads a file's text or a symlink's target. Called only if `isTextNeeded` is true. */
   readonly textOf: (path: string) => string | undefined;
 }
 
@@ -115,9 +113,9 @@ export function isTextNeeded({ path, kind }: TreeEntry): boolean {
 }
 
 /**
- * Classifies every entry under the stack's path. Only ignored files, and those that cannot define
- * objects, are dropped silently. Inside a kustomization or a chart, that tool decides
- * which files count.
+ * Classifies every entry under the stack's path. A file is dropped silently only if an ignore rule
+ * or `options` excludes it, or if it cannot define objects. Inside a kustomization or chart,
+ * kustomize or Helm decides which files count.
  */
 export function selectFiles(entries: readonly TreeEntry[], options: SelectOptions): FileSelection {
   const tree = new SourceTree(entries, options.textOf);
@@ -143,21 +141,21 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   const files = entries.flatMap(({ path, target }) =>
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
-  const builtFolderPaths = builtFolders(files, options);
-  const { kustomizations, others: otherBuildFiles } = findBuilds(files, builtFolderPaths, options);
+  const markedFolders = findFoldersWithBuildFile(files, options);
+  const { kustomizations, others: otherBuildFiles } = findBuilds(files, markedFolders, options);
   const limitErrors = [
     ...findLimitProblems(files.filter(hasManifestExtension).length, FILES_MAX, "files"),
     ...findLimitProblems(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
   ];
   if (limitErrors.length > 0) return { ...EMPTY_SELECTION, problems: limitErrors };
-  // Flux builds each outermost kustomization, and reads only YAML files beside them. Source:
+  // Flux builds each outermost kustomization, and reads only YAML files outside them. Source:
   // `scanManifests` in kustomize/kustomize_generator.go of github.com/fluxcd/pkg.
   const isFlux = options.conventions === "flux";
   const { roots, unused } = isFlux
     ? chooseOutermost(kustomizations)
     : chooseKustomizeRoots(kustomizations, tree);
   const standaloneFiles = files.filter(
-    ({ path }) => !isInsideAny(path, builtFolderPaths) && (!isFlux || /\.ya?ml$/.test(path)),
+    ({ path }) => !isInsideAny(path, markedFolders) && (!isFlux || /\.ya?ml$/.test(path)),
   );
   const fault = "the kustomization in a parent folder does not refer to this one";
   const builds = [
@@ -172,7 +170,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
     overrides: files.filter(
       ({ path }) =>
         OVERRIDE_FILE.test(path) &&
-        (buildFolders.has(folderOf(path)) || !isInsideAny(path, builtFolderPaths)),
+        (buildFolders.has(folderOf(path)) || !isInsideAny(path, markedFolders)),
     ),
     unrecognized: standaloneFiles.filter(
       (file) => !hasManifestExtension(file) && !isNonManifestFile(file.path),
@@ -188,7 +186,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
  */
 function findBuilds(
   files: readonly SelectedFile[],
-  builtFolderPaths: ReadonlySet<string>,
+  markedFolders: ReadonlySet<string>,
   options: SelectOptions,
 ): {
   readonly kustomizations: ReadonlyMap<string, string>;
@@ -200,8 +198,8 @@ function findBuilds(
       .map(({ path, entry }) => [folderOf(path), options.textOf(entry.path) ?? ""]),
   );
   const otherToolFolders = new Set(
-    [...builtFolderPaths].filter(
-      (folder) => !kustomizationTexts.has(folder) && !isInsideAny(folder, builtFolderPaths),
+    [...markedFolders].filter(
+      (folder) => !kustomizationTexts.has(folder) && !isInsideAny(folder, markedFolders),
     ),
   );
   return {
@@ -252,13 +250,13 @@ function walk(
     const includedEntries = listedEntries.filter(
       ({ checkoutPath, target }) => !isIgnored(checkoutPath, target.kind !== "file"),
     );
-    const builtFolderPaths = builtFolders(includedEntries, options);
+    const markedFolders = findFoldersWithBuildFile(includedEntries, options);
     for (const entry of includedEntries.filter(({ path }) => !visitedPaths.has(path))) {
       const { path, checkoutPath, target } = entry;
       visitedPaths.add(path);
       if (target.kind !== "folder") found.push(entry);
-      else if (isInsideAny(path, builtFolderPaths) || target.path === start) continue;
-      // A link to a parent of the stack would also deploy its sibling environments.
+      else if (isInsideAny(path, markedFolders) || target.path === start) continue;
+      // Following a link to a parent folder would also deploy the stack's sibling environments.
       else if (isWithin(start, target.path) || folders.length > LINKED_FOLDERS_MAX) {
         found.push(entry);
       } else folders.push({ folder: target.path, checkoutFolder: checkoutPath });
@@ -297,7 +295,7 @@ function findLinkProblem({ path, target }: WalkedEntry): readonly Problem[] {
   return [{ where: path, what, expected }];
 }
 
-function builtFolders(
+function findFoldersWithBuildFile(
   files: readonly { readonly path: string }[],
   options: SelectOptions,
 ): ReadonlySet<string> {
@@ -374,8 +372,8 @@ interface KustomizeRoots {
   /** The folders that are built on their own, sorted. */
   readonly roots: readonly string[];
   /**
-   * The kustomizations that are never built, sorted. Each is inside another kustomization that does
-   * not refer to it.
+   * The kustomizations that are never built, sorted. Each is nested in another kustomization's
+   * folder, and no root refers to it.
    */
   readonly unused: readonly string[];
 }

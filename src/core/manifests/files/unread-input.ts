@@ -64,7 +64,7 @@ export function explainUnreadFile(path: string, bytes: Uint8Array): string | und
     : undefined;
 }
 
-/** Why a YAML document that is not an object may still define objects; `undefined` if it defines none. */
+/** Why a non-manifest document or text may still define objects; `undefined` if it defines none. */
 export function explainUnreadDocument(value: Json): string | undefined {
   if (isJsonObject(value) && value["kind"] === "Kustomization") {
     return "it is a kustomization, but is not named kustomization.yaml";
@@ -77,8 +77,8 @@ export function explainUnreadDocument(value: Json): string | undefined {
 }
 
 /**
- * Returns errors if `path` names a single file that could not be read. Such a file is clearly meant
- * as a manifest.
+ * Returns errors if the stack's `path` is a single file and could not be read. Such a file is
+ * clearly meant as a manifest.
  */
 export function findNamedFileProblems(
   path: string,

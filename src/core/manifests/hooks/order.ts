@@ -21,8 +21,8 @@ export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly 
   const hookKeys = new Set(
     positions.filter(({ hook }) => hook !== undefined).map(({ key }) => key),
   );
-  // A PodDisruptionBudget that happens to select a hook's pods must not move the hook to an earlier
-  // stage. Pod setup edges, to LimitRanges and role bindings, are also dropped for hooks.
+  // A selector that happens to match a hook's pods, such as a PodDisruptionBudget's, must not move
+  // the hook to an earlier stage. Pod setup edges from or to a hook are dropped too.
   const relevantEdges = graphEdges.filter(
     (edge) =>
       !(isFoundByLabels(edge) && hookKeys.has(objectKey(edge.target))) &&
@@ -79,9 +79,9 @@ function rankPositions(manifests: readonly Manifest[]): readonly RolloutPosition
 }
 
 /**
- * An ordinary object is applied in place of a pre hook with the same id, its "twin" (see
- * `twins.ts`). This ranks such an object just before the hooks with the twin's weight. A workload
- * keeps its normal rank, so that it is never updated before a migration hook has run.
+ * Ranks a main object that replaces a pre hook with the same id (its twin, see `twins.ts`) just
+ * before the hooks of that weight. A workload keeps its normal rank, so that it is never updated
+ * before a migration hook has run.
  */
 function findTwinRank({
   body,
@@ -165,8 +165,8 @@ function isBinding({ kind }: ObjectId): boolean {
  * The edges that enforce the hook order: at most four for each object. Hooks form a chain, and each
  * other object is ordered between the hooks before and after its stage. Finished hooks are left
  * out, because a gate checks only its direct target and would pass at once. Hook Jobs and Pods form
- * a second chain, so that a hook that is ready at once, such as a ServiceAccount, cannot let a
- * change overtake an unfinished Job.
+ * a second chain. Otherwise a change could overtake an unfinished Job by waiting only for a hook
+ * such as a ServiceAccount, which is ready at once.
  */
 export function findHookEdges(
   { stages }: HookOrder,

@@ -13,18 +13,18 @@ const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Whether Lockstep follows the delete policy of a hook of this kind, as it does for Jobs and Pods. The
- * other kinds may hold data or generated values.
+ * Whether a support hook of this kind may be deleted after success, if its delete policy says so.
+ * Other kinds may hold data or generated values.
  */
 export function isDisposableKind(id: ObjectId): boolean {
   return DISPOSABLE_KINDS.has(kindKey(id));
 }
 
 /**
- * What happens to a hook that is no longer rendered. `kept`: it stays, as it would with Helm,
- * because it may hold the only copy of a password. `disposable`: it served one rollout, so it is
- * pruned without counting towards the prune limit. `ordinary`: it is pruned like an object that is
- * not a hook.
+ * What happens to a hook that is no longer rendered.
+ * - `kept`: it stays, as with Helm, because it may hold data such as the only copy of a password.
+ * - `disposable`: it served one rollout, so it is pruned without counting towards the prune limit.
+ * - `ordinary`: it is pruned like a main object.
  */
 export function retentionOf(object: JsonObject): "kept" | "disposable" | "ordinary" {
   const hooks = readHooks(object);

@@ -11,13 +11,13 @@ const RUN_FLAGS = ["isSuperseded", "continuesInstall", "isSkipped"] as const;
 /** The latest run of one hook. */
 export interface Run {
   readonly status: (typeof STATUSES)[number];
-  /** The `lockstep.dev/hook-run` annotation of the Job or Pod, or its uid if it was applied without one. */
+  /** Matched against the Job's or Pod's `lockstep.dev/hook-run` annotation, or else its uid. */
   readonly id: string;
   /** Digest of the desired content that the run is for. */
   readonly contentDigest: string;
   /** When the outcome was first seen; 0 until then. */
   readonly endedAtMs: number;
-  /** A newer commit or a retry arrived during the run, so the Job or Pod is replaced if it hangs. */
+  /** New content or a retry arrived during the run, so the Job or Pod is replaced once overdue. */
   readonly isSuperseded?: boolean;
   /** The run is part of an upgrade, but the hook never completed during the install. */
   readonly continuesInstall?: boolean;
