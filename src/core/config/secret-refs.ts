@@ -1,7 +1,7 @@
 import type { SecretRef, SecretRefs } from "../manifests/render/settings.ts";
 import type { StackConfig } from "./agent-config.ts";
 
-/** A Secret that a stack names. */
+/** A stack's reference to a Secret with credentials, certificates or decryption keys. */
 export interface SecretUse {
   /** The configuration key, for messages. */
   readonly key: string;

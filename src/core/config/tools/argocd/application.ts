@@ -94,8 +94,9 @@ export function mapApplication(
 }
 
 /**
- * Whether `allow.kinds` and the project let the stack create the namespace. If not, `CreateNamespace`
- * is dropped without an error, because Argo CD needs no permission for a namespace that exists.
+ * Whether `allow.kinds` and the project let the stack create the namespace. If not, and there is no
+ * namespace metadata to manage, `CreateNamespace` is dropped without an error: Argo CD needs no
+ * permission for a namespace that exists.
  */
 function mayCreateNamespace(
   name: string,

@@ -10,7 +10,7 @@ export const THIS_CLUSTER = {
 const THIS_SERVER = /^https:\/\/kubernetes\.default\.svc(?:\.cluster\.local)?(?::443)?\/?$/;
 
 /**
- * The name or address of an Application's destination; `undefined` if that is this cluster.
+ * The name or URL of an Application's destination cluster; `undefined` if it is this one or unset.
  *
  * @param clusterName The `cluster.name` of the agent's configuration.
  */

@@ -3,7 +3,7 @@ import type { Diagnostics } from "./diagnostics.ts";
 /** Replaces the variables of Argo CD's build environment in a text. */
 export type Expand = (text: string) => string;
 
-/** A reference as Go's `os.Expand` reads it. */
+/** `$name` or `${name}`, as Go's `os.Expand` parses it. */
 const REFERENCE = /\$(?:\{([^}]*)\}|([*#$@!?\d-])|(\w+)|\{)/g;
 
 const ARGO_CD_VARIABLE =
@@ -11,7 +11,7 @@ const ARGO_CD_VARIABLE =
 
 /**
  * Returns a function that replaces variables. As in Argo CD, `$$` is a dollar sign and an unknown
- * variable is empty. An `ARGOCD_APP_…` variable that is not in `values` is an error.
+ * variable is empty. An `ARGO_CD_VARIABLE` that is missing from `values` is an error.
  *
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/build-environment/
  */

@@ -16,7 +16,7 @@ function sameRuleFor(path: string, keys: readonly string[], rule: FieldRule): Fi
 const JSONNET = unsupported("Lockstep does not run Jsonnet");
 const CHART_CAPABILITIES = unsupported("the charts of a kustomization see the real cluster");
 
-const SOURCE: FieldTable = {
+const SOURCE_FIELDS: FieldTable = {
   repoURL: honoured("source.url, source.artifact or helm.chart"),
   targetRevision: honoured("source.revision or helm.chart.version"),
   tagPrefix: unsupported("a range matches only tags without a prefix"),
@@ -72,8 +72,10 @@ const SOURCE: FieldTable = {
   "kustomize.version": unsupported("Lockstep has one version of kustomize"),
 };
 
-function sourceAt(path: string): FieldTable {
-  return Object.fromEntries(Object.entries(SOURCE).map(([key, rule]) => [`${path}.${key}`, rule]));
+function sourceFieldsAt(path: string): FieldTable {
+  return Object.fromEntries(
+    Object.entries(SOURCE_FIELDS).map(([key, rule]) => [`${path}.${key}`, rule]),
+  );
 }
 
 export const APPLICATION_FIELDS: FieldTable = {
@@ -90,8 +92,8 @@ export const APPLICATION_FIELDS: FieldTable = {
   "spec.info": NO_EFFECT,
   "spec.project": honoured("allow.projects"),
   "spec.revisionHistoryLimit": NO_EFFECT,
-  ...sourceAt("spec.source"),
-  ...sourceAt("spec.sources"),
+  ...sourceFieldsAt("spec.source"),
+  ...sourceFieldsAt("spec.sources"),
   "spec.sourceHydrator": unsupported("Lockstep does not commit rendered manifests"),
   "spec.syncPolicy.automated.allowEmpty": {
     status: "warns",

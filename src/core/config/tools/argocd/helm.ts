@@ -21,7 +21,7 @@ import { flagAt, nonEmptyAt } from "./values.ts";
 interface Context {
   readonly expand: Expand;
   readonly diagnostics: Diagnostics;
-  /** Converts the path of a values file or file parameter, before its variables are replaced. */
+  /** Converts a path in `valueFiles` or `fileParameters` to a stack's path, before `expand`. */
   readonly locateFile: (path: string) => string;
 }
 
@@ -45,7 +45,7 @@ export function mapHelm(helm: Json | undefined, context: Context): JsonObject {
     valuesFiles: [...new Set(textsAt(helm, "valueFiles").map(resolveFile))],
     values:
       objectAt(helm, "valuesObject") ?? parseValues(valueAt(helm, "values") ?? "", diagnostics),
-    // Of two parameters with one name, only the last is passed to Helm.
+    // Of parameters with the same name and `forceString`, only the last is passed to Helm.
     parameters: uniqueBy(parameters, ({ name, forceString }) => `${forceString} ${name}`),
     fileParameters: listAt(helm, "fileParameters").map((each) => ({
       name: textAt(each, "name") ?? "",

@@ -18,8 +18,8 @@ const NEVER_APPLIED_KINDS = /^(?:Application|ApplicationSet|AppProject)\.argopro
 /**
  * Converts an entry of `ignoreDifferences` to rules of `ignore`.
  *
- * @param isRespected Whether `RespectIgnoreDifferences=true` is set, so that a sync skips the fields
- * too.
+ * @param isRespected Whether `RespectIgnoreDifferences=true` is set. If not, `pointer` rules ignore
+ * only drift, and changes in Git are still applied. `path` rules do not support `driftOnly`.
  */
 export function mapIgnoreDifferences(
   entry: Json,

@@ -3,7 +3,7 @@ import { textAt } from "../../../model/object/json.ts";
 
 const CRD = /^(?:applications|applicationsets|appprojects)\.argoproj\.io$/;
 
-/** The names in Argo CD's manifests, and the values of `app.kubernetes.io/name` in its chart. */
+/** Matches object names in Argo CD's manifests, and `app.kubernetes.io/name` in its chart. */
 const COMPONENT =
   /^argocd-(?:(?:application|applicationset|notifications)-controller|(?:repo-|dex-|commit-)?server|redis|metrics|(?:[a-z-]+-)?(?:cm|secret))(?:-|$)/;
 

@@ -48,6 +48,7 @@ export function mapKustomize(
       : annotations,
     components: listAt(kustomize, "components"),
     ignoreMissingComponents: flagAt(kustomize, "ignoreMissingComponents"),
+    // `APPLICATION_FIELDS` reports a patch with a `path` as unsupported.
     patches: listAt(kustomize, "patches")
       .filter((each) => nonEmptyAt(each, "path") === undefined)
       .map((each) =>

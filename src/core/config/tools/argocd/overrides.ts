@@ -84,11 +84,11 @@ export function applyOverrideFile(
   const mapped = mapPatch(patch, settings, namespace, diagnostics);
   const buildTool = ["helm", "kustomize"].find((key) => !isUnsetOrEmpty(patch[key]));
   function merge(section: string, current: object = {}): object {
-    const replaced = Object.keys(objectAt(patch, section) ?? {}).map((field) =>
+    const replacedKeys = Object.keys(objectAt(patch, section) ?? {}).map((field) =>
       STACK_KEY_BY_FIELD.get(`${section}.${field}`),
     );
-    const remainingEntries = Object.entries(current).filter(([key]) => !replaced.includes(key));
-    return { ...Object.fromEntries(remainingEntries), ...objectAt(mapped, section) };
+    const keptEntries = Object.entries(current).filter(([key]) => !replacedKeys.includes(key));
+    return { ...Object.fromEntries(keptEntries), ...objectAt(mapped, section) };
   }
   const result = overridableSchema.safeParse({
     directory: { build: buildTool, ...merge("directory", settings.directory) },
@@ -131,7 +131,7 @@ function readPatch(text: string, diagnostics: Diagnostics): JsonObject {
   );
 }
 
-/** Go matches a field's name in any case, so Argo CD accepts a key such as `forcestring`. */
+/** Fixes the case of keys such as `forcestring`, because Argo CD ignores case in field names. */
 function withCanonicalKeyCase(object: JsonObject, path: string): JsonObject {
   const names = Object.keys(APPLICATION_FIELDS)
     .filter((each) => each.startsWith(`${path}.`))

@@ -19,8 +19,8 @@ export function readsSameFolder(stack: StackConfig, source: JsonObject): boolean
 }
 
 /**
- * Whether the manifests include an Application for the stack's own folder, and no such Application sets
- * `directory.recurse`.
+ * Whether Argo CD would skip the stack's subfolders: at least one Application in the manifests
+ * reads the stack's own folder, and none of those sets `directory.recurse`.
  */
 export function skipsSubfolders(stack: StackConfig, manifests: readonly ParsedManifest[]): boolean {
   const sources = manifests

@@ -17,7 +17,7 @@ import { nonEmptyAt } from "./values.ts";
 
 const ANY_KIND = "*/*";
 
-/** The id that finds a project in any namespace. */
+/** An id that matches the AppProject `name` in any namespace. */
 export function projectId(name: string): ObjectId {
   return { group: "argoproj.io", kind: "AppProject", namespace: "*", name };
 }
@@ -29,7 +29,7 @@ export function projectNameOf({ body }: ToolObject): string {
 /**
  * Checks an Application against its project.
  *
- * @returns the limits on its objects; `undefined` if there are none.
+ * @returns the project's limits on the Application's objects; `undefined` if there are none.
  */
 export function resolveProjectLimits(
   application: ToolObject,
@@ -77,8 +77,8 @@ export function resolveProjectLimits(
 }
 
 /**
- * Reports an Application outside Argo CD's namespace, which Argo CD ignores unless the project lists
- * the Application's namespace in `sourceNamespaces`.
+ * Reports an Application that is neither in Argo CD's namespace nor in the project's
+ * `sourceNamespaces`. Argo CD ignores such an Application.
  *
  * @returns Argo CD's namespace.
  */

@@ -39,7 +39,7 @@ export function mapSources(stackSources: StackSources, context: Context): JsonOb
     if (/^\$(?!\{?ARGOCD_)[^/]+\//.test(path)) {
       diagnostics.fail(`reads ${path}, but no source has this ref`, "a source with the ref");
     }
-    // In a Git repository, an absolute path starts at its root.
+    // An absolute path starts at the root of the chart's repository, not at the chart.
     if (areValuesElsewhere && path.startsWith("/")) {
       diagnostics.fail(`reads ${path} from the repository of its chart`, "a path inside the chart");
     }
@@ -160,8 +160,8 @@ function chartOf(source: JsonObject): JsonObject {
 }
 
 /**
- * The `source.artifact` settings for an OCI source. `mediaType` is set so that an artifact that is
- * a Helm chart fails to load, instead of being read as an empty folder.
+ * The `source.artifact` settings for an OCI source. `mediaType` makes a Helm chart fail to load,
+ * instead of being read as an empty folder.
  */
 function artifactOf(source: JsonObject): JsonObject {
   const revision = nonEmptyAt(source, "targetRevision") ?? "latest";

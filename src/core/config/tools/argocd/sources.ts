@@ -16,10 +16,7 @@ import { isUnsetOrEmpty, nonEmptyAt } from "./values.ts";
 export interface StackSources {
   readonly name: string;
   readonly source: JsonObject;
-  /**
-   * A second source, of plain manifests, that shares the stack with a chart from a repository or
-   * registry.
-   */
+  /** If `source` is a published chart: a Git folder of manifests that shares its stack. */
   readonly folder?: JsonObject | undefined;
 }
 
@@ -46,7 +43,7 @@ export function urlAndRevisionOf(source: JsonObject): JsonObject {
   return { url: textAt(source, "repoURL") ?? "", revision };
 }
 
-/** The source whose `ref` starts a path: `ref: values` for `$values/prod.yaml`. */
+/** Finds the source that a path refers to: the one with `ref: values` for `$values/prod.yaml`. */
 export function findSourceByRef(
   path: string,
   sources: readonly JsonObject[],
@@ -67,8 +64,8 @@ export function referencedSourcesOf(
 }
 
 /**
- * Divides an Application into stacks, at least one. The first has the Application's name. The others
- * are named after their source, and numbered by position only if two sources have the same name.
+ * Divides an Application into stacks, at least one. The first has the Application's name. The
+ * others add their source's name, and also their position if that name is already taken.
  */
 export function splitIntoStacks({
   id,

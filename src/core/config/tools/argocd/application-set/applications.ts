@@ -62,7 +62,7 @@ export async function generateApplications(
   const generators = new Generators(templates, repository, cluster);
   const results = await Promise.all(
     spec.generators.map(async (entry) => {
-      // A generator's own template overrides the ApplicationSet's, except where it is empty.
+      // Non-empty values in a generator's own template override those in the ApplicationSet's.
       const template = mergeDeeply(spec.template, templateOf(entry), (generatorValue, setValue) =>
         isEmpty(generatorValue) ? (setValue ?? generatorValue) : generatorValue,
       );

@@ -57,8 +57,8 @@ export const APPLICATION_SET_FIELDS: FieldTable = {
   "spec.ignoreApplicationDifferences": {
     status: "unsupported",
     note: "edits of the Applications in the cluster are not read; rules for only labels and annotations just warn",
-    // Argo CD keeps the live value of an ignored field. In `spec`, that may be a pinned revision or
-    // image, which Lockstep would replace with the template's. So only labels and annotations are safe.
+    // Argo CD keeps the live value of an ignored field, such as a pinned revision or image.
+    // Lockstep would replace it with the template's, which is safe only for labels and annotations.
     onlyWarnsIn: (spec) =>
       listAt(spec, "ignoreApplicationDifferences").every((rule) =>
         [...textsAt(rule, "jsonPointers"), ...textsAt(rule, "jqPathExpressions")].every((path) =>

@@ -23,14 +23,14 @@ import type { Templates } from "./templates.ts";
  * The most parameter sets that the generators of one ApplicationSet may yield, including nested
  * generators.
  */
-const PARAMETERS_MAX = 20_000;
-/** Matrix and merge generators may be nested only one level deep, as in Argo CD. */
+const PARAMETER_SETS_MAX = 20_000;
+/** Levels of matrix and merge generators: the top level and one nested level, as in Argo CD. */
 const DEPTH_MAX = 2;
 
 export const mappingListSchema = z.array(z.custom<JsonObject>(isJsonObject, "expected a mapping"));
 const stringMapSchema = z.record(z.string(), z.string());
 
-const expression = z
+const matchExpressionSchema = z
   .object({
     key: z.string(),
     operator: z.enum(["In", "NotIn", "Exists", "DoesNotExist"]),
@@ -43,7 +43,7 @@ const expression = z
 const selectorSchema = z
   .strictObject({
     matchLabels: stringMapSchema.nullish(),
-    matchExpressions: z.array(expression).nullish(),
+    matchExpressions: z.array(matchExpressionSchema).nullish(),
   })
   .nullish()
   .transform((each) => ({
@@ -99,7 +99,11 @@ export class Generators {
     this.#cluster = cluster;
   }
 
-  /** @param outer The parameters of a matrix's first generator, if this entry is its second. */
+  /**
+   * Runs one entry of `generators`, and filters the results by its `selector`.
+   *
+   * @param outer For the second generator of a matrix: one result of the first.
+   */
   async run(entry: JsonObject, depth = 0, outer?: Parameters): Promise<readonly Parameters[]> {
     const [kind, ...others] = kindsOf(entry);
     if (kind === undefined || others.length > 0) {
@@ -241,9 +245,9 @@ export class Generators {
 
   #countAgainstLimit(results: readonly Parameters[]): readonly Parameters[] {
     this.#parameterSetCount += results.length;
-    if (this.#parameterSetCount <= PARAMETERS_MAX) return results;
+    if (this.#parameterSetCount <= PARAMETER_SETS_MAX) return results;
     throw new GeneratorError(
-      `its generators yield more than ${PARAMETERS_MAX} sets of parameters`,
+      `its generators yield more than ${PARAMETER_SETS_MAX} sets of parameters`,
       "several smaller sets",
     );
   }

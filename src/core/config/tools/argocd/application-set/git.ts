@@ -11,15 +11,15 @@ import { once } from "../../../../model/base/memoize.ts";
 import { isJsonList, isJsonObject, type JsonObject } from "../../../../model/object/json.ts";
 import { flatten, GeneratorError, normalizeName, type Parameters, readYaml } from "./parameters.ts";
 
-const patterns = z
+const pathPatternsSchema = z
   .array(z.object({ path: z.string().max(GLOB_LENGTH_MAX), exclude: z.boolean().nullish() }))
   .nullish();
 
 export const gitSchema = z.object({
   repoURL: z.string(),
   revision: z.string().nullish(),
-  directories: patterns,
-  files: patterns,
+  directories: pathPatternsSchema,
+  files: pathPatternsSchema,
   pathParamPrefix: z.string().nullish(),
   values: z.record(z.string(), z.string()).nullish(),
 });
@@ -36,13 +36,13 @@ export interface GeneratorCommit {
 
 /** Runs Git generators, and records the paths that they depend on. */
 export class GitGenerators {
-  /** The paths that the generators read: each pattern up to its first wildcard. */
+  /** The paths that the generators read: each pattern up to its first wildcard segment. */
   readonly footprint = new Set<string>();
-  readonly #repository: GeneratorCommit;
+  readonly #commit: GeneratorCommit;
   readonly #usesGoTemplates: boolean;
   /** All folders of the commit, except hidden ones, which Argo CD skips. */
   readonly #folders = once(() => {
-    const folders = this.#repository.entries.map(({ path, kind }) =>
+    const folders = this.#commit.entries.map(({ path, kind }) =>
       kind === "submodule" ? path : folderOf(path),
     );
     return [...new Set([...new Set(folders)].flatMap((each) => [each, ...ancestorsOf(each)]))]
@@ -50,14 +50,14 @@ export class GitGenerators {
       .toSorted();
   });
 
-  constructor(repository: GeneratorCommit, usesGoTemplates: boolean) {
-    this.#repository = repository;
+  constructor(commit: GeneratorCommit, usesGoTemplates: boolean) {
+    this.#commit = commit;
     this.#usesGoTemplates = usesGoTemplates;
   }
 
   async run(git: GitGeneratorSpec): Promise<readonly Parameters[]> {
     const prefix = git.pathParamPrefix ?? "";
-    if (!this.#repository.matchesSource(git.repoURL, git.revision || "HEAD")) {
+    if (!this.#commit.matchesSource(git.repoURL, git.revision || "HEAD")) {
       throw new GeneratorError(
         "a Git generator names another repository or revision than the set reads",
         "one repository and revision in each set; if it is a template, the parent stack's",
@@ -73,20 +73,20 @@ export class GitGenerators {
       throw new GeneratorError("a Git generator selects nothing", "directories or files");
     }
     const isSelected = this.#compile(git.files, compileFilePattern);
-    const files = this.#repository.entries
+    const files = this.#commit.entries
       .filter(({ path }) => isSelected(path))
       .toSorted((a, b) => (a.path < b.path ? -1 : 1));
     const results: Parameters[] = [];
     for (const file of files) {
-      const path = this.#pathParameters(prefix, folderOf(file.path), baseName(file.path));
+      const pathParameters = this.#pathParameters(prefix, folderOf(file.path), baseName(file.path));
       for (const each of await this.#readParameterFile(file)) {
-        results.push({ ...(this.#usesGoTemplates ? each : flatten(each)), ...path });
+        results.push({ ...(this.#usesGoTemplates ? each : flatten(each)), ...pathParameters });
       }
     }
     return results;
   }
 
-  /** Compiles path patterns to a predicate. An exclusion wins over any other pattern. */
+  /** Compiles path patterns to a predicate, and adds them to `footprint`. Exclusions always win. */
   #compile(
     items: GitGeneratorSpec["files"],
     compile: (pattern: string) => (path: string) => boolean,
@@ -108,7 +108,7 @@ export class GitGenerators {
         "a regular file",
       );
     }
-    const content = readYaml(await this.#repository.readText(file), file.path) ?? {};
+    const content = readYaml(await this.#commit.readText(file), file.path) ?? {};
     const items = isJsonList(content) ? content : [content];
     if (items.every(isJsonObject)) return items;
     throw new GeneratorError(

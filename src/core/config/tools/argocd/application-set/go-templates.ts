@@ -1,6 +1,6 @@
-// An ApplicationSet's Go templates are rendered by Helm, which has the same Sprig functions as Argo CD.
-// Helm accepts no custom functions or template options, so this file rewrites calls to Argo CD's own
-// functions (`normalize`, `slugify`) and field accesses (for `missingkey`).
+// Helm renders an ApplicationSet's Go templates, because it has the same Sprig functions as
+// Argo CD. It accepts no custom functions or template options, so this file rewrites the templates
+// to emulate Argo CD's own functions (`normalize`, `slugify`) and the `missingkey` option.
 
 import { type Json, parseJson, textsAt, valueAt } from "../../../../model/object/json.ts";
 import { GeneratorError, type Parameters } from "./parameters.ts";
@@ -8,7 +8,7 @@ import { GeneratorError, type Parameters } from "./parameters.ts";
 export interface TemplateRequest {
   readonly text: string;
   readonly parameters: Parameters;
-  /** `missingkey=error`. */
+  /** Whether `missingkey=error` is set. */
   readonly isStrict: boolean;
 }
 
@@ -20,11 +20,11 @@ const QUOTED = /"(?:\\.|[^"\\])*"|`[^`]*`|'(?:\\.|[^'\\])*'|\/\*(?:(?!\*\/)[^])*
  */
 const ACTION = new RegExp(String.raw`\{\{(?:(?:${QUOTED}|[^"'\x60/]|/(?!\*))*?\}\}|([^]*))`, "g");
 const NAME = String.raw`[\p{L}_][\p{L}\w]*`;
-const FIELDS = String.raw`(?<![\p{L}\w)$.])(?<variable>\$[\p{L}\w]*)?(?<fields>(?:\.${NAME})+)`;
+const FIELD_ACCESS = String.raw`(?<![\p{L}\w)$.])(?<variable>\$[\p{L}\w]*)?(?<fields>(?:\.${NAME})+)`;
 const SLUGIFY = String.raw`slugify\b(?:\s+(?<length>\d+)(?:\s+(?<isSmart>true|false)\b)?)?`;
 const LABEL_INDEX = String.raw`index(?=\s+\$?\.metadata\.(?:labels|annotations)\s)`;
 const TOKEN = new RegExp(
-  String.raw`${QUOTED}|${FIELDS}|(?<![\p{L}\w.$])(?:(?<slugify>${SLUGIFY})|(?<labelIndex>${LABEL_INDEX})|${NAME})`,
+  String.raw`${QUOTED}|${FIELD_ACCESS}|(?<![\p{L}\w.$])(?:(?<slugify>${SLUGIFY})|(?<labelIndex>${LABEL_INDEX})|${NAME})`,
   "gu",
 );
 
@@ -103,7 +103,7 @@ export class TemplateChart {
     this.files.set("chart/templates/_helpers", [...this.#helpers].join(""));
   }
 
-  /** The result of each request. @throws {GeneratorError} */
+  /** Parses Helm's output into one result for each request. @throws {GeneratorError} */
   readResults(output: string): readonly string[] {
     const items = output
       .split("\n")
@@ -151,7 +151,7 @@ export class TemplateChart {
   ): string {
     const { variable = "", fields, slugify, length = "50", isSmart = "true", labelIndex } = groups;
     if (fields !== undefined) return rewriteFields(variable, fields, isStrict);
-    // Labels and annotations are maps of strings in Argo CD, so a missing one is empty.
+    // In Argo CD, `index` returns "" for a missing label or annotation. In Helm, `get` does that.
     if (labelIndex !== undefined) return "get";
     if (REFUSED_FUNCTIONS.has(token)) throw templateError(text, `function "${token}" not defined`);
     if (slugify === undefined) return REPLACED_FUNCTIONS.get(token) ?? token;
@@ -163,8 +163,8 @@ export class TemplateChart {
 }
 
 /**
- * Rewrites an access such as `.a.b`. Helm tolerates a missing last key and fails on a missing earlier
- * one. Argo CD fails on any missing key with `missingkey=error`, and otherwise on none.
+ * Rewrites an access such as `.a.b` so that, as in Argo CD, a missing key fails if and only if
+ * `missingkey=error` is set. Helm by itself fails on a missing `a`, but not on a missing `b`.
  */
 function rewriteFields(variable: string, fields: string, isStrict: boolean): string {
   const mayBeMethod = variable.length > 1 && /\.[A-Z]\w*$/.test(fields);

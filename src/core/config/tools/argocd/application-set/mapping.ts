@@ -45,7 +45,7 @@ export function mapApplicationSet(
     "annotations",
     "argocd.argoproj.io/sync-options",
   );
-  const isProtected = /\b(?:Prune|Delete)=(?:false|confirm)\b/.test(syncOptions ?? "");
+  const keepsChildrenOnRemoval = /\b(?:Prune|Delete)=(?:false|confirm)\b/.test(syncOptions ?? "");
   return {
     type: "stack",
     spec: {
@@ -56,7 +56,7 @@ export function mapApplicationSet(
       // finalizer decides whether that child's objects are deleted.
       prune: { enabled: mayDelete },
     },
-    prunesOnRemoval: mayDelete && !isProtected,
+    prunesOnRemoval: mayDelete && !keepsChildrenOnRemoval,
   };
 }
 
@@ -89,6 +89,7 @@ function nestedGeneratorsOf(entry: Json): readonly Json[] {
     .flatMap((each) => [each, ...nestedGeneratorsOf(each)]);
 }
 
+/** Checks the fields of nested generators, which the field table alone accepts unchecked. */
 function checkNestedGenerators({ id, body, where }: ToolObject): readonly Problem[] {
   const generators = listAt(body, "spec", "generators").flatMap(nestedGeneratorsOf);
   return checkFields(id.kind, { spec: { generators } }, APPLICATION_SET_FIELDS).map(

@@ -76,14 +76,14 @@ function scalarsOf(value: Json, path: string): readonly (readonly [string, strin
  */
 function formatScalar(value: string | number | boolean | null): string {
   if (typeof value !== "number") return String(value ?? "<nil>");
-  const size = Math.abs(value);
-  const isPlain = size === 0 || (size >= 1e-4 && size < 1e6);
+  const magnitude = Math.abs(value);
+  const isPlain = magnitude === 0 || (magnitude >= 1e-4 && magnitude < 1e6);
   return isPlain ? String(value) : value.toExponential().replace(/(?<=e[+-])\d$/, "0$&");
 }
 
 /**
- * Merges mappings at every depth. For any other value, `choose` returns the result, or `undefined` to
- * drop the key.
+ * Merges mappings at every depth. For each list or scalar in `override`, `choose` returns the value
+ * to use, or `undefined` to drop the key.
  */
 export function mergeDeeply(
   base: JsonObject,

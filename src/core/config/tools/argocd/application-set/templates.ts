@@ -52,8 +52,8 @@ export class Templates {
   }
 
   /**
-   * Fills in those of a generator's `values` that use only the given parameters, and leaves the rest
-   * unchanged.
+   * Fills in a generator's `values` as far as `parameters` allow. A missing parameter leaves a
+   * plain `{{name}}` tag, or a whole Go template, unchanged.
    */
   async fillResolvable(values: JsonObject, parameters: Parameters): Promise<JsonObject> {
     const fillable = Object.entries(values).filter(
