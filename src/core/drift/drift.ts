@@ -10,8 +10,8 @@ import type { ObjectId } from "../model/object/object-id.ts";
 export type DriftClass = "changed" | "added" | "removed" | "missing" | "coowned" | "legacy";
 
 /**
- * What was done about a drift. `observed`: the mode does not revert. `contested`: a fight delays or
- * stops the revert. `open`: not reverted yet. `hotfix`: a hot-fix keeps it live.
+ * What was done about a drift. `observed`: only reported, usually because of the mode. `contested`:
+ * a fight delays or stops the revert. `open`: not reverted yet. `hotfix`: kept as a hot-fix.
  */
 export type DriftAction =
   | "reverted"
@@ -23,7 +23,7 @@ export type DriftAction =
   | "open"
   | "hotfix";
 
-/** The `rule` of a drift that was allowed by a hot-fix that has ended. */
+/** The `rule` of a drift left over from an ended hot-fix. */
 export const HOTFIX_RULE = "hot-fix";
 
 /**
@@ -46,27 +46,27 @@ export interface Drift {
   readonly class: DriftClass;
   /**
    * A JSON pointer (RFC 6901) that addresses keyed list items as `[name=web]` and set items as
-   * `[="value"]`, so that it stays valid when items move. It is empty for `missing`.
+   * `[="value"]`, so that it stays valid when items move. It is empty for the whole object.
    */
   readonly path: string;
   /** The value in Git, or `undefined` if Git does not set the path. */
   readonly desired: Json | undefined;
   /** The value in the cluster, or `undefined` if the path is absent. */
   readonly live: Json | undefined;
-  /** The field manager that owns the path, or empty if there is none. */
+  /** The field manager that most likely wrote the value, or empty if none is known. */
   readonly manager: string;
   readonly operation: "Apply" | "Update" | "";
   /** When the manager last wrote, as RFC 3339. Empty if unknown. */
   readonly at: string;
   /**
-   * How certain `manager` is. `recorded`: `managedFields` names only this writer. `shared`: it names
-   * several. `unknown`: it does not show who wrote the value.
+   * How certain `manager` is. `recorded`: `managedFields` names only this writer. `shared`: it
+   * names several. `unknown`: it does not show who wrote the value.
    */
   readonly attribution: "recorded" | "shared" | "unknown";
   /** The other managers that own the same path. */
   readonly sharedWith: readonly string[];
-  /** The rule that allows or ignores the difference, if any. */
+  /** The rule that allows, ignores or keeps the difference, or `HOTFIX_RULE`. */
   readonly rule?: string;
-  /** The object holds decrypted values or variables from Secrets. */
+  /** The values may contain secrets, such as decrypted values or variables from Secrets. */
   readonly isSensitive?: boolean;
 }

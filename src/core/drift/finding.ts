@@ -16,9 +16,8 @@ export interface DriftFinding {
   /** Differences at ignored paths, which are reported but not reverted. */
   readonly ignored: readonly Drift[];
   /**
-   * The caller must do a dry-run create and call again with `dryRunCreated`, to learn
-   * which differences are only server defaults. Additions must not be transferred to Lockstep before
-   * that.
+   * The caller must do a dry-run create and call again with `dryRunCreated`, to learn which
+   * differences are only server defaults. Until then, it must not transfer additions to Lockstep.
    */
   readonly needsDryRunCreate: boolean;
 }

@@ -32,7 +32,7 @@ function findIgnoredChanges(analysis: DriftAnalysis): readonly Drift[] {
   const { fullDesired, live, unmanaged } = analysis.input;
   if (fullDesired === undefined) return [];
   const shape = shapeOf(analysis.entries.map((entry) => entry.fields));
-  // Only the list of values is needed here, not the body without them.
+  // Only the list of values is needed here, so the returned body is discarded.
   const { unmanagedValues } = replaceUnmanaged(fullDesired, {
     unmanaged,
     shape,

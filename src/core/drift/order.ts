@@ -9,15 +9,17 @@ import { valueIn } from "./ownership/fields/resolution.ts";
 // restart pods, and could break an environment variable that refers to an earlier one.
 
 /**
- * The path by which a drift is sorted. All items that were added to one list get the same path, which ends in
- * U+FFFF so that they sort after the list's other drifts.
+ * The path by which a drift is sorted. All items added to one keyed list get the same path, which
+ * ends in U+FFFF so that they sort after the list's other drifts.
  */
 export function sortingPathOf(drift: Pick<Drift, "class" | "path">): string {
-  const itemPath = parseAddedItem(drift);
+  const itemPath = addedItemPath(drift);
   return itemPath === undefined ? drift.path : `${formatPath(itemPath.slice(0, -1))}/\uffff`;
 }
 
-/** Orders the drifts of one object by path, class and manager, and added list items as they are in `live`. */
+/**
+ * Orders one object's drifts by path, class and manager. Added list items keep their live order.
+ */
 export function compareDrifts(a: Drift, b: Drift, live: JsonObject): number {
   return (
     compareText(sortingPathOf(a), sortingPathOf(b)) ||
@@ -30,12 +32,12 @@ export function compareDrifts(a: Drift, b: Drift, live: JsonObject): number {
 
 /** The index of an added list item in the live list, or -1 for any other drift. */
 function findLiveIndex(drift: Drift, live: JsonObject): number {
-  const itemPath = parseAddedItem(drift);
+  const itemPath = addedItemPath(drift);
   const list = itemPath && valueIn(live, itemPath.slice(0, -1));
   return itemPath && isJsonList(list) ? list.indexOf(valueIn(live, itemPath) ?? null) : -1;
 }
 
-function parseAddedItem(drift: Pick<Drift, "class" | "path">): FieldPath | undefined {
+function addedItemPath(drift: Pick<Drift, "class" | "path">): FieldPath | undefined {
   const path = drift.class === "added" ? parsePath(drift.path) : undefined;
   return path?.at(-1)?.kind === "key" ? path : undefined;
 }

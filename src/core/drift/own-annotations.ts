@@ -41,7 +41,7 @@ function isLockstepObjectKey(key: string): boolean {
   return OBJECT_ANNOTATIONS.has(key) || key.startsWith(CONTROL_PREFIXES.seen);
 }
 
-/** The pod template's `content-` annotations restart the pods when a Secret or ConfigMap changes. */
+/** A pod template's `content-` annotations restart the pods when a Secret or ConfigMap changes. */
 function isLockstepTemplateKey(key: string): boolean {
   return key.startsWith(CONTROL_PREFIXES.content);
 }

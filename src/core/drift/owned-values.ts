@@ -10,16 +10,16 @@ import { formatPath } from "./ownership/fields/path.ts";
 import { resolvePath, valueIn } from "./ownership/fields/resolution.ts";
 
 /**
- * Serializes the values that Lockstep's `managedFields` entry owns, for the caller to hash. A
- * different hash later suggests that they were changed, removed or reordered.
+ * Serializes the values that a `managedFields` entry owns. The text changes if one of them is
+ * changed or removed, or if list items are reordered.
  *
- * For a map or list with owned children only its existence counts, so additions by other managers have
- * no effect. The order of list items counts.
+ * For a map or list with owned children, only its existence counts, so additions by other managers
+ * have no effect.
  *
- * @returns A JSON list with one row for each owned path: `[path, "value", value]`, `[path, "present"]`
- * or `[path]`.
+ * @returns A JSON list with one row for each owned path: `[path, "value", value]`,
+ * `[path, "present"]` or `[path]`.
  */
-export function serializeOwnedValues(live: JsonObject, ownEntry: ManagerEntry): string {
+export function serializeOwnedValues(live: JsonObject, entry: ManagerEntry): string {
   const rows: string[] = [];
   // `value` is the live value at `prefix`. It is passed down so that it is resolved only once.
   function addRows(value: Json | undefined, set: FieldSet, prefix: string): void {
@@ -30,13 +30,13 @@ export function serializeOwnedValues(live: JsonObject, ownEntry: ManagerEntry): 
       if (!isLeaf(node)) addRows(childValue, node.children, path);
     }
   }
-  addRows(live, ownEntry.fields, "");
+  addRows(live, entry.fields, "");
   return `[${rows.join(",")}]`;
 }
 
 /**
- * What follows a path in its row: a leaf's value, "present" for a map or list, or nothing if the path
- * is missing.
+ * What follows a path in its row: a leaf's value, "present" for a map or list, or nothing if the
+ * path is missing.
  */
 function formatRowSuffix(childValue: Json | undefined, node: FieldNode): string {
   if (childValue === undefined) return "";

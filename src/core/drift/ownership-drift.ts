@@ -45,9 +45,9 @@ export function findOwnershipDrift(analysis: DriftAnalysis): readonly FoundDrift
 }
 
 /**
- * Whether an object has Lockstep's label but not its `managedFields` entry, because `managedFields` was
- * reset or the label was copied. It is also true for an object that was released (`lockstep release`)
- * and is now managed from Git again.
+ * Whether Lockstep's `managedFields` entry is missing from an object that has a stack label or the
+ * release marker. Either `managedFields` was reset, the labels were copied, or the object was
+ * released (`lockstep release`) and is now managed from Git again.
  */
 export function isOwnEntryLost(analysis: DriftAnalysis): boolean {
   const { live } = analysis.input;
@@ -60,9 +60,9 @@ export function isOwnEntryLost(analysis: DriftAnalysis): boolean {
 }
 
 /**
- * After Lockstep's `managedFields` entry was lost, finds unowned fields that are not in Git, not
- * defaults and not exempt. They are listed in `unownedPaths` to be added to Lockstep's entry, so that the
- * next apply removes them.
+ * If Lockstep's `managedFields` entry was lost, finds unowned fields that are not in Git, not
+ * defaults and not exempt. Lockstep claims them (`unownedPaths`), so that the next apply removes
+ * them.
  */
 export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDrift[] {
   const { live, dryRunCreated } = analysis.input;
@@ -87,9 +87,7 @@ export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDri
     }));
 }
 
-/**
- * Whether a path can be drift. Metadata other than labels and annotations belongs to the server.
- */
+/** Whether an unowned path can be drift. In `metadata`, only labels and annotations can. */
 function canBeDrift(path: FieldPath): boolean {
   const pointer = formatPath(path);
   return (
@@ -108,7 +106,7 @@ function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonl
   if (entry.subresource !== "") return [];
   const role = managerRoleOf(entry, analysis.input.rules);
   if (role === "legacy") {
-    return describeSharedPaths(analysis, {
+    return describeTransfer(analysis, {
       class: "legacy",
       entry,
       paths: pathsToMigrate(analysis, entry),
@@ -123,7 +121,7 @@ function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonl
       !isUnmanaged(analysis, formatPath(path)) &&
       findUnmanagedInside(analysis.input.unmanaged, formatPath(path)) === undefined,
   );
-  return describeSharedPaths(analysis, { class: "coowned", entry, paths: foreignPaths });
+  return describeTransfer(analysis, { class: "coowned", entry, paths: foreignPaths });
 }
 
 /**
@@ -139,8 +137,8 @@ function pathsToMigrate(analysis: DriftAnalysis, entry: ManagerEntry): FieldSet 
   return git === undefined ? EMPTY_SET : filterSet(managedPaths, (path) => setsPath(git, path));
 }
 
-/** Reports all paths that an entry shares with Lockstep as one drift, at their common prefix. */
-function describeSharedPaths(
+/** Reports the paths to transfer from an entry as one drift, at their common prefix. */
+function describeTransfer(
   analysis: DriftAnalysis,
   details: {
     readonly class: DriftClass;
@@ -201,7 +199,7 @@ function makeFoundDrift(
 }
 
 /**
- * Reports fields that Git removed but that remain, because allowed managers also own them. See
+ * Reports fields that are no longer in Git, but stay because allowed managers also own them. See
  * `findCoOwners`.
  */
 export function describeRetainedPaths(

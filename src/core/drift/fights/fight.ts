@@ -18,15 +18,15 @@ export interface FightContext {
 
 /** A path that other managers changed and that a revert would restore. */
 export interface ForeignChange {
-  /** The same as `Drift.path`. Empty for a deleted object. */
+  /** The same as `Drift.path`. Empty for the whole object, such as a deleted one. */
   readonly path: string;
   /** The managers that made the change, if known. */
   readonly managers: readonly string[];
-  /** The path affects security (see `security-fields.ts`), so its reverts may slow down but never stop. */
+  /** Reverts may slow down but never stop, as for a path that `affectsSecurity`. */
   readonly isNeverStopped: boolean;
 }
 
-/** The revert history of one path. Times are epoch milliseconds. */
+/** The revert history of one path or a whole object. Times are epoch milliseconds. */
 export interface Fight {
   /** The first manager that was seen, followed by the most recent ones. */
   readonly managers: readonly string[];
@@ -91,7 +91,7 @@ const PATH_LENGTH_MAX = 300;
  */
 const SLOWDOWN_FRACTIONS = [1 / 10, 1 / 5, 1 / 2] as const;
 
-/** Whether the budget has run out, and no full window has passed without a change since then. */
+/** Whether the budget has run out and has not yet been reset by a quiet window (`isQuiet`). */
 export function isContested(
   fight: Fight | undefined,
   context: FightContext,

@@ -10,12 +10,12 @@ import {
 
 /** The most managers kept for one path. */
 const MANAGERS_MAX = 10;
-/** The most paths tracked for one object. Further paths are limited only by the object's budget. */
+/** The most paths tracked for one object. Only the object's budget limits reverts of the rest. */
 const PATHS_MAX = 100;
 
 /**
- * Records which paths currently differ from Git. A path that was never reverted is not tracked yet.
- * Returns `fights` itself if nothing changed.
+ * Records which tracked paths currently differ from Git. Tracking starts with a path's first
+ * revert. Returns `fights` itself if nothing changed.
  */
 export function recordForeignChanges(
   fights: ObjectFights,
@@ -85,7 +85,7 @@ export function recordReverts(
   for (const change of foreignChanges) {
     const key = fightKeyOf(change.path);
     const after = countRevert(paths.get(key), change, context);
-    // Move the path to the end, because the oldest paths are dropped first.
+    // Move the path to the end, because the least recently reverted are dropped first.
     paths.delete(key);
     paths.set(key, after);
   }

@@ -22,7 +22,7 @@ const NON_POD_ROOTS: ReadonlySet<string> = new Set([
 const DEPTH_MAX = 32;
 
 /**
- * Whether reverts of this drift continue after a fight has reached its revert limit, even with
+ * Whether reverts of this drift continue after a fight has used up its budget, even with
  * `onBudget: stop`. That applies to RBAC, admission, network policies of any vendor, and the fields
  * `image` and `securityContext`. A value that contains one of those fields, such as a container,
  * counts too.

@@ -9,10 +9,7 @@ import {
 
 /** The status of a path that was changed again after a revert. */
 export interface ListedFight extends Pick<Fight, "managers" | "count" | "firstMs" | "lastMs"> {
-  /**
-   * Empty if the object was deleted, or if this is the row for the whole object, whose own budget
-   * ran out.
-   */
+  /** Empty for the whole object, for example if it was deleted or its own budget ran out. */
   readonly path: string;
   readonly isContested: boolean;
   readonly state: FightState;
@@ -21,13 +18,13 @@ export interface ListedFight extends Pick<Fight, "managers" | "count" | "firstMs
   /** Reverts have stopped until the path stays unchanged for a window. */
   readonly isStopped: boolean;
   /**
-   * The next revert in epoch milliseconds. `undefined` if the path matches Git or reverts are
-   * stopped.
+   * The next revert in epoch milliseconds. Set only while the path is contested, differs from Git
+   * and is not stopped.
    */
   readonly nextRevertMs: number | undefined;
   /**
-   * When the fight ends if the path is not changed again. `undefined` if it has ended, or the path
-   * differs from Git now.
+   * When the fight ends if the path is not changed again. Set only while the path is contested and
+   * matches Git.
    */
   readonly endsMs: number | undefined;
 }
@@ -38,7 +35,7 @@ export interface ListedFight extends Pick<Fight, "managers" | "count" | "firstMs
  * - `in-budget`: reverted without delay.
  * - `contested`: the budget ran out, so reverts are delayed.
  * - `stopped`: not reverted until the path stays unchanged for a window.
- * - `quiet`: was contested, and has not changed since.
+ * - `quiet`: was contested, and has now stayed unchanged for a window.
  * - `again`: was contested, and is now within a new budget.
  * - `left`: no longer enforced.
  */

@@ -24,8 +24,8 @@ import type { FieldTransfer } from "./transfer.ts";
 /** The other owners of the fields that an apply is about to remove. */
 export interface CoOwners {
   /**
-   * The paths that their managers are not allowed to keep, including writes through `scale`. They
-   * must be transferred to Lockstep first, or the apply would not remove them.
+   * The paths that their owners may not keep, such as replicas set by `kubectl scale`. They must be
+   * transferred to Lockstep first, or the apply would not remove them.
    */
   readonly transfers: readonly FieldTransfer[];
   /** The paths of allowed managers. They remain, and are reported. */
@@ -87,7 +87,7 @@ export function findCoOwners(input: Removal): CoOwners {
   };
 }
 
-/** Splits an entry's paths in the removed fields into those to transfer and those that it keeps. */
+/** Splits an entry's paths that the removal affects into those to transfer and those to keep. */
 function splitAffectedPaths(
   entry: ManagerEntry,
   allowedPaths: FieldSet,
@@ -134,8 +134,8 @@ function mayKeepPath(
 }
 
 /**
- * Whether the HorizontalPodAutoscaler controller, which KEDA also uses, set the replicas. Taking
- * them over would reset them.
+ * Whether the HorizontalPodAutoscaler controller, which KEDA also uses, set the replicas. If they
+ * were transferred to Lockstep, the apply would reset them.
  */
 function isScaledByAutoscaler({ manager, subresource }: ManagerEntry): boolean {
   return subresource === "scale" && manager === "kube-controller-manager";

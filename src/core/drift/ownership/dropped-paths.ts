@@ -40,7 +40,8 @@ function collectionPathsOf(set: FieldSet, prefix: FieldPath): readonly FieldPath
 
 /**
  * Whether the path is in a section, such as `spec.backup`, that a commit removes as a whole. A
- * controller's defaults in it must be removed too, or the feature would stay enabled.
+ * controller's defaults there must be removed too, or the feature would stay enabled. Top-level
+ * fields and anything in `metadata` are not sections.
  */
 export function isInDroppedSection(
   path: FieldPath,
@@ -55,7 +56,7 @@ export function isInDroppedSection(
 }
 
 /**
- * The paths of the last applied object that other managers own. Lockstep's own entry may lack them,
+ * The paths of the last applied object that any manager owns. Lockstep's entry may lack some,
  * because a manager that changes a value and changes it back becomes its only owner. Writes through
  * `scale` are excluded, because Lockstep does not manage replicas that Git omits.
  *
@@ -63,13 +64,13 @@ export function isInDroppedSection(
  */
 export function findPathsOwnedByOthers(
   entries: readonly ManagerEntry[],
-  desired: JsonObject,
+  applied: JsonObject,
   isExempt: (path: FieldPath) => boolean,
 ): FieldSet {
   const mainResourceEntries = entries.filter(({ subresource }) => subresource === "");
   return unionAll(
     mainResourceEntries.map(({ fields }) =>
-      filterSet(fields, (path) => resolvePath(desired, path).kind === "found" && !isExempt(path)),
+      filterSet(fields, (path) => resolvePath(applied, path).kind === "found" && !isExempt(path)),
     ),
   );
 }

@@ -24,7 +24,7 @@ interface ReleaseInput {
  */
 export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
   const { live } = input;
-  const operations = [...removeControlKeys(live), ...removeOwnEntries(input)];
+  const operations = [...removeControlKeys(live), ...replaceOwnEntries(input)];
   if (operations.length === 0) return [];
   const resourceVersion = resourceVersionOf(live);
   return [
@@ -34,8 +34,8 @@ export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
 }
 
 /**
- * Removes Lockstep's labels and annotations. Those on the pod template are kept, because removing
- * them would restart the pods.
+ * Removes Lockstep's labels and annotations, except `filled-by`, `shared` and `hash-inputs`. Those
+ * on the pod template are kept too, because removing them would restart the pods.
  */
 function removeControlKeys(live: JsonObject): readonly Operation[] {
   return [
@@ -67,10 +67,10 @@ function metadataPointer(field: "labels" | "annotations"): (key: string) => stri
 }
 
 /**
- * Replaces Lockstep's entries with the release marker (see `renderReleaseMarker`). It works on the raw
- * entries, so that one with unparsable fields is removed too.
+ * Replaces Lockstep's entries with the release marker (see `renderReleaseMarker`). It works on the
+ * raw entries, so that one with unparsable fields is removed too.
  */
-function removeOwnEntries({ live, managers, time }: ReleaseInput): readonly Operation[] {
+function replaceOwnEntries({ live, managers, time }: ReleaseInput): readonly Operation[] {
   const rawEntries = listAt(live, "metadata", "managedFields");
   const ownEntries = rawEntries.filter((raw) => isLockstepEntry(raw, managers));
   if (ownEntries.length === 0) return [];
@@ -90,10 +90,7 @@ function isLockstepEntry(raw: Json, managers: readonly string[]): boolean {
   );
 }
 
-/**
- * The field manager of the release marker: the `managedFields` entry that shows that Lockstep released
- * the object.
- */
+/** The field manager of the release marker, a `managedFields` entry on released objects. */
 export const RELEASE_MARKER_MANAGER = "lockstep-released";
 
 /** The marker owns this annotation, but it is never set on the object. */

@@ -8,8 +8,8 @@ import {
 } from "../../../model/object/json.ts";
 import type { FieldPath, PathElement } from "./path.ts";
 
-// Compares the insides of atomic values. Most lists in custom resources are atomic: managedFields has
-// one owner for the whole list, and no paths inside it.
+// Compares the contents of atomic values. Most lists in custom resources are atomic: managedFields
+// records who owns the whole list, but no paths inside it.
 
 /** A path at which the live value differs from the desired one. */
 export interface Mismatch {
@@ -18,7 +18,10 @@ export interface Mismatch {
   readonly desired: Json | undefined;
 }
 
-/** The innermost differences. List items are matched by `name` if all have one, and otherwise by position. */
+/**
+ * The innermost differences. List items are matched by `name` if all have a unique one, and
+ * otherwise by position.
+ */
 export function findMismatches(mismatch: Mismatch): readonly Mismatch[] {
   const { path, live, desired } = mismatch;
   if (isJsonEqual(live, desired)) return [];
@@ -36,7 +39,10 @@ export function findMismatches(mismatch: Mismatch): readonly Mismatch[] {
   return items?.flatMap(findMismatches) ?? [mismatch];
 }
 
-/** Pairs the items of two lists. Returns `undefined` if desired items were removed or reordered. */
+/**
+ * Pairs the items of two lists. Returns `undefined` if the live list is shorter, or if it lacks or
+ * reorders items that are matched by name.
+ */
 function pairItems(
   path: FieldPath,
   live: readonly Json[],
@@ -51,8 +57,8 @@ function pairItems(
       desired: desired[index],
     }));
   }
-  const namesInLiveOrder = [...liveItems.keys()].filter((name) => desiredItems.has(name));
-  if (!isJsonEqual(namesInLiveOrder, [...desiredItems.keys()])) return undefined;
+  const commonNames = [...liveItems.keys()].filter((name) => desiredItems.has(name));
+  if (!isJsonEqual(commonNames, [...desiredItems.keys()])) return undefined;
   return [...liveItems].map(([name, item]) => ({
     path: [...path, namedItem(name)],
     live: item,

@@ -13,8 +13,8 @@ export interface FieldNode {
 }
 
 /**
- * An immutable set of field paths, stored as a tree like FieldsV1. Its members are the paths in the set.
- * A node that is not a member always has children.
+ * An immutable set of field paths, stored as a tree like FieldsV1. A node that is not a member (see
+ * `isMember`) always has children.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export interface FieldSet {
@@ -129,7 +129,10 @@ export function leavesOf(set: FieldSet): readonly FieldPath[] {
   return collectPaths(set, [], (node) => isLeaf(node));
 }
 
-/** Whether a node is a member without children: a scalar, an atomic value, or an empty map or list. */
+/**
+ * Whether a node is a member without children: a scalar, an atomic value, or a map or list with no
+ * contents in this set.
+ */
 export function isLeaf(node: FieldNode): boolean {
   return node.isMember && isEmptySet(node.children);
 }

@@ -60,8 +60,8 @@ const EMPTY_RESULT: ParsedFieldSet = { ok: true, value: EMPTY_SET };
 const DOT_ELEMENT: ParsedElement = { kind: "unknown" };
 
 /**
- * Adds a node, merging it with an equivalent element such as one with its merge keys in another
- * order.
+ * Adds a node, or merges it into the node with the same key. Two FieldsV1 keys can name one list
+ * item, for example with its merge keys in a different order.
  */
 function addNode(nodes: Map<string, FieldNode>, key: string, node: FieldNode): void {
   const other = nodes.get(key);

@@ -11,7 +11,7 @@ export interface MergeShape {
   readonly isAtomic: boolean;
   /** The merge keys of a keyed list; `undefined` when no manager owns an item of it. */
   readonly keyNames: readonly string[] | undefined;
-  /** The value is a list of unique scalars (`x-kubernetes-list-type: set`), such as `finalizers`. */
+  /** A list of unique scalars (`x-kubernetes-list-type: set`), such as `finalizers`. */
   readonly isSetList: boolean;
   readonly fields: ReadonlyMap<string, MergeShape>;
   readonly item: MergeShape | undefined;

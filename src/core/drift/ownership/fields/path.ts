@@ -29,7 +29,7 @@ export function fieldPath(names: readonly string[]): FieldPath {
 }
 
 /**
- * A parsed FieldsV1 key. `unknown` is a prefix from a newer server, and is skipped with its
+ * A parsed FieldsV1 key. An `unknown` one has a prefix from a newer server, and is skipped with its
  * children.
  */
 export type ParsedElement =
@@ -249,7 +249,7 @@ function parseItemKeys(text: string): PathElement | undefined {
   return { kind: "key", keys };
 }
 
-/** Matches `name=value` and the comma before the next pair. Each side is a word or a JSON scalar. */
+/** Matches `name=value` and any comma after it. Each side is a word or a JSON scalar. */
 const KEY_VALUE_PAIR =
   /^("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)=("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)(?:,(?=.)|$)/;
 

@@ -19,8 +19,8 @@ import {
 /** Allows another manager to own fields, so that they are not drift. */
 export interface AllowRule {
   /**
-   * Allows only fields that Git does not set. Most built-in rules set this, because any client
-   * could override Git by using a controller's manager name.
+   * The manager may add fields, but not change values that Git sets. Most built-in rules set this.
+   * Otherwise, any client could override Git by using a controller's manager name.
    */
   readonly addsOnly?: boolean | undefined;
   readonly manager: ManagerPattern;
@@ -59,7 +59,7 @@ export interface OwnershipRules extends KnownManagers {
  * - `own`: Lockstep's Apply entry.
  * - `subresource`: a subresource whose fields Lockstep never owns, such as `status`.
  * - `legacy`: from a client-side apply, `before-first-apply`, or an earlier name of Lockstep.
- * - `other`: foreign, unless a rule allows it (`isAllowedByRule`).
+ * - `other`: foreign, unless `isAllowedByRule` or `inferAllowance` allows it.
  */
 export type ManagerRole = "own" | "subresource" | "legacy" | "other";
 
@@ -110,7 +110,7 @@ export function findAllowRule(
   // already treats them as unmanaged.
   if (userRule !== undefined || entry.subresource !== "") return userRule;
   const builtInRule = BUILT_IN_RULES.find((rule) => matchesRule(rule, entry, target));
-  if (builtInRule !== undefined || isAlwaysReverted(target.path, rules)) return builtInRule;
+  if (builtInRule !== undefined || isInRevertPaths(target.path, rules)) return builtInRule;
   return (rules.isStrict === true ? STRICT_RULES : CATALOGUE_RULES).find(
     (rule) =>
       matchesRule(rule, entry, target) &&
@@ -153,10 +153,10 @@ export function mayInferAllowance(
   rules: OwnershipRules,
 ): boolean {
   if (rules.isStrict === true || entry.subresource !== "") return false;
-  return isAutomatedManager(entry, rules) && !isAlwaysReverted(path, rules);
+  return isAutomatedManager(entry, rules) && !isInRevertPaths(path, rules);
 }
 
-function isAlwaysReverted(path: string, { revertPaths = [] }: OwnershipRules): boolean {
+function isInRevertPaths(path: string, { revertPaths = [] }: OwnershipRules): boolean {
   return revertPaths.some((pattern) => matchesPattern(pattern, path));
 }
 
@@ -164,7 +164,7 @@ interface RuleTarget {
   readonly id: ObjectId;
   /** The path as `formatPath` writes it. */
   readonly path: string;
-  /** Git sets the path, and the entry has changed its value. */
+  /** Excludes `addsOnly` rules, for example because the entry has changed a value that Git sets. */
   readonly isSetByGit?: boolean;
   readonly git?: JsonObject | undefined;
 }
@@ -219,9 +219,9 @@ const BUILT_IN_RULES: readonly AllowRule[] = [
   controllerRule("cloud-controller-manager"),
   // Taints and annotations on nodes and pods.
   controllerRule("cluster-autoscaler"),
-  // Helm adds this label with its release annotations, and needs it to manage the object again. Helm's
-  // manager name is that of whichever program embeds it, so the rule matches any manager that owns the
-  // release annotation.
+  // Helm adds this label with its release annotations, and needs the label to manage the object
+  // again. Helm writes under the name of the program that embeds it, so the rule matches any
+  // manager that owns the release annotation.
   {
     ...controllerRule("helm"),
     manager: compileManagerPattern("*"),
