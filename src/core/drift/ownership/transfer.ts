@@ -47,8 +47,8 @@ interface TransferInput {
   readonly apiVersion: string;
   readonly transfers: readonly FieldTransfer[];
   /**
-   * Paths without an owner, left by the loss of Lockstep's entry. They are added to its new entry,
-   * so that the next apply removes them.
+   * Further paths to add to Lockstep's entry so that the next apply removes them, such as those
+   * left without an owner when that entry was lost.
    */
   readonly unownedPaths?: FieldSet;
   /** Paths to remove from Lockstep's entry, so that an apply that omits them keeps their values. */
@@ -67,8 +67,8 @@ export interface TransferPlan {
   /** A JSON patch guarded by the resourceVersion. It is empty if nothing changes. */
   readonly patch: readonly TransferOperation[];
   /**
-   * The transfers that were skipped in whole or in part, because the entry is gone or a path differs
-   * between API versions.
+   * The transfers that were skipped in whole or in part, for example because the entry is gone or a
+   * path differs between API versions.
    */
   readonly skipped: readonly FieldTransfer[];
 }
@@ -85,7 +85,7 @@ export interface TransferPlan {
 export function planTransfer(input: TransferInput): TransferPlan {
   const { entries, unparsableCount } = readManagerEntries(input.live);
   const ownEntry = entries.find((entry) => isOwnEntry(entry, input.manager));
-  const [possibleTransfers, skipped] = partitionTransfers(input, entries);
+  const [possibleTransfers, skipped] = narrowTransfers(input, entries);
   // An unparsable entry may be Lockstep's own, and adding a second one would replace it.
   const cannotPatch = entries.length === 0 || (ownEntry === undefined && unparsableCount > 0);
   if (cannotPatch) return { patch: [], skipped: input.transfers };
@@ -110,8 +110,8 @@ export function planTransfer(input: TransferInput): TransferPlan {
   };
 }
 
-/** Splits the transfers into those that are possible on this object and those that are not. */
-function partitionTransfers(
+/** Returns each transfer reduced to its movable paths, and the transfers that lost any path. */
+function narrowTransfers(
   input: TransferInput,
   entries: readonly ManagerEntry[],
 ): readonly [readonly FieldTransfer[], readonly FieldTransfer[]] {
@@ -206,8 +206,8 @@ function removeMovedPaths(
 }
 
 /**
- * Whether a set owns a real value. After a transfer, an entry often keeps only empty maps, such as
- * `f:annotations: {}`, or the write-only `stringData`.
+ * Whether a set owns a live scalar, list or list item. After a transfer, an entry often keeps only
+ * maps without their members, such as `f:annotations: {}`, or the write-only `stringData`.
  */
 function ownsValue(set: FieldSet, live: JsonObject): boolean {
   return leavesOf(set).some((path) => {
@@ -266,8 +266,8 @@ export function filterPathsValidAtVersion(
     const inTarget = resolvePath(target, path);
     if (inSource.kind === "missing" || inTarget.kind === "missing") return false;
     const node = nodeAt(entry.fields, path);
-    // A map or list need only exist, because its children are checked separately.
-    const isCollection = node !== undefined && !isLeaf(node);
-    return isCollection || isJsonEqual(inSource.value, inTarget.value);
+    // A path with children need only exist, because they are checked separately.
+    const hasChildren = node !== undefined && !isLeaf(node);
+    return hasChildren || isJsonEqual(inSource.value, inTarget.value);
   });
 }

@@ -2,13 +2,12 @@ import { driftIdentity, type ProposalList, type ProposedChange } from "./proposa
 import { isSameProposal } from "./tracking.ts";
 
 /**
- * Copies child stacks' proposals (changes that a pull request offers to adopt) into the list of
- * their top-level stack, which opens the pull request. Each field of a proposal has a single
- * writer: the child sets the drift, and the top-level stack sets the pull request number and
- * whether it was declined.
+ * Copies child stacks' proposals into the list of their top-level stack, which opens the pull
+ * request. The child decides a proposal's drift and state, and the top-level stack decides
+ * `pullRequest` and `isDeclined`.
  * @param proposalsByChild The proposals of each child whose state is known.
- * @param mayExist Whether a child that is not in `proposalsByChild` may still exist. If so, its copies
- * are kept.
+ * @param mayExist Whether a child that is not in `proposalsByChild` may still exist. If so, its
+ * copies are kept.
  */
 export function copyChildProposals(
   proposals: ProposalList,
@@ -38,8 +37,8 @@ function copyOf(proposal: ProposedChange, earlier: ProposedChange | undefined): 
 }
 
 /**
- * Updates a child's proposals from the top-level stack's `copies`: their pull request, and whether they
- * were declined. Proposals that a commit has resolved are dropped.
+ * Updates a child's proposals from the top-level stack's `copies`: their pull request, and whether
+ * they were declined. Proposals that a commit has resolved are dropped.
  */
 export function applyPullRequestOutcomes(
   proposals: ProposalList,

@@ -55,7 +55,7 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
     `${markdownCode(hotfix.id)} of stack ${markdownCode(stack)} was edited by hand in cluster ${markdownCode(cluster)}.`,
     `**Unless this is merged, Lockstep reverts the fix at ${expiryText(hotfix.untilMs)}.**`,
     ...(hotfix.reason === "" ? [] : [`Reason: ${markdownCode(hotfix.reason)}`]),
-    ...warnOfPin(content),
+    ...pinWarnings(content),
     ...markdownSection("Changes", tableOf(["Git → cluster", "Changed by"], editedRows)),
     ...markdownSection(
       "Not included: commit these yourself, or they are reverted",
@@ -78,8 +78,8 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
   return { title, body: `${body.join("\n\n")}\n`, message };
 }
 
-/** Warnings about what a merge does while a rollback or window keeps the stack at an earlier commit. */
-function warnOfPin({ pin: { rollback, window }, isBehindTip }: HotfixContent): readonly string[] {
+/** Warnings about merging while the stack is pinned or the edits are behind the tip. */
+function pinWarnings({ pin: { rollback, window }, isBehindTip }: HotfixContent): readonly string[] {
   const warnings = [
     rollback &&
       "**Merging ends the rollback**, and deploys the commits that it left. Revert or fix them first.",
@@ -101,8 +101,8 @@ function tableOf(columns: readonly string[], rows: readonly string[]): readonly 
 }
 
 /**
- * Explains which of a hot-fix's edits are not in its pull request, and why. `undefined` if all of them
- * are.
+ * Says how many of a hot-fix's edits its pull request leaves out, and the first reason. Returns
+ * `undefined` if it has them all.
  */
 export function explainUnproposed(
   { edited, unadopted }: Adoption<ProposedDrift>,

@@ -17,7 +17,7 @@ import { parsePath } from "../ownership/fields/path.ts";
 const VARIABLE_LENGTH_MIN = 4;
 const HIDDEN = "(hidden)";
 
-/** Recognizes the values of a stack that must stay out of Git: decrypted, substituted and generated ones. */
+/** Recognizes decrypted, substituted and generated values, which must stay out of Git. */
 export class PrivateValues {
   readonly #manifests: readonly Manifest[];
   readonly #secrets: SecretValues;
@@ -36,8 +36,9 @@ export class PrivateValues {
 
   /**
    * Why a drift's values must stay out of Git, or `undefined` if they need not. `encrypted`: a
-   * decrypted value. `credential`: a known secret was pasted here. `rendered`: a variable's value. It
-   * searches by value as well as by path, because users paste private values into other fields and objects.
+   * decrypted value. `credential`: a known secret was pasted here. `rendered`: a variable's value.
+   * `generated`: a value that each render regenerates. Values are checked as well as paths, because
+   * users paste private values into other fields and objects.
    */
   findPrivateReason({
     id,
@@ -71,10 +72,7 @@ export class PrivateValues {
       : hideValues(drift);
   }
 
-  /**
-   * Hides variable values in a status's blockers (the reasons why objects are held). Blockers quote
-   * versions, which may come from variables.
-   */
+  /** Hides variable values in blockers, which quote versions that may come from variables. */
   hideInBlockers(status: StackStatus): StackStatus {
     if (this.#variableValues.length === 0) return status;
     const hidden =
@@ -106,7 +104,7 @@ export function hideBlockerDetails(status: StackStatus): StackStatus {
   return mapBlockers(status, (text) => text && HIDDEN);
 }
 
-/** Applies `hide` to the versions and the cause of a rollout. The default hides each of them completely. */
+/** Applies `hide` to a rollout's versions and cause. The default hides them completely. */
 export function hideInRollout(
   record: RolloutRecord,
   hide: (text: string) => string = () => HIDDEN,

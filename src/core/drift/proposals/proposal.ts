@@ -31,13 +31,13 @@ export interface ProposedChange {
    * `open`: still in the cluster. `reverted`: Lockstep reverted it, but users may still want it.
    */
   readonly state: "open" | "reverted";
-  /** When a pass last found it, in epoch milliseconds. */
+  /** When a pass last found it, in epoch milliseconds. It may be stale while `state` is `open`. */
   readonly foundAtMs: number;
-  /** The number of the last pull request that proposed it, 0 if none did, or `UNCONFIRMED_PULL_REQUEST`. */
+  /** The number of the pull request that contains it, 0 if none, or `UNCONFIRMED_PULL_REQUEST`. */
   readonly pullRequest: number;
   /**
-   * True if a user closed that pull request without merging it. The change is proposed again only
-   * if its value or manager changes.
+   * True if a user closed that pull request, or merged it into a branch that is not synced. The
+   * change is proposed again only if its value or manager changes.
    */
   readonly isDeclined: boolean;
   /**
@@ -48,8 +48,8 @@ export interface ProposedChange {
   /** The child's name, if this is a top-level stack's copy of a child stack's proposal. */
   readonly stack?: string;
   /**
-   * Set on a copy of a child's proposal once a commit has resolved it. The copy stays until the child
-   * has seen this and dropped the original.
+   * Set on a copy of a child's proposal once a commit has resolved it. The copy stays until the
+   * child has seen the flag and dropped the original.
    */
   readonly isResolved?: true;
 }
@@ -67,13 +67,13 @@ interface PullRequestRecord {
   /** The last commit that Lockstep pushed to its branch; empty if unknown. */
   readonly pushed: string;
   /**
-   * The highest pull request number that existed before Lockstep tried to open one. If the forge's
+   * The number of the stack's newest pull request before Lockstep last tried to open one. If the
    * response is lost, a higher number identifies the pull request that Lockstep opened.
    */
   readonly newest: number;
   /**
-   * True until the new pull request gets its labels. The default is false, so that labels that
-   * users removed are not added again.
+   * True until a new pull request gets its labels. Labels are added only once, so users can remove
+   * them.
    */
   readonly isUnlabelled: boolean;
   /** The last pull request that Lockstep closed because it had no changes left; 0 if none. */
@@ -155,7 +155,7 @@ export function withholdValues(
 
 /** Drops a drift's values, so that it can be reported but not adopted. */
 export function withoutValues(drift: ProposedDrift, withheld: UnadoptedReason): ProposedDrift {
-  // The path of an item of a set list holds its value.
+  // In a set-type list, an item's path includes its value.
   const path = maskSetItem(drift.path);
   return { ...drift, path, desired: undefined, live: undefined, withheld };
 }

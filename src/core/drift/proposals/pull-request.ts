@@ -22,7 +22,7 @@ import { type ProposalBudget, serializeAtMaxSize } from "./storage.ts";
 export interface RenderedPullRequest {
   readonly title: string;
   readonly body: string;
-  /** The commit message. It has only names and paths, because live values are untrusted. */
+  /** The commit message. It omits live values, because they are untrusted. */
   readonly message: string;
 }
 
@@ -146,7 +146,7 @@ function countReverted({ adoption, proposals }: PullRequestContent): number {
 }
 
 /**
- * The table of adopted changes. The details share one cell, because field paths do not wrap and a
+ * The table of proposed edits. The details share one cell, because field paths do not wrap and a
  * fourth column would be cut off.
  */
 function editedTable({ adoption, proposals }: PullRequestContent): MarkdownTable {
@@ -177,9 +177,8 @@ function childStackSuffix(proposal: ProposedChange | undefined): string {
 }
 
 /**
- * Renders a Markdown file that lists the changes in child stacks that cannot be adopted. A pull
- * request needs a changed file, and this file provides one when there is nothing else to commit.
- * `undefined` if there are none.
+ * Renders a Markdown list of child stacks' unadopted changes, or `undefined` if there are none.
+ * This file gives the pull request something to commit when it has no edits.
  */
 export function renderChildChanges({
   adoption,

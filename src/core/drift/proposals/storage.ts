@@ -22,10 +22,7 @@ import {
  */
 const SERIALIZED_LENGTH_MAX = 60_000;
 
-/**
- * The drift classes. `coowned`: another manager also owns the field. `legacy`: a managedFields
- * entry from before Lockstep still owns it.
- */
+/** The values of `DriftClass`. */
 const CLASSES = ["changed", "added", "removed", "missing", "coowned", "legacy"] as const;
 const STATES = ["open", "reverted"] as const;
 
@@ -112,8 +109,8 @@ export interface ProposalBudget {
 }
 
 /**
- * The budget that remains after the declined changes. Every change in a pull request must fit into
- * the state ConfigMap, because it is remembered if it is declined.
+ * The budget that remains after the declined changes. Every proposed change must fit into the state
+ * ConfigMap, so that it can be remembered as declined.
  */
 export function findProposalBudget(proposals: ProposalList): ProposalBudget {
   const declined = proposals.filter(({ isDeclined }) => isDeclined).map(serializeProposal);
@@ -133,7 +130,10 @@ export function spendProposalBudget(
   };
 }
 
-/** Serializes a drift with the longest possible metadata, as an upper bound of its stored size. */
+/**
+ * Serializes a drift with the longest values of a proposal's required fields, to estimate its
+ * stored size. Optional fields, such as `stack`, are not counted.
+ */
 export function serializeAtMaxSize(drift: ProposedDrift): string {
   const longestMetadata = {
     state: "reverted",

@@ -23,16 +23,16 @@ export interface DriftScan {
 }
 
 export interface ProposalRules {
-  /** The field managers that count as people (`reports.people`). */
+  /** Further field managers that count as people (`reports.people`). */
   readonly people: readonly ManagerPattern[];
   /** How long a reverted change stays proposed (`reports.offer`). */
   readonly proposalMs: number;
 }
 
 /**
- * Updates the proposals after a pass. A drift is proposed while it is present, and for some days
- * after a user's change was reverted. Each field keeps only its newest drift. A drift that is found
- * again (the same `driftIdentity`) keeps its pull request number and whether it was declined.
+ * Updates the proposals after a pass. A drift is proposed while it is present, and for `proposalMs`
+ * after a person's change was reverted. Each field keeps only its newest drift. A drift found again
+ * (the same `driftIdentity`) keeps its pull request number and whether it was declined.
  */
 export function updateProposals(
   proposals: ProposalList,
@@ -93,10 +93,7 @@ function toProposal(
   ];
 }
 
-/**
- * The state of a drift's proposal. Returns `undefined` for drift that is ignored, skipped or
- * allowed by `create-only`, which is not proposed.
- */
+/** The state of a drift's proposal, or `undefined` if it is not proposed. */
 function stateOf(
   action: ProposalCandidate["action"],
   mode: ProposalCandidate["mode"],
@@ -119,7 +116,7 @@ function stateOf(
 
 function isStillProposed(proposal: ProposedChange, scan: DriftScan, rules: ProposalRules): boolean {
   if (proposal.state === "open") return !scan.checkedKeys.has(objectKey(proposal.drift.id));
-  // The time may be in the future, after a clock error or an edit of the state ConfigMap.
+  // `foundAtMs` may be in the future, after a clock error or an edit of the state ConfigMap.
   return Math.abs(scan.nowMs - proposal.foundAtMs) < rules.proposalMs;
 }
 
@@ -127,7 +124,6 @@ function fieldKey({ drift }: Pick<ProposedChange, "drift">): string {
   return `${objectKey(drift.id)} ${drift.path}`;
 }
 
-/** Whether two lists are equal, ignoring `foundAtMs` of open drift, which changes on every pass. */
 function isSameList(proposals: ProposalList, next: ProposalList): boolean {
   return (
     proposals.length === next.length &&
@@ -138,6 +134,10 @@ function isSameList(proposals: ProposalList, next: ProposalList): boolean {
   );
 }
 
+/**
+ * Whether two proposals have the same drift and state. `foundAtMs` counts only for reverted drift,
+ * because open drift is found again on every pass.
+ */
 export function isSameProposal(proposal: ProposedChange, other: ProposedChange): boolean {
   return (
     proposal.state === other.state &&
@@ -158,7 +158,7 @@ interface ObservedPullRequest {
 
 /**
  * Records the state of the pull request. Closing it without a merge declines its changes, and
- * reopening it undoes that. Lockstep itself closes only pull requests that have no changes left.
+ * reopening it undoes that. Lockstep unassigns the changes before it closes a pull request itself.
  *
  * @param syncedBranch Changes that were merged into any other branch count as declined.
  */
@@ -230,9 +230,9 @@ export function markReported(
 }
 
 /**
- * Removes the proposals whose `driftIdentity` is in `droppedIdentities`. A copy of a child's reverted change is
- * marked `isResolved` instead: the child still has the original, and drops it only when it sees that
- * flag.
+ * Removes the proposals whose `driftIdentity` is in `droppedIdentities`. A copy of a child's
+ * reverted change is marked `isResolved` instead: the child still has the original, and drops it
+ * only when it sees that flag.
  */
 export function dropProposals(
   proposals: ProposalList,
@@ -254,7 +254,7 @@ function mapOrReuse(
   return next.every((proposal, index) => proposal === proposals[index]) ? proposals : next;
 }
 
-/** The declined changes, for the status. */
+/** The stack's own declined changes, for the status. */
 export function describeDeclined(
   proposals: ProposalList,
   {

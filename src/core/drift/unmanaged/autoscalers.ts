@@ -28,9 +28,9 @@ import { namedItem } from "../ownership/fields/atomic-values.ts";
 import { formatPath } from "../ownership/fields/path.ts";
 
 /**
- * The kinds that set `replicas` on other objects. KEDA creates an HPA for each ScaledObject, but
- * scales to and from zero itself, and deletes the HPA while paused. A VerticalPodAutoscaler is not
- * listed, because it changes pods and not workloads.
+ * The kinds that set `replicas` on other objects. ScaledObject is listed although KEDA creates an
+ * HPA for it, because KEDA scales to and from zero itself, and deletes the HPA while paused.
+ * VerticalPodAutoscaler is not listed, because it changes pods and not workloads.
  * @see https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/
  * @see https://keda.sh/docs/latest/reference/scaledobject-spec/
  */
@@ -52,7 +52,10 @@ const KINDS_WITH_REPLICAS: ReadonlySet<string> = new Set([
   "StatefulSet.apps",
 ]);
 
-/** The kinds of autoscaler that could scale the object. A CRD may put its scale subresource on any number in the spec. */
+/**
+ * The kinds of autoscaler that could scale the object. In a custom resource, any number in the spec
+ * may be the replica count.
+ */
 export function autoscalerKindsOf(
   id: ObjectId,
   body: JsonObject,
@@ -146,8 +149,8 @@ export function autoscalerEntries(
 }
 
 /**
- * The scaling policies in one autoscaler object, and the catalogue or configuration entry that says how
- * to read them.
+ * The scaling policies in one autoscaler object, and the catalogue or configuration entry that says
+ * how to read them.
  */
 interface ScalingPolicies {
   readonly entry: AutoscalerEntry;
@@ -197,8 +200,8 @@ function scaledItemsOf(
 
 /**
  * Whether a policy applies to a list item of the scaled object. An item without any `match.item`
- * field matches every policy. That is the safer mistake, because treating it as autoscaled only
- * keeps its live values, whereas a revert could remove replicas.
+ * field matches every policy. A wrong match only keeps its live values, whereas a wrong revert
+ * could remove replicas.
  */
 function appliesTo(policy: Json, item: Json, { match }: AutoscalerEntry): boolean {
   if (match === undefined) return true;

@@ -30,7 +30,7 @@ import { describeIgnoreRule, type IgnoreRule, type UnmanagedPath } from "./unman
 
 /** The inputs that decide which paths are unmanaged. */
 export interface UnmanagedPathInputs {
-  /** The autoscalers in Git and in the cluster, by the object that they scale. See `indexAutoscalers`. */
+  /** The autoscalers in Git and in the cluster, by the object that they scale. */
   readonly autoscalers: ReadonlyMap<ObjectKey, readonly Scaler[]>;
   /** Namespaces in which live autoscalers cannot be listed, with the reason. */
   readonly autoscalerListErrors: ReadonlyMap<string, string>;
@@ -58,6 +58,7 @@ interface AtomicAncestor {
 
 export interface UnmanagedPaths {
   readonly paths: readonly UnmanagedPath[];
+  /** The atomic fields that make an ignore rule ineffective. */
   readonly atomicAncestors: readonly AtomicAncestor[];
   /** A rule covers the whole object. Its edits are not drift, but changes in Git are applied. */
   readonly ignoresAllDrift?: true;
@@ -110,8 +111,8 @@ export function findUnmanagedPaths(
     ...findProtectedPaths(object, inputs.ownership),
     ...(inputs.ownership?.isStrict === true ? [] : findPortsReplacedByFlagger(object.id, object)),
   ];
-  const isFullyManaged = [rules, scalers, controllerPaths].every((each) => each.length === 0);
-  if (isFullyManaged && !autoscalerListFailed) return NO_UNMANAGED_PATHS;
+  const isNoneFound = [rules, scalers, controllerPaths].every((each) => each.length === 0);
+  if (isNoneFound && !autoscalerListFailed) return NO_UNMANAGED_PATHS;
   const replicasPath = inputs.replicasPaths?.get(kindKey(object.id));
   const isStrict = inputs.ownership?.isStrict === true;
   const objectInputs = {

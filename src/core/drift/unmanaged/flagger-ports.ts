@@ -26,12 +26,12 @@ export function findPortsReplacedByFlagger(
   if (listAt(body, "spec", "ports").every((each) => livePortNumbers.has(valueAt(each, "port")))) {
     return [];
   }
-  const isReplaced = readManagerEntries(live).entries.some(({ manager, fields }) => {
+  const hasPortAddedByFlagger = readManagerEntries(live).entries.some(({ manager, fields }) => {
     const ports = manager === "flagger" ? nodeAt(fields, PORTS) : undefined;
     const items = ports === undefined ? [] : sortedNodes(ports.children);
     return items.some(({ isMember, element }) => isMember && !setsPath(body, [...PORTS, element]));
   });
-  if (!isReplaced) return [];
+  if (!hasPortAddedByFlagger) return [];
   const advice = "give the Service the ports of its Canary";
   return [
     {

@@ -29,8 +29,8 @@ const STATUS = fieldPath(["status"]);
 const FINALIZERS = fieldPath(["metadata", "finalizers"]);
 
 /**
- * Why a program (a field manager that is neither a person nor Lockstep) may keep a field that Git does
- * not set and that no rule allows. Returns `undefined` if it may not.
+ * Why a program may keep an added field although no rule allows it, or `undefined` if it may not. A
+ * program is any field manager other than a person or Lockstep.
  */
 export function explainAllowedAddition(
   entry: ManagerEntry,
@@ -38,7 +38,7 @@ export function explainAllowedAddition(
   object: LiveAndManifest,
 ): string | undefined {
   const pointer = formatPath(path);
-  if (isDataKind(object.git) && isProgramWrittenData(entry, pointer)) {
+  if (isDataKind(object.git) && isDataOrWriterAnnotation(entry, pointer)) {
     if (declaresNoData(object.git)) return "Git gives it no data, and a program filled it";
     if ([object.git, object.live].flatMap(readDataWriters).includes(entry.manager)) {
       return "this program filled it before Git gave it data";
@@ -74,8 +74,8 @@ export function readDataWriters(body: JsonObject | undefined): readonly string[]
 }
 
 /**
- * Whether the manifest is a Secret or ConfigMap without data. Placeholder values do not count as
- * data, because a TLS Secret must list its keys.
+ * Whether the manifest is a Secret or ConfigMap without data. A Secret's blank values do not count
+ * as data, because a TLS Secret must list its keys.
  */
 export function declaresNoData(manifest: JsonObject): boolean {
   if (!isDataKind(manifest)) return false;
@@ -88,8 +88,8 @@ export function declaresNoData(manifest: JsonObject): boolean {
 }
 
 /**
- * Whether a value is base64 for an empty string, a newline, or the `{}` that a registry Secret
- * requires.
+ * Whether a value is null, or base64 for an empty string, a newline or the `{}` that a registry
+ * Secret requires.
  */
 export function isBlankBase64(value: Json): boolean {
   return (
@@ -101,12 +101,12 @@ export function isBlankBase64(value: Json): boolean {
  * Whether the path is in `data` or `binaryData`, or is an annotation of a program that owns data.
  * Such programs track their writes in annotations, and write again if those are removed.
  */
-function isProgramWrittenData(entry: ManagerEntry, pointer: string): boolean {
-  const isProgramAnnotation =
+function isDataOrWriterAnnotation(entry: ManagerEntry, pointer: string): boolean {
+  const isNonDeployAnnotation =
     matchesPattern("/metadata/annotations", pointer) && !isDeployTool(entry);
   return (
     DATA_FIELDS.some((name) => matchesPattern(`/${name}`, pointer)) ||
-    (isProgramAnnotation && ownsData(entry))
+    (isNonDeployAnnotation && ownsData(entry))
   );
 }
 
@@ -131,9 +131,9 @@ export function findControllerRole(
 }
 
 /**
- * Whether a controller may add this metadata to a built-in kind. Labels can grant permissions, so only a
- * controller that writes the status may add them. Holding a finalizer is too weak a sign, because anyone
- * who can edit the object can add one.
+ * Whether a controller may add this path to a built-in kind. Any controller may add annotations.
+ * Labels can grant permissions, so only a controller that writes the status may add them. A
+ * finalizer is not enough, because anyone who can edit the object can add one.
  */
 function isControllerMetadata(pointer: string, role: ControllerRole): boolean {
   return (
@@ -161,7 +161,10 @@ function isEmptyFieldFromUpdate(entry: ManagerEntry, path: FieldPath, live: Json
   return found.kind === "found" && isDeeplyEmpty(found.value);
 }
 
-/** Whether a value holds nothing but empty maps, lists and strings. */
+/**
+ * Whether a value is null, `""`, `[]` or a map of such values, at any depth. A map with a key that
+ * matches `MEANINGFUL_WHEN_EMPTY` is not empty.
+ */
 export function isDeeplyEmpty(value: Json): boolean {
   if (isJsonList(value)) return value.length === 0;
   if (!isJsonObject(value)) return value === null || value === "";

@@ -56,7 +56,7 @@ const DEPLOY_TOOLS: ReadonlySet<string> = new Set([
   "kustomize-controller",
 ]);
 
-/** Whether the manager applies manifests, as Lockstep does. Its fields come from an older manifest, not from a controller. */
+/** Whether the manager is a known tool that applies manifests, as Lockstep does. */
 export function isDeployTool({ manager }: ManagerEntry): boolean {
   return DEPLOY_TOOLS.has(manager);
 }
@@ -82,7 +82,7 @@ export interface KnownManagers {
   readonly people?: readonly ManagerPattern[];
 }
 
-/** Whether the entry belongs to a program, such as a controller: neither to a person nor to Lockstep. */
+/** Whether the entry belongs to a program other than Lockstep, such as a controller. */
 export function isAutomatedManager(
   { manager }: ManagerEntry,
   knownManagers: KnownManagers,

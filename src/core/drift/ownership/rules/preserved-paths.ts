@@ -11,8 +11,8 @@ export interface PreservedPathOptions {
   /** `skipLabels`: extra labels that users set on live objects to pause reconciliation. */
   readonly labels: readonly string[];
   /**
-   * Path patterns of the tracking labels and annotations of Flux or Argo CD. They are kept, so that the
-   * tool can manage the object again.
+   * Path patterns for the labels and annotations by which Flux or Argo CD tracks its objects. They
+   * are preserved so that it can manage the object again.
    */
   readonly toolTrackingPaths?: readonly string[] | undefined;
 }
@@ -188,7 +188,7 @@ const PRESERVED_PATHS: readonly PreservedPathEntry[] = [
   // KEDA finds a ScaledObject's metrics by this label, and restores it whenever it is missing.
   // https://github.com/kedacore/keda/blob/main/controllers/keda/scaledobject_controller.go
   // (ensureScaledObjectLabel)
-  // It also copies the label to the autoscaler, which may be in Git if it was handed over to KEDA.
+  // KEDA also copies the label to the HPA. Git may declare that HPA, if KEDA took it over.
   // https://github.com/kedacore/keda/blob/main/controllers/keda/hpa.go (updateHPAIfNeeded)
   {
     kinds: ["ScaledObject.keda.sh", "HorizontalPodAutoscaler.autoscaling"],
