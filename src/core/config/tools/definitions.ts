@@ -35,7 +35,7 @@ export function findDefinitions(
     .map((document) => ({ file: path, document }));
 }
 
-/** The template of an ApplicationSet defines the Applications that it generates. */
+/** Returns an ApplicationSet's template as the definition of the Applications it generates. */
 function templatesOf({ value, positionOf }: YamlDocument): readonly Definition["document"][] {
   const template = objectAt(value, "spec", "template");
   if (textAt(value, "kind") !== "ApplicationSet" || template === undefined) return [];
@@ -49,8 +49,8 @@ function templatesOf({ value, positionOf }: YamlDocument): readonly Definition["
 }
 
 /**
- * Adds the source file and line to the object and to each of its findings (unsupported fields).
- * Unless exactly one definition matches, the location remains the kustomization or template.
+ * Adds the source file and line to the object and to each of its `findings`. Unless exactly one
+ * definition matches, the location remains the kustomization or template.
  */
 export function locateFindings(
   object: ToolObject,
@@ -79,8 +79,8 @@ export function locateFindings(
 }
 
 /**
- * The definitions whose `spec` shares the most values with the built object. This tells a base from its
- * patches, and separates objects of one name that overlays put into different namespaces.
+ * The definitions whose `spec` shares the most values with the built object. Several may have the
+ * same name: a base and its patches, or objects that overlays put into different namespaces.
  */
 function closestTo(
   { body }: ToolObject,

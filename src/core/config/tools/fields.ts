@@ -14,13 +14,13 @@ export interface FieldRule {
   /**
    * - `honoured`: it has the effect that it has in the tool.
    * - `no-effect`: it cannot change the result here.
-   * - `warns`: it is ignored with a warning, because it only changes how the tool handles a failure.
+   * - `warns`: it is ignored with a warning.
    * - `unsupported`: it is an error for the child, unless `children.accept` lists the field.
    */
   readonly status: "honoured" | "no-effect" | "warns" | "unsupported";
-  /** For the manual and for messages: the key that the field becomes, or why it does not. */
+  /** For the manual and messages: the stack key that the field maps to, or why there is none. */
   readonly note?: string;
-  /** If set, these values pass. Any other is unsupported, or causes a warning if `status` is `warns`. */
+  /** The accepted values. Any other is unsupported, or only warns if `status` is `warns`. */
   readonly values?: readonly Json[];
   /** For an honoured field: whether it is supported, given the rest of `spec`. */
   readonly isSupportedIn?: (spec: JsonObject) => boolean;
@@ -119,7 +119,7 @@ function mustBeReported(value: Json, rule: FieldRule | undefined, spec: JsonObje
   return rule.status !== "honoured" || rule.isSupportedIn?.(spec) === false;
 }
 
-/** Whether Go reads the value as the zero value of its field. */
+/** Whether the value is null, false or empty, which the tools' Go types read as unset. */
 function isUnset(value: Json): boolean {
   if (isJsonObject(value) || isJsonList(value)) return Object.keys(value).length === 0;
   return value === null || value === false || value === "";

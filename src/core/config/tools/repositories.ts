@@ -8,8 +8,8 @@ const DEFAULT_BRANCHES: ReadonlySet<string> = new Set(["main", "master"]);
 
 /**
  * Converts the repository and ref that a Flux or Argo CD object names to a child's `source` keys.
- * The result has no URL if both match the parent's. The top-level stack's repository is always read
- * at its configured URL, so that its credentials apply.
+ * The result omits the URL only if both match the parent's. The top-level stack's repository is
+ * always read at its configured URL, so that its credentials apply.
  */
 export function sourceKeysOf(wanted: JsonObject, parent: StackConfig): JsonObject {
   if ("artifact" in wanted) return wanted;
@@ -52,8 +52,8 @@ function isSameRef(wanted: JsonObject, source: SourceConfig): boolean {
   const revision = textAt(wanted, "revision");
   // A local checkout is taken to match whichever branch the object names.
   const isLocal = repositoryKey(source.url) === undefined;
-  // `HEAD` is assumed to be `main` or `master`. For any other branch, the server must resolve it.
-  const isHead = revision === "HEAD" && (isLocal || DEFAULT_BRANCHES.has(source.branch));
+  // Only the server knows a remote's `HEAD`. Assume that it matches a source on `main` or `master`.
+  const matchesViaHead = revision === "HEAD" && (isLocal || DEFAULT_BRANCHES.has(source.branch));
   // Argo CD's `revision` may be a tag. Treat it as a branch only if it is `main` or `master`, and
   // the source also follows one of those two.
   const wantsBranch =
@@ -61,7 +61,7 @@ function isSameRef(wanted: JsonObject, source: SourceConfig): boolean {
     [revision?.replace(/^refs\/heads\//, "") ?? "", source.branch].every((each) =>
       DEFAULT_BRANCHES.has(each),
     );
-  if (followsBranch(source) && (isHead || (isLocal && wantsBranch))) return true;
+  if (followsBranch(source) && (matchesViaHead || (isLocal && wantsBranch))) return true;
   const prefix = key === "tag" ? "refs/tags/" : "refs/heads/";
   const name = revision ?? textAt(wanted, key);
   return name === ref[key] || name === `${prefix}${textAt(ref, key)}`;

@@ -67,11 +67,11 @@ export function findSecretsAndProblems(
     })),
   ];
   // In a Kustomization, skip values that may equal a secret by coincidence, such as `postgres`.
-  // If such a variable counted as secret, every object that it is substituted into would be held.
-  const hasVariables = id.kind === "Kustomization";
+  // If such a variable counted as secret, so would every object that it is substituted into.
+  const isKustomization = id.kind === "Kustomization";
   const secrets = secretsIn(
     fields.filter(
-      ({ path, mayBeCoincidence }) => isInput(path) && !(hasVariables && mayBeCoincidence),
+      ({ path, mayBeCoincidence }) => isInput(path) && !(isKustomization && mayBeCoincidence),
     ),
   );
   // If there are errors, drop the findings about unsupported fields. They quote keys, and a key may
@@ -83,8 +83,8 @@ export function findSecretsAndProblems(
 }
 
 /**
- * Wraps `tool.map`, so that a child is invalid if `findSecretsAndProblems` rejected any object that it uses, and
- * secret values are masked in messages.
+ * Wraps `tool.map` to mask secret values in messages. The result is invalid if the object, or one
+ * that it refers to, has problems from `findSecretsAndProblems`.
  */
 export function withSecretGuard(tool: Tool): Tool {
   function map(object: ToolObject, name: string, context: MappingContext): Mapping {

@@ -5,7 +5,7 @@ const LENGTH_MAX = 40;
 
 /**
  * Turns text into a stack's name. A text that has to be shortened or changed gets a checksum, so
- * that different texts keep different names.
+ * that different texts rarely share a name.
  */
 export function toStackName(text: string): string {
   if (dnsLabelOf(text, LENGTH_MAX) === text) return text;

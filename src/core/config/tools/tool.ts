@@ -21,7 +21,7 @@ export interface Tool {
   /** The field rules for each kind that Lockstep reads, by `Kind.group`. */
   readonly fieldTables: ReadonlyMap<string, FieldTable>;
   readonly declaringKinds: readonly DeclaringKind[];
-  /** Whether an object of any other kind belongs to the tool's own installation, and is left out. */
+  /** Whether an object is part of the tool's own installation, and so is never applied. */
   readonly isInstallation: (manifest: ParsedManifest) => boolean;
   /**
    * The names of the stacks that an object declares. Empty for an object that is only referred to, such
@@ -69,15 +69,15 @@ export interface MappingContext {
   /** Caches results that several objects need, such as the siblings' sync waves. */
   readonly memos: Memos;
   /**
-   * Finds an object in any stack below the same top-level stack. Its unsupported fields are then
-   * reported for the object that is being converted. A namespace of `*` matches any.
+   * Finds an object in the parent, its ancestors or a stack that it trusts (`ToolObjectIndex`). The
+   * result's findings are reported for the object being converted. A namespace of `*` matches any.
    */
   readonly find: (id: ObjectId) => ToolObject | undefined;
-  /** Like `find`, but does not report the object's unsupported fields. Used for dependencies. */
+  /** Like `find`, but does not report the object's findings. */
   readonly peek: (id: ObjectId) => ToolObject | undefined;
   /**
-   * Converts a Git repository and ref to a child's `source` keys. The result is empty for the parent's
-   * own repository and ref. A missing `url` means the top-level stack's repository.
+   * Converts a Git repository and ref to a child's `source` keys. An empty result means the
+   * parent's repository and ref. An argument without `url` means the top-level stack's repository.
    */
   readonly toSourceSettings: (source: JsonObject) => JsonObject;
 }
@@ -105,7 +105,7 @@ export function removalPolicyOf(
     : { prunesOnRemoval: false, keptBecause };
 }
 
-/** Why a Kustomization or Application does not prune, to follow its name in a message. */
+/** Why a Kustomization or Application does not prune, as a phrase that follows its name. */
 export const NO_PRUNE_REASONS = {
   flux: "does not set spec.prune: true",
   argocd: "does not set syncPolicy.automated.prune, or has a Prune sync option",

@@ -40,14 +40,14 @@ export function inferForge(url: string, explicit: ForgeAddress): ForgeAddress {
     hostedForge?.forge ??
     FORGES.find((each) => canonicalHost.startsWith(`${each}.`));
   if (forge === undefined) return explicit;
-  // A forge may be served under a path prefix. On GitLab a prefix looks like a group, so it is
-  // taken from `api`.
+  // A forge may be served under a path prefix. In a GitLab URL a prefix looks like a group, so the
+  // prefix is taken from the explicit `api`.
   const prefix =
     forge === "gitlab"
       ? splitUrl(explicit.api ?? "").path.replace(/\/api\/v4$/, "")
       : path.split("/").slice(0, -2).join("/");
-  const hasPathPrefix = origin !== "" && path.startsWith(`${prefix}/`);
-  const repository = checkForgeRepository(path.slice(hasPathPrefix ? prefix.length + 1 : 1));
+  const stripsPrefix = origin !== "" && path.startsWith(`${prefix}/`);
+  const repository = checkForgeRepository(path.slice(stripsPrefix ? prefix.length + 1 : 1));
   // An SSH host that is not a known service yields no API URL. It may be an SSH alias, which must
   // not receive a token.
   const api = checkForgeApi(

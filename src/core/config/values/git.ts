@@ -84,14 +84,14 @@ export function checkEmail(text: string): Checked<string> {
  * @see https://git-scm.com/docs/git-interpret-trailers
  */
 export function checkTrailer(text: string): Checked<string> {
-  const isLine = /^[A-Za-z0-9][A-Za-z0-9-]*: \S[^\p{C}\p{Zl}\p{Zp}]*$/u.test(text);
+  const isTrailer = /^[A-Za-z0-9][A-Za-z0-9-]*: \S[^\p{C}\p{Zl}\p{Zp}]*$/u.test(text);
   if (/^lockstep-/i.test(text)) {
     return invalid(
       "is a trailer reserved by Lockstep",
       "a different token, so that merging a Lockstep commit never counts as a confirmation",
     );
   }
-  if (isLine && text.length <= COMMIT_FIELD_LENGTH_MAX && text.trimEnd() === text) {
+  if (isTrailer && text.length <= COMMIT_FIELD_LENGTH_MAX && text.trimEnd() === text) {
     return { ok: true, value: text };
   }
   return invalid(

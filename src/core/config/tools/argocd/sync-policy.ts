@@ -99,12 +99,12 @@ export function namespaceMetadataOf(application: JsonObject): JsonObject | undef
 }
 
 function checkOption(option: string, diagnostics: Diagnostics): void {
-  const { honoured, unsupported, warns, "no-effect": harmless } = SYNC_OPTIONS;
+  const { honoured, unsupported, warns, "no-effect": noEffect } = SYNC_OPTIONS;
   const topic = `Application.${OPTIONS_FIELD}`;
   if (unsupported.includes(option)) diagnostics.refuse(OPTIONS_FIELD, option);
   else if (warns.includes(option)) {
     diagnostics.warn(`has ${option}, which is ignored: Lockstep always applies`, topic);
-  } else if (![...honoured, ...harmless].includes(option) && !option.endsWith("=false")) {
+  } else if (![...honoured, ...noEffect].includes(option) && !option.endsWith("=false")) {
     const quoted = JSON.stringify(option.slice(0, 100));
     diagnostics.warn(`has the sync option ${quoted}, which Argo CD and Lockstep ignore`, topic);
   }

@@ -61,13 +61,13 @@ function selects(window: Json, { id, body }: ToolObject): boolean {
     clusters: ["name", "server"].flatMap((key) => nonEmptyAt(destination, key) ?? []),
     namespaces: [textAt(destination, "namespace") ?? ""],
   };
-  const results = Object.entries(valuesBySelector).flatMap(([key, texts]) => {
+  const matches = Object.entries(valuesBySelector).flatMap(([key, values]) => {
     const patterns = textsAt(window, key);
     if (patterns.length === 0) return [];
-    return [patterns.some((pattern) => texts.some((text) => matchesGlob(pattern, text)))];
+    return [patterns.some((pattern) => values.some((each) => matchesGlob(pattern, each)))];
   });
   const needsAll = valueAt(window, "andOperator") === true;
-  return results.includes(true) && !(needsAll && results.includes(false));
+  return matches.includes(true) && !(needsAll && matches.includes(false));
 }
 
 /** The highest minute, hour, day of month, month and day of week in a cron expression. */

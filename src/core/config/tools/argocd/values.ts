@@ -9,12 +9,12 @@ export function nonEmptyAt(
   return text === "" ? undefined : text;
 }
 
-/** `true`, or else `undefined`, so that `withoutUnset` drops a flag that is off. */
+/** `true` if the flag is on. Otherwise `undefined`, so that `withoutUnset` drops the key. */
 export function flagAt(value: Json | undefined, key: string): true | undefined {
   return valueAt(value, key) === true ? true : undefined;
 }
 
-/** Whether Go reads the value as the zero value of its type. */
+/** Whether the value is missing, null, false or empty, or contains only such values. */
 export function isUnsetOrEmpty(value: Json = null): boolean {
   if (typeof value !== "object") return value === false || value === "";
   return value === null || Object.values(value).every(isUnsetOrEmpty);

@@ -43,7 +43,7 @@ function waveOf({ body }: ToolObject): number {
   return /^[+-]?\d+$/.test(text) ? Number(text) : 0;
 }
 
-/** Whether the Application describes the parent stack itself, as a self-managing app of apps does. */
+/** Whether the Application has the parent's name or folder, like a self-managing app of apps. */
 function declaresParent(application: ToolObject, parent: StackConfig): boolean {
   return splitIntoStacks(application).some(
     ({ name, source }) => name === parent.name || readsSameFolder(parent, source),

@@ -52,8 +52,8 @@ export function findGitOrigin(
   }
   const copy = copies.find(({ to }) => isWithin(path, to));
   if (copy === undefined) {
-    // `path` is above the copied folders. Flux searches it recursively, so if it contains only one of
-    // them, reading that one gives the same result.
+    // `path` is in no copied folder. Flux searches it recursively, so if it contains exactly one
+    // copied folder, reading that folder gives the same result.
     const [only, second] = copies.filter(({ to }) => isWithin(to, path));
     if (only !== undefined && second === undefined) {
       return { ok: true, value: { reference, path: only.from } };
@@ -72,7 +72,7 @@ function parseCopy(source: string, destination: string): Copy | undefined {
   if (alias === undefined || target === undefined) return undefined;
   const from = normalizeFolder(path);
   if (glob !== undefined) return { alias, from, to: normalizeFolder(target) };
-  // Without a slash, the result depends on whether the source is a file.
+  // If neither path ends in a slash, the result depends on whether the source is a file.
   if (!source.endsWith("/") && !destination.endsWith("/")) return undefined;
   return { alias, from, to: normalizeFolder(`${target}/${baseNameOf(from)}`) };
 }

@@ -38,7 +38,7 @@ export function locateChart({
       ? locateArtifact(request)
       : refuseKind(request, "an OCIRepository, or spec.chart");
   }
-  if (reference.kind === "HelmRepository") return locateInRepository(request, template);
+  if (reference.kind === "HelmRepository") return locateInHelmRepository(request, template);
   return reference.kind === "GitRepository"
     ? locateInGit(request, template)
     : refuseKind(request, "a HelmRepository or GitRepository");
@@ -58,7 +58,7 @@ function locateArtifact(request: SourceRequest): Parsed<Chart> {
   return { ok: true, value: { helm, isSuspended: spec.suspend === true } };
 }
 
-function locateInRepository(request: SourceRequest, template: HelmChartSpec): Parsed<Chart> {
+function locateInHelmRepository(request: SourceRequest, template: HelmChartSpec): Parsed<Chart> {
   const found = findSource(request);
   if (!found.ok) return found;
   const { url, suspend, type } = found.value.spec;
@@ -71,7 +71,7 @@ function locateInRepository(request: SourceRequest, template: HelmChartSpec): Pa
   return { ok: true, value: { helm, isSuspended: suspend === true && type !== "oci" } };
 }
 
-/** @param url The repository's URL, followed by the chart's name. */
+/** The keys that say where to pull a chart. `url` is the repository's URL plus the chart's name. */
 function addressOf(source: Source, url: string): JsonObject {
   const [, repository, name] = /^(.*)\/([^/]+)\/?$/.exec(url) ?? [];
   const insecure = trueIfAny(source.spec.insecure);
@@ -94,8 +94,8 @@ function locateInGit(request: SourceRequest, template: HelmChartSpec): Parsed<Ch
 }
 
 /**
- * Converts `valuesFiles`. In Flux they are relative to the source's root, and replace the chart's
- * `values.yaml`.
+ * Converts `valuesFiles`. In Flux they are relative to the source's root, and replace the
+ * chart's `values.yaml`. `prefix` selects that root: `chart:` for a published chart, `/` for Git.
  */
 function valuesFilesOf(template: HelmChartSpec, prefix: string): JsonObject {
   const files = [template.valuesFile ?? [], template.valuesFiles].flat();

@@ -55,9 +55,9 @@ export function findSuspendingSetting(
 }
 
 /**
- * The service account to impersonate. The accounts of Flux's controllers are not used: they are part of
- * Flux's installation and only mean "with all of Flux's rights". The stack then keeps its parent's
- * identity, so that it can still declare tenants.
+ * The service account to impersonate. Naming the account of a Flux controller only asks for all of
+ * Flux's rights, and that account is part of Flux's installation. Such a stack keeps its parent's
+ * identity instead, so that it can still declare tenants.
  */
 function accountOf({ object, spec: { serviceAccountName } }: FluxDeployable): string | undefined {
   if (serviceAccountName === undefined) return undefined;
@@ -66,8 +66,8 @@ function accountOf({ object, spec: { serviceAccountName } }: FluxDeployable): st
 }
 
 /**
- * The name of the stack that a Kustomization or HelmRelease becomes; `undefined` if it does not run
- * here, for example because it is for another cluster.
+ * The name of the child or top-level stack that replaces a Flux object. `undefined` if the object
+ * is left out, or is of a kind that becomes no stack.
  */
 export function findStackName(id: ObjectId, context: MappingContext): string | undefined {
   const object = context.peek(id);

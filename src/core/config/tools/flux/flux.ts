@@ -25,8 +25,8 @@ function map(object: ToolObject, _name: string, context: MappingContext): Mappin
   if (reason !== undefined) return { type: "left-out", reason };
   if (object.id.kind === "Kustomization") return mapKustomization(object, context);
   if (object.id.kind === "HelmRelease") return mapHelmRelease(object, context);
-  // The only other kind with a stack name is ResourceSet. Its unsupported `spec` is an error,
-  // which the caller reports, unless `children.accept` lists it.
+  // The only other kind with a stack name is ResourceSet. Its `spec` is an error unless
+  // `children.accept` lists it. The caller reports that error, so `problems` stays empty.
   const accepted = context.parent.children?.accept ?? [];
   return object.findings.every(({ field }) => accepted.includes(field))
     ? { type: "left-out", reason: "Lockstep does not run ResourceSets" }

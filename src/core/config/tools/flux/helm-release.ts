@@ -73,10 +73,10 @@ function rollsBack({ remediation, strategy, disableWait }: HelmReleaseSpec["upgr
   const {
     retries,
     remediateLastFailure = retries > 0,
-    strategy: remedy = "rollback",
+    strategy: remediationStrategy = "rollback",
   } = remediation;
   if (strategy.name === "RetryOnFailure" || disableWait === true) return false;
-  return remedy === "rollback" && (retries < 0 || remediateLastFailure);
+  return remediationStrategy === "rollback" && (retries < 0 || remediateLastFailure);
 }
 
 function helmKeysOf({ object: { id }, spec }: FluxDeployable<HelmReleaseSpec>): JsonObject {

@@ -6,8 +6,8 @@ export function trueIfAny(...flags: readonly (boolean | undefined)[]): true | un
   return flags.includes(true) ? true : undefined;
 }
 
-/** @param predicate Continues a sentence that starts with the object's name. */
-export function refuse(object: ToolObject, predicate: string, expected: string): Parsed<never> {
-  const what = `${describeToolObject(object.id)} ${predicate}`;
+/** Returns an error for the object. In the message, `phrase` follows the object's name. */
+export function refuse(object: ToolObject, phrase: string, expected: string): Parsed<never> {
+  const what = `${describeToolObject(object.id)} ${phrase}`;
   return { ok: false, problems: [{ where: object.where, what, expected }] };
 }

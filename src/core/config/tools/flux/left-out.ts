@@ -21,11 +21,11 @@ export function isInstallation({ id, body }: ParsedManifest): boolean {
 /** Why a Kustomization or HelmRelease does not run here, if it does not. */
 export function findLeftOutReason(object: ToolObject, context: MappingContext): string | undefined {
   if (objectAt(object.body, "spec", "kubeConfig") !== undefined) return "it is for another cluster";
-  const chart = chartPathOf(object, context)?.split("/").at(-1) ?? "";
+  const chart = chartLocationOf(object, context)?.split("/").at(-1) ?? "";
   return INSTALLATION_CHARTS.has(chart) ? "it installs Flux" : undefined;
 }
 
-function chartPathOf({ id, body }: ToolObject, { peek }: MappingContext): string | undefined {
+function chartLocationOf({ id, body }: ToolObject, { peek }: MappingContext): string | undefined {
   const reference = objectAt(body, "spec", "chartRef");
   if (reference === undefined) return textAt(body, "spec", "chart", "spec", "chart");
   const source = peek({

@@ -92,8 +92,8 @@ function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
     return refuse(object, `does not check out all of ${path}`, "it in spec.sparseCheckout");
   }
   const repositoryKeys = context.toSourceSettings({ url: spec.url, ...ref });
-  // For the parent's repository (no `url`) and the top-level stack's, the child inherits the
-  // configured credentials, so it does not need Flux's Secrets.
+  // A child that reads the repository of its parent (no `url`) or of the top-level stack inherits
+  // the configured credentials, so it does not need Flux's Secrets.
   const inheritsCredentials = [undefined, toolChildDefaultsOf(context.parent).source.url].includes(
     textAt(repositoryKeys, "url"),
   );
@@ -106,7 +106,7 @@ function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
   return { ok: true, value: { source, isSuspended: spec.suspend === true } };
 }
 
-/** Source: `Client.clone` in git/gogit/client.go of github.com/fluxcd/pkg. */
+/** The ref that Flux follows. Source: `clone` in git/gogit/client.go of github.com/fluxcd/pkg. */
 function gitRefOf({ ref }: SourceSpec): JsonObject | undefined {
   const { commit, name, tag, semver, branch = "master" } = ref;
   if (commit !== undefined) return { commit };
@@ -133,7 +133,7 @@ function locateInArtifact(request: SourceRequest, path: string): Parsed<Folder> 
   return { ok: true, value: { source, isSuspended: spec.suspend === true } };
 }
 
-/** Source: `getArtifactRef` in github.com/fluxcd/source-controller. */
+/** The ref that Flux pulls. Source: `getArtifactRef` in github.com/fluxcd/source-controller. */
 export function ociRefOf({ ref }: SourceSpec): SourceSpec["ref"] {
   const { digest, semver, tag = "latest" } = ref;
   if (digest !== undefined) return { digest };
