@@ -67,14 +67,14 @@ function additionsByEntry(analysis: DriftAnalysis): readonly FieldTransfer[] {
  * Whether the paths of a `managedFields` entry can be additions. The role `legacy` means a
  * client-side apply, or a field manager name that Lockstep used before.
  *
- * Writes through `scale` are excluded, because Lockstep does not manage replicas that Git omits.
- * An Apply entry under an earlier name is excluded, because `ownership-drift.ts` transfers all of
- * it to Lockstep.
+ * Writes through subresources are excluded: for example, Lockstep does not manage replicas that Git
+ * omits. An Apply entry under an earlier name is excluded, because `ownership-drift.ts` transfers
+ * all of it to Lockstep.
  */
 function canHoldAdditions(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
   const role = managerRoleOf(entry, analysis.input.rules);
-  const isForeign = role === "other" || role === "legacy";
-  return isForeign && entry.subresource === "" && !isApplyUnderEarlierName(analysis, entry);
+  const isOtherManager = role === "other" || role === "legacy";
+  return isOtherManager && entry.subresource === "" && !isApplyUnderEarlierName(analysis, entry);
 }
 
 /**
@@ -104,8 +104,8 @@ interface AdditionSearch {
 }
 
 /**
- * The paths of a set that are additions. A map or list counts only if everything that the entry owns in
- * it is an addition too.
+ * The paths of a set that are additions. A map or list counts only if everything that the entry
+ * owns in it is an addition too.
  */
 function filterAdditions(search: AdditionSearch, set: FieldSet, prefix: FieldPath): FieldSet {
   const nodes = new Map<string, FieldNode>();
@@ -162,8 +162,8 @@ function isAddition(search: AdditionSearch, node: FieldNode, path: FieldPath): b
 }
 
 /**
- * Whether an allowed manager owns the path or fields below it. A map or list that holds such fields
- * must stay, so it is not an addition as a whole.
+ * Whether `allowedPaths` has the path or fields below it. A map or list that holds such fields must
+ * stay. Allowed fields below a list item do not count, unless `node` is a leaf.
  */
 function overlapsAllowedPaths(allowedPaths: FieldSet, path: FieldPath, node: FieldNode): boolean {
   const allowedNode = nodeAt(allowedPaths, path);
@@ -173,8 +173,8 @@ function overlapsAllowedPaths(allowedPaths: FieldSet, path: FieldPath, node: Fie
 }
 
 /**
- * Whether the value is a server default: a dry-run create of the desired object produces it too. For a
- * map or list that the dry run produces, only the contents can be additions.
+ * Whether the value is a server default: a dry-run create of the desired object produces it too.
+ * For a map or list that the dry run produces, only the contents can be additions.
  */
 function isDefault(
   analysis: DriftAnalysis,
@@ -221,8 +221,8 @@ function describeAddition(
 }
 
 /**
- * The paths at or below `path`, with any added maps and lists above it. It is empty if there is nothing
- * at `path`.
+ * The paths at or below `path`, with any added maps and lists above it. It is empty if there is
+ * nothing at `path`.
  */
 function subsetAt(paths: FieldSet, path: FieldPath): FieldSet {
   if (nodeAt(paths, path) === undefined) return EMPTY_SET;
@@ -236,8 +236,9 @@ function subsetAt(paths: FieldSet, path: FieldPath): FieldSet {
  * The part of an addition whose ownership can be transferred to Lockstep.
  *
  * The server merges old entries into the manager `ancient-changes`, so its fields may come from
- * allowed managers. They are transferred only if the user lists them in `ownership.revert`. From an
- * entry with another apiVersion, only paths that mean the same in both versions are transferred.
+ * allowed managers. Those fields are transferred only if they are listed in `ownership.revert`.
+ * From an entry with another apiVersion, only paths that mean the same in both versions are
+ * transferred.
  *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
@@ -257,8 +258,8 @@ function transferablePart(
 }
 
 /**
- * Chooses the paths at which additions are reported: the highest ones that were added whole. Keyed
- * lists and maps such as `labels` are reported by item, so that a second addition does not change
+ * Chooses the paths at which additions are reported: the highest ones that were added whole. Lists,
+ * and maps such as `labels`, are reported by item, so that a second addition does not change
  * the path of the first.
  */
 function chooseReportedPaths(
@@ -286,8 +287,8 @@ function isReportedWhole(analysis: DriftAnalysis, node: FieldNode, path: FieldPa
 }
 
 /**
- * Whether a map or list also holds something that is not an addition: a field of another manager, one
- * from Git, or a default.
+ * Whether a map or list also holds something that is not an addition: a field of another manager,
+ * one from Git, or a default.
  */
 function hasOtherContent(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boolean {
   const ownedChildPaths = nodeAt(analysis.allOwnedPaths, path)?.children ?? EMPTY_SET;

@@ -2,8 +2,8 @@ import { matchesGlob } from "../../model/base/glob.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 
 /**
- * An entry of `allow.projects`: the limits of an Argo CD AppProject in this cluster. A namespace
- * pattern may start with `!`. A kind pattern is `group/kind`, or `group/kind/name`.
+ * An entry of `allow.projects`: the limits of an Argo CD AppProject in this cluster. A leading `!`
+ * negates a namespace pattern. A kind pattern is `group/kind`, or `group/kind/name`.
  */
 export interface ProjectLimits {
   readonly name: string;

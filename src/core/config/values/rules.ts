@@ -6,21 +6,22 @@ import { STRING_CHECKS } from "./text.ts";
 
 /** Fields that every object needs or that only the server writes, so `ignore` may not name them. */
 const UNIGNORABLE_FIELDS = ["apiVersion", "kind", "status"];
-/** The fields of `metadata` that `ignore` may not name. The empty string stands for all of `metadata`. */
+/** The fields of `metadata` that `ignore` may not name. The empty string means all of them. */
 const UNIGNORABLE_METADATA = ["", "name", "namespace"];
 
 /**
- * Validates a path of `ignore`. It may not cover the whole object, its identity or all of its
- * metadata.
+ * Validates a path of `ignore`. It may not cover the whole object, its identity, its status or all
+ * of its metadata.
  */
 export function checkIgnoredPath(text: string): Checked<string> {
   const checked = STRING_CHECKS.pathPattern(text);
   if (!checked.ok) return checked;
   const [, first = "", second = ""] = text.split("/");
-  const isTooWide = first === "" || first.includes("*") || UNIGNORABLE_FIELDS.includes(first);
-  const isIdentityField =
+  const isUnignorableField =
+    first === "" || first.includes("*") || UNIGNORABLE_FIELDS.includes(first);
+  const isUnignorableMetadata =
     first === "metadata" && (UNIGNORABLE_METADATA.includes(second) || second.includes("*"));
-  if (!isTooWide && !isIdentityField) return checked;
+  if (!isUnignorableField && !isUnignorableMetadata) return checked;
   return invalid(
     "is a path that cannot be ignored",
     "a field such as /spec/replicas or /metadata/annotations/example.com~1*",
@@ -46,7 +47,7 @@ export function checkTime(text: string): Checked<string> {
 
 /** The state of the regular expression check after a token. */
 interface RegexState {
-  /** For each open group, outermost first, whether it contains a quantifier. */
+  /** Whether the whole expression, and then each open group, contains a quantifier. */
   readonly hasQuantifierByGroup: readonly boolean[];
   /**
    * What a quantifier would apply to here. `quantified-group` is a group that already contains a

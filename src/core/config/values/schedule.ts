@@ -33,10 +33,7 @@ const EXPECTED =
 const WINDOW_EXPECTED =
   'five cron fields, such as "0 17 * * fri"; a field accepts *, numbers or names, ranges, */steps and lists of these';
 
-/**
- * Validates a cron expression. It accepts a subset of node-cron's syntax, so node-cron accepts
- * whatever passes.
- */
+/** Validates a cron expression. Only a subset of node-cron's syntax is accepted. */
 export function checkSchedule(text: string): Checked<string> {
   const fieldTexts = text.trim().split(/\s+/);
   const values = checkFields(fieldTexts, [5, 6], EXPECTED);
@@ -56,8 +53,8 @@ export interface WindowSchedule {
 }
 
 /**
- * Parses the schedule of a window. If it restricts both the day of the month and the day of the week,
- * either suffices, as in Argo CD.
+ * Parses the schedule of a window. If it restricts both the day of the month and the day of the
+ * week, a date needs to match only one of them, as in Argo CD.
  *
  * @see https://github.com/robfig/cron/blob/master/spec.go (dayMatches)
  */
@@ -72,10 +69,9 @@ export function parseWindowSchedule(text: string): Checked<WindowSchedule> {
   if (hasWildcardDayField && !doesAnyDateExist(days, months)) return NEVER_RUNS;
   function startsOn(date: Date): boolean {
     if (!months.includes(date.getUTCMonth() + 1)) return false;
-    const isDay = days.includes(date.getUTCDate());
-    const isWeekday = weekdays.some((weekday) => weekday % 7 === date.getUTCDay());
-    // As in cron, a date needs to match only one of the two fields, unless one is a wildcard.
-    return hasWildcardDayField ? isDay && isWeekday : isDay || isWeekday;
+    const matchesDay = days.includes(date.getUTCDate());
+    const matchesWeekday = weekdays.some((weekday) => weekday % 7 === date.getUTCDay());
+    return hasWildcardDayField ? matchesDay && matchesWeekday : matchesDay || matchesWeekday;
   }
   const starts = hours.flatMap((hour) => minutes.map((minute) => hour * 60 + minute));
   return { ok: true, value: { text: fieldTexts.join(" "), minutes: starts, startsOn } };

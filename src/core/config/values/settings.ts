@@ -1,6 +1,6 @@
 import { isJsonObject, type Json, type JsonObject } from "../../model/object/json.ts";
 
-/** Leaves out keys without a value, and empty sections. */
+/** Drops the top-level keys whose value is `undefined`, null, `[]` or `{}`. */
 export function withoutUnset(settings: Readonly<Record<string, Json | undefined>>): JsonObject {
   return Object.fromEntries(
     Object.entries(settings).flatMap(([key, value]) => {

@@ -5,10 +5,7 @@ import { checkBranch } from "./git.ts";
 import type { ListenAddress } from "./network.ts";
 import { checkHostAndPort, checkHostPattern, LOOPBACK_HOSTS, parseListen } from "./network.ts";
 
-/**
- * Checks for string values, by the type of value. `dnsLabel` is a DNS label, `skipLabel` a label key,
- * and `plain` any printable string.
- */
+/** Validators of string settings, by type of value. `plain` accepts any printable string. */
 export const STRING_CHECKS = {
   dnsLabel: (text: string) => checkDnsLabel(text, 63),
   stackName: (text: string) => checkDnsLabel(text, 40),

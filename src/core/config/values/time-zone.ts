@@ -34,7 +34,7 @@ export class TimeZones {
     { countMax: 10_000, lengthMax: 100 },
   );
 
-  /** `untilMs` is the offset's next change, or at most a week away. */
+  /** The zone's offset at `atMs`. Its `untilMs` is the next change, but at most a week away. */
   offsetAt(zone: string, atMs: number): Offset {
     const { before, after } = this.#weekOf(`${Math.floor(atMs / WEEK_MS)} ${zone}`);
     return atMs < before.untilMs ? before : after;

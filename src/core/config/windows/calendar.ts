@@ -4,15 +4,15 @@ import { hasTrailer } from "../../model/base/trailer.ts";
 import { TimeZones } from "../values/time-zone.ts";
 import { compileWindow, type DeploymentWindow, stateAt, type WindowState } from "./window.ts";
 
-/** The commit trailer that lets a rollout begin in a closed window: `Lockstep-Override-Window: shop`. */
+/** The commit trailer that lets a rollout begin in a closed window. Its value names a stack. */
 export const WINDOW_TRAILER = "Lockstep-Override-Window";
 
 /** How far ahead to search for the next time that a rollout may begin. */
 const HORIZON_MS = 367 * 86_400_000;
 
 /**
- * The step limit of that search. Only windows that change many times a day, yet never allow a rollout,
- * reach it.
+ * The step limit of that search. Only windows that change many times a day, yet never allow a
+ * rollout, reach it.
  */
 const STEPS_MAX = 2000;
 
@@ -26,9 +26,9 @@ export type WindowVerdict =
   | { readonly kind: "open" | "overridden" }
   | {
       readonly kind: "closed";
-      /** When this commit may begin, given its trailers. `undefined` if not within a year. */
+      /** When this commit may roll out, given its trailers. `undefined` if not within a year. */
       readonly opensAtMs: number | undefined;
-      /** Whether a commit with `WINDOW_TRAILER` could begin now. */
+      /** Whether a commit with `WINDOW_TRAILER` could roll out now. */
       readonly mayOverride: boolean;
     };
 
@@ -41,7 +41,9 @@ interface WindowedStack {
 
 type EvaluatedWindow = WindowState & { readonly window: DeploymentWindow };
 
-/** Evaluates windows. All stacks share one calendar, because children repeat their parent's windows. */
+/**
+ * Evaluates windows. All stacks share one calendar, because children repeat their parent's windows.
+ */
 export class WindowCalendar {
   readonly #zones = new TimeZones();
 
@@ -63,8 +65,9 @@ export class WindowCalendar {
   );
 
   /**
-   * Whether a rollout may begin. No deny window may be active, and the stack and each ancestor that
-   * sets allow windows must have an active one. `WINDOW_TRAILER` may name the stack or an ancestor.
+   * Whether a rollout may begin. No deny window may be active. If the stack or an ancestor sets
+   * allow windows, one from each such set must be active. `WINDOW_TRAILER` may name the stack or an
+   * ancestor.
    */
   assess(
     { name, windows = [], parent }: WindowedStack,

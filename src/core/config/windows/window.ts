@@ -23,9 +23,9 @@ export interface WindowState {
 }
 
 /**
- * The window's state at `atMs`. As in Argo CD, a window follows local time: it is active while the wall
- * clock is between a start and that start plus the duration. So a daylight-saving change moves neither
- * end, and opens no gap between adjacent windows.
+ * The window's state at `atMs`. As in Argo CD, a window follows local time: it is active while the
+ * wall clock is between a start and that start plus the duration. So a daylight-saving change moves
+ * neither end, and opens no gap between adjacent windows.
  */
 export function stateAt(
   { durationMs, startsOn, spans }: CompiledWindow,

@@ -32,7 +32,7 @@ export const UNADOPTED_REASONS = [
   "rights",
   /** No edit of the kustomize overlay renders the live value. */
   "kustomize",
-  /** The value comes from a variable, or a plain manifest uses variables. */
+  /** The value comes from a variable, or variables or `commonMetadata` change a plain manifest. */
   "rendered",
   /** The file is encrypted, or the object holds secret values. */
   "encrypted",
@@ -41,13 +41,13 @@ export const UNADOPTED_REASONS = [
   /** Only field ownership differs. Git and the cluster have the same value. */
   "ownership",
   /**
-   * The field is a label or annotation that Lockstep writes or obeys, or one that only the server
-   * may write.
+   * The field is a label or annotation that Lockstep writes or obeys, or a field that only kubectl
+   * or the server may write.
    */
   "control-key",
   /** The commit has no manifest for this object. */
   "no-manifest",
-  /** The manifest's file is not available, because it is a symlink or outside the repository. */
+  /** The manifest's file is missing, a symlink, outside the repository or not editable text. */
   "no-file",
   /** Git already has the live value. */
   "already",
@@ -63,7 +63,7 @@ export const UNADOPTED_REASONS = [
   "tagged",
   /** The path does not identify exactly one field. */
   "unclear-path",
-  /** The value or its file is too large, or the limit on parsing for the file is reached. */
+  /** The value or its file is too large, or the parse budget is used up. */
   "too-large",
   /** No text edit produces exactly this change and nothing else. */
   "no-safe-edit",
@@ -79,7 +79,7 @@ export const UNADOPTED_REASONS = [
   "side-effects",
   /** The build fails without any edit. */
   "render-failed",
-  /** The time for testing candidate edits by rendering them ran out. */
+  /** The trial renders of candidate edits ran out of time or were cancelled. */
   "search-limit",
   /** A drift report would mask or truncate the value, so it is kept out of pull requests. */
   "masked",
@@ -87,10 +87,7 @@ export const UNADOPTED_REASONS = [
   "credential",
   /** `reports.values` is false, so pull requests contain no edits. */
   "values-off",
-  /**
-   * No values file sets the field, and the child stack's Helm values are inline, in the object that
-   * declares it.
-   */
+  /** No values file can set the field, and the child's declaration has inline Helm values. */
   "inline-values",
   /** The HelmRelease or Application that holds the values is generated, encrypted or shared. */
   "declaration",
@@ -115,8 +112,8 @@ export interface UnadoptedDrift<D extends AdoptableDrift = AdoptableDrift> {
 }
 
 /**
- * The file edits that make Git match the live values. Each drift is in either `edited` or `unadopted`, in
- * request order.
+ * The file edits that make Git match the live values. Each drift is in either `edited` or
+ * `unadopted`, in request order.
  */
 export interface Adoption<D extends AdoptableDrift = AdoptableDrift> {
   /** The new text of each changed file, by path. */

@@ -51,8 +51,8 @@ interface SplicedEdit {
 }
 
 /**
- * Computes the text replacements for an edit. Returns `undefined` if they overlap, or touch text
- * that a YAML anchor shares.
+ * Computes the text replacements for an edit. Returns `undefined` if there are none, they overlap,
+ * or the edit is near a YAML anchor.
  */
 function splicedEditOf(editable: EditableText, edit: DocumentEdit): SplicedEdit | undefined {
   const document = editable.documents[edit.document];
@@ -64,19 +64,19 @@ function splicedEditOf(editable: EditableText, edit: DocumentEdit): SplicedEdit 
   return splices === undefined ? undefined : { edit, changes, splices };
 }
 
-/** Whether there is an anchor, alias or merge key above or below the changed node. */
+/** Whether there may be an anchor, alias or merge key above or below the changed node. */
 function isNearAnchor(
   editable: EditableText,
   { root }: EditableDocument,
   { steps }: ValueChange,
 ): boolean {
-  const ancestors = [...steps.keys(), steps.length].map((depth) =>
+  const nodesOnPath = [...steps.keys(), steps.length].map((depth) =>
     traceNode(root, steps.slice(0, depth)),
   );
-  const isShared = ancestors.some(
+  const isShared = nodesOnPath.some(
     ({ kind, node }) => kind === "alias" || kind === "merged" || isAnchored(node),
   );
-  const last = ancestors.at(-1);
+  const last = nodesOnPath.at(-1);
   const span = last?.kind === "node" ? spanOf(editable.text, last.node) : undefined;
   return isShared || (span !== undefined && /[&*]/.test(editable.text.slice(span.start, span.end)));
 }
@@ -129,8 +129,8 @@ function tryBatch(
 }
 
 /**
- * Whether the edited file has the same objects, only the targeted ones changed, and those have the
- * live values.
+ * Whether the edited file has the same objects, as many changed as were edited, and each live value
+ * is in a changed object.
  */
 function hasLiveValues(
   before: ParsedSource["manifests"],

@@ -123,9 +123,9 @@ function changeMissing(
 }
 
 /**
- * Whether Git lacks a list item that existed before the drift, such as a container that a commit has
- * removed. An injected item looks the same, and one field is not enough to declare it either. A
- * missing map key shows nothing, because `desired` may be a server default.
+ * Whether Git lacks a list item that existed before the drift, such as a container that a commit
+ * removed or a webhook injected. One field is not enough to add such an item to Git. A missing map
+ * key does not count, because `desired` may be a server default.
  */
 function isItemGone(unresolved: FieldPath, { desired, isAddition }: FieldEdit): boolean {
   if (!isAddition && desired === undefined) return false;
@@ -134,11 +134,14 @@ function isItemGone(unresolved: FieldPath, { desired, isAddition }: FieldEdit): 
   return existingPath.some(({ kind }) => kind === "key");
 }
 
-/** Wraps a value in the maps and lists of its path: `/a/b` gives `{a: {b: value}}`. */
-export function wrapInPath(path: FieldPath, live: Json): Json | undefined {
+/**
+ * Wraps a value in the maps and lists of its path: `/a/b` gives `{a: {b: value}}`. Returns
+ * `undefined` if that is impossible, as for a path with a list index.
+ */
+export function wrapInPath(path: FieldPath, value: Json): Json | undefined {
   const [element, ...remainingPath] = path;
-  if (element === undefined) return live;
-  const inner = wrapInPath(remainingPath, live);
+  if (element === undefined) return value;
+  const inner = wrapInPath(remainingPath, value);
   if (inner === undefined) return undefined;
   switch (element.kind) {
     case "field":

@@ -32,7 +32,7 @@ interface LocatedEdit {
 }
 
 /** The outcome of an edit, and the line that it affects in the new text. */
-interface FileOutcome {
+interface EditOutcome {
   readonly outcome: EditedFile["outcomes"][number];
   /** The 1-based line number. */
   readonly line: number;
@@ -41,12 +41,12 @@ interface FileOutcome {
 /** A file's new text, and the outcomes in the order of the edits. */
 export interface EditedParts {
   readonly text: string;
-  readonly outcomes: readonly FileOutcome[];
+  readonly outcomes: readonly EditOutcome[];
 }
 
 /**
- * Edits each YAML document of a file (a "part") separately, so that a large file is parsed whole only
- * twice: before the edits, and to verify them.
+ * Edits each YAML document of a file (a "part") separately, so that a large file is parsed whole
+ * only twice: before the edits, and to verify them.
  */
 export function editByDocument(
   path: string,
@@ -57,7 +57,7 @@ export function editByDocument(
   const text = parts.map((part) => part.text).join("");
   const byEdit = new Map(parts.flatMap(({ outcomes }) => [...outcomes]));
   const outcomes = edits.map(
-    (edit): FileOutcome => byEdit.get(edit) ?? { outcome: "no-manifest", line: edit.location.line },
+    (edit): EditOutcome => byEdit.get(edit) ?? { outcome: "no-manifest", line: edit.location.line },
   );
   if (text === file.text || parts.length === 1) return { text, outcomes };
   const appliedEdits = edits.filter((_, index) => outcomes[index]?.outcome === "edited");
@@ -78,7 +78,7 @@ interface FileEditRequest {
 
 interface EditedPart {
   readonly text: string;
-  readonly outcomes: ReadonlyMap<LocatedEdit, FileOutcome>;
+  readonly outcomes: ReadonlyMap<LocatedEdit, EditOutcome>;
 }
 
 function editEachPart(
@@ -123,7 +123,7 @@ function editPart(
     return position === undefined ? [] : [{ ...request.edit, ...position, request }];
   });
   const edited = editFile({ path, editable, manifests }, located, budget);
-  const outcomes = located.map((edit, index): [LocatedEdit, FileOutcome] => [
+  const outcomes = located.map((edit, index): [LocatedEdit, EditOutcome] => [
     edit.request,
     {
       outcome: edited.outcomes[index] ?? "no-safe-edit",
@@ -133,10 +133,10 @@ function editPart(
   return { text: edited.editable.text, outcomes: new Map(outcomes) };
 }
 
-const NO_SAFE_EDIT: FileOutcome = { outcome: "no-safe-edit", line: 1 };
+const NO_SAFE_EDIT: EditOutcome = { outcome: "no-safe-edit", line: 1 };
 
 /** Turns the outcome `edited` into `no-safe-edit`. Other outcomes are kept. */
-function asDiscarded(result: FileOutcome): FileOutcome {
+function asDiscarded(result: EditOutcome): EditOutcome {
   return result.outcome === "edited" ? NO_SAFE_EDIT : result;
 }
 

@@ -21,7 +21,9 @@ import { editSource, parseSourceText, type SourceEdit, type SourceText } from ".
 /** The Helm values in a rendered HelmRelease or Application. */
 export interface InlineValues {
   readonly object: ParsedManifest;
-  /** The path of the values in the object. It leads to a map, or to a string of YAML that holds one. */
+  /**
+   * The path of the values in the object. It leads to a map, or to a string of YAML that holds one.
+   */
   readonly steps: readonly PathSegment[];
   readonly values: JsonObject;
 }
@@ -61,7 +63,10 @@ function locateInApplication({ id, body }: ParsedManifest, stack: string): reado
   return [...helm, isText ? "values" : "valuesObject"];
 }
 
-/** Whether a change of the values would overwrite or copy a field that was substituted from a variable. */
+/**
+ * Whether a change of the values would overwrite or copy a field that was substituted from a
+ * variable.
+ */
 export function overlapsVariable({ object, steps }: InlineValues, change: ValueChange): boolean {
   const path = [...steps, ...change.steps];
   return (
@@ -113,6 +118,7 @@ function mayDefine(document: Json, { kind, name }: ObjectId): boolean {
   return textAt(document, "kind") === kind && parts?.every((part) => name.includes(part)) === true;
 }
 
+/** Translates a change of the rendered values into candidate changes of a manifest or patch. */
 function documentChanges(
   inline: InlineValues,
   change: ValueChange,
@@ -125,13 +131,13 @@ function documentChanges(
   }
   const valuesInFile = valueAt(document, ...steps);
   if (typeof valueAt(object.body, ...steps) === "string") {
-    const text = typeof valuesInFile === "string" ? parseSourceText("", valuesInFile) : undefined;
-    const parsedValues = text?.documents[0]?.value ?? {};
-    const edits = text && isJsonEqual(parsedValues, values) ? editSource(text, change) : [];
+    const yaml = typeof valuesInFile === "string" ? parseSourceText("", valuesInFile) : undefined;
+    const parsedValues = yaml?.documents[0]?.value ?? {};
+    const edits = yaml && isJsonEqual(parsedValues, values) ? editSource(yaml, change) : [];
     return edits.map((edit) => ({ kind: "set", steps, value: edit.text }));
   }
   const hasSecrets = object.rendering?.isSensitive === true;
-  // A patch replaces a list as a whole, as a values file does, so `toValuesFileChanges` applies to both.
+  // Like a values file, a patch replaces a list as a whole, so `toValuesFileChanges` fits both.
   const changes = haveSameListLengths(valuesInFile, values, change.steps)
     ? [change]
     : toValuesFileChanges(change, valuesInFile ?? null, { merged: values, hasSecrets });
@@ -141,9 +147,9 @@ function documentChanges(
 }
 
 /**
- * Whether the path goes through lists, and each has the same length in the file as in the rendered
- * values, so that the indexes mean the same. Items are not compared, because variables may make them
- * differ.
+ * Whether the path goes through at least one list, and each list has the same length in the file as
+ * in the rendered values, so that the indexes mean the same. Items are not compared, because
+ * variables may make them differ.
  */
 function haveSameListLengths(
   valuesInFile: Json | undefined,

@@ -20,7 +20,7 @@ const DEPTH_MAX = 12;
 export interface ChartValues {
   /** The defaults of the chart and its dependencies, with all overrides applied. */
   readonly merged: Json;
-  /** Some values were decrypted, so none may be copied into a file. */
+  /** Some values are secret, so none may be copied into a file. */
   readonly hasSecrets: boolean;
 }
 
@@ -29,7 +29,9 @@ interface ValueNode {
   readonly value: Json;
 }
 
-/** Candidate edits of a Helm values file that would render the live value, the most likely first. */
+/**
+ * Candidate edits of a Helm values file that would render the live value, the most likely first.
+ */
 export function* valuesEdits(
   driftedField: RenderedField,
   file: SourceText,
@@ -41,9 +43,9 @@ export function* valuesEdits(
 }
 
 /**
- * Candidate changes of `fileValues`, the content of the values file, best first. Each changes one Helm
- * value. A value scores 2 for each word that its path shares with the drifted field, and -1 for each
- * other word.
+ * Candidate changes of `fileValues`, the content of the values file, best first. Each changes one
+ * Helm value. A value scores 2 for each word that its path shares with the drifted field's path or
+ * its object's kind and name, and -1 for each other word.
  */
 export function* valuesChanges(
   driftedField: RenderedField,
@@ -84,8 +86,8 @@ function wordsOf(text: string): readonly string[] {
 }
 
 /**
- * Candidate changes for the case that a template prints this Helm value as the whole drifted field, or
- * as part of it.
+ * Candidate changes for the case that a template prints this Helm value as the whole drifted field,
+ * or as part of it.
  */
 function printedValueChanges(
   driftedField: RenderedField,
@@ -127,8 +129,8 @@ function firstDifferingLeaves(
 }
 
 /**
- * The substring that replaces `part` when `from` becomes `to`: `2` if `1` is the part and `app:1`
- * becomes `app:2`. Returns `undefined` if `from` and `to` differ elsewhere too.
+ * The substring that replaces `part` when `from` becomes `to`. For example, `app:1`, `app:2` and
+ * `1` give `2`. Returns `undefined` if `from` and `to` differ elsewhere too.
  */
 function findReplacementOf(from: string, to: string, part: string): string | undefined {
   for (let start = from.indexOf(part); start >= 0; start = from.indexOf(part, start + 1)) {
@@ -140,8 +142,8 @@ function findReplacementOf(from: string, to: string, part: string): string | und
 }
 
 /**
- * Candidate changes for the case that a template copies this Helm value to the drifted field or one of
- * its parents, as with `toYaml .Values.resources`.
+ * Candidate changes for the case that a template copies this Helm value to the drifted field or one
+ * of its parents, as with `toYaml .Values.resources`.
  */
 function copiedBlockChanges(
   { object, path, live }: RenderedField,

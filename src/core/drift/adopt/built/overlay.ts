@@ -79,7 +79,9 @@ function rootOf(file: SourceText): Json {
   return file.documents[0]?.value ?? null;
 }
 
-/** Changes to an existing `images`, `replicas` or `configMapGenerator` entry of the kustomization. */
+/**
+ * Changes to an existing `images`, `replicas` or `configMapGenerator` entry of the kustomization.
+ */
 function existingEntryChanges(driftedField: RenderedField, root: Json): readonly ValueChange[] {
   const images = imageChangeOf(driftedField);
   if (images !== undefined) {
@@ -179,7 +181,7 @@ function existingFieldChanges(driftedField: RenderedField, document: Json): read
 function documentChanges(
   driftedField: RenderedField,
   document: Json,
-  live: Json | undefined,
+  value: Json | undefined,
 ): readonly ValueChange[] {
   if (
     textAt(document, "kind") !== driftedField.object.id.kind ||
@@ -187,13 +189,13 @@ function documentChanges(
   ) {
     return [];
   }
-  const change = planDocumentChange(document, [], unconditionalEdit(driftedField.path, live));
+  const change = planDocumentChange(document, [], unconditionalEdit(driftedField.path, value));
   return typeof change === "string" ? [] : [change];
 }
 
 /**
- * Candidate new patches: a merge patch, then a JSON patch. Some fields need the latter, because
- * kustomize moves the items that a merge patch names to the front of their list.
+ * Candidate new patches: a merge patch, then a JSON patch. Some fields need a JSON patch, because
+ * kustomize moves a list item to the front if a merge patch names it.
  */
 function newPatchChanges(driftedField: RenderedField, root: Json): readonly ValueChange[] {
   const { kind, namespace } = driftedField.object.id;
@@ -223,8 +225,8 @@ function nameBeforeOverlayOf({ object: { id } }: RenderedField, root: Json): str
 }
 
 /**
- * Whether a name in a kustomization may mean the object. Any layer may have added a prefix or
- * suffix.
+ * Whether a name in a kustomization may mean the object. Any base or overlay may have added a
+ * prefix or suffix.
  */
 function mayReferTo({ object }: RenderedField, name: string | undefined): boolean {
   return name !== undefined && object.id.name.includes(name);
@@ -275,11 +277,11 @@ function jsonPatchOf({ object: { body }, path, change }: RenderedField): readonl
   const { steps } = change;
   const tests = path.slice(0, steps.length).flatMap((element, depth) => {
     const itemSteps = steps.slice(0, depth + 1);
-    const keys =
+    const keyPaths =
       element.kind === "key" ? [...element.keys.keys()].map((key) => [...itemSteps, key]) : [];
-    return (element.kind === "value" ? [itemSteps] : keys).flatMap((key) => {
-      const value = valueAt(body, ...key);
-      return value === undefined ? [] : [{ op: "test", path: pointerOf(key), value }];
+    return (element.kind === "value" ? [itemSteps] : keyPaths).flatMap((testedPath) => {
+      const value = valueAt(body, ...testedPath);
+      return value === undefined ? [] : [{ op: "test", path: pointerOf(testedPath), value }];
     });
   });
   if (change.kind === "remove") return [...tests, { op: "remove", path: pointerOf(steps) }];

@@ -33,8 +33,8 @@ function findObject(objects: readonly ParsedManifest[], id: ObjectId): ParsedMan
 }
 
 /**
- * Finds the drifted field in a render. Returns `already` if the render has the live value, or else
- * the reason why the field cannot be changed.
+ * Finds the drifted field in a render. Returns a reason instead if the field cannot be changed,
+ * or `already` if the render has the live value.
  */
 export function findRenderedField(
   objects: readonly ParsedManifest[],
@@ -110,7 +110,7 @@ function isAdopted(
   return findRenderedField(after, { ...drift, live }) === "already";
 }
 
-/** Whether an edit renamed or dropped the object. Editing a generated ConfigMap changes its name's hash. */
+/** Whether the new render lacks the object, as when an edit renames a generated ConfigMap. */
 export function isObjectLost(after: readonly ParsedManifest[], { id }: AdoptableDrift): boolean {
   return findObject(after, id) === undefined;
 }

@@ -38,8 +38,8 @@ export function parseSourceText(path: string, text: string | undefined): SourceT
 }
 
 /**
- * Applies a change to a file. Returns one edit, or none if other values of the document would
- * change too.
+ * Applies a change to a file. Returns one edit, or none if the text cannot be edited or other
+ * values of the document would change too.
  */
 export function editSource(
   file: SourceText,
