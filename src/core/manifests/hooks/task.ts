@@ -47,6 +47,7 @@ export function shortTtlMsOf(body: JsonObject): number | undefined {
   return typeof seconds === "number" && seconds < TTL_SECONDS_MIN ? seconds * 1_000 : undefined;
 }
 
+/** A task that was applied without the annotation is identified by its uid. */
 export function belongsToRun(task: JsonObject | undefined, run: Run): boolean {
   return (
     task !== undefined &&
@@ -57,7 +58,7 @@ export function belongsToRun(task: JsonObject | undefined, run: Run): boolean {
 export function taskStatusOf(task: JsonObject): "running" | "complete" | "failed" {
   const phase = textAt(task, "status", "phase");
   if (phase === "Failed" || conditionStatus(task, "Failed") === "True") return "failed";
-  // A Pod that is deleted halfway also reports Succeeded if it exits with 0 on SIGTERM.
+  // A Pod that is deleted while running also reports Succeeded if it exits with 0 on SIGTERM.
   const hasSucceeded = phase === "Succeeded" && !isTerminating(task);
   return hasSucceeded || conditionStatus(task, "Complete") === "True" ? "complete" : "running";
 }
@@ -72,9 +73,9 @@ export function isFinishedTask(object: JsonObject): boolean {
 }
 
 /**
- * When a running hook Job or Pod passes the progress deadline. The deadline counts from its creation,
- * or from the last status change of a Job with several completions. These times survive a restart of
- * the agent.
+ * The time at which a running hook Job or Pod exceeds the progress deadline. The deadline counts
+ * from creation or, once a pod of the Job has succeeded, from its last status change. Both times
+ * survive a restart of the agent.
  */
 export function findDeadlineMs(task: JsonObject, progressDeadlineMs: number): number {
   const hasProgressed = (numberAt(task, "status", "succeeded") ?? 0) > 0;

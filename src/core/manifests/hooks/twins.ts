@@ -61,7 +61,7 @@ export function resolveTwins(
   for (const { primary, others } of groups.filter((each) => !each.others.some(isTask))) {
     const mergedHooks: Hook[] = [];
     for (const twin of others) {
-      const isSame = hasSameContent(twin, primary);
+      const isSame = isEqualExceptMetadata(twin, primary);
       if (!isSame && resolvedManifests.some((each) => usesTwin(each, twin))) {
         resolvedManifests = [...renameTwinAndReferences(twin, resolvedManifests, rename)];
         continue;
@@ -104,13 +104,13 @@ function isTask({ hook }: Manifest): boolean {
   return hook?.isTask === true;
 }
 
-function hasSameContent(a: Manifest, b: Manifest): boolean {
+function isEqualExceptMetadata(a: Manifest, b: Manifest): boolean {
   return isJsonEqual({ ...a.body, metadata: null }, { ...b.body, metadata: null });
 }
 
 /**
- * Merges twin hooks into `primary`. If `primary` is a hook too, it gets the earliest phase and the
- * operations of all the twins.
+ * Merges twin hooks into `primary`. If `primary` is a hook too, it gets the settings of the
+ * earliest hook and the operations of all. It is deleted on success only if all of them say so.
  */
 function merge(primary: Manifest, twins: readonly Hook[]): Manifest {
   if (primary.hook === undefined) return { ...primary, twins };

@@ -39,9 +39,8 @@ export function dataOf(object: JsonObject, kind: string): DataObject["data"] {
 }
 
 /**
- * Reads a ConfigMap or Secret whose content Git determines; otherwise returns `undefined`. Git does
- * not determine an empty object, because a controller fills it in. Nor does it determine values
- * that a chart generates, because they keep their live value.
+ * Reads a ConfigMap or Secret from its manifest. Returns `undefined` if Git does not determine the
+ * content: a controller may fill in an empty object, and generated fields keep their live values.
  */
 export function readDataObject(
   manifest: ParsedManifest,

@@ -82,7 +82,10 @@ export class KnownSecrets {
     return matches;
   }
 
-  /** Masks values that a message quotes. Names such as `shop/postgres-0` stay, even if a Secret holds `postgres`. */
+  /**
+   * Masks the secret values in a message. A lower-case word inside a longer name is not masked, so
+   * `shop/postgres-0` stays even if a Secret holds `postgres`.
+   */
   maskMessage(text: string): string {
     return [...new Set(this.findIn(text, ""))]
       .toSorted((a, b) => b.length - a.length)
@@ -159,8 +162,8 @@ function decodeSecretValue(encoded: string): string {
 }
 
 /**
- * The value in base64 (minus the tail, which depends on what follows it), URL-encoded and
- * JSON-escaped.
+ * The value's base64, URL and JSON encodings. Padded base64 loses its padding and last character,
+ * which would differ if more text followed the value.
  */
 function encodingsOf(value: string): readonly string[] {
   return [

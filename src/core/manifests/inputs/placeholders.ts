@@ -37,8 +37,8 @@ const TEXT_PLACEHOLDER = placeholderOf("5ec2e75ec2e75ec2e75ec2e7");
 const NUMBER_PLACEHOLDER = 29_876;
 
 /**
- * The placeholder for a secret. A value that is already a placeholder is kept, so that a diff still
- * shows when it changes.
+ * The placeholder for a secret. An existing placeholder is kept, so that a diff still shows a
+ * change of the ciphertext from which it was derived.
  */
 export function placeholderForSecret(secret: string | number): string | number {
   if (typeof secret === "number") return NUMBER_PLACEHOLDER;
@@ -86,8 +86,8 @@ interface RenderInputs {
 }
 
 /**
- * The render inputs with placeholders for all secrets. An unmerged pull request could otherwise print a
- * secret in a form that masking does not recognize.
+ * Replaces the secrets in render inputs with placeholders. An unmerged pull request could otherwise
+ * print a secret in a form that masking does not recognize.
  */
 export function withPlaceholders<Inputs extends RenderInputs>(
   inputs: Inputs,

@@ -45,7 +45,7 @@ export function withDigest(manifest: Manifest, digests: Digests): Manifest {
 
 /**
  * The field as earlier versions of Lockstep digested it. Their digests are stored in the cluster,
- * and a different one would rerun the chart's hooks at the upgrade.
+ * and a different digest would rerun the chart's hooks when Lockstep is upgraded.
  */
 function withLetterKeyPattern(field: GeneratedField): GeneratedField {
   const { pattern, other } = field;

@@ -30,8 +30,8 @@ export interface GeneratedField {
   /** The field's decoded value in the second render. Charts are rendered twice to find generated fields. */
   readonly other?: string;
   /**
-   * The strings that went into the render. Set only if its output has a salted hash, because one of
-   * them may be the password that was hashed.
+   * The render's input strings, which may include the password of a salted hash. Set only if the
+   * output has such a hash.
    */
   readonly hashInputs?: readonly HashInput[] | undefined;
 }
@@ -90,7 +90,7 @@ function isReordered(firstValue: Json, secondValue: Json): boolean {
   return isJsonEqual(words, secondWords);
 }
 
-/** The body with its generated values emptied, which is the same for every render. */
+/** Empties the generated values, so that the body is the same for every render. */
 export function withoutGeneratedValues(
   body: JsonObject,
   fields: readonly GeneratedField[],
@@ -112,10 +112,10 @@ const HASH_INPUTS_PATH = ["metadata", "annotations", CONTROL_KEYS.hashInputs];
 
 /**
  * Replaces the generated fields of the body with their live values, without checking that those are
- * still valid.
+ * still valid. The live annotation `lockstep.dev/hash-inputs` is copied too.
  *
- * @returns The body, and `conflicts`: fields whose fixed text changed so much that the live value
- * cannot be located.
+ * @returns The body, and `conflicts`: fields whose live text does not fit the pattern. They keep
+ * the whole live text.
  */
 export function keepLiveValues(object: GeneratedObject): {
   readonly body: JsonObject;
@@ -151,7 +151,7 @@ function liveValuesOf(
   );
 }
 
-/** The field's newest live value. What was deleted from it is taken from older versions. */
+/** The field's newest live value. Deleted generated lines are restored from an older version. */
 export function findLiveField(
   { body, live }: GeneratedObject,
   field: GeneratedField,

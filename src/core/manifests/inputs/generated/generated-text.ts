@@ -16,12 +16,15 @@ type Line =
 export type TextPattern = readonly Line[];
 
 /**
- * Matches one line. A PEM block counts as one line, because its length varies while its first lines
- * stay the same.
+ * Matches one line. A PEM block counts as one line, because its line count may differ between
+ * renders, and its first lines may be equal although they are generated.
  */
 const LINE = /(?:-----BEGIN [A-Z ]+-----[^-]*-----END [A-Z ]+-----|[^\n])*\n?/g;
 
-/** Matches text up to its last key of letters and the separator after it, such as `password=` or `Bearer `. */
+/**
+ * Matches text through its last letter key, such as `password=` or `Bearer `. A letter key ends in
+ * two letters or underscores, and at most one digit.
+ */
 const UP_TO_LETTER_KEY = /^[^\n]*[A-Za-z_]{2}\w?["']?(?: ?[:=>] ?| )/;
 
 /** Matches text up to its last key of any kind and the separator after it, such as `app-01:`. */
@@ -36,7 +39,7 @@ const TIME_OF_DAY = /\d\d?:\d\d(?:\W|Z|[AP]M|$)/;
  */
 const FIXED_SUFFIX = /[@&;,"'< ].{3,}$/s;
 
-/** Chooses the fixed text before a generated value, from the start of a line that both renders share. */
+/** Chooses how much of a line's common prefix in the two renders is fixed text. */
 type PrefixRule = (commonPrefix: string, line: string) => string;
 
 /** Compares a string from two renders of a chart. The parts that differ are the generated ones. */
@@ -116,7 +119,7 @@ export function hasOneGeneratedValue(pattern: TextPattern): boolean {
   return first !== undefined && others.length === 0 && (first.between ?? []).length === 0;
 }
 
-/** The values that a live string has in place of the generated ones; `undefined` when they cannot be located in it. */
+/** Reads the generated values from a string; `undefined` if it does not fit the pattern. */
 export function extractGeneratedValues(
   pattern: TextPattern,
   live: string,
@@ -150,7 +153,7 @@ export function extractGeneratedValues(
 
 /**
  * Appends the generated lines that were deleted from a live string, taking them from its older
- * version. A string with a line that the pattern does not know is returned unchanged.
+ * version. The string is returned unchanged if one of its lines does not fit the pattern.
  */
 export function withDeletedLines(pattern: TextPattern, live: string, older: string): string {
   const prefixes = pattern.flatMap((line) => (typeof line === "string" ? [] : [line.before]));
@@ -179,8 +182,9 @@ function extractValue(
     ? afterPrefix.slice(0, afterPrefix.length - after.length)
     : undefined;
   if (afterPrefix[value.length] !== after.charAt(0)) return beforeSuffix;
-  // A value of the rendered length can be located even if Git has changed the text after it. If the
-  // suffix is intact, extra text before it is part of a longer password, unless it is a `key=value` or a flag.
+  // The separator is at the rendered position, so the value can be cut there even if Git changed
+  // the suffix. If the suffix still matches, any text between the two is part of a longer password,
+  // unless it looks like a `key=value` or flag that Git removed.
   const hasRemovedOption = /\w{2}["']? ?[:=]| --?[A-Za-z]/.test(
     beforeSuffix?.slice(value.length) ?? "",
   );
@@ -190,8 +194,8 @@ function extractValue(
 }
 
 /**
- * Whether `pattern` takes text of the live string as part of a generated value, although that text
- * is fixed in `appliedPattern`, from which the string was written.
+ * Whether `pattern` mistakes fixed text that Git has removed for part of a live generated value.
+ * `appliedPattern` is the last applied pattern, which still has that text.
  */
 export function keepsRemovedText(
   pattern: TextPattern,

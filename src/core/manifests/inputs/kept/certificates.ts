@@ -79,8 +79,8 @@ export function keepCertificates(
     if (holdReason === undefined) continue;
     for (const { field } of fieldsOfChain(root, certificates)) {
       const result = results.get(field) ?? field;
-      const mayChange = ["writable", "install-only"].includes(field.object.access);
-      if (mayChange && result.text !== field.live) results.set(field, { ...field, holdReason });
+      const canBeHeld = ["writable", "install-only"].includes(field.object.access);
+      if (canBeHeld && result.text !== field.live) results.set(field, { ...field, holdReason });
     }
   }
   return texts.map((field) => results.get(field) ?? field);
@@ -122,6 +122,7 @@ function findGeneratedCertificates(
   context: Context,
 ): readonly GeneratedCertificate[] {
   const { cryptography } = context;
+  // Maps each generated block of the first render to its counterpart in the second.
   const secondRenderBlocks = new Map(
     pemFields.flatMap(({ rendered, other }) =>
       rendered.flatMap((block, index) =>
@@ -183,7 +184,8 @@ function fieldsOfChain(
 
 /**
  * Chooses a key pair for a certificate and for every certificate that it signs. It takes the first
- * usable pair that also leaves a usable pair for each of the signed certificates.
+ * usable pair that also leaves a usable pair for each signed certificate. Certificates that are
+ * only in `optional` objects need none.
  */
 function choosePairs(
   generated: GeneratedCertificate,
@@ -242,8 +244,8 @@ function* listUsablePairs(
 }
 
 /**
- * Whether a live certificate has the names, key and issuer on which both renders agree. Properties
- * that differ between the renders are random, and are not compared.
+ * Whether a live certificate has the rendered names and key and, if the render lacks the CA, the
+ * rendered issuer. Properties that differ between the renders are random, and are not compared.
  */
 function matchesFixedProperties(live: Certificate, generated: GeneratedCertificate): boolean {
   const { certificate, other } = generated;

@@ -57,8 +57,8 @@ function unquote(value: string): string {
 const PROPAGATED_LENGTH_MIN = 5;
 
 /**
- * Replaces a rendered random value with the kept live one wherever a new field or list item repeats it:
- * as plain text, in base64 or as a checksum.
+ * Replaces a rendered random value with the kept one wherever a new or changed field repeats it: as
+ * plain text, in base64 or as a checksum. If the value to keep is unknown, that field is held.
  */
 export function propagateKeptValues(
   texts: readonly GeneratedText[],
@@ -93,8 +93,8 @@ const PASSWORD = /^(?![\d\W]*(?:T[\d\W]*Z?)?$)\S{8,}$/;
 const NEEDS_NO_ESCAPING = /^[\w.~-]+$/;
 
 /**
- * Copies a generated password that a user edited in a Secret to the URLs and files that embed it. If
- * the copies differ in any other way, their objects are held.
+ * Copies a generated password that a user edited in a Secret to the URLs and files that embed it.
+ * Other differing copies are held, unless the user edited several copies to different values.
  */
 export function propagatePasswordEdits(
   texts: readonly GeneratedText[],

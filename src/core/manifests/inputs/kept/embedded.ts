@@ -6,7 +6,7 @@ export const BCRYPT_HASH = /\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}/g;
 /** A certificate or private key. Its lines may be indented, or separated by `\n` in a JSON string. */
 export const PEM = /-----BEGIN (?:CERTIFICATE|[A-Z ]*PRIVATE KEY)-----[^-]+-----END [A-Z ]+-----/g;
 
-/** Base64 that is long enough to hold a hash. */
+/** Base64 that is long enough to hold a bcrypt hash. */
 const BASE64 = /[A-Za-z0-9+/]{78,}={0,2}/g;
 
 /** How many layers of base64 are searched. */
@@ -62,6 +62,7 @@ export function fillEmbedded(text: string, pattern: RegExp, values: readonly str
   return replaceEmbedded(text, pattern, ({ value }) => remaining.shift() ?? value);
 }
 
+/** Includes escaped line breaks and indentation. */
 const LINE_BREAK = /(?:\\[nr]|\s)+/g;
 
 /** The PEM blocks of a text, without indentation or escapes. */

@@ -27,7 +27,7 @@ interface PasswordCandidate {
   /** The string is generated, or its key suggests a password, so it is tried early. */
   readonly isLikely: boolean;
   readonly object?: RenderedObject;
-  /** Set for a generated password whose live value could not be found. */
+  /** Set for a generated password whose field is held or whose object is unreadable. */
   readonly isUnknown?: boolean;
 }
 
@@ -47,9 +47,9 @@ const PASSWORD_KEY = /pass|pwd|secret|token/i;
  * its password, and replaces the others. The password is found by testing the strings of the chart's
  * inputs and output against the rendered hash.
  *
- * @returns `texts` with the chosen hashes filled in. Where a password was not found, `inputHashes` has the
- * value for the object's annotation `lockstep.dev/hash-inputs`. That is a hash of all the chart's inputs,
- * which shows later whether the password may have changed.
+ * @returns `texts` with the chosen hashes filled in. For an object whose password was not found,
+ * `inputHashes` has a hash of all the chart's inputs. Stored in `lockstep.dev/hash-inputs`, it
+ * shows later whether the password may have changed.
  */
 export async function keepHashes(
   texts: readonly GeneratedText[],
@@ -91,10 +91,10 @@ function withHashes(
   hashes: readonly string[],
   holdReason: HoldReason | undefined,
 ): GeneratedText {
-  const frame = chooseSurroundingText(generatedText, BCRYPT_HASH);
-  return (holdReason ?? frame.holdReason) === undefined
-    ? { ...generatedText, text: fillEmbedded(frame.text, BCRYPT_HASH, hashes), holdReason }
-    : { ...generatedText, holdReason: holdReason ?? frame.holdReason };
+  const chosen = chooseSurroundingText(generatedText, BCRYPT_HASH);
+  return (holdReason ?? chosen.holdReason) === undefined
+    ? { ...generatedText, text: fillEmbedded(chosen.text, BCRYPT_HASH, hashes), holdReason }
+    : { ...generatedText, holdReason: holdReason ?? chosen.holdReason };
 }
 
 /** The live hash with the same label, such as the user name in an htpasswd file. */
@@ -140,10 +140,10 @@ async function chooseHash(
 }
 
 /**
- * Chooses a hash whose password was not found, because the template computes it. The live hash is kept
- * while the chart's inputs are unchanged. After a change, the rendered hash is used. However, if any of the
- * chart's random values was replaced with its live value, the rendered hash may have been computed from a
- * value that is never applied. The object is then held.
+ * Chooses a hash whose password was not found, as when the template computes it. A live hash is
+ * kept until the chart's inputs change. Otherwise the rendered hash is used, unless a random value
+ * was replaced with its live value. The password may then depend on a value that is never applied,
+ * so the object is held.
  */
 async function chooseByInputs(
   { generatedText, hash, live }: HashField,

@@ -124,8 +124,8 @@ function toTexts(
 }
 
 /**
- * Corrects a field whose generated value would keep fixed text that Git has removed. Only the last
- * applied manifest can tell such text from a part of a longer password. A field with several
+ * Drops fixed text that Git has removed but that would survive as part of a kept value. Only the
+ * last applied manifest can distinguish such text from a longer password. A field with several
  * generated values is held instead, because they may not correspond to the applied ones.
  */
 function withoutRemovedText(
@@ -168,8 +168,8 @@ function toKeptObject(withLiveValues: JsonObject, texts: readonly GeneratedText[
 }
 
 /**
- * Adds the annotation `hashInputs`, a hash of the chart's inputs (see `keepHashes`). If the live object
- * lacks it, it is added only together with a pending change, so that it causes no write of its own.
+ * Sets the annotation `lockstep.dev/hash-inputs` (see `keepHashes`). To avoid an extra write, a
+ * live object that lacks the annotation gets it only together with a pending change.
  */
 function withHashInputs(
   { manifest, live: [live = {}] }: RenderedObject,

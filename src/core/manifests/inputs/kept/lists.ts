@@ -37,9 +37,9 @@ type Match =
   | Pick<GeneratedText, "holdReason" | "evidence">;
 
 /**
- * Handles a list of generated values, such as one password per user, that has grown or shrunk in Git.
- * The result has the rendered length, and each name keeps its live item. The list may be the whole
- * field, or the value of one line.
+ * Keeps the live items of a list of generated values, such as one password per user, when Git adds,
+ * removes or reorders entries. The field is held if it is unclear which item belongs to which name.
+ * The list may be the whole field, or the value of one line.
  */
 export function keepListItems(
   generatedText: GeneratedText,
@@ -87,7 +87,7 @@ export function pairItems(
     .filter((_, index) => (index + 1) % wordsPerEntry === 0);
 }
 
-/** The words of a text that has only words and separators. */
+/** The words of a text; none if it has anything but words and separators. */
 function wordsOf(text: string): readonly string[] {
   return ONLY_SEPARATORS.test(text.replace(WORD, "")) ? (text.match(WORD) ?? []) : [];
 }
@@ -129,18 +129,18 @@ function matchNamedItems(versions: Versions): Match | undefined {
     length !== undefined &&
     liveItems.length === liveNames.length &&
     liveItems.every((item) => item.length === length) &&
-    areRelated(names, liveNames) &&
+    canMatchByName(names, liveNames) &&
     names.join() !== liveNames.join();
   if (!isChangedList) return undefined;
-  const isRenamed =
+  const mayBeRenamed =
     names.some((name) => !liveNames.includes(name)) &&
     liveNames.some((name) => !names.includes(name));
-  if (isRenamed) return { holdReason: "list-order" };
+  if (mayBeRenamed) return { holdReason: "list-order" };
   return { items: names.flatMap((name) => [name, liveItems[liveNames.indexOf(name)]]) };
 }
 
 /** Whether neither list repeats a name, and they have a name in common. */
-function areRelated(names: readonly string[], liveNames: readonly string[]): boolean {
+function canMatchByName(names: readonly string[], liveNames: readonly string[]): boolean {
   return (
     [names, liveNames].every((each) => new Set(each).size === each.length) &&
     names.some((name) => liveNames.includes(name))
@@ -158,9 +158,9 @@ function matchBareItems(
   const count = wordsOf(versions.rendered).length;
   const liveItems = wordsOf(versions.live);
   // Items of another length were set by hand, and may contain what looks like a separator.
-  const areAllGenerated = liveItems.length > 0 && liveItems.every((item) => item.length === length);
-  if (count === 1 && (!areAllGenerated || liveItems.length === 1)) return undefined;
-  if (!areAllGenerated && liveItems.length !== count) return matchEditedItems(versions);
+  const lookGenerated = liveItems.length > 0 && liveItems.every((item) => item.length === length);
+  if (count === 1 && (!lookGenerated || liveItems.length === 1)) return undefined;
+  if (!lookGenerated && liveItems.length !== count) return matchEditedItems(versions);
   const nameLists = findNameLists(fixedTexts, count, liveItems.length);
   const listsInSameObject = nameLists.filter(({ object }) => object === generatedText.object);
   if (count !== liveItems.length && listsInSameObject.length > 0) {
@@ -177,7 +177,7 @@ function matchBareItems(
     : { holdReason: "list-order" };
 }
 
-/** Accepts a list with items that were set by hand only if it has as many separators as the render. */
+/** Holds a hand-edited list unless it has as many separators as the render. */
 function matchEditedItems({ rendered, live }: Versions): Match | undefined {
   const [separator = ","] = /[,;|\n]/.exec(rendered) ?? /[ :]/.exec(rendered) ?? [];
   const [count, liveCount] = [rendered, live].map((text) => text.trim().split(separator).length);

@@ -59,8 +59,8 @@ export interface GeneratedText extends ObjectText {
   readonly text: string;
   readonly holdReason?: HoldReason | undefined;
   /**
-   * Fields of other objects that show the reason to hold, such as a reordered list of user names. Those
-   * objects are held too, because once they are applied the next pass would no longer see the mismatch.
+   * Other fields that show the reason to hold, such as a reordered list of user names. Their
+   * objects are held too, because applying them would hide the mismatch from the next pass.
    */
   readonly evidence?: readonly ObjectText[];
 }
@@ -102,16 +102,16 @@ export function decodeField(body: JsonObject, path: readonly PathSegment[], valu
 }
 
 /**
- * Chooses the frame: the text around the certificates or hashes (the matches of `pattern`), into which the
- * caller inserts the ones to apply. If nothing else in the field is generated, the frame is the rendered
- * text, so that the number of matches and the text around them follow Git.
+ * Chooses the text in which the caller replaces the certificates or hashes that match `pattern`.
+ * If nothing else in the field is generated, this is normally the rendered text, so that the number
+ * of matches and the text around them follow Git.
  */
 export function chooseSurroundingText(
   generatedText: GeneratedText,
   pattern: RegExp,
 ): Pick<GeneratedText, "text" | "holdReason"> {
   const matchCount = findEmbedded(generatedText.rendered, pattern).length;
-  const [frame, otherFrame] = [generatedText.rendered, generatedText.other].map((text) =>
+  const [remainder, otherRemainder] = [generatedText.rendered, generatedText.other].map((text) =>
     fillEmbedded(
       text,
       pattern,
@@ -122,7 +122,7 @@ export function chooseSurroundingText(
   // Prefer the live text for certificates, so that a difference in white space causes no write.
   const isLiveTextUsable =
     hasSameCount && generatedText.holdReason === undefined && pattern === PEM;
-  if (frame === otherFrame && !isLiveTextUsable) {
+  if (remainder === otherRemainder && !isLiveTextUsable) {
     return { text: generatedText.rendered, holdReason: undefined };
   }
   return {
