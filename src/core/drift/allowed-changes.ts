@@ -26,8 +26,8 @@ export interface Allowance {
   readonly why: string;
   /**
    * What allows the value: a user's or built-in `rule`, a catalogue entry (`integration`), or the
-   * manager being the object's `controller`. `serialization` means that a client only wrote Git's value
-   * in another form, so there is nothing to report.
+   * manager being the object's `controller`. `serialization` means that a client only wrote Git's
+   * value in another form, so there is nothing to report.
    */
   readonly by: "rule" | "integration" | "controller" | "serialization";
 }
@@ -45,8 +45,8 @@ const SERIALIZATION_ALLOWANCE: Allowance = {
 
 /**
  * Why the manager of a `managedFields` entry may keep a changed value, or `undefined` if it may
- * not. A manager that adds one field inside an atomic list becomes the owner of the whole list. So
- * such a list is allowed if every difference inside it is allowed.
+ * not. Adding one field inside an atomic list makes a manager own the whole list, so the list is
+ * allowed if every difference inside it is.
  */
 export function findChangeAllowance(
   entry: ManagerEntry,
@@ -66,8 +66,8 @@ export function findChangeAllowance(
 }
 
 /**
- * The managers whose disallowed additions are still inside an atomic list or map, although
- * `managedFields` now names only a later writer as its owner.
+ * The managers that made disallowed additions to an atomic list or map, if those additions remain.
+ * `managedFields` names only the latest writer of such a value.
  */
 export function findEarlierForeignWriters(
   change: Mismatch,
@@ -108,6 +108,7 @@ function findMismatchAllowance(
   const isSetByGit = desired !== undefined;
   const target = { id, path: formatPath(path), isSetByGit, git: object.git };
   const rule = findAllowRule(entry, target, rules);
+  // Inside a value that Git sets, only a rule that names paths counts.
   if (rule !== undefined && rule.paths.length > 0) return allowanceOfRule(rule);
   if (isBuiltInKind(object.live) || !mayInferAllowance(entry, target.path, rules)) return undefined;
   if (isSetByGit) {
@@ -125,7 +126,7 @@ function findMismatchAllowance(
  * value dropped by `omitempty`.
  */
 function isReserialized(entry: ManagerEntry, mismatch: Mismatch, object: LiveAndManifest): boolean {
-  if (mismatch.live !== undefined) return isCanonicalForm(mismatch);
+  if (mismatch.live !== undefined) return isEquivalentForm(mismatch);
   return isGoZeroValue(mismatch.desired ?? null) && findControllerRole(entry, object) !== undefined;
 }
 
@@ -146,8 +147,8 @@ const QUANTITY_FIELD = /\/(?:(?:requests|limits)\/[^/]+|cpu|memory|storage|size|
  */
 const DURATION = /^(?=\d)(?:([\d.]+)h)?(?:([\d.]+)m)?(?:([\d.]+)s)?$/;
 
-/** Whether a Go client only rewrote a value in its canonical form: `0.5` as `500m`, or `1h` as `1h0m0s`. */
-function isCanonicalForm({ path, live, desired }: Mismatch): boolean {
+/** Whether the live value is Git's in another notation: `500m` for `0.5`, or `1h0m0s` for `1h`. */
+function isEquivalentForm({ path, live, desired }: Mismatch): boolean {
   const parse = QUANTITY_FIELD.test(formatPath(path)) ? parseQuantity : parseSeconds;
   const value = parse(live);
   return value !== undefined && value === parse(desired);

@@ -19,12 +19,12 @@ import { findUnmanaged, type UnmanagedPath } from "./unmanaged/unmanaged-path.ts
 export interface DriftInput {
   readonly id: ObjectId;
   readonly live: JsonObject;
-  /** The last applied desired object, or `unknown` if its commit is unavailable. */
+  /** The last applied desired object, or `unknown` if it cannot be rebuilt. */
   readonly desired: JsonObject | "unknown";
   /**
-   * The desired object of the active revision. If `desired` is unknown, this object decides which
-   * live fields were added, assuming that a field it omits was omitted before too. Without either
-   * object, no field is reported as added.
+   * The desired object of the active revision. If `desired` is unknown, a live field that this
+   * object omits is assumed never to have been in Git. If both are unknown, no field is reported as
+   * added.
    */
   readonly pending?: JsonObject | undefined;
   readonly rules: OwnershipRules;
@@ -60,7 +60,7 @@ export interface DriftInput {
 /** A drift with the ownership changes needed to revert it. */
 export interface FoundDrift {
   readonly drift: Drift;
-  /** `drift.path` in parsed form. It is empty for ownership drift. */
+  /** `drift.path` in parsed form. It is empty unless `category` is `value`. */
   readonly parsedPath: FieldPath;
   /**
    * What differs:
@@ -68,7 +68,7 @@ export interface FoundDrift {
    * - `value`: a field's value.
    * - `ownership`: only its owners (the drift classes `coowned` and `legacy`).
    * - `lost`: Lockstep's `managedFields` entry is gone, so its fields cannot be identified until
-   * the next apply.
+   *   the next apply.
    */
   readonly category: "value" | "ownership" | "lost";
   /**
@@ -137,7 +137,7 @@ export function otherOwnersOf(analysis: DriftAnalysis, path: FieldPath): readonl
   });
 }
 
-/** Whether the entry may own the path, as an addition or together with Lockstep. */
+/** Whether the entry's manager may add a field at this path, or own it together with Lockstep. */
 export function isAllowedOwner(
   analysis: DriftAnalysis,
   entry: ManagerEntry,

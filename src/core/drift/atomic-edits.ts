@@ -8,9 +8,9 @@ import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import { resolvePath } from "./ownership/fields/resolution.ts";
 
 /**
- * The fields and items (`members`) that one manager wrote inside an atomic list or map. `managedFields`
- * has one owner for the whole value, so it stops showing who wrote them as soon as another manager
- * changes the value.
+ * The fields and items (`members`) that one manager wrote inside an atomic list or map.
+ * `managedFields` names one owner for the whole value, so it loses the earlier writer as soon as
+ * another manager changes the value.
  */
 export interface AtomicEdit {
   /** The path of the atomic value, from `formatPath`. */

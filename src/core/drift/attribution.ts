@@ -9,10 +9,10 @@ import { isAttributable } from "./ownership/rules/field-managers.ts";
 type Attribution = Pick<Drift, "manager" | "operation" | "at" | "attribution" | "sharedWith">;
 
 /**
- * Attributes a drifted path to its most likely writer, and lists the other owners. The attribution
- * is `recorded` for a single owner and `shared` for several. It is `unknown` if there is no owner,
- * or if an owner is an entry that the server merged from several managers, such as
- * `before-first-apply`.
+ * Attributes a path to its most likely writer, and lists the other owners. The attribution is
+ * `recorded` for a single owner, and `shared` if there are more owners or any contributors. It is
+ * `unknown` if there is no owner, or if an owner is an entry that the server merged from several
+ * managers, such as `before-first-apply`.
  *
  * @param contributors Managers that wrote part of the value but did not cause the drift.
  */
@@ -34,9 +34,10 @@ export function attributeToOwners(
 }
 
 /**
- * Attributes a value to its writer. An Update entry owns only values that it wrote. An Apply entry
- * may just have shared a value with a writer that has since dropped it, which leaves no trace. So
- * without an Update owner, the attribution is `unknown` and names the current owner.
+ * Attributes a value to its writer. An Update entry owns only values that it wrote, but an Apply
+ * entry may have become a co-owner by applying an existing value. If the real writer then gives up
+ * the field, no trace remains. So without an Update owner, the attribution is `unknown` and names
+ * the current owner.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export function attributeValue(
@@ -95,8 +96,8 @@ export function recordTransferredAdditions(
 }
 
 /**
- * Restores the attribution of a transferred addition. While Lockstep is its only owner, no other
- * manager has written it since.
+ * Restores the attribution of a transferred addition, but only while Lockstep is its sole owner.
+ * Another owner may have written the value since.
  */
 export function attributeTransferred(
   { drift, transfers, unownedPaths }: FoundDrift,

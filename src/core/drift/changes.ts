@@ -48,7 +48,7 @@ export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
   const rawChanges = changesByOwnership(analysis, shape);
   const changes = changesByDryRun(analysis, shape) ?? rawChanges;
   return {
-    drifts: filterManaged(analysis, changes)
+    drifts: keepManaged(analysis, changes)
       .filter((change) => !isOnlyNormalized(analysis, change))
       .filter((change) => findAllowance(analysis, change) === undefined)
       .map((change) => ({
@@ -59,7 +59,7 @@ export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
         transfers: [],
         unownedPaths: EMPTY_SET,
       })),
-    allowed: filterManaged(analysis, rawChanges).flatMap((change) => {
+    allowed: keepManaged(analysis, rawChanges).flatMap((change) => {
       const allowance = findAllowance(analysis, change);
       if (allowance === undefined) return [];
       const drift = { ...describeChange(analysis, change), rule: allowance.why };
@@ -71,7 +71,7 @@ export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
 /**
  * Whether a value differs from Git only because the server normalized it, for example by adding
  * defaults inside an atomic value or storing `1000m` as `1`. A dry-run create then returns the live
- * value. This check is needed only before Lockstep's first apply.
+ * value. The check is needed only if there is neither a dry-run apply nor an entry for Lockstep.
  */
 function isOnlyNormalized({ input, ownEntry }: DriftAnalysis, { path, live }: Change): boolean {
   const { dryRunCreated, dryRunApplied } = input;
@@ -79,7 +79,7 @@ function isOnlyNormalized({ input, ownEntry }: DriftAnalysis, { path, live }: Ch
   return dryRunCreated !== undefined && isJsonEqual(valueIn(dryRunCreated, path), live);
 }
 
-function filterManaged(analysis: DriftAnalysis, changes: readonly Change[]): readonly Change[] {
+function keepManaged(analysis: DriftAnalysis, changes: readonly Change[]): readonly Change[] {
   return changes.filter(({ path }) => !isUnmanaged(analysis, formatPath(path)));
 }
 
@@ -87,7 +87,7 @@ function changesByOwnership(analysis: DriftAnalysis, shape: MergeShape): readonl
   const { desired } = analysis.input;
   return desired === "unknown"
     ? changesWithoutLastApplied(analysis)
-    : findOverwrittenValues(analysis, { desired, shape });
+    : findRemovedOrOverwritten(analysis, { desired, shape });
 }
 
 interface Change extends Mismatch {
@@ -134,7 +134,10 @@ interface DesiredWithShape {
   readonly shape: MergeShape;
 }
 
-/** Every difference counts, except a reordering that keeps the relative order of the items that Git sets. */
+/**
+ * Every difference counts, except a reordering that leaves the items from Git in the same relative
+ * order.
+ */
 function isRelevantDifference(
   difference: FieldDifference,
   { desired, shape }: DesiredWithShape,
@@ -170,10 +173,10 @@ function classOf(live: Json | undefined, applied: Json | undefined): Change["cla
 }
 
 /**
- * Finds changes without a dry run: desired values that the live object lacks, or that a foreign
- * manager has overwritten.
+ * Finds changes without a dry run: desired values that a client removed or another manager
+ * overwrote.
  */
-function findOverwrittenValues(
+function findRemovedOrOverwritten(
   analysis: DriftAnalysis,
   { desired, shape }: DesiredWithShape,
 ): readonly Change[] {
@@ -206,8 +209,8 @@ export function isEmptyValue(value: Json | undefined): boolean {
 }
 
 /**
- * Finds changes when the last applied object is unknown: the paths that the pending desired object sets
- * and that only other managers own.
+ * Finds changes when the last applied object is unknown: the paths that the pending desired object
+ * sets and that only other managers own.
  */
 function changesWithoutLastApplied(analysis: DriftAnalysis): readonly Change[] {
   const { git } = analysis;
@@ -224,15 +227,18 @@ function changesWithoutLastApplied(analysis: DriftAnalysis): readonly Change[] {
   });
 }
 
-/** Why a change is allowed, or `undefined` unless it is allowed for every manager that wrote it. */
+/**
+ * Why a change is allowed. Returns `undefined` if it has no known writer, or any writer is not
+ * allowed to make it.
+ */
 function findAllowance(analysis: DriftAnalysis, change: Change): Allowance | undefined {
   const { id, live, rules } = analysis.input;
   const context = { id, rules, object: { live, git: analysis.git ?? {} } };
   const allowances = writersOf(analysis, change).map((entry) =>
     findChangeAllowance(entry, change, context),
   );
-  // Before Lockstep's first apply, a field that Git lacks may come from an older manifest, so it
-  // cannot be assumed to be a controller's addition.
+  // Without an entry for Lockstep, as before its first apply, a field that Git lacks may come from
+  // an older manifest. So it cannot be assumed to be a controller's addition.
   if (analysis.ownEntry === undefined && allowances.some((each) => each?.by === "controller")) {
     return undefined;
   }
@@ -240,9 +246,8 @@ function findAllowance(analysis: DriftAnalysis, change: Change): Allowance | und
 }
 
 /**
- * The managers to blame for a changed value. These are usually its owners. But a controller may only
- * have rewritten an atomic list that already held another manager's addition, and then that manager is
- * blamed.
+ * The managers to blame for a changed value, usually its owners. If a controller only rewrote an
+ * atomic list that already held another manager's addition, that other manager is blamed.
  */
 function writersOf(analysis: DriftAnalysis, change: Change): readonly ManagerEntry[] {
   const { id, live, rules, atomicEdits = [] } = analysis.input;
@@ -274,7 +279,8 @@ function describeChange(analysis: DriftAnalysis, change: Change): Drift {
 
 /**
  * The other managers that may have changed a value. Empty while Lockstep owns the path, because a
- * client's change would have taken the ownership. The change then came from an admission webhook.
+ * client's change would have taken ownership. A difference then comes from the server or an
+ * admission webhook.
  */
 function possibleWritersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
   return isOwnedByLockstep(analysis, path) ? [] : otherOwnersOf(analysis, path);

@@ -26,14 +26,13 @@ const PERMISSION_GROUPS: ReadonlySet<string> = new Set([
 interface EligibilityInput {
   /** `undefined` if Git has no such object. */
   readonly manifest: Manifest | undefined;
-  /** Allows adopting RBAC and admission webhooks. */
+  /** Allows adopting the kinds in `PERMISSION_GROUPS`. */
   readonly includesRights: boolean;
 }
 
 /**
- * Why a drift cannot be adopted, as one of `UNADOPTED_REASONS`, without reading any file.
- * `undefined` means that it depends on the files. The reason `rendered` means that the manifest
- * uses variables, and `rights` that it is RBAC or an admission webhook.
+ * Why a drift cannot be adopted, judged without reading any file. Returns `undefined` if an edit
+ * can be tried.
  */
 export function findUnadoptableReason(
   drift: AdoptableDrift,
@@ -43,6 +42,7 @@ export function findUnadoptableReason(
   if (reason !== undefined) return reason;
   if (manifest === undefined) return "no-manifest";
   if (drift.isSensitive === true || manifest.rendering?.isSensitive === true) return "encrypted";
+  // A plain manifest may differ from its file, for example through variables or common metadata.
   if (!isBuilt(manifest) && manifest.rendering !== undefined) return "rendered";
   const computedReason = findComputedFieldReason(manifest, drift.path);
   return computedReason ?? (holdsCredential(drift.path, drift.live) ? "credential" : undefined);
@@ -54,8 +54,8 @@ export function isBuilt({ location, rendering }: Manifest): boolean {
 }
 
 /**
- * Returns `rendered` if the field overlaps one that is substituted from a variable, and `generated`
- * if it overlaps one that a template regenerates on each render.
+ * Why the field at `pointer` is computed: it overlaps a substituted variable (`rendered`), or a
+ * value that a chart generates anew in each render (`generated`).
  */
 export function findComputedFieldReason(
   { body, rendering }: Manifest,
@@ -131,9 +131,9 @@ function findExclusion(
   if (id.kind === "Secret" && id.group === "") return "secret";
   if (PERMISSION_GROUPS.has(id.group) && !includesRights) return "rights";
   const size = live === undefined ? 0 : canonicalText(live).length;
-  const byClass = REASON_BY_CLASS.get(drift.class);
+  const classReason = REASON_BY_CLASS.get(drift.class);
   return (
-    byClass ??
+    classReason ??
     (size > VALUE_LENGTH_MAX ? "too-large" : findPathOrValueReason(parsePath(drift.path), drift))
   );
 }
@@ -164,10 +164,7 @@ const REASON_BY_CLASS: ReadonlyMap<Drift["class"], UnadoptedReason> = new Map([
   ["legacy", "ownership"],
 ]);
 
-/**
- * Whether the manifest already has a drift's live value, because it was adopted and not yet
- * applied.
- */
+/** Whether the manifest already has a drift's live value, as it does after an adoption. */
 export function isAlreadyInGit(
   { path, live }: Pick<AdoptableDrift, "path" | "live">,
   { body }: Manifest,

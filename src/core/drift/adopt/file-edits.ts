@@ -23,8 +23,8 @@ export interface EditedFile {
 }
 
 /**
- * Applies as many edits as possible. Each result is parsed again and must differ only at the edited
- * field, or at fields of other edits that share its anchor.
+ * Applies as many edits as possible. After each one, the text is parsed again and may differ only
+ * at the edited field, and at the fields of other edits that share a YAML anchor with that field.
  */
 export function editFile(
   original: ParsedSource,
@@ -64,8 +64,8 @@ export function editFile(
 }
 
 /**
- * Applies the independent edits in one batch. Edits near YAML anchors are skipped, because one of
- * them may change the field of another.
+ * Applies the independent edits in a batch, and marks them `edited` in `outcomes`. Edits near YAML
+ * anchors are skipped, because one of them may change the field of another.
  */
 function editIndependent(
   source: ParsedSource,
@@ -133,8 +133,8 @@ interface EditAttempt {
   readonly budget: ParseBudget;
 }
 
-function applyEdit(source: ParsedSource, request: EditAttempt): ParsedSource | UnadoptedReason {
-  const { edit, budget } = request;
+function applyEdit(source: ParsedSource, attempt: EditAttempt): ParsedSource | UnadoptedReason {
+  const { edit, budget } = attempt;
   const document = source.editable.documents[edit.document];
   if (document === undefined) return "no-manifest";
   const change = planDocumentChange(document.value, edit.manifestPath, edit);
@@ -144,7 +144,7 @@ function applyEdit(source: ParsedSource, request: EditAttempt): ParsedSource | U
     const edited = applyChanges(editable, { documentIndex: edit.document, changes, budget });
     if (typeof edited === "string") reason = edited;
     else {
-      const verified = verifyEdit(source, edited, { ...request, change });
+      const verified = verifyEdit(source, edited, { ...attempt, change });
       if (typeof verified !== "string") return verified;
       reason = verified;
     }
@@ -158,8 +158,8 @@ interface EditStrategy {
 }
 
 /**
- * The strategies to try in order: the smallest changes, replacing the whole value, and then
- * replacing it without block scalars, which would absorb any blank lines that follow.
+ * The strategies to try, in order: make the smallest changes, replace the whole value, or replace
+ * it without block scalars. A block scalar can absorb the blank lines that follow it.
  */
 function strategiesFor(
   editable: EditableText,
@@ -215,11 +215,11 @@ function verifyEdit(
 }
 
 /**
- * Updates the expected documents with other edits that the new text also performs, because they
- * share an anchor.
+ * Adds to the expected documents each other edit that the new text also performs through a shared
+ * anchor.
  */
 function withSharedAnchorEdits(
-  original: readonly Json[],
+  documents: readonly Json[],
   edited: EditableText,
   otherPendingEdits: readonly DocumentEdit[],
 ): readonly Json[] {
@@ -229,13 +229,10 @@ function withSharedAnchorEdits(
     return typeof change === "string" || !isApplied(edited, other)
       ? expected
       : expected.with(other.document, withChange(value, change));
-  }, original);
+  }, documents);
 }
 
-/**
- * Checks the parsed manifests: the file has the same objects, and the edited one has the live
- * value.
- */
+/** Checks that the file has the same objects, and that a changed one has the live value. */
 function findManifestError(
   before: readonly ParsedManifest[],
   after: readonly ParsedManifest[],
@@ -243,8 +240,8 @@ function findManifestError(
 ): UnadoptedReason | undefined {
   if (!haveSameIds(before, after)) return "no-safe-edit";
   const changed = after.filter(({ body }, index) => !isJsonEqual(body, before[index]?.body));
-  // The parser strips some fields from manifests, such as Lockstep's own labels (control keys), so
-  // editing them would not reach the cluster.
+  // The parser strips fields such as server-set ones and Lockstep's labels. An edit of those
+  // changes no manifest, so it would never reach the cluster.
   if (changed.length === 0) return "control-key";
   const hasValue =
     appliedEdit === undefined ||
@@ -267,9 +264,9 @@ interface ChangeBatch {
  */
 function applyChanges(original: EditableText, batch: ChangeBatch): EditableText | UnadoptedReason {
   const { length } = batch.changes;
-  const isAffordable = length === 1 || length * original.text.length <= ONE_BY_ONE_LENGTH_MAX;
+  const allowsOneByOne = length === 1 || length * original.text.length <= ONE_BY_ONE_LENGTH_MAX;
   const edited = length === 1 ? undefined : applyAtOnce(original, batch);
-  return edited ?? (isAffordable ? applyOneByOne(original, batch) : "too-large");
+  return edited ?? (allowsOneByOne ? applyOneByOne(original, batch) : "too-large");
 }
 
 function applyAtOnce(

@@ -78,8 +78,8 @@ function isLiveControlKey(name: string): boolean {
 }
 
 /**
- * Labels and annotations with Lockstep's prefixes. Many take effect only when they are set in Git,
- * so copying them there from a live object would activate them.
+ * Matches Lockstep's and ApplySet's labels and annotations. Many take effect only when set in Git,
+ * so adopting one would activate it.
  */
 const ANY_CONTROL_KEY = /^(?:(?:[^/]+\.)?lockstep\.dev|applyset\.kubernetes\.io)\//;
 
@@ -87,14 +87,14 @@ function isNeverAdopted(name: string): boolean {
   return name === LAST_APPLIED || ANY_CONTROL_KEY.test(name);
 }
 
-/** Whether a path goes through a label or annotation that controls Lockstep. */
+/** Whether a path goes through a Lockstep, ApplySet or kubectl last-applied key. */
 export function pathHasControlKey(path: FieldPath): boolean {
   return path.some((element) => element.kind === "field" && isNeverAdopted(element.name));
 }
 
 /**
- * Whether adopting a live value would add, remove or change a label or annotation that controls
- * Lockstep.
+ * Whether adopting a live value would add, remove or change a key that is never adopted. Also true
+ * if the value holds a key that belongs only on the live object, even an unchanged one.
  */
 export function changesControlKeys(live: Json | undefined, desired: Json | undefined): boolean {
   const [after, before] = [live, desired].map((value) => controlKeysAndValuesOf(value ?? null));
@@ -109,9 +109,7 @@ function controlKeysAndValuesOf(value: Json): readonly (readonly [name: string, 
   );
 }
 
-/**
- * Removes the labels and annotations that Lockstep adds, so that a value can be compared with Git.
- */
+/** Removes the control keys that belong only on the live object, to compare a value with Git. */
 export function withoutControlKeys(value: Json): Json {
   if (!isJsonObject(value)) return value;
   return Object.fromEntries(

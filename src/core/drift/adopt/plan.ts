@@ -86,8 +86,8 @@ function driftEditOf<D extends AdoptableDrift>(
   const reason = findUnadoptableReason(drift, { manifest, includesRights });
   if (manifest === undefined) return { drift, reason: reason ?? "no-manifest" };
   if (reason !== undefined) return asUnadopted({ drift, manifest }, reason);
-  // For an object that Helm or kustomize renders, each edit must be tested by rendering it.
-  // `adoptRenderedDrift` does that.
+  // The reason `kustomize` covers Helm too. `adoptRenderedDrift` handles these objects, because
+  // each edit must be tested by rendering it.
   if (isBuilt(manifest)) return asUnadopted({ drift, manifest }, "kustomize");
   const path = parsePath(drift.path);
   if (path === undefined) return asUnadopted({ drift, manifest }, "unclear-path");
@@ -126,10 +126,10 @@ function editDriftsInFile<D extends AdoptableDrift>(
   const edits = located.flatMap(({ edit, location }) =>
     location === undefined ? [] : [{ edit, location }],
   );
-  const allowance = Math.min(PARSE_BUDGET_MAX, sharedBudget?.remaining ?? PARSE_BUDGET_MAX);
-  const budget = { remaining: allowance };
+  const parseLimit = Math.min(PARSE_BUDGET_MAX, sharedBudget?.remaining ?? PARSE_BUDGET_MAX);
+  const budget = { remaining: parseLimit };
   const { text, outcomes } = editByDocument(file, original, { edits, budget });
-  if (sharedBudget !== undefined) sharedBudget.remaining -= allowance - budget.remaining;
+  if (sharedBudget !== undefined) sharedBudget.remaining -= parseLimit - budget.remaining;
   const remainingOutcomes = [...outcomes];
   const results = located.map((each) => {
     const result = each.location === undefined ? undefined : remainingOutcomes.shift();

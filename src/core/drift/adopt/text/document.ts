@@ -51,12 +51,12 @@ export function parseEditableText(text: string): EditableText | undefined {
   };
 }
 
-/** Looks for `&name` in the raw text, so a string or comment can cause a false positive. */
+/** Whether the raw text has `&name`, which may also be inside a string or comment. */
 export function mayHaveAnchor({ text }: EditableText): boolean {
   return /(?:^|[\s,[{])&\S/.test(text);
 }
 
-/** The formatting of a text, which inserted lines follow. */
+/** The formatting of a text. Inserted lines use it too. */
 interface TextStyle {
   readonly eol: "\n" | "\r\n";
   /** The indentation of a nested map, in columns. */
@@ -74,7 +74,7 @@ const NODES_MAX = 2_000;
 
 /** Detects the style from the first nested map and the first nested list. */
 function findTextStyle(text: string, roots: readonly unknown[]): TextStyle {
-  const samples = [...blockMapsBelow(roots)].flatMap((map) =>
+  const samples = [...blockMapsIn(roots)].flatMap((map) =>
     map.items.flatMap(({ value }) => nestedIndentation(text, map, value)),
   );
   return {
@@ -97,14 +97,14 @@ function withoutStrings(text: string): string {
   return text.replaceAll(/"(?:[^"\\]|\\.)*"/g, '""');
 }
 
-function* blockMapsBelow(roots: readonly unknown[]): Generator<YAMLMap> {
-  const stack = roots.toReversed();
+function* blockMapsIn(roots: readonly unknown[]): Generator<YAMLMap> {
+  const pending = roots.toReversed();
   for (let count = 0; count < NODES_MAX; count += 1) {
-    const node = stack.pop();
+    const node = pending.pop();
     if (node === undefined) return;
     if (isMap(node) && node.flow !== true) {
       yield node;
-      stack.push(
+      pending.push(
         ...node.items
           .slice(0, NODES_MAX)
           .map(({ value }) => value)
@@ -112,7 +112,7 @@ function* blockMapsBelow(roots: readonly unknown[]): Generator<YAMLMap> {
       );
     }
     if (isSeq(node) && node.flow !== true) {
-      stack.push(...node.items.slice(0, NODES_MAX).toReversed());
+      pending.push(...node.items.slice(0, NODES_MAX).toReversed());
     }
   }
 }
@@ -142,8 +142,8 @@ export interface TextPart {
 const DIRECTIVE_OR_END_MARKER = /^\uFEFF?(?:%|\.\.\.(?:\s|$))/m;
 
 /**
- * Splits YAML into its documents, including any text before the first `---`. In the first column,
- * `---` always ends a document.
+ * Splits YAML before each `---` in the first column, where it always ends a document. Any text
+ * before the first one is a part too.
  */
 export function splitDocuments(text: string): readonly TextPart[] {
   if (DIRECTIVE_OR_END_MARKER.test(text)) return [{ text, linesBefore: 0 }];

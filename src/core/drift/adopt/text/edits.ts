@@ -79,9 +79,7 @@ function changeNode(
   }
 }
 
-/**
- * Edits the map or list that contains the node. If it becomes empty, it is written as `{}` or `[]`.
- */
+/** Edits the map or list that contains the node. An emptied parent is written as `{}` or `[]`. */
 function changeParent(
   { editable, document, change }: EditRequest,
   editMember: (parent: YAMLMap | YAMLSeq, index: number) => readonly Splice[],
@@ -118,8 +116,8 @@ function changeMissing(
 }
 
 /**
- * Edits a value behind a YAML alias without changing the anchor. The alias is replaced by a map that
- * merges it (`<<`) and overrides one key, or, if that is not possible, by the whole new value.
+ * Edits a value behind a YAML alias without changing the anchor. If possible, the alias becomes a
+ * map with `<<: *alias` and one overriding key. Otherwise the whole new value replaces the alias.
  */
 function changeAliased(
   traced: Extract<TracedNode, { kind: "alias" }>,
@@ -132,8 +130,8 @@ function changeAliased(
   const afterChange = valueAt(withChange(document.value, change), ...aliasSteps);
   if (afterChange === undefined) return [];
   const value = typeof step === "string" ? valueAt(afterChange, step) : undefined;
-  const isOverride = isJsonObject(afterChange) && typeof step === "string" && value !== undefined;
-  return isOverride
+  const canOverride = isJsonObject(afterChange) && typeof step === "string" && value !== undefined;
+  return canOverride
     ? overrideAlias(traced, { key: step, value }, editable)
     : replaceNode(traced, afterChange, editable);
 }

@@ -1,5 +1,5 @@
-// A "member" here is a key and value of a YAML map. A "splice" replaces a range of the text, and an empty
-// list of splices means that the edit is not possible.
+// A "member" here is a key and its value in a YAML map, or an item of a list. An empty list of
+// splices means that the edit is not possible.
 
 import { type CST, isMap, type YAMLMap, type YAMLSeq } from "yaml";
 import type { Json } from "../../../model/object/json.ts";
@@ -143,7 +143,7 @@ function addInFlow(
   ];
 }
 
-/** Whether a flow collection has its members on separate lines. */
+/** Whether the member at `start` begins a line, below the collection's opening bracket. */
 function isMultiline(text: string, node: YAMLMap | YAMLSeq, start: number | undefined): boolean {
   const span = spanOf(text, node);
   return (
@@ -154,7 +154,7 @@ function isMultiline(text: string, node: YAMLMap | YAMLSeq, start: number | unde
   );
 }
 
-/** The column of the member at `start`; `undefined` unless members are on separate lines. */
+/** The column of the member at `start`, or `undefined` unless `isMultiline` holds. */
 function multilineColumn(
   { text }: EditableText,
   node: YAMLMap | YAMLSeq,
@@ -163,6 +163,7 @@ function multilineColumn(
   return start !== undefined && isMultiline(text, node, start) ? columnOf(text, start) : undefined;
 }
 
+/** Renders a value for a multi-line flow collection: indented in JSON, otherwise on one line. */
 function multilineValue(
   value: Json,
   collection: YAMLMap | YAMLSeq,
@@ -180,8 +181,8 @@ function multilineValue(
 }
 
 /**
- * Removes a map member or list item, including its lines and any trailing comment. It must not be
- * the only one.
+ * Removes a map member or list item, which must not be the only one. In block style, its lines and
+ * trailing comment are removed too.
  */
 export function removeMemberOrItem(
   node: YAMLMap | YAMLSeq,
@@ -210,7 +211,8 @@ function removeLines(
   if (beginsLine(text, start)) {
     return [{ start: lineStart(text, start), end: afterBreak(text, lineEndOffset), text: "" }];
   }
-  // The member shares its line with a list dash, so the next member moves up beside the dash.
+  // The member shares its line with a list dash. The next member moves up beside the dash, unless a
+  // comment precedes it.
   const nextStart = startOf(node, index + 1);
   if (nextStart === undefined) return [];
   const hasComment = tokensBefore(node, index + 1).some(({ type }) => type === "comment");
@@ -261,16 +263,16 @@ function removeFirstInFlow(
   text: string,
 ): readonly Splice[] {
   const { start, endWithComment, nextStart } = first;
-  const hasComment = nextStart === undefined || text.slice(endWithComment, nextStart).includes("#");
-  if (!hasComment) return [{ start, end: nextStart, text: "" }];
+  const keepsGap = nextStart === undefined || text.slice(endWithComment, nextStart).includes("#");
+  if (!keepsGap) return [{ start, end: nextStart, text: "" }];
   return beginsLine(text, start) && endWithComment === lineEnd(text, endWithComment)
     ? [{ start: lineStart(text, start), end: afterBreak(text, endWithComment), text: "" }]
     : [{ start, end: endWithComment, text: "" }];
 }
 
 /**
- * Removes the only member of a flow collection and keeps the comments in it. Returns `undefined` if
- * there are none to keep.
+ * Removes the only member of a flow collection and keeps the other comments between the brackets.
+ * Returns `undefined` if there are none, or the collection is in block style.
  */
 export function removeOnlyInFlow(
   node: YAMLMap | YAMLSeq,
@@ -290,7 +292,8 @@ function tokensBefore(node: YAMLMap | YAMLSeq, index: number): readonly CST.Sour
 }
 
 /**
- * Reorders the items of a list. Each keeps its leading and trailing comments.
+ * Reorders the items of a list. In block style, each keeps its trailing comment and, except for the
+ * first item, the comments above it.
  * @param order The old index of each item, in the new order.
  */
 export function reorderItems(
@@ -313,12 +316,12 @@ export function reorderItems(
 function extendToLines(text: string, spans: readonly TextRange[]): readonly TextRange[] {
   let previousEnd: number | undefined;
   return spans.map(({ start, end }) => {
-    const from = previousEnd ?? firstItemStart(text, start);
+    const from = previousEnd ?? startWithBreak(text, start);
     previousEnd = lineEnd(text, end);
     return { start: from, end: previousEnd };
   });
 }
 
-function firstItemStart(text: string, start: number): number {
+function startWithBreak(text: string, start: number): number {
   return beginsLine(text, start) ? beforeBreak(text, lineStart(text, start)) : start;
 }

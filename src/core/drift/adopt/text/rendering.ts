@@ -12,7 +12,6 @@ interface BlockFormat {
   readonly usesBlockScalars: boolean;
 }
 
-/** Whether a value is a non-empty map or list, and so is written in block style. */
 export function isNonEmptyCollection(value: Json): boolean {
   if (isJsonList(value)) return value.length > 0;
   return isJsonObject(value) && Object.keys(value).length > 0;
@@ -124,7 +123,7 @@ interface ScalarFormat {
 /** Renders a scalar on one line, so that kubectl parses it as the same value. */
 export function renderScalar(value: Json, format: ScalarFormat): string {
   if (typeof value !== "string") return JSON.stringify(value);
-  if (format.quotes === "none" && isPlain(value, format.isInFlow)) return value;
+  if (format.quotes === "none" && canBePlain(value, format.isInFlow)) return value;
   if (format.quotes === "single" && isPrintable(value)) return `'${value.replaceAll("'", "''")}'`;
   return doubleQuoted(value);
 }
@@ -137,7 +136,7 @@ const FLOW_INDICATOR = /[,[\]{}]|:[,[\]{}"']/;
 const AMBIGUOUS_SCALAR =
   /^(?:\d{4}-\d|[-+]?\d+(?::[0-5]?\d)+|0[xob]|[-+]?[\d_]+$|[-+]?\d+(?:\.\d*)?e[-+]?\d+$|[-+]?\.|\.\.\.)/i;
 
-function isPlain(text: string, isInFlow: boolean): boolean {
+function canBePlain(text: string, isInFlow: boolean): boolean {
   if (!PLAIN_START.test(text) || ENDS_PLAIN_SCALAR.test(text) || !isPrintable(text)) return false;
   if (AMBIGUOUS_SCALAR.test(text) || (isInFlow && FLOW_INDICATOR.test(text))) return false;
   const parsed = parseScalar(text);

@@ -27,7 +27,7 @@ import { beforeBreak, indented, lineEnd, lineStart, type Splice } from "./text-l
 
 /**
  * Replaces a node's value and keeps its anchor, tag and surrounding comments. Returns no splices if
- * the node has no position in the text.
+ * there is nowhere to put the value, as when no colon, dash, anchor or tag precedes a block node.
  */
 export function replaceNode(
   located: NodeInParent,
@@ -101,7 +101,7 @@ function renderLines(
     const format = { ...editable.style, quotes: defaultQuotesOf(editable) };
     return { header: "", lines: indented(renderBlock(value, format), column) };
   }
-  // A double-quoted string stays on one line. So does a value with comments above it, which a block
+  // Avoid a block scalar if the old value is double-quoted, or has comments above it that the block
   // scalar would absorb.
   const isOneLine =
     !editable.style.usesBlockScalars ||
@@ -199,7 +199,7 @@ function replaceWithLines(
   ];
 }
 
-/** Whether a map or list starts on a line below its key or dash. */
+/** Whether the node is a block map or list that starts on a line below its key or dash. */
 function startsOnLaterLine({ node, span, afterPrefix }: OldNode, text: string): boolean {
   return isBlockCollection(node) && (span?.start ?? 0) > lineEnd(text, afterPrefix);
 }

@@ -8,7 +8,7 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 
-/** One change to a document's value. `steps` are plain keys and indexes. */
+/** One change to a document's value, at the path given by the keys and indexes in `steps`. */
 export type ValueChange =
   /**
    * Sets a member or item, and creates any missing parent maps. An index equal to the list's length
@@ -84,9 +84,9 @@ export function withChanges(value: Json, changes: readonly ValueChange[]): Json 
 function withAppendIndex(change: ValueChange, original: Json, current: Json): ValueChange {
   const parentSteps = change.steps.slice(0, -1);
   const step = change.steps.at(-1);
-  const oldValue = typeof step === "number" ? valueAt(original, ...parentSteps) : undefined;
+  const oldList = typeof step === "number" ? valueAt(original, ...parentSteps) : undefined;
   const list = valueAt(current, ...parentSteps);
-  return isJsonList(oldValue) && isJsonList(list) && step === oldValue.length
+  return isJsonList(oldList) && isJsonList(list) && step === oldList.length
     ? { ...change, steps: [...parentSteps, list.length] }
     : change;
 }
@@ -97,7 +97,7 @@ function compareSteps(a: readonly PathSegment[], b: readonly PathSegment[]): num
   return Number(a[firstDifference]) - Number(b[firstDifference]) || 0;
 }
 
-/** If a change splits into more than this many, the whole value is replaced instead. */
+/** The most parts that a change is split into. Beyond that, the whole value is replaced. */
 const SPLIT_CHANGES_MAX = 64;
 
 /** Splits a change into the smallest changes with the same effect. */
@@ -113,10 +113,7 @@ export function splitChange(document: Json, change: ValueChange): readonly Value
     : minimalChanges;
 }
 
-/**
- * The smallest sequence of changes that turns `before` into `after`. Equal members and items are
- * not touched.
- */
+/** The changes that turn `before` into `after`, each as deep in the value as possible. */
 function diffValues(
   before: Json,
   after: Json,
