@@ -160,9 +160,8 @@ export function findLiveField(
     .map((object) => findLiveValue(body, object, field.path))
     .filter((value) => value !== undefined);
   const { pattern, isBase64 = false } = field;
-  if (pattern === undefined || typeof newest !== "string" || typeof older !== "string")
-    return newest;
-  if (newest === older) return newest;
+  if (pattern === undefined || newest === older) return newest;
+  if (typeof newest !== "string" || typeof older !== "string") return newest;
   const [text, olderText] = isBase64 ? [newest, older].map(decodeBase64Bytes) : [newest, older];
   if (text === undefined || olderText === undefined) return newest;
   const restored = withDeletedLines(pattern, text, olderText);

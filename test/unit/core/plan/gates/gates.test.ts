@@ -157,7 +157,7 @@ describe("a dependent waits for every gate to one target", () => {
     ["two ranges, the second closed", [">=8", "<9"], {}, 1, /^hold .* VersionOutOfRange/],
     ["lockstep and a range", ["lockstep", "<9"], {}, 1, /^hold .* VersionOutOfRange/],
     ["all gates open", [">=8", "<10", "ready"], dependsOn, 1, /^apply/],
-  ])("%s", (_, gates, annotations, count, expected) => {
+  ])("%s", (...[, gates, annotations, count, expected]) => {
     const snapshot = snapshotWithAssociations(gates, {
       git: [elasticsearchWithCount(count), cache("9.1.0", annotations)],
       before: [elasticsearchWithCount(1), cache("9.0.0", annotations)],
