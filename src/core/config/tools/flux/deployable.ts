@@ -6,6 +6,7 @@ import type { ObjectId } from "../../../model/object/object-id.ts";
 import { groupOf } from "../../../model/object/object-id.ts";
 import { toolChildDefaultsOf } from "../../agent-config.ts";
 import { withoutUnset } from "../../values/settings.ts";
+import { REF_KEYS } from "../repositories.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { findLeftOutReason } from "./left-out.ts";
 import { FLUX_SYSTEM, GROUPS, stackNameOf } from "./names.ts";
@@ -89,7 +90,7 @@ function declaresTopLevelStack(
 ): boolean {
   if (kind !== "Kustomization") return false;
   if (kustomization === undefined) return namespace === FLUX_SYSTEM && name === FLUX_SYSTEM;
-  const { url, path } = toolChildDefaultsOf(context.parent).source;
+  const { path } = toolChildDefaultsOf(context.parent).source;
   const spec = readSpec(kustomization, KUSTOMIZATION_SPEC);
   if (!spec.ok || normalizeFolder(spec.value.path) !== normalizeFolder(path)) return false;
   const reference = spec.value.sourceRef;
@@ -97,10 +98,12 @@ function declaresTopLevelStack(
     { referrer: kustomization, reference, context: { ...context, find: context.peek } },
     path,
   );
+  // Source keys are relative to the parent, so convert the top-level repository and ref likewise.
+  const topLevelKeys = context.toSourceSettings({});
   return (
     folder.ok &&
     reference.kind === "GitRepository" &&
-    (textAt(folder.value.source, "url") ?? url) === url
+    ["url", ...REF_KEYS].every((key) => folder.value.source[key] === topLevelKeys[key])
   );
 }
 

@@ -1,5 +1,9 @@
 import { createHash } from "node:crypto";
 import { describe, expect, test } from "vitest";
+import {
+  type StackConfig,
+  toolChildDefaultsOf,
+} from "../../../../../../src/core/config/agent-config.ts";
 import { parseSpec } from "../../../../../../src/core/config/children/spec.ts";
 import { readToolObject } from "../../../../../../src/core/config/children/tools.ts";
 import { FLUX } from "../../../../../../src/core/config/tools/flux/flux.ts";
@@ -35,6 +39,10 @@ function manifestOf(body: JsonObject) {
  * the other objects. `findings` lists the fields that are unknown, unsupported or give a warning.
  */
 function mapToStack(...bodies: readonly JsonObject[]) {
+  return mapToStackBelow(PARENT, bodies);
+}
+
+function mapToStackBelow(parent: StackConfig, bodies: readonly JsonObject[]) {
   const siblings = bodies.flatMap((each) => readToolObject(manifestOf(each), [FLUX], "x") ?? []);
   function find(id: ObjectId): ToolObject | undefined {
     return siblings.find((each) =>
@@ -45,11 +53,11 @@ function mapToStack(...bodies: readonly JsonObject[]) {
   invariant(object !== undefined, "the first object has a table");
   const [name = ""] = FLUX.stackNamesOf(object);
   const mapping = FLUX.map(object, name, {
-    parent: PARENT,
+    parent,
     siblings,
     find,
     peek: find,
-    toSourceSettings: (source) => sourceKeysOf(source, PARENT),
+    toSourceSettings: (source) => sourceKeysOf(source, parent),
   });
   if (mapping.type === "stack") parse(name, mapping.spec);
   return {
@@ -181,6 +189,31 @@ describe("a Kustomization", () => {
     );
     expect(spec["dependsOn"]).toEqual(["prod"]);
   });
+
+  test.each([
+    [OTHER_URL, "main", "infra"],
+    [PROD_URL, "next", "infra"],
+    [PROD_URL, "main", "prod"],
+  ])(
+    "below a child in another repository, maps a dependency on the top-level path in %s at %s to stack %s",
+    (url, branch, stack) => {
+      const child = parse("team", { source: { url: OTHER_URL, path: "team", branch: "main" } });
+      const parent = {
+        name: "prod",
+        lineage: ["prod"],
+        file: "a.yaml",
+        sharesCommit: false,
+        defaults: toolChildDefaultsOf(PARENT),
+      };
+      const sourceRef = { kind: "GitRepository", name: "origin" };
+      const { spec } = mapToStackBelow({ ...child, parent }, [
+        kustomization("apps", { dependsOn: [{ name: "infra" }] }),
+        kustomization("infra", { path: "clusters/prod", sourceRef }),
+        fluxObject("GitRepository", "origin", { url, ref: { branch } }),
+      ]);
+      expect(spec["dependsOn"]).toEqual([stack]);
+    },
+  );
 
   test.each<JsonObject>([{ path: 5 }, { suspend: "true" }, { dependsOn: "db" }, { timeout: "5" }])(
     "with %j is an error",
