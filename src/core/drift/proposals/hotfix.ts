@@ -36,7 +36,7 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
   const reason = escapeForgeCommands(
     hotfix.reason.split(/\s+/).map(sanitizeForCommitMessage).join(" ").replaceAll("?", ""),
   );
-  const subject = `Hot-fix of ${sanitizeForCommitMessage(hotfix.id.replace(/\.[^/]*/, ""))} in ${cluster}`;
+  const subject = `Hot-fix of ${sanitizeForCommitMessage(hotfix.id.replace(/^(\w+)\.[^/]*/, "$1"))} in ${cluster}`;
   const title = reason === "" ? subject : `${subject}: ${truncate(reason, 60)}`;
   const editedRows = adoption.edited.map(({ drift, file, line }) =>
     markdownRow([
