@@ -167,6 +167,7 @@ stacks:
     ],
     ["allow: { namespaces: [shop] }", "ok"],
     ["modes: [{ kind: Deployment.apps, mode: observe }]", "ok"],
+    ["modes: [{ kind: PodTemplate, mode: observe }, { kind: Event, mode: off }]", "ok"],
     [
       "modes: [{ kind: Deployment.apps, mode: observe }, { kind: Deployment.apps, mode: off }]",
       "5:63 stacks[0].modes[1].kind is already used by modes[0] -> one entry for each kind",
