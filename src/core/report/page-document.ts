@@ -34,7 +34,7 @@ export interface PageStack {
 
 /** A pass that wrote or found something, with a count of the idle passes that followed it. */
 export interface PassRecord {
-  /** RFC 3339, when it began. */
+  /** RFC 3339, when the pass began. */
   readonly at: string;
   readonly durationMs: number;
   /** The active commit; empty if there was none. */

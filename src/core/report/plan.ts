@@ -72,7 +72,8 @@ const DIAGRAM_MAX = { nodes: 200, edges: 400, characters: 50_000 };
 /**
  * Decides when to commit a drift report: immediately for the first change, then at most once per
  * `everyMs`. A change is an entry that the previous report does not have in the same state. Held
- * objects, the graph and ignored differences never trigger a commit.
+ * objects, the graph and ignored differences never trigger a commit. In a suspended stack,
+ * reverted drift that returns is committed at once.
  *
  * After `everyMs` without drift, one more commit reports "no drift". Any other commit that is made
  * while there is no drift says so too. A fight over one value therefore causes two commits, at its
@@ -228,8 +229,8 @@ function renderDiagram(graph: Graph): string {
 }
 
 /**
- * The commit message. The subject names the newest drift, and the body lists all if there are
- * several. It contains no values.
+ * The subject names the newest drift or says "No drift". The body lists the entries, unless the
+ * subject names the only one. The message contains no field values.
  */
 function commitMessage(report: DriftReport): string {
   const { cluster, stack, entries } = report;
@@ -295,22 +296,22 @@ interface ChosenEntries {
 function chooseEntries(queue: ReportQueue, previous: DriftReport | undefined): ChosenEntries {
   // After a "no drift" report, the same drift counts as new.
   const previousEntries = byIdentity(previous?.drift === "found" ? previous.entries : []);
-  const currentEntries = (queue.present ?? []).map((drift) => entryOf(drift, "open"));
+  const presentEntries = (queue.present ?? []).map((drift) => entryOf(drift, "open"));
   const endedEntries = queue.ended.map((drift) => entryOf(drift, "gone"));
-  const currentByIdentity = byIdentity([...currentEntries, ...endedEntries]);
+  const queuedEntries = byIdentity([...presentEntries, ...endedEntries]);
   const goneEntries = [...previousEntries]
-    .filter(([identity, entry]) => entry.state === "open" && !currentByIdentity.has(identity))
+    .filter(([identity, entry]) => entry.state === "open" && !queuedEntries.has(identity))
     .map(([, entry]): ReportEntry => ({ ...entry, state: "gone" }));
   const newlyEndedEntries = [...goneEntries, ...endedEntries].filter((entry) =>
     isUnreported(entry, previousEntries),
   );
-  const carriedOverEntries = currentEntries.length === 0 ? [...previousEntries.values()] : [];
+  const carriedOverEntries = presentEntries.length === 0 ? [...previousEntries.values()] : [];
   // The most important entries come last, because truncation keeps the end.
   const all = [
     ...byIdentity([
       ...carriedOverEntries,
       ...newlyEndedEntries,
-      ...currentEntries.toSorted(compareOldest),
+      ...presentEntries.toSorted(compareOldest),
     ]).values(),
   ];
   const newestFirst = all.slice(-REPORT_ENTRIES_MAX).toReversed();

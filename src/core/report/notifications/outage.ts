@@ -41,16 +41,18 @@ export function advanceOutage(before: Outage | undefined, observation: Observati
   if (nowMs < (findBlockedEventTime(outage, deadlineMs) ?? Infinity)) {
     return { outage, changes: [] };
   }
-  const isRepeat = outage.unreportedSinceMs === undefined;
+  const repeatsOtherEvents = outage.unreportedSinceMs === undefined;
   const change: Change = {
     event: "blocked",
     commit: status.tip || status.revision,
     summary: `has not been able to deploy for ${durationText(nowMs - outage.sinceMs)}`,
     details: obstacles.map(({ text }) => text),
     next: `lockstep status ${status.name}`,
-    ...(isRepeat && { repeats: [...new Set(obstacles.flatMap((each) => each.reportedAs ?? []))] }),
+    ...(repeatsOtherEvents && {
+      repeats: [...new Set(obstacles.flatMap((each) => each.reportedAs ?? []))],
+    }),
   };
-  return { outage: { ...outage, sent: isRepeat ? "repeat" : "new" }, changes: [change] };
+  return { outage: { ...outage, sent: repeatsOtherEvents ? "repeat" : "new" }, changes: [change] };
 }
 
 function continueOutage(

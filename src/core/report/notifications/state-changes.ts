@@ -66,8 +66,8 @@ export class StateChanges {
     this.#notified = notified ?? {};
     if (storedView === undefined) return;
     if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) return;
-    // The stored findings are missing or may be truncated, so rebuild them from the status. `true`
-    // lists a stall only for objects that are `Stalled`, not for every unready one.
+    // The stored findings are missing or may be truncated, so rebuild them from the status. Only
+    // `Stalled` objects count as reported stalls here, not every unready object.
     const findings = listFindingKeys(storedView.status, true).map(this.#digest);
     this.#notified = { ...(notified ?? this.#assumeReported(storedView)), findings };
   }
@@ -117,8 +117,8 @@ export class StateChanges {
   }
 
   /**
-   * Returns only the `blocked` and `recovered` notifications. It is part of `next`, and is called
-   * instead of it for a pass that could not read the stack's state.
+   * Returns only the `blocked` and `recovered` notifications. `next` includes them. Call this
+   * method instead for a pass that threw, was incomplete or had no Lease.
    */
   trackOutage(view: StackView): readonly Change[] {
     const { status, nowMs } = view;
@@ -132,8 +132,9 @@ export class StateChanges {
     });
     this.#notified = { ...this.#notified, outage };
     const key = `${status.revision} ${withoutReady(status.objects).length}`;
-    const isUnderWay = assessment.kind === "progressing" || assessment.kind === "blocked";
-    if (!isUnderWay || key !== this.#progress?.key) {
+    const isProgressingOrBlocked =
+      assessment.kind === "progressing" || assessment.kind === "blocked";
+    if (!isProgressingOrBlocked || key !== this.#progress?.key) {
       this.#progress = assessment.kind === "progressing" ? { key, atMs: nowMs } : undefined;
     }
     return changes;
@@ -201,8 +202,8 @@ export class StateChanges {
     const rolledOut = findRolledOut(status, rollouts);
     if (rolledOut === undefined) return [];
     const change = describeRollout(rolledOut, before, { status, rollouts });
-    // A commit that changes nothing has no rollout record. While the stack is out of sync, `rolledOut` comes
-    // from the newest record, so it may be older than the commit last reported and must not replace it.
+    // While the stack is out of sync, `rolledOut` comes from the newest rollout record. Keep
+    // `before`, which may be newer, because a commit that changes nothing has no record.
     if (status.inSync || change !== undefined) this.#notified = { ...this.#notified, rolledOut };
     if (change === undefined) return [];
     const hasRecovered = otherChanges.some(({ event }) => event === "recovered");
@@ -215,8 +216,8 @@ export class StateChanges {
 type RolledOut = NonNullable<Notified["rolledOut"]>;
 
 /**
- * The commit that counts as rolled out: the one that is in sync, or else that of the newest rollout, if it
- * has succeeded or only waits for the windows of some children.
+ * The commit that counts as rolled out. If the stack is in sync, this is the active commit.
+ * Otherwise the newest rollout must have succeeded, or be waiting only for children's windows.
  */
 function findRolledOut(
   status: StackStatus,

@@ -21,8 +21,8 @@ const SETTINGS_WITH_SHOWN_VALUES: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Describes which settings of a child a pull request changes. The location of its declaration does not count as a
- * setting.
+ * Describes how a pull request changes a child's settings. Moving the child's declaration does not
+ * count as a change.
  *
  * @param showsValues False if readers may not have access to the declaration.
  */
@@ -65,7 +65,7 @@ function findDifferences(
   });
 }
 
-/** `undefined` if the value is too long. */
+/** Formats a value as Markdown; `undefined` if it is too long. */
 function valueText(value: unknown): string | undefined {
   const text = [value].flat().join(", ");
   if (text === "") return "none";

@@ -37,7 +37,7 @@ export function describeAddedChild({ dependsOn = [], parent, source }: StackConf
   ].join(" ");
 }
 
-/** Keeps only names and actions, for a child whose repository the readers may not have access to. */
+/** Hides field diffs and error details, for readers who may lack access to a child's repository. */
 export function withoutValues(review: Review): Review {
   return {
     ...review,
@@ -130,7 +130,7 @@ export function renderStackReviews(
   return text + joinSections(sections, MARKDOWN_LENGTH_MAX - text.length);
 }
 
-/** 3: data would be lost. 2: there are errors. 1: the stack is removed. 0: anything else. */
+/** 3: data loss. 2: errors other than missing permissions. 1: a removed stack. 0: anything else. */
 function urgencyOf({ change, review }: StackReview): number {
   if (review.orphans.some(({ dataLoss }) => dataLoss !== undefined)) return 3;
   if (distinctFailures(review).some(({ code }) => code !== "missing-permission")) return 2;

@@ -37,9 +37,7 @@ export class PullRequestComparison {
     );
   }
 
-  /**
-   * Whether placeholders make the preview's manifest differ from the one that a sync would apply.
-   */
+  /** Whether placeholders may make the preview's manifest differ from what a sync would apply. */
   hasPlaceholders(key: string): boolean {
     const manifests = [this.#active, this.before, this.after].map((each) => each.get(key));
     return (

@@ -27,7 +27,8 @@ const WITHHELD_NOTICE =
 
 /**
  * Failure codes whose messages hold only names and text from Git. `refused-component` is a
- * validation error in a connected object. For blockers, see `isPublic` in `REASONS`.
+ * validation error in the object or one connected to it in the graph. For blockers, see `isPublic`
+ * in `REASONS`.
  */
 const PUBLIC_CODES: ReadonlySet<string> = new Set(["refused-component", "prune-limit", "Deadlock"]);
 
@@ -61,7 +62,7 @@ export function reviewPullRequest(input: PreviewInput): Review {
     liveObjects.set(key, observation.object);
     if (!snapshot.members.has(key)) nonMembers.add(key);
   }
-  /** Whether the object may hold secrets or is outside the stack, so that its live state must not be shown. */
+  /** Whether to hide the object's live state, because it may hold secrets or is not a member. */
   function isPrivate(id: string): boolean {
     return (
       nonMembers.has(id) ||
@@ -157,7 +158,7 @@ function withoutTargetState({
 
 /**
  * Drops failures that also occur without the pull request, and those that a placeholder may have
- * caused.
+ * caused. Withholds messages that may quote a private object.
  */
 function filterFailures(
   review: Review,

@@ -29,7 +29,7 @@ export function explainHold(child: StackConfig, merged: MergedTree): string | un
   const parent = tree.byName.get(child.parent.name) ?? child;
   const origin = { name: child.name, file: child.parent.file };
   // The child may be moving to a parent whose declarations are invalid or unreadable. `tool` is set
-  // on a stack that a Flux or Argo CD object declares.
+  // on stacks declared by Flux or Argo CD objects.
   const possibleNewParent = tree.stacks.find(
     (each) =>
       declaresChildren(each) &&
@@ -62,8 +62,8 @@ function findDependents({ name }: StackConfig, { stacks }: StackTree): readonly 
 }
 
 /**
- * The highest ancestor that rejects the merge and whose commit the child shares. The child gets its commits
- * from its parent, so it would never get this one.
+ * Among the ancestors that share the child's commit, finds the highest one that rejects the merge.
+ * Commits are passed down from parent to child, so the merge would never reach the child.
  */
 function findInvalidAncestor({ parent }: StackConfig, merged: MergedTree): string | undefined {
   if (parent?.sharesCommit !== true) return undefined;

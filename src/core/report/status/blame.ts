@@ -61,7 +61,7 @@ import { redactPath, redactValue } from "../documents/redaction.ts";
 interface GitState {
   /** The last applied object, including Lockstep's labels and the unmanaged paths. */
   readonly desired: JsonObject;
-  /** The commit that it comes from. */
+  /** The commit that `desired` comes from. */
   readonly revision: string;
   readonly unmanaged: readonly UnmanagedPath[];
 }
@@ -108,7 +108,7 @@ export function describeBlame(input: BlameInput): Blame {
   };
 }
 
-function holdsSecrets({ manifest, live }: BlameInput): boolean {
+function hasSensitiveDigest({ manifest, live }: BlameInput): boolean {
   return isAnyDigestSensitive(manifest?.digest, appliedDigestOf(live));
 }
 
@@ -123,7 +123,7 @@ function describeField(path: FieldPath, { input, entries, applied }: FieldContex
   const { id, live, git, rules } = input;
   const desired = git?.desired;
   const pathText = formatPath(path);
-  const location = { id, path: pathText, isSensitive: holdsSecrets(input) };
+  const location = { id, path: pathText, isSensitive: hasSensitiveDigest(input) };
   const desiredValue = desired === undefined ? undefined : valueIn(desired, path);
   const value = valueIn(live, path);
   const owners = entries.filter(({ fields }) => hasPath(fields, path));
@@ -306,7 +306,7 @@ function findUnownedUnmanagedPaths(
     .unmanagedValues.filter(({ path }) => !ownsPath(ownedFields, path, ownedFields))
     .map(({ path, value: desiredValue, unmanagedPath }) => {
       const pathText = formatPath(path);
-      const location = { id, path: pathText, isSensitive: holdsSecrets(input) };
+      const location = { id, path: pathText, isSensitive: hasSensitiveDigest(input) };
       const value = valueIn(live, path);
       return {
         path: redactPath(pathText),

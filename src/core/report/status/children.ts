@@ -36,7 +36,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
   const { inSync, revision, tip, rollout, problems, refusals } = status;
   // A rollback or a deployment window pins a stack to a revision before its newest commit (`tip`).
   const isAssessed = (revision === tip || isPinned(status)) && rollout !== undefined;
-  const isFailing =
+  const hasStackError =
     problems.length > 0 || refusals.some(({ id, code }) => id === "" && code !== "throttled");
   const hold = findHold(status);
   return {
@@ -44,10 +44,10 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     ...(hold && { hold }),
     isInSync: inSync,
     isRolledOut: isAssessed && hasRolledOutTip(status),
-    // A removed child counts as pruning, except during a rollback, which keeps a child that has data.
+    // A removed child counts as pruning, except in a rollback, which keeps children with data.
     isPruning: rollout === "pruning" || (status.removed === true && status.rollback === undefined),
     isProgressing:
-      !inSync && !isFailing && hold === undefined && !(isAssessed && isQuiescent(status)),
+      !inSync && !hasStackError && hold === undefined && !(isAssessed && isQuiescent(status)),
     // The deepest come first, because they are why the stacks above them are not in sync.
     unsyncedDescendants: (status.children?.notInSync ?? [])
       .flatMap((each) => [...(each.below ?? []), each.name])
@@ -86,7 +86,7 @@ export function summarizeChildren(
   };
 }
 
-/** Failing children come first, then those on hold, then those in progress. */
+/** Failed or stuck children come first, then those on hold, then those in progress. */
 function rankOf({ hold, isProgressing }: ChildState): number {
   return isProgressing ? 2 : Number(hold !== undefined);
 }

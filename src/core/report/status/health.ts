@@ -5,6 +5,7 @@ import type { StackStatus } from "../documents/status-document.ts";
 export interface StatusHealth {
   readonly name: string;
   readonly isInSync: boolean;
+  /** False if the stack only waits for a manual sync. */
   readonly isSuspended: boolean;
   /** Only a rollback, a window or a hot-fix keeps it, or its children, from being in sync. */
   readonly isOnHold: boolean;

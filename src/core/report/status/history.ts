@@ -58,9 +58,8 @@ export function isResolvedDrift({ action, class: driftClass }: DriftStatus): boo
 }
 
 /**
- * Finds drift that earlier passes saw in a fight (`contested`) and that is absent now, although the fight
- * continues. Keeping it between reverts stops the warning from flapping, and lets the report show a
- * single fight.
+ * Finds earlier `contested` drift that is absent now, although its fight continues. Keeping this
+ * drift between reverts stops the warning from flapping, and lets the report show a single fight.
  *
  * @param current The drift that this pass found or could not check.
  */
@@ -73,7 +72,7 @@ export function findStillContested(
   if (contested.length === 0) return [];
   const contestedFields = new Set(contested.map(fieldKey));
   const currentFields = new Set(current.map(fieldKey));
-  const foundIds = new Set(current.map(({ id }) => id));
+  const currentIds = new Set(current.map(({ id }) => id));
   return previous
     .filter((each) => each.action === "contested" && !currentFields.has(fieldKey(each)))
     .filter(
@@ -81,7 +80,7 @@ export function findStillContested(
         contestedFields.has(fieldKey(each)) ||
         // In a fight over the whole object, the fields differ from round to round, so keep those of
         // the last round.
-        (contestedFields.has(fieldKey({ id: each.id, path: "" })) && !foundIds.has(each.id)),
+        (contestedFields.has(fieldKey({ id: each.id, path: "" })) && !currentIds.has(each.id)),
     )
     .map(withoutRevertTime);
 }

@@ -6,9 +6,9 @@ import { awaitsRestart, isDeadlocked, withoutReady } from "../documents/status-p
 import { indexStatuses } from "./object-statuses.ts";
 
 /**
- * Whether the stack will make no more progress by itself: every object is Ready, Done, Stalled,
- * Skipped, rejected, only observed, deadlocked, or held behind such an object. A target outside the
- * stack may still progress.
+ * Whether the stack will make no more progress by itself. Unless the stack is suspended, every
+ * object must be Ready, Done, Stalled, Skipped, rejected, only observed, deadlocked, or held by
+ * such an object or by a gate that needs a user. A target outside the stack may still progress.
  */
 export function isQuiescent(status: StackStatus): boolean {
   if (status.suspended !== undefined) return true;
@@ -37,7 +37,7 @@ export function isQuiescent(status: StackStatus): boolean {
 
 /**
  * Whether every held object is permanently blocked. Objects are ordered with targets first, so one
- * iteration usually resolves a whole chain.
+ * iteration of the outer loop usually resolves a whole chain.
  */
 function areAllStuck(heldObjects: readonly ObjectStatus[], { objects }: StackStatus): boolean {
   const targets = new Set(heldObjects.flatMap(({ blockers }) => blockers.map(({ to }) => to)));

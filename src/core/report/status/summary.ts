@@ -143,8 +143,8 @@ function summarizeStack(
   const firstSeenTimes = findFirstSeenTimes(pass.previous);
   // `active` has only the objects that need attention in this pass.
   const drift = pass.plan.active.flatMap((each) => driftsOf(each, pass, firstSeenTimes));
-  const unresolvedDrift = [...drift, ...findUncheckedDrift(pass)];
-  const stillContested = findStillContested(pass.previous.drift, unresolvedDrift, pass.fights);
+  const currentDrift = [...drift, ...findUncheckedDrift(pass)];
+  const stillContested = findStillContested(pass.previous.drift, currentDrift, pass.fights);
   const objectErrors = pass.plan.active.flatMap((each) => errorsOf(each, pass));
   const errors = withPermissionErrors([...pass.refusals, ...objectErrors], pass.plan.active).map(
     maskMessage,
@@ -162,7 +162,7 @@ function summarizeStack(
       pass.plan.orphans.every(({ action }) => action === "keep"),
     writes: pass.writes,
     objects,
-    drift: withDriftHistory(pass.previous.drift, [...unresolvedDrift, ...stillContested]),
+    drift: withDriftHistory(pass.previous.drift, [...currentDrift, ...stillContested]),
     fights: pass.fights.map((each) => maskFight(each, pass)),
     orphans: pass.plan.orphans.map((each) => summarizeOrphan(each, pass)),
     cycles: pass.cycles,
@@ -175,18 +175,18 @@ function summarizeStack(
     ...(declined.length === 0 ? {} : { declined }),
     ...(pass.suspension === undefined ? {} : { suspended: pass.suspension }),
   };
-  const checkedPlans = pass.plan.active.filter((each) => !isDeferred(each, pass));
+  const nonDeferredPlans = pass.plan.active.filter((each) => !isDeferred(each, pass));
   const uncheckedKeys = new Set<string>(
     pass.plan.active
       .filter((each) => each.isDriftUnknown || isDeferred(each, pass))
       .map(({ ref }) => objectKey(ref.id)),
   );
-  const describedDrift = checkedPlans.flatMap((each) => driftsOf(each, pass, firstSeenTimes));
+  const nonDeferredDrift = nonDeferredPlans.flatMap((each) => driftsOf(each, pass, firstSeenTimes));
   return {
     status,
-    drift: describedDrift.map(withoutRevertTime),
+    drift: nonDeferredDrift.map(withoutRevertTime),
     stillContested,
-    proposalCandidates: checkedPlans.flatMap((each) => proposalCandidatesOf(each, pass)),
+    proposalCandidates: nonDeferredPlans.flatMap((each) => proposalCandidatesOf(each, pass)),
     positions,
     checkedKeys: { has: (id) => positions.has(id) && !uncheckedKeys.has(id) },
   };
@@ -315,8 +315,8 @@ function summarizeObject(
 }
 
 /**
- * The applied digest of an object that is left deleted. A Secret's digest is left out unless it is
- * keyed, because a reader of the status could guess the values from it.
+ * The applied digest of an object that `apply.selfHeal: false` leaves deleted. A Secret's digest is
+ * included only if it is keyed, because a plain hash would let readers test guesses of the values.
  */
 function digestOfDeleted({
   ref,
@@ -415,7 +415,7 @@ function isRetriedSoon(plan: ObjectPlan, pass: PassSummaryInput): boolean {
 
 /**
  * The outcome of a planned drift action. A revert counts as done only if its write succeeded, or
- * the object was deleted for a recreate.
+ * the object was deleted for a recreate. A preview has no results, and shows the planned revert.
  */
 function actionOf(
   planned: PlannedDrift,
@@ -473,10 +473,7 @@ function resultOf(plan: ObjectPlan, pass: PassSummaryInput): StepResult | undefi
   return pass.results.size === 0 ? undefined : pass.results.get(objectKey(plan.ref.id));
 }
 
-/**
- * Whether all planned writes of the object were sent. A write that a preview only plans still
- * counts as pending.
- */
+/** Whether all planned writes of the object succeeded. In a preview, none has. */
 function areAllWritesDone(plan: ObjectPlan, pass: PassSummaryInput): boolean {
   const isAcknowledged =
     plan.acknowledge === undefined ||
@@ -484,7 +481,7 @@ function areAllWritesDone(plan: ObjectPlan, pass: PassSummaryInput): boolean {
   return isAcknowledged && (plan.step === undefined || resultOf(plan, pass)?.kind === "written");
 }
 
-/** Keeps the unresolved drift of objects that this pass could not check. */
+/** The previous status's unresolved drift, for objects that this pass could not check. */
 function findUncheckedDrift({ plan, previous }: PassSummaryInput): readonly DriftStatus[] {
   const uncheckedIds = new Set<string>(
     plan.active.flatMap((each) => (each.isDriftUnknown ? [objectKey(each.ref.id)] : [])),
