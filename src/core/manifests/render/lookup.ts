@@ -14,7 +14,7 @@ export interface LookupRequest {
 /** A request with its response. */
 export interface Lookup extends LookupRequest {
   readonly objects: readonly JsonObject[];
-  /** Why the request was denied, if it was then treated as finding nothing. */
+  /** Why the request was denied. A tolerated denial is treated as finding nothing. */
   readonly denial?: string | undefined;
 }
 

@@ -56,11 +56,11 @@ export function parseVersionRange(range: string): string | undefined {
 }
 
 /**
- * The applied version, if the configured range still includes it, or if it is a digest of the
- * configured tag. As in Helm, pre-releases count only if the range names one.
+ * The applied version, if it is in the configured range or was resolved from the configured tag or
+ * branch. As in Helm, pre-releases count only if the range names one.
  *
- * A digest or commit is kept only for the same repository. A version in the range outlasts a move, so
- * that a mirror that lags causes no downgrade.
+ * A digest or commit is kept only for the same repository. A version in the range is kept even if
+ * the repository changes, so that switching to an outdated mirror causes no downgrade.
  */
 export function findVersionToKeep(
   { repository, name, version: range }: PublishedChart,
@@ -76,7 +76,7 @@ export function findVersionToKeep(
   return isInRange ? applied.version : undefined;
 }
 
-/** The folder that the values files of a published chart are relative to. `source.path` may name a file in it. */
+/** The base for a published chart's values files: `source.path`, or its folder if it is a file. */
 export function valuesFolderOf(sourcePath: string): string {
   const path = normalizeFolder(sourcePath);
   return hasManifestExtension({ path }) ? folderOf(path) : path;

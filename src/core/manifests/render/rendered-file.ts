@@ -10,13 +10,16 @@ export interface RenderedFile extends SourceFile {
    * values.
    */
   readonly secondText?: string;
-  /** Set if the output has a salted password hash: the input strings, one of which may be the password. */
+  /** If the output has a salted password hash: the chart's strings that may be the password. */
   readonly hashInputs?: readonly HashInput[] | undefined;
   /** Whether the file at `path` is itself encrypted, so that all of its objects are sensitive. */
   readonly isEncrypted?: boolean;
   /** Whether it is part of the stack's Helm release. */
   readonly isInRelease?: boolean;
-  /** With `isInRelease`: unset for a release that an earlier Lockstep installed, until it changes. */
+  /**
+   * With `isInRelease`: Lockstep tracks the release's Helm revision and `lookup` responses. Unset
+   * for a release that an earlier Lockstep installed, until the release changes.
+   */
   readonly isRevisionTracked?: boolean;
   /** Whether it comes from the `crds/` folder of a chart. */
   readonly isChartCrd?: boolean;
@@ -28,7 +31,7 @@ export interface RenderedFile extends SourceFile {
   readonly secrets?: readonly string[];
   /** Those of `secrets` that also occur unencrypted in the files. */
   readonly unencryptedSecrets?: readonly string[];
-  /** Whether the chart generated all of `secrets` itself, so that a `checksum/…` annotation of them is not sensitive. */
+  /** All of `secrets` come from the release's own Secrets, so checksums are not sensitive. */
   readonly areSecretsGenerated?: boolean;
 }
 

@@ -14,13 +14,13 @@ export interface SecretRefs {
   readonly certSecretRef?: SecretRef | undefined;
 }
 
-/** A chart in an HTTP repository or an OCI registry. */
+/** A chart in an HTTP repository, an OCI registry or another Git repository. */
 export interface PublishedChart extends SecretRefs {
   readonly repository: string;
   readonly name: string;
   /**
-   * An exact version, a range, a registry's tag, or `tag@digest`. It is resolved to an exact
-   * version or a digest before the stack is applied.
+   * An exact version, a range, a registry's tag, `tag@digest` or a Git revision. It is resolved to
+   * an exact version, a digest or a commit before the stack is applied.
    */
   readonly version: string;
   /** The registry speaks plain HTTP. */
@@ -31,13 +31,13 @@ export interface PublishedChart extends SecretRefs {
 export interface HelmSettings extends HelmOptions {
   readonly chart?: PublishedChart | undefined;
   readonly releaseName: string;
-  /** Replaces the build metadata (`+…`) of the chart's version with its digest or commit, as Flux does. */
+  /** What replaces the build metadata (`+…`) of the chart's version, as in Flux. */
   readonly versionSuffix?: "digest" | "commit" | undefined;
   /** Where Helm keeps its records of the release, if not in the stack's namespace. */
   readonly storageNamespace?: string | undefined;
   /**
-   * The stack was renamed. Its name may then differ from the installed Helm release's, so
-   * `releaseName` must be configured.
+   * The stack was renamed and configures no `releaseName`. Rendering fails, because the default
+   * name may differ from the installed release's.
    */
   readonly needsReleaseName?: boolean;
   /**

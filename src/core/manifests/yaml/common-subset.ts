@@ -46,6 +46,7 @@ export function* parseManifestYaml(text: string): Generator<YamlDocument> {
   }
 }
 
+/** Reads one document, or returns `undefined` if it needs the full parser. */
 function readDocument(
   text: string,
   linesBefore: number,
@@ -202,7 +203,7 @@ class MapMembers {
   }
 }
 
-/** Reads a quoted scalar, a word, or a collection in brackets that close on the same line. */
+/** Reads a quoted scalar, a plain scalar without spaces, or a one-line collection in brackets. */
 function readFlow(text: string, depth: number): [json: string, rest: string] {
   if (text.startsWith("{") || text.startsWith("[")) return readBrackets(text, depth + 1);
   const token = (QUOTED.exec(text) ?? PLAIN_IN_FLOW.exec(text))?.[0];

@@ -35,11 +35,11 @@ export interface ContentProblem extends YamlIssue {
 const ALIASES_MAX = 1_000;
 /** The most values that the aliases of one document may expand to. */
 const ALIASED_VALUES_MAX = 100_000;
-/** The most errors reported for one document. */
+/** The most errors and warnings reported for one document. */
 const PROBLEMS_MAX = 100;
 /**
  * Fields that hold possibly secret strings. A nested map or list there is probably an unquoted
- * secret, so errors do not show it.
+ * secret, so errors do not show its keys.
  */
 const DATA_FIELDS: ReadonlySet<PathSegment> = new Set(["data", "stringData"]);
 
@@ -48,11 +48,9 @@ interface Path {
   readonly step: PathSegment;
 }
 
-/**
- * An anchor's value, which is `undefined` while its node is still being read, and the size of that
- * value.
- */
+/** An anchor's value and its size. */
 interface AnchorEntry {
+  /** `undefined` while the anchor's node is still being read. */
   readonly value: Json | undefined;
   /** The number of values in it, including nested ones. */
   readonly valueCount: number;
@@ -218,11 +216,11 @@ function isMergeKey(key: unknown): key is Scalar {
 /** The maps that a merge key names, highest precedence first. */
 function readMergedMaps(value: unknown, nodeContext: NodeContext): readonly JsonObject[] {
   const mergePath = { parent: nodeContext.path, step: "<<" };
-  const errorCountBefore = nodeContext.walk.problems.length;
+  const issueCountBefore = nodeContext.walk.problems.length;
   const mergeValue = valueOf(value, mergePath, nodeContext.walk);
   const candidates = isJsonList(mergeValue) && !isAlias(value) ? mergeValue : [mergeValue];
   const maps = candidates.filter((map) => isJsonObject(map));
-  if (maps.length < candidates.length && nodeContext.walk.problems.length === errorCountBefore) {
+  if (maps.length < candidates.length && nodeContext.walk.problems.length === issueCountBefore) {
     report(nodeContext.walk, nodeContext.node, {
       what: `${pathPrefix(nodeContext.path)}the value of the merge key is not a map`,
       expected: "a map, or a list of maps",

@@ -11,8 +11,8 @@ export function isJsonStream(text: string): boolean {
 }
 
 /**
- * Whether kubectl accepts what the `yaml` package reports here: a comment directly after a closing
- * quote or bracket.
+ * Whether the error is about a comment directly after a closing quote or bracket, which kubectl
+ * accepts.
  */
 export function isTolerated(error: YAMLError): boolean {
   return error.code === "MISSING_CHAR" && error.message.startsWith("Comments must be separated");
@@ -59,9 +59,9 @@ function* parseIgnoringIndent(
 ): Generator<string, string> {
   const { indentNext } = lexer;
   lexer.indentNext = 0;
-  const state = yield* parse;
+  const nextState = yield* parse;
   lexer.indentNext ||= indentNext;
-  return state;
+  return nextState;
 }
 
 /** Inside brackets, keeps the lexer from reading a lone `-` as the start of a list item. */

@@ -17,10 +17,7 @@ import { explainPastedLine, findUnusualSpaces } from "./pasted-text.ts";
 
 /** The deepest nesting of maps and lists. */
 const DEPTH_MAX = 256;
-/**
- * The limit on the parser's stack, which also holds the document and a scalar. The remainder is a
- * safety margin.
- */
+/** The limit on the parser's stack: the nesting, the document, one scalar and a safety margin. */
 const STACK_MAX = DEPTH_MAX + 8;
 /** The most lexemes in one document. Each takes about a kilobyte during parsing. */
 const LEXEMES_MAX = 1_000_000;
@@ -34,7 +31,7 @@ const ERRORS_MAX = 20;
  * that kubectl would silently misread is an error: duplicate keys, documents after `...`, and
  * integers beyond 2^53.
  *
- * @param lexemesMax - Limits the whole text, for callers that must not block for long.
+ * @param lexemesMax - The most lexemes in the whole text, for callers that must not block for long.
  * @param aliasedLengthMax - The most characters that the aliases of one document may expand to.
  * @see https://yaml.org/spec/1.2.2/
  */
@@ -231,10 +228,7 @@ function tooManyTokens(start: TextPosition, lexemesMax: number): YamlProblem {
   };
 }
 
-/**
- * Whether the token is a directive other than `%YAML 1.1` or `%YAML 1.2`, which are read the same
- * way.
- */
+/** Only `%YAML 1.1` and `%YAML 1.2` are supported. Neither changes how a document is read. */
 function isUnsupportedDirective(token: CST.Token): boolean {
   return token.type === "directive" && !/^%YAML[ \t]+1\.[12](?:[ \t]|$)/.test(token.source);
 }

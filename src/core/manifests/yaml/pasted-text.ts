@@ -39,9 +39,9 @@ function findMistake(line: string): YamlIssue | undefined {
 }
 
 /**
- * Finds lines with pasting mistakes, which may parse as part of a key or value, or cause errors on other
- * lines. Quoted and block scalars are skipped, because any character is valid there. Lines indented with
- * tabs are skipped too, because the parser reports them.
+ * Finds lines with pasting mistakes. The parser may read such a mistake as part of a key or value,
+ * or report it on another line. Quoted and block scalars are skipped, because any character is
+ * valid there. Lines indented with tabs are skipped too, because the parser reports them.
  */
 export function findPastedLines(text: string, document: Document): ReturnType<typeof findMistakes> {
   return findMistakes(text, document, [0, text.length]).map(asSyntaxError);

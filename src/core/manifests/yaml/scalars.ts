@@ -25,10 +25,7 @@ const FALSES: ReadonlySet<string> = new Set(
 const NOT_FINITE = /^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
 const INTEGER = /^([-+]?)(?:(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO][0-7]+)|0([0-7]+)|(0|[1-9][0-9]*))$/;
 const FLOAT = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
-/**
- * The exclusive limit for hexadecimal, octal and binary integers. kubectl reads larger ones as
- * strings.
- */
+/** kubectl reads a `0x`, `0o` or `0b` integer of this magnitude or more as a string. */
 const UINT64_LIMIT = 2n ** 64n;
 const EXACT_INTEGER_MAX = 2n ** 53n;
 
@@ -151,8 +148,8 @@ export function keyText(scalar: PlainScalar): string | undefined {
     case "integer":
       return String(scalar.value);
     case "float":
-      // kubectl formats float keys in single precision, so accept only those that it leaves
-      // unchanged.
+      // kubectl formats float keys in single precision, so accept only short ones, which lose no
+      // digits.
       return /^-?(?:0|[1-9]\d{0,2})\.\d{0,2}[1-9]$/.test(String(scalar.value))
         ? String(scalar.value)
         : undefined;

@@ -22,9 +22,9 @@ export const BEYOND_LIMITS = "RESOURCE_EXHAUSTION";
 type Options = DocumentOptions & ParseOptions & SchemaOptions;
 
 /**
- * Like `parseAllDocuments` of the `yaml` package, with the limits that it lacks. Its recursion can
- * abort the process, its check for duplicate keys is quadratic, and its limit on aliases misses cycles
- * and empty collections. Scalars stay text unless `options` name another schema.
+ * Like `parseAllDocuments` of the `yaml` package, but limits nesting and aliases. The package's
+ * recursion can abort the process, and its alias limit misses cycles and empty collections. By
+ * default, scalars stay text, and the quadratic check for duplicate keys is off.
  */
 export function parseSyntaxTrees(text: string, options: Options = {}): readonly Document[] {
   // Without aliases, a text has at most three values for each character: `?` alone is a map, a
@@ -37,7 +37,7 @@ export function parseSyntaxTrees(text: string, options: Options = {}): readonly 
       return document;
     }
     const what = "an alias has no anchor that ends before it, or the aliases expand too far";
-    return refuse(document, document.range?.[0] ?? 0, what);
+    return addError(document, document.range?.[0] ?? 0, what);
   });
 }
 
@@ -58,7 +58,7 @@ export function parseSyntaxTreesWithoutAliasLimit(
   for (const lexeme of new Lexer().lex(text)) {
     for (const token of parser.next(lexeme)) documents.push(...composer.next(token));
     if (parser.stack.length > DEPTH_MAX) {
-      return [refuse(new Document(), parser.offset, `more than ${DEPTH_MAX} levels of nesting`)];
+      return [addError(new Document(), parser.offset, `more than ${DEPTH_MAX} levels of nesting`)];
     }
   }
   for (const token of parser.end()) documents.push(...composer.next(token));
@@ -66,7 +66,7 @@ export function parseSyntaxTreesWithoutAliasLimit(
   return documents;
 }
 
-function refuse(document: Document, offset: number, what: string): Document {
+function addError(document: Document, offset: number, what: string): Document {
   document.errors.push(new YAMLParseError([offset, offset], BEYOND_LIMITS, what));
   return document;
 }

@@ -2,8 +2,8 @@
 export const WITHHELD = "(secret)";
 
 /**
- * Words that indicate a credential anywhere in a name, also at the end of a word, as in
- * `PGPASSWORD`.
+ * Words that indicate a credential anywhere in a name. Those of the first group also match as a
+ * suffix, as in `PGPASSWORD`.
  */
 const CREDENTIAL_WORD =
   /(?:password|passwd|passphrase|secret|token|credential)s?\b|\b(?:pwd|dsn|creds|authorization|requirepass|masterauth)\b/;
@@ -33,7 +33,7 @@ const SETTING_WORDS: ReadonlySet<string> = new Set(
 const NON_CREDENTIAL_NAME =
   /^(?:max|min|num) |\b(?:(?:topology|label|selector|taint|toleration|partition|sort|cache|public|foreign|password|username|user) keys?|(?:existing|pull|tls|ssl|ca|cert|certificate|credentials|from) secrets?|(?:proxy|fastcgi|uwsgi|grpc) pass)$/;
 
-/** Lockstep's own annotations, and those of ingress controllers that name a Secret. */
+/** Lockstep's own annotations, and Ingress annotations that name a Secret. */
 const REFERENCE_ANNOTATION = /(?:^|\.)lockstep\.dev\/|ingress\.kubernetes\.io\/.*secret$/;
 
 const NAME_LENGTH_MAX = 320;
@@ -44,7 +44,7 @@ const NAME_LENGTH_MAX = 320;
  */
 export const CREDENTIAL_HINT = /pass|pw|secret|token|cred|key|dsn|auth|cookie|connection/i;
 
-/** The lower-case words of a name in any spelling, joined by spaces. The domain of a label or annotation is left out. */
+/** The words of a name, without its domain or encoding: `a.io/apiKeyHex` becomes `api key`. */
 function wordsOf(name: string): string {
   const unprefixedName = name.slice(name.lastIndexOf("/") + 1).slice(-NAME_LENGTH_MAX);
   const words = unprefixedName.match(/[A-Z]{2,}s(?![a-z])|[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+/g) ?? [];

@@ -1,6 +1,6 @@
 /** What Lockstep compares of an X.509 certificate. */
 export interface Certificate {
-  /** The subject, each alternative name, and whether it is a CA, each as one distinct string. */
+  /** Distinct strings for the subject, each alternative name, and whether it is a CA. */
   readonly names: readonly string[];
   /** The issuer's name and key identifier. */
   readonly issuer: string;

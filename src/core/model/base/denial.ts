@@ -4,7 +4,7 @@ import { stackObjectName } from "./stack-object-name.ts";
 const RBAC_DENIAL =
   /cannot (\w+) resource "([^"]+)" in API group "([^"]*)" (?:in the namespace "([^"]+)"|at the cluster scope)/;
 
-/** The API server's error for a role or binding that grants more than its writer has. */
+/** The API server's error for a role or binding that grants permissions that the user lacks. */
 const ESCALATION =
   /\b(\w+)\.rbac\.authorization\.k8s\.io "[^"]*" is forbidden: user "([^"]+)" \(groups=.*?\) is attempting to grant RBAC permissions/;
 
@@ -19,7 +19,7 @@ export interface Denial {
   readonly user: string;
   /** What the user may not do: `list secrets in namespace shop`. */
   readonly action: string;
-  /** The rule that allows it, and the role to add it to. Absent if no single rule does. */
+  /** The missing rule, and the role to add it to. Absent if no single rule allows the action. */
   readonly rule?: string | undefined;
 }
 

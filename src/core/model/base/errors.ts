@@ -34,7 +34,7 @@ const CLUSTER_RETRY = {
   "cluster-too-old": "after-change",
   /** A command needs a stack that was never synced to this cluster. */
   "no-such-stack": "after-change",
-  /** An object that Lockstep needs for itself belongs to another tool. */
+  /** A name that the stack needs, such as for its state or a hook, is already in use. */
   "not-ours": "after-change",
   forbidden: "after-change",
   /** Unknown field, wrong type, duplicate key, failed validation, denied by admission. */
@@ -78,7 +78,7 @@ export class ClusterError extends AgentError {
   }
 }
 
-/** The codes of Git errors, for sources and report branches, each with its retry policy. */
+/** The codes of `SourceError`, each with its retry policy. */
 const SOURCE_RETRY = {
   unreachable: "after-wait",
   "timed-out": "after-wait",
@@ -99,14 +99,14 @@ const SOURCE_RETRY = {
   "too-large": "after-change",
   /** The repository uses an unsupported feature, such as SHA-256 object names. */
   unsupported: "after-change",
-  /** The remote no longer has the commit. */
+  /** The source does not have the commit, or no longer has it. */
   "lost-commit": "after-change",
   /**
    * The branch's newest commit may be older than the commit that the cluster records: a mirror lags, or the
    * branch was force-pushed.
    */
   "behind-cluster": "after-wait",
-  /** A child stack has no commit to apply, because its parent has no valid commit. */
+  /** A child stack waits for a commit that its parent has not read, rejects or may not apply. */
   "held-by-parent": "after-change",
   /** Every push attempt was rejected, because another client had pushed first. */
   "lost-race": "after-wait",
@@ -114,13 +114,16 @@ const SOURCE_RETRY = {
   "push-refused": "after-change",
   /** The key that signs Lockstep's commits cannot be used. */
   "no-signature": "after-change",
-  /** The agent's own folder for clones and exports cannot be written. */
+  /** The agent's work folder or a temporary folder cannot be written. */
   "no-work-folder": "after-change",
 } as const satisfies Record<string, Retry>;
 
 export type SourceErrorCode = keyof typeof SOURCE_RETRY;
 
-/** An error from a Git repository. `message` is one sentence without credentials. */
+/**
+ * An error from a Git repository or another input of a stack, such as a registry, a folder or a
+ * Secret. `message` is one sentence without credentials.
+ */
 export class SourceError extends AgentError {
   override readonly name = "SourceError";
   readonly code: SourceErrorCode;

@@ -53,7 +53,7 @@ function accepts(token: string, character: string, separator: string | undefined
 export const GLOB_LENGTH_MAX = 1024;
 
 /**
- * The source of a regular expression for a glob. Matching stays fast, however many stars it has.
+ * Builds the source of a regular expression for a glob. Matching stays fast with many stars.
  *
  * @param chunks The expressions for the parts between the stars, without capturing groups.
  * @param starCharacter The expression for one character of a `*`.

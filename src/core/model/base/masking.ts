@@ -55,10 +55,7 @@ const ASSIGNMENT = /(?<![\w./-])(?!key\b)([\w./-]{1,320})(?:=|\\?": ?(?=\\?"))/g
 const NAME_VALUE_PAIR =
   /\bname[\\"]{0,2}[:=] ?[\\"]{0,2}([\w.-]{1,320})[\\"]{0,2},? ?[\\"]{0,2}value[\\"]{0,2}[:=] ?/gi;
 
-/**
- * Every credential pattern needs one of these characters. Most strings are short words without any,
- * and skip the patterns.
- */
+/** Every credential pattern needs one of these characters, so plain words need no masking. */
 const SEPARATOR = /[\s:=_.-]/;
 
 /**

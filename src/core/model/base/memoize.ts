@@ -20,7 +20,7 @@ export function memoize<Subject extends object, Rest extends readonly unknown[],
 export class Memos {
   readonly #memoized = new WeakMap<object, unknown>();
 
-  /** As `memoize(compute)(subject, ...rest)`. Results are stored by function, so `compute` must not be a closure. */
+  /** Like `memoize(compute)(subject, ...rest)`. Pass the same function object in each call. */
   call<Subject extends object, Rest extends readonly unknown[], Result>(
     compute: (subject: Subject, ...rest: Rest) => Result,
     subject: Subject,
@@ -81,9 +81,9 @@ export function haveSameItems(a: readonly unknown[], b: readonly unknown[]): boo
 const SLICE_LENGTH = 256;
 
 /**
- * Memoizes a pure `scan` over a long list of immutable items, of which few are replaced at a time.
- * It scans the list in slices and concatenates the results. Only slices that differ from the last
- * list with the same first item are scanned again.
+ * Memoizes a pure `scan` over a long list of immutable items that changes little between calls. It
+ * scans the list in slices and concatenates the results. Only changed slices are scanned again. The
+ * cache is keyed by the list's first item.
  */
 export function memoizeScan<Item extends object, Result>(
   scan: (slice: readonly Item[]) => readonly Result[],

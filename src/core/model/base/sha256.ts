@@ -36,9 +36,9 @@ function compress(state: readonly number[], block: readonly number[]): number[] 
     const [y = 0, z = 0] = [schedule[round + 9], schedule[round + 14]];
     schedule.push((word + (mix(x, 7, 18) ^ (x >>> 3)) + y + (mix(z, 17, 19) ^ (z >>> 10))) | 0);
     const [a = 0, b = 0, c = 0, d = 0, e = 0, f = 0, g = 0, h = 0] = working;
-    const first = h + mix(e, 6, 11, 25) + ((e & f) ^ (~e & g)) + constant + word;
-    const second = mix(a, 2, 13, 22) + ((a & b) ^ (a & c) ^ (b & c));
-    working = [(first + second) | 0, a, b, c, (d + first) | 0, e, f, g];
+    const t1 = h + mix(e, 6, 11, 25) + ((e & f) ^ (~e & g)) + constant + word;
+    const t2 = mix(a, 2, 13, 22) + ((a & b) ^ (a & c) ^ (b & c));
+    working = [(t1 + t2) | 0, a, b, c, (d + t1) | 0, e, f, g];
   }
   return state.map((word, index) => (word + (working[index] ?? 0)) | 0);
 }

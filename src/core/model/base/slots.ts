@@ -1,7 +1,7 @@
 interface SlotLimits {
   /** The number of slots. A task needs one to start. */
   readonly count: number;
-  /** After this time, work gives up its slot and continues without one. */
+  /** After this time, a task gives up its slot and continues without one. */
   readonly slowMs: number;
   /** The maximum number of slow tasks that run without a slot. */
   readonly slowMax: number;
@@ -10,7 +10,7 @@ interface SlotLimits {
 /** Calls `callback` after a delay. @returns a function that cancels the call. */
 type StartTimer = (delayMs: number, callback: () => void) => () => void;
 
-/** Limits concurrent work, in order of arrival. Work that hangs does not block the rest. */
+/** Limits concurrent tasks, in order of arrival. Up to `slowMax` slow tasks do not count. */
 export class Slots {
   readonly #limits: SlotLimits;
   readonly #startTimer: StartTimer;
