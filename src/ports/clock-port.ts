@@ -5,8 +5,9 @@ export interface ClockPort {
   /** Calls back once after the delay, unless the returned function is called before. Never keeps the process alive. */
   after(delayMs: number, callback: () => void): () => void;
   /**
-   * Waits for a turn of the event loop that no other caller gets. Await it before work that many stacks may
-   * start at once, so that they do not starve fetches and Lease renewals. Simulated time does not need it.
+   * Yields to the event loop, and resumes one caller per iteration. Await it before work that many
+   * stacks may start at once, so that they do not starve fetches and Lease renewals. A simulated
+   * clock can omit it.
    */
   takeTurn?(): Promise<void>;
   /** A number in [0, 1), for jitter. */

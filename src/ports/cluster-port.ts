@@ -36,7 +36,7 @@ export interface ObjectSelection {
   readonly isOptional?: boolean;
 }
 
-/** Receives the key of an object that changed, or `undefined` after a list or a change of the watch's state. */
+/** `key` names the changed object. It is `undefined` after a LIST or a change of watch state. */
 export type WatchHandler = (key: ObjectKey | undefined) => void;
 
 /** A list that is kept up to date by a watch. Reading it costs no request. */
@@ -84,15 +84,15 @@ export interface WatchState {
    */
   readonly deletedJobs: ReadonlyMap<ObjectKey, JsonObject>;
   /**
-   * For each object, the fields that each write removed or applied, as watch events have shown since the
-   * last list.
+   * The edits of each object that the watch has seen since the last list. They identify the writer
+   * of a drift when `managedFields` cannot.
    */
   readonly edits?: ReadonlyMap<ObjectKey, readonly WatchedEdit[]>;
   /** The newest resource version seen in a list, event or bookmark of this selection; empty before the first list. */
   readonly resourceVersion: string;
   /**
-   * The resource version of the watch that covers an object. It replaces `resourceVersion` in a
-   * state that combines several watches.
+   * Replaces `resourceVersion` in a state that combines several watches. Returns the resource
+   * version of the watch that covers the object.
    */
   readonly resourceVersionAt?: (id: ObjectId) => string;
   /** Increases with each change of `objects` or `kind`. */
@@ -122,7 +122,7 @@ export interface DeleteRequest extends WriteGuard {
   readonly ref: ObjectRef;
   readonly uid: string;
   readonly resourceVersion: string;
-  /** Leaves the objects that it owns in place (orphan propagation). Otherwise they are deleted first. */
+  /** Leaves owned objects in place (orphan propagation). Otherwise they are deleted first. */
   readonly keepsDependents?: boolean;
 }
 
@@ -148,13 +148,12 @@ export interface ClusterEvent extends WriteGuard {
 
 /**
  * Access to one cluster under one field manager name. Methods that send requests throw
- * `ClusterError`. Writes use server-side apply with `force` and strict field validation, or a
- * guarded JSON patch.
+ * `ClusterError`.
  */
 export interface ClusterPort {
   /**
-   * Finds a kind at `version`, or else at the server's preferred version. If cached discovery lacks the
-   * kind, discovery is reloaded once.
+   * Finds a kind at `version`, which defaults to the server's preferred version. A miss reloads
+   * cached discovery, at a limited rate.
    */
   findKind(kind: {
     readonly group: string;
@@ -193,6 +192,7 @@ export interface ClusterPort {
     group?: string,
     namespaces?: readonly string[],
   ): Promise<KindSearchResult>;
+  /** Server-side apply, with `force` and strict field validation. */
   apply(request: ApplyRequest): Promise<ApplyResult>;
   /**
    * Creates by POST, so the second of two concurrent creates gets `conflict`. It is for Lockstep's

@@ -1,8 +1,8 @@
 /** The pull requests (GitLab: merge requests) and commit statuses of one repository. Every method but `close` throws `ForgeError`. */
 export interface ForgePort {
   /**
-   * Finds the pull request from the branch `head`: an open one into any branch, or else the newest that
-   * targeted `base` or has the number `knownNumber`. Those from forks are ignored.
+   * Finds an open pull request from the branch `head`, whatever its target. If none is open,
+   * returns the newest one that targeted `base` or has the number `knownNumber`. Ignores forks.
    */
   findPullRequest(query: PullRequestQuery): Promise<PullRequest | undefined>;
   /** Opens a pull request. If one was opened concurrently, returns that one unchanged. */

@@ -1,12 +1,12 @@
-/** Leader election, with one Kubernetes Lease per stack. Methods throw `ClusterError`. */
+/** Leader election, with a Lease per stack or group of children. Methods throw `ClusterError`. */
 export interface LeasePort {
   /** Identifies this process among the agent's replicas. */
   readonly replicaId: string;
   /**
    * Renews our Lease, acquires a free or expired one, or reports its holder.
    *
-   * @param mayAcquire Called when the Lease is free. If it returns false, the state is `not-held`
-   * with an empty holder.
+   * @param mayAcquire Called when the Lease is free or expired. If it returns false, the state is
+   * `not-held` with an empty holder.
    */
   hold(name: string, mayAcquire?: () => boolean): Promise<LeaseState>;
   /** Sets or removes heartbeats by replica id, and returns those of all replicas. */
@@ -29,8 +29,8 @@ export interface Heartbeat {
   /** Changes with each heartbeat, which shows that the replica is alive. */
   readonly sequence: number;
   /**
-   * The number of stacks whose source the replica can read. A replica hands no stacks over while
-   * another replica can read fewer sources than it can.
+   * The number of stacks whose source the replica can read. A replica hands no stacks over while a
+   * peer's number is lower than its own.
    */
   readonly readable: number;
   /**

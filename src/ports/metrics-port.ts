@@ -8,7 +8,7 @@ export interface MetricsPort {
   passStarted(stack: string): void;
   passEnded(sample: {
     readonly stack: string;
-    /** `problem` is a validation error. `refusal` is an error from the API server. */
+    /** `problem` is a validation error. `refusal` is a `ClusterError` that failed the pass. */
     readonly outcome: "in-sync" | "out-of-sync" | "problem" | "refusal";
     readonly durationMs: number;
   }): void;
@@ -16,8 +16,8 @@ export interface MetricsPort {
   written(sample: {
     readonly stack: string;
     /**
-     * `transfer` moves the ownership of fields to Lockstep. `answer` removes the annotation with which a
-     * user requested a revert, once the request is handled.
+     * `transfer` moves the ownership of fields to Lockstep. `answer` removes the annotation of a
+     * handled revert or hot-fix request.
      */
     readonly verb: "apply" | "transfer" | "delete" | "answer";
     readonly count: number;
@@ -30,8 +30,8 @@ export interface MetricsPort {
   /** Gauges: how many objects are in each phase now. */
   phases(stack: string, counts: ReadonlyMap<string, number>): void;
   /**
-   * Gauges: the current fights, with their numbers of reverts. A series is removed when its fight
-   * ends.
+   * Gauges: the number of reverts of each contested field. A series is removed when its field is no
+   * longer contested.
    */
   contested(stack: string, fights: readonly ContestedField[]): void;
 }

@@ -10,8 +10,8 @@ export interface PreviewForge {
    */
   compare(commits: CommitPair): Promise<CommitComparison>;
   /**
-   * The comments that start with `prefix`, oldest first. A comment is left out if its author is
-   * known not to be Lockstep.
+   * The comments that start with `prefix`, oldest first. Those of other authors are left out, where
+   * the forge lets us tell.
    */
   listComments(number: number, prefix: string): Promise<readonly ForgeComment[]>;
   editComment(number: number, comment: ForgeComment): Promise<void>;

@@ -1,14 +1,13 @@
 /**
- * The branch of a pull request that Lockstep opens (a proposal). It is one commit on the source
- * branch's tip, rebuilt when the proposed files or that tip change. Every method throws
- * `SourceError`.
+ * The branch of a pull request that Lockstep opens. It is a single commit on top of a base commit,
+ * rebuilt when the proposed files or the base change. Every method throws `SourceError`.
  */
 export interface ProposalBranchPort {
   /** The tip on the remote, or `undefined` if the branch does not exist. */
   findTip(): Promise<ProposalTip | undefined>;
   /**
-   * Creates the commit and moves the branch to it, unless it is up to date. The push succeeds only
-   * if the branch is still at `expected`.
+   * Unless the branch is up to date, creates the commit and moves the branch to it. The push
+   * succeeds only if the branch is still at `expected`.
    */
   rebuild(change: ProposalChange): Promise<RebuildResult>;
   close(): Promise<void>;
@@ -17,8 +16,8 @@ export interface ProposalBranchPort {
 export interface ProposalTip {
   readonly commit: string;
   /**
-   * Whether the configured author made the commit. If not, and we have no record of pushing it, a
-   * user has taken over the branch.
+   * Whether the commit has the configured committer. If not, and we have no record of pushing the
+   * commit, a user has taken over the branch.
    */
   readonly isOurs: boolean;
 }

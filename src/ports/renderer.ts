@@ -30,6 +30,7 @@ export interface Renderer {
 
 export interface RenderContext {
   readonly source: Pick<SourcePort, "readBytes">;
+  /** For `helm.versionSuffix`. It may differ from the commit that is rendered. */
   readonly commit?: string;
   /** The commit's whole tree. */
   readonly entries: () => Promise<readonly TreeEntry[]>;
@@ -78,7 +79,7 @@ export interface LookupPort {
 export interface RenderJob {
   /** Identifies all inputs. A job whose key is cached does not run. */
   readonly key: string;
-  /** The paths that the job reads. A chart among them is part of this job and is not rendered on its own. */
+  /** The job's input files. A chart or kustomization among them is not rendered on its own. */
   readonly includedPaths?: ReadonlySet<string>;
   /** The files and folders of the commit that the job depends on, including missing ones. */
   readonly accessedPaths?: ReadonlySet<string>;

@@ -7,9 +7,9 @@ export type CommitRelation = "same" | "ancestor" | "descendant" | "diverged" | "
 export interface LocalPath {
   readonly isFile: boolean;
   /**
-   * Opens the source, and returns it with the stack's path in it. If the configuration gives a
-   * `stackPath`, the local folder may be either that folder of the repository or its root. Without one,
-   * the local folder or file is the whole stack.
+   * Returns the source, and the stack's path within the source. With a configured `stackPath`, the
+   * local folder may be the stack's folder or the repository's root. Without one, the local folder
+   * or file is the whole stack.
    */
   open(stackPath: string | undefined): {
     readonly source: SourcePort;
@@ -19,9 +19,9 @@ export interface LocalPath {
   };
 }
 
-/** One branch of one repository, read only. Every method throws `SourceError`. */
+/** Reads a Git ref, an artifact or a local folder. Every method throws `SourceError`. */
 export interface SourcePort {
-  /** Resolves the branch's tip and fetches it if it is new. Returns the commit's id. */
+  /** Resolves the tip and fetches it if it is new. Returns the commit's id. */
   findTip(): Promise<string>;
   /**
    * All entries of the commit's tree under the stack's path. A commit that is not in the clone is
@@ -42,7 +42,7 @@ export interface SourcePort {
   readCommit(commit: string): Promise<{
     readonly message: string;
     readonly author: string;
-    /** Absent if the source is a local folder. */
+    /** Absent for an artifact or a local folder. */
     readonly committedAtMs?: number;
   }>;
   /** How `commit` relates to `other`. `ancestor` means that `commit` comes before `other`. */

@@ -5,8 +5,8 @@ export interface WorkTreePort {
   /** The path to show in messages. */
   readonly folder: string;
   /**
-   * The text of a file, by path from the root. `undefined` if it is missing, a symlink or not UTF-8
-   * text.
+   * The text of a file, by path from the root. `undefined` if the file is missing, too large, not
+   * UTF-8, or reached through a symlink.
    */
   readonly read: (path: string) => Promise<string | undefined>;
   /** Opens the current files as the source of a stack at this path. */

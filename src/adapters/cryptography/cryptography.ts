@@ -48,7 +48,7 @@ async function hashWithSaltOf(password: string, hash: string): Promise<string> {
     : hashWithSalt(password, getSalt(hash)).catch(() => hash);
 }
 
-/** Caches a function by a digest of its arguments. If it throws, the result is `undefined`. */
+/** Caches results by a digest of the arguments. If `compute` throws, the result is `undefined`. */
 function cached<Args extends readonly unknown[], Result>(
   compute: (...args: Args) => Result,
 ): (...args: Args) => Result | undefined {

@@ -1,5 +1,5 @@
 /**
- * Splits and joins DER values, enough to copy a certificate that OpenSSL has already parsed.
+ * Splits and joins DER values. Input is not validated, because OpenSSL has already parsed it.
  * @see https://www.itu.int/rec/T-REC-X.690
  */
 

@@ -23,7 +23,7 @@ const FORBIDDEN_ADDRESSES = blockListOf([
   "2002:7f00::/24",
   "2002:a9fe::/32",
   "2002:e000::/19",
-  "fd00:ec2::254/128",
+  "fd00:ec2::254/128", // The EC2 metadata service.
   "fe80::/10",
   "ff00::/8",
 ]);
@@ -65,7 +65,7 @@ export function includesAddress(address: string, addresses: readonly string[]): 
   return isInList(list, address);
 }
 
-/** Whether the allow list has the URL's host, in any notation. */
+/** Whether an entry matches the URL's host, in any notation, and its port if the entry has one. */
 export function isAllowedHost(url: URL, allow: readonly ExternalHost[]): boolean {
   const port = url.port === "" ? 443 : Number(url.port);
   return allow.some(

@@ -74,9 +74,9 @@ async function queryTarget(
 }
 
 /**
- * The addresses to connect to, or `undefined` if any is forbidden. A literal IP address is trusted,
- * because the allow list names it. A host name is checked, because its DNS may be controlled by a
- * third party.
+ * The addresses to connect to, or `undefined` if the host name resolves to a forbidden address or
+ * to the API server. Names are checked because a third party may control their DNS. A literal IP
+ * address is trusted, because the allow list names it.
  */
 async function findAddresses(
   { url }: ExternalTargetAccess,

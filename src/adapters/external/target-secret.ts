@@ -30,16 +30,16 @@ const HEADER_VALUE = /^[\x21-\x7e]{1,4096}$/;
  * @see https://www.elastic.co/docs/deploy-manage/deploy/cloud-on-k8s/connect-to-external-elastic-resources
  */
 export function parseExternalTargetSecret(secret: JsonObject): ParsedAccess {
-  const url = secretValue(secret, "url")?.trim();
+  const urlText = secretValue(secret, "url")?.trim();
   const authorization = authorizationOf(secret);
-  if (url === undefined || authorization === undefined) {
+  if (urlText === undefined || authorization === undefined) {
     return { ok: false, error: "no-credentials" };
   }
-  const parsed = parseUrl(url);
-  if (parsed === undefined) return { ok: false, error: "bad-url" };
+  const parsedUrl = parseUrl(urlText);
+  if (parsedUrl === undefined) return { ok: false, error: "bad-url" };
   const ca = secretValue(secret, "ca.crt");
   if (ca !== undefined && !isCertificate(ca)) return { ok: false, error: "bad-ca" };
-  return { ok: true, access: { url: parsed, authorization, ca } };
+  return { ok: true, access: { url: parsedUrl, authorization, ca } };
 }
 
 /** The decoded value of a key. An empty value counts as missing. */
@@ -60,9 +60,9 @@ function authorizationOf(secret: JsonObject): string | undefined {
 function parseUrl(text: string): URL | undefined {
   if (text.length > URL_LENGTH_MAX || !URL.canParse(text)) return undefined;
   const url = new URL(text);
-  const hasNoExtraParts =
+  const hasOnlyOriginAndPath =
     url.username === "" && url.password === "" && url.search === "" && url.hash === "";
-  return url.protocol === "https:" && hasNoExtraParts ? url : undefined;
+  return url.protocol === "https:" && hasOnlyOriginAndPath ? url : undefined;
 }
 
 function isCertificate(pem: string): boolean {

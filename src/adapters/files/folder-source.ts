@@ -37,7 +37,7 @@ export class WorkingTreeCache {
 
 /**
  * A source that reads a working tree instead of a commit, for `validate` and `plan` of uncommitted
- * changes. Files are listed as Git would store them. An entry's id is the SHA-256 of its content.
+ * changes. Untracked and ignored files are listed too. A file's id is the SHA-256 of its content.
  */
 export class FolderSource implements SourcePort {
   readonly #root: string;
@@ -113,8 +113,8 @@ export class FolderSource implements SourcePort {
   async #list(path: string, ignoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
     const isInsideStack = isWithin(path, this.#stackPath);
     // Listings are cached across stacks. The listing of an ancestor of the stack's folder depends
-    // on the stack's path, so that path is part of the cache key. For any other folder, it only
-    // matters whether the folder is inside the stack's.
+    // on the stack's path, so that path is part of the cache key. Any other listing depends only
+    // on whether `path` is inside the stack's folder.
     const cacheScope =
       !isInsideStack && isWithin(this.#stackPath, path) ? this.#stackPath : isInsideStack;
     const key = JSON.stringify([this.#root, path, cacheScope]);
@@ -169,7 +169,7 @@ export class FolderSource implements SourcePort {
   }
 }
 
-/** Turns an error of the file system into one that names the file. */
+/** Runs `read`, and turns a file system error into a `SourceError` that names the file. */
 async function withFileErrors<Result>(file: string, read: () => Promise<Result>): Promise<Result> {
   try {
     return await read();

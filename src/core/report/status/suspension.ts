@@ -14,7 +14,7 @@ export function withSuspension(
   return suspended === undefined ? otherFields : { ...otherFields, suspended };
 }
 
-/** The suspension that a stack with `apply.manual` shows in its status while it has changes to apply. */
+/** The suspension that a stack with `apply.manual` reports between syncs. */
 export function manualSuspension({ name, parent }: StackConfig): SuspensionStatus {
   // `--stack` cannot select a removed child, so name its parent.
   const stackName = parent?.isRemoved === true ? parent.name : name;
@@ -22,7 +22,7 @@ export function manualSuspension({ name, parent }: StackConfig): SuspensionStatu
   return { reason, until: "", since: "", manual: true };
 }
 
-/** The suspension of an ancestor, or of a renamed child's former name, as the child reports it. */
+/** Rewords a suspension for a child that inherits it from an ancestor or from before a rename. */
 export function inheritSuspension(
   suspension: SuspensionStatus,
   stackName: string,

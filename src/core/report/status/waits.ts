@@ -12,8 +12,8 @@ import { belongsToStack, findLive, keysOf, type Snapshot } from "../../plan/mode
 import { findOwner } from "../../plan/policy/owner.ts";
 
 /**
- * The other stacks that this one waits for: those that still use one of its orphans or are about to
- * take it over, and those whose objects block one of its writes.
+ * The other stacks that this one waits for. Each blocks a prune, is about to take over an orphan,
+ * or has an object that blocks a write.
  */
 export function findAwaitedStacks(plan: Plan, snapshot: Snapshot): ReadonlySet<string> {
   const blockerKeys = [...findBlockerTargets(plan)]
@@ -47,10 +47,7 @@ function isInGit(key: ObjectKey, { desired, memos }: Snapshot): boolean {
   return memos.call(keysOf, desired.manifests).has(key);
 }
 
-/**
- * The unmanaged objects that block a write. The agent watches them by name, so that it need not
- * poll.
- */
+/** The unmanaged objects that block a write. The agent watches them by name instead of polling. */
 export function findUnmanagedBlockers(plan: Plan, snapshot: Snapshot): readonly ObjectRef[] {
   return [...findBlockerTargets(plan)].flatMap(([key, id]) => {
     const ref = isInGit(key, snapshot) ? undefined : refOf(id, snapshot);
@@ -81,8 +78,8 @@ function refOf(id: ObjectId, { rollouts }: Snapshot): ObjectRef | undefined {
 }
 
 /**
- * The paths of fights that Lockstep no longer reverts, by object key. For an orphan, the empty path stands
- * for the whole object.
+ * The fought-over paths that are no longer reverted, by object key. For an orphan, the empty path
+ * stands for the whole object.
  */
 export function findUnenforcedFights({
   active,
