@@ -1,4 +1,4 @@
-/** The valid key closest to a misspelled one, if they differ by one edit or by at most a third. */
+/** The closest valid key, if the edit distance is at most 1 or a third of that key's length. */
 export function suggestKey(
   misspelledKey: string,
   validKeys: readonly string[],

@@ -5,9 +5,9 @@
 const FOOTER_LINE = /^(?:[\w-]+[ \t]*:|[ \t]+\S|See merge request \S|Closes \S*#\d|-{3,}$)/;
 
 /**
- * Whether a commit message has the trailer `key: value`. It must be in the last paragraph that the
- * author wrote, so a footer that a forge appended is skipped. A squash joins several messages, each
- * of which starts with `* `, and the last paragraph of each counts.
+ * Whether a commit message has the trailer `key: value` in its last paragraph. Footers that a forge
+ * appended may follow that paragraph, and are searched too. In a squash commit, each original
+ * message starts with `* `, and the last paragraph of each counts.
  *
  * @see https://git-scm.com/docs/git-interpret-trailers
  * @see https://docs.gitlab.com/user/project/merge_requests/commit_templates/
@@ -18,13 +18,13 @@ export function hasTrailer(message: string, key: string, value: string): boolean
     .replaceAll("\r\n", "\n")
     .trimEnd()
     .split(/\n\s*\n/);
-  let isLastParagraph = true;
+  let mayHoldTrailers = true;
   for (const paragraph of body.toReversed()) {
     const lines = paragraph.split("\n");
-    if (isLastParagraph && lines.some((line) => isTrailer(line, key, value))) return true;
-    isLastParagraph =
+    if (mayHoldTrailers && lines.some((line) => isTrailer(line, key, value))) return true;
+    mayHoldTrailers =
       paragraph.startsWith("* ") ||
-      (isLastParagraph && lines.every((line) => FOOTER_LINE.test(line)));
+      (mayHoldTrailers && lines.every((line) => FOOTER_LINE.test(line)));
   }
   return false;
 }

@@ -14,8 +14,8 @@ export function claimNameOf(claim: Json): string {
 }
 
 /**
- * The StatefulSet pod that uses the named claim from this template. Returns `undefined` for other
- * claims, including those left behind by a scale-down.
+ * The name of the StatefulSet's pod that uses the claim `name`. Returns `undefined` if the claim is
+ * not from `template`, or was left behind by a scale-down.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#pod-identity
  */
 export function findPodOfClaim(

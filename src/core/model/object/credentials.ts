@@ -24,7 +24,7 @@ import { pointerSegments } from "./pointer.ts";
  * - `plain`: nothing.
  * - `credential`: it is masked, and so are its members, except settings.
  * - `auth`: a field named `auth`. A scalar is masked, but members are judged by their own names.
- * - `reference`: the field `key` names an entry of another object.
+ * - `reference`: a reference such as `secretKeyRef`, in which `key` is a name, not a credential.
  * - `selector`: a selector, toleration or CRD schema, in which no name indicates a credential.
  */
 type Scope = "plain" | "credential" | "auth" | "reference" | "selector";
@@ -75,7 +75,7 @@ function scopeAt(pointer: string): Scope {
   return scope;
 }
 
-/** The scope inside a field. `pairName` is the value of its sibling `name` field. */
+/** The scope inside a field. `pairName` is the value of a sibling `name` or `key` field. */
 function scopeOfField(scope: Scope, name: string, pairName: string | undefined): Scope {
   if (scope === "selector" || SELECTOR_FIELD.test(name)) return "selector";
   if (REFERENCE_FIELD.test(name) || (scope === "reference" && name === "key")) return "reference";
@@ -127,8 +127,8 @@ function scopeOfMember(scope: Scope, object: JsonObject, name: string): Scope {
 }
 
 /**
- * Whether `key` refers to an entry, as in `{name: db, key: password}`, judging by its sibling
- * fields.
+ * Whether a field `key` or `secretKey` holds a name rather than a credential, as in
+ * `{name: db, key: password}`. Its sibling fields decide.
  */
 function isEntryReference(object: JsonObject, name: string): boolean {
   if (name === "secretKey") return "remoteRef" in object;
@@ -177,9 +177,8 @@ interface Block {
 export function maskLines(text: string): string {
   const root: Block = { indent: -1, scope: "plain" };
   const blocks: Block[] = [];
-  // Look for `name value` directives only in a file: text with several lines, or Redis's one-line
-  // `requirepass` setting.
-  const isFile = /\n|^requirepass /.test(text);
+  // One-line text is not read as a `name value` directive, except for Redis's `requirepass`.
+  const isConfig = /\n|^requirepass /.test(text);
   return text.replaceAll(/^([ \t]*(?:- +)?)(\S.*)$/gm, (_, indentation: string, line: string) => {
     while ((blocks.at(-1)?.indent ?? -1) >= indentation.length) blocks.pop();
     const parent = blocks.at(-1) ?? root;
@@ -187,7 +186,7 @@ export function maskLines(text: string): string {
     // Inside a credential's block, what looks like `name=` may be a line of padded base64, so it is not parsed
     // as an assignment.
     if (name === undefined || (parent.scope === "credential" && !/:\s*$/.test(head))) {
-      return indentation + maskLineRemainder(parent.scope, isFile ? maskDirective(line) : line);
+      return indentation + maskLineRemainder(parent.scope, isConfig ? maskDirective(line) : line);
     }
     const scope = scopeOfField(parent.scope, name, parent.pairName);
     if (name === "name") parent.pairName = value.trim().replaceAll(/["']/g, "");

@@ -2,7 +2,7 @@
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
 
 /**
- * A JSON object. Its keys are untrusted: never look up `__proto__`, and copy it with spread syntax.
+ * A JSON object with untrusted keys. Never look up `__proto__`. Copy the object with spread syntax.
  */
 export interface JsonObject {
   readonly [key: string]: Json;
@@ -136,7 +136,7 @@ const DEPTH_MAX = 32;
 const STRING = /"(?:[^"\\]|\\.)*"/g;
 
 /**
- * Parses JSON that must survive a round trip, such as a `k:` or `v:` path element.
+ * Parses JSON that must survive a round trip, such as a `k:` or `v:` key in `managedFields`.
  * @returns `undefined` if the text is invalid, is nested too deeply, repeats a key, or has a number
  * beyond 2^53.
  * @see https://www.rfc-editor.org/rfc/rfc8259

@@ -21,8 +21,8 @@ const FAMILY_BY_KIND: ReadonlyMap<string, WorkloadFamily> = new Map(FAMILIES);
 export const WORKLOAD_KINDS: readonly string[] = [...FAMILY_BY_KIND.keys()];
 
 /**
- * The workload kinds that are listed before an orphan is pruned, to find workloads whose next pod
- * would use it. If there are several, the status names the one whose kind comes first here.
+ * The kinds to list before a prune, because their future pods may use the orphan. If several
+ * workloads use it, the status names the one whose kind comes first here.
  */
 export const POD_CONTROLLERS = [
   ...["Deployment", "ReplicaSet", "StatefulSet", "DaemonSet"].map((kind) => ({

@@ -38,7 +38,7 @@ export function selectByLabels<Item>(index: LabelIndex<Item>, selector: Json): r
 }
 
 /**
- * Whether labels match a LabelSelector. A malformed selector matches nothing.
+ * Whether labels match a LabelSelector. A non-object or an unknown operator matches nothing.
  * @see
  * https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#resources-that-support-set-based-requirements
  */

@@ -39,7 +39,7 @@ export function parseKind(text: string): { readonly group: string; readonly kind
     : { group: text.slice(dot + 1), kind: text.slice(0, dot) };
 }
 
-/** The version of an `apiVersion`: `v1` of `apps/v1` and of `v1`. */
+/** The version in an `apiVersion`: `v1` for both `apps/v1` and `v1`. */
 export function versionOfApiVersion(apiVersion: string): string {
   return apiVersion.slice(apiVersion.indexOf("/") + 1);
 }
@@ -54,7 +54,7 @@ export function apiVersionOf(groupVersion: {
     : `${groupVersion.group}/${groupVersion.version}`;
 }
 
-/** The group of an `apiVersion`: `apps` of `apps/v1`, empty for `v1`. */
+/** The group in an `apiVersion`: `apps` for `apps/v1`, empty for `v1`. */
 export function groupOf(apiVersion: string): string {
   const slash = apiVersion.indexOf("/");
   return slash < 0 ? "" : apiVersion.slice(0, slash);

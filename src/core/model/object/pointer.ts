@@ -35,7 +35,7 @@ export function readablePath(pointer: string): string {
   return pointerSegments(pointer).map(segmentText).join("").replace(/^\./, "");
 }
 
-/** Formats one segment of a pointer. That of a list item already has brackets: `[name=web]`. */
+/** Formats one segment of a pointer. A list item's segment already has brackets: `[name=web]`. */
 function segmentText(segment: string): string {
   if (PLAIN_NAME.test(segment)) return `.${segment}`;
   if (segment.startsWith("[")) return segment;

@@ -33,7 +33,7 @@ export function diffManifests(id: ObjectId, change: PendingChange): ObjectDiff |
 /**
  * Describes what a change does to an object.
  *
- * @param dryRun The result of the dry run, unless the server rejected it.
+ * @param dryRun The object that the dry run returned, if there was one and it succeeded.
  * @param options `secrets` are values that users may have pasted into the live object.
  */
 export function diffChange(
@@ -64,8 +64,8 @@ export function diffChange(
     desired: undefined,
     revertedPaths: [],
   });
-  // Only old values that are not in Git are masked. Masking new ones would let an author test
-  // guesses of a secret.
+  // Known secrets are masked only in live values that the last applied manifest does not contain.
+  // Masking a value from Git would tell its author that it matches a secret.
   const appliedJson = JSON.stringify(change.applied ?? null);
   function maskOld(text: string): string {
     return appliedJson.includes(JSON.stringify(text).slice(1, -1)) ? text : secrets.maskValue(text);

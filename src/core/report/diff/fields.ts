@@ -40,7 +40,7 @@ export interface DiffOptions {
    * identified.
    */
   readonly serverObjects: readonly (JsonObject | undefined)[];
-  /** True if any value may be secret. */
+  /** True if the object's values must all be treated as secret. */
   readonly isSensitive: boolean;
   /** Hides known secrets in a text. */
   readonly mask?: (text: string) => string;
@@ -109,8 +109,8 @@ function contentOf(object: JsonObject): JsonObject {
 }
 
 /**
- * Removes Lockstep's own labels and annotations at any depth, because pod templates carry the
- * digests of their Secrets.
+ * Removes Lockstep's labels and annotations, and kubectl's last-applied annotation. It descends
+ * into objects, because a pod template's annotations hold digests of Secrets. Lists are unchanged.
  */
 function withoutBookkeeping(object: JsonObject): JsonObject {
   return Object.fromEntries(

@@ -8,8 +8,8 @@ import { type FieldDiff } from "../documents/status-document.ts";
 const LINE_LENGTH_MAX = 240;
 const CONTEXT_LINES = 2;
 /**
- * The maximum number of differing lines in a line diff, which takes quadratic time. Beyond that, the value is
- * shown as replaced.
+ * If more lines than this differ, the whole value is shown as replaced, because a line diff takes
+ * quadratic time.
  */
 const EDITS_MAX = 500;
 
@@ -41,7 +41,7 @@ function valueLines(field: FieldDiff): readonly string[] {
           maxEditLength: EDITS_MAX,
         })?.hunks
       : undefined;
-  // Masked values can look equal although they differ.
+  // There are no hunks if masking made the two values equal.
   if (hunks === undefined || hunks.length === 0) {
     return [...before.map((line) => `-   ${line}`), ...after.map((line) => `+   ${line}`)];
   }

@@ -36,7 +36,7 @@ const TRUNCATION_NOTICE =
 /**
  * A plan in Markdown. All text from manifests and servers is in code spans or blocks.
  *
- * @param title Markdown.
+ * @param title Markdown, which is not escaped.
  */
 export function renderReview(
   title: string,

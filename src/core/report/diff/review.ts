@@ -29,7 +29,7 @@ export interface Review {
   readonly failures: readonly PredictedFailure[];
   /** Paragraphs of Markdown to show above the tables. */
   readonly notes: readonly string[];
-  /** Text to show instead of the counts, if those are unknown. */
+  /** Text to show instead of the counts, such as `not previewed`. */
   readonly summary?: string;
   /** The unmerged ref that was planned, quoted for a shell. */
   readonly ref?: string | undefined;
@@ -57,7 +57,7 @@ function findFailures(status: StackStatus): readonly PredictedFailure[] {
   const duplicateCycleIds = new Set(
     status.cycles.flatMap((ids) => ids.filter((id) => id !== ids[0])),
   );
-  // `tenant` marks an error in which RBAC denied the stack's `serviceAccount`.
+  // Blockers have no `tenant` flag, so they take it from the stack's errors.
   const tenant = status.refusals.find((each) => each.tenant)?.tenant;
   const unconfirmedOrphan = status.orphans.find(({ confirm }) => confirm !== undefined);
   return [

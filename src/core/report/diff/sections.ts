@@ -10,7 +10,7 @@ const MARGIN = 400;
 
 /**
  * Joins the sections of several stacks. Short sections are kept in full, and long ones share the
- * remaining space. If that is too little, the last ones are left out.
+ * remaining space. A section that still does not fit is left out.
  */
 export function joinSections(sections: readonly Section[], lengthMax: number): string {
   const availableLength = lengthMax - MARGIN;

@@ -2,8 +2,8 @@ import { z } from "zod";
 import type { ReadonlyOutput } from "./schema-types.ts";
 
 /**
- * The result of removing, for one stack's workloads, the ownerReferences that Wave (a controller
- * that restarts pods on configuration changes) put on a Secret or ConfigMap.
+ * The result of removing Wave's ownerReferences to one stack's workloads from a Secret or
+ * ConfigMap. Wave is a controller that restarts pods on configuration changes.
  */
 const stackDisown = z.object({
   name: z.string(),

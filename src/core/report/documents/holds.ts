@@ -20,7 +20,7 @@ export function findHold(stack: StackStatus): Hold | undefined {
     : undefined;
 }
 
-/** The stack's own rollback, window or hot-fix, even if the stack also has errors or unfinished work. */
+/** Like `findHold`, but ignores children, errors and unfinished work. An inherited hold counts. */
 export function findOwnHold(stack: StackStatus): Hold | undefined {
   const { hotfixes = [], rollback, window } = stack;
   if (rollback !== undefined) return "rollback";
@@ -28,7 +28,7 @@ export function findOwnHold(stack: StackStatus): Hold | undefined {
   return hotfixes.length > 0 ? "hotfix" : undefined;
 }
 
-/** Whether its changes are held because a stack that it depends on waits for a window. */
+/** Whether an object is held because a stack in `dependsOn` waits for a window. */
 export function waitsForOtherWindow({ objects }: StackStatus): boolean {
   return withoutReady(objects).some(({ blockers }) =>
     blockers.some(({ reason }) => reason === "WaitingForWindow"),
@@ -47,9 +47,8 @@ function hasErrors({ children, notEnforcing, problems, refusals }: StackStatus):
 function hasWorkLeft(stack: StackStatus): boolean {
   const { drift, healthChecks, hotfixes = [], objects, orphans, rollback } = stack;
   const isHeldByOtherWindow = waitsForOtherWindow(stack);
-  // Orphans are expected during a rollback, which keeps objects with data, and while prunes wait for held
-  // changes.
-  const mayKeepOrphans = rollback !== undefined || isHeldByOtherWindow;
+  // A rollback does not prune objects with data, and prunes wait for changes that a window holds.
+  const expectsHeldOrphans = rollback !== undefined || isHeldByOtherWindow;
   const hotfixedIds = new Set(hotfixes.map(({ id }) => id));
   return (
     healthChecks !== undefined ||
@@ -60,7 +59,7 @@ function hasWorkLeft(stack: StackStatus): boolean {
     ) ||
     drift.some((each) => isOpenDrift(each) && !hotfixedIds.has(each.id)) ||
     orphans.some(({ action, id }) =>
-      mayKeepOrphans || hotfixedIds.has(id) ? action === "prune" : action !== "keep",
+      expectsHeldOrphans || hotfixedIds.has(id) ? action === "prune" : action !== "keep",
     )
   );
 }

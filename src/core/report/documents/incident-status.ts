@@ -63,7 +63,7 @@ export const endedHotfixSchema = hotfixSchema
     why: z.enum(["merged", "closed", "expired", "ended"]),
   });
 
-/** The fields of a stack's status that describe a failed rollout and the responses to it. */
+/** The fields of a stack's status for rollbacks, windows, hot-fixes and `onFailure`. */
 export const incidentFields = {
   rollback: rollbackSchema.exactOptional(),
   /** Set while a window holds a change. */

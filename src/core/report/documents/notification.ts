@@ -34,7 +34,7 @@ export const notificationSchema = z.object({
   object: z.string().optional(),
   /** The suggested next step for the reader. */
   next: z.string().optional(),
-  /** The web page of its pull request. */
+  /** The web page of the event's pull request. */
   url: z.string().optional(),
   /** With `rolled-out`: the commit changed nothing in the stack or its children. */
   unchanged: z.literal(true).optional(),

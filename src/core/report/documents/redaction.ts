@@ -127,7 +127,7 @@ function maskSegment(segment: string): string {
   return `[=${JSON.stringify(maskCredentials(item))}]`;
 }
 
-/** Masks the value that identifies a set item in a path. */
+/** Masks the value that identifies the first set item in a path. */
 export function maskSetItem(pointer: string): string {
   return pointer.replace(/\/\[=[^/]*/, `/[="${WITHHELD}"]`);
 }
