@@ -29,8 +29,8 @@ const ROWS_MAX = 200;
 const BYTES_MAX = 400_000;
 
 /**
- * Renders the Markdown report. Equal input gives equal bytes. Rows that exceed the size limit are
- * only counted. All text from the cluster is in code spans.
+ * Renders the Markdown report, shortening its tables to fit the size limit. Equal input gives equal
+ * bytes. All text from the cluster is in code spans.
  *
  * @param diagram The graph as Mermaid text; empty for none.
  */
@@ -80,13 +80,13 @@ function countAll(report: DriftReport, list: "held" | "ignored"): number {
 }
 
 /** With more entries than this, the summary names their managers. */
-const UNSUMMARIZED_ROWS_MAX = 10;
+const SHORT_REPORT_ENTRIES_MAX = 10;
 /** The maximum number of managers that the summary names. */
 const NAMES_MAX = 4;
 
-/** Counts the objects, and names the managers with the most changes first. */
+/** Counts the drifted objects, and names the managers that made the most changes. */
 function describeManagers({ entries }: DriftReport): string {
-  if (entries.length <= UNSUMMARIZED_ROWS_MAX) return "";
+  if (entries.length <= SHORT_REPORT_ENTRIES_MAX) return "";
   const objectCount = new Set(entries.map(({ id }) => id)).size;
   const ranked = [...groupBy(entries, ({ manager }) => manager)]
     .map(([manager, { length }]) => ({ manager, length }))

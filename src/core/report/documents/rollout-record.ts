@@ -48,7 +48,7 @@ export type RolloutRecord = ReadonlyOutput<typeof rolloutRecordSchema>;
 
 const SECRETS_MAX = 20;
 
-/** The Secrets of several rollouts, as a field that is absent if there are none. */
+/** Merges the `secrets` of several rollouts, up to a limit. The field is absent if empty. */
 export function changedSecretsField(rollouts: readonly Pick<RolloutRecord, "secrets">[]): {
   readonly secrets?: string[];
 } {

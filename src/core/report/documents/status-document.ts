@@ -132,7 +132,10 @@ export const blockerSchema = z.object({
   denied: z.literal(true).exactOptional(),
   /** The gate accepts any known version, so `want` names none. */
   anyVersion: z.literal(true).exactOptional(),
-  /** With `VersionUnknown`: the target's status has no version yet. `recreated` if the target was recreated since it was applied. */
+  /**
+   * With `VersionUnknown`: the target's status has no version yet. The value is `recreated` if the
+   * target was recreated since it was applied.
+   */
   unreportedVersion: z.enum(["pending", "recreated"]).exactOptional(),
   since: z.string(),
 });
@@ -289,7 +292,7 @@ export const orphanSchema = z.object({
   terminating: z.literal(true).exactOptional(),
   /** Set for a hook that is still in Git, but is deleted because of its delete policy or TTL. */
   hook: z.literal(true).exactOptional(),
-  /** Which data is deleted with it. Absent if it is kept, or if none is known to be. */
+  /** The data that a prune deletes. Absent if the orphan is kept, or no loss is known. */
   dataLoss: z.string().exactOptional(),
   /**
    * The revision to pass to `lockstep sync --confirm-prune`, if only the confirmation is missing.
@@ -432,7 +435,7 @@ export type WatchStatus = ReadonlyOutput<typeof watch>;
 
 export const stackSchema = z.object({
   name: z.string(),
-  /** For a child stack, its parent's name. Its `revision` is the last commit that touched it. */
+  /** The parent of a child stack. A child's `revision` is the last commit that touched it. */
   parent: z.string().exactOptional(),
   /** Set for a child that its parent no longer declares, until its objects and its state are gone. */
   removed: z.literal(true).exactOptional(),
@@ -491,7 +494,7 @@ export const stackSchema = z.object({
    * none.
    */
   declined: z.array(declined).exactOptional(),
-  /** The entries of `gates.healthChecks` that keep it from counting as rolled out. */
+  /** The entries of `gates.healthChecks` that keep the stack from counting as rolled out. */
   healthChecks: z.array(healthCheckSchema).exactOptional(),
   /** Set while `lockstep suspend` stops all writes, or a manual stack has changes to apply. */
   suspended: suspension.exactOptional(),

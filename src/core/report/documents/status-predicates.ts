@@ -7,13 +7,15 @@ export function isStackOff({ objects }: StackStatus): boolean {
 }
 
 /**
- * Whether a drift is unresolved. Ownership without a changed value (`coowned`, or `legacy` from
- * before Lockstep), and changes that `create-only` allows, do not count.
+ * Whether a drift is unresolved. Differences in field ownership alone, and changes that
+ * `create-only` allows, do not count.
  */
 export function isOpenDrift(drift: DriftStatus): boolean {
-  const isHarmless = drift.class === "coowned" || drift.class === "legacy";
+  const isOwnershipOnly = drift.class === "coowned" || drift.class === "legacy";
   const isAllowed = drift.action === "observed" && drift.mode === "create-only";
-  return !isHarmless && !isAllowed && !["reverted", "ignored", "skipped"].includes(drift.action);
+  return (
+    !isOwnershipOnly && !isAllowed && !["reverted", "ignored", "skipped"].includes(drift.action)
+  );
 }
 
 /** Whether the object has reached a final phase and waits for nothing. */
@@ -47,7 +49,7 @@ export function awaitsRestart({
 
 /**
  * The new (`changed`) and the old (`replaced`) status of each object that may have changed.
- * Statuses are compared by reference.
+ * Statuses at the same index are compared by reference.
  */
 export function findChangedObjects(
   previous: StackStatus | undefined,

@@ -10,8 +10,8 @@ import type { StackStatus } from "../documents/status-document.ts";
 import { explainUnadopted } from "../messages/adoption.ts";
 
 /**
- * Describes an adoption for output, with values redacted. `files` has the texts before the edit.
- * `problems` are validation errors, and `refusals` API errors.
+ * Describes an adoption for output, with values redacted. `context.files` has the texts before the
+ * edit.
  */
 export function describeAdoption(
   adoption: Adoption<Drift>,
@@ -55,7 +55,7 @@ function formatLocation({
   return file === undefined ? "" : `${file}:${String(line ?? 1)}`;
 }
 
-/** The maximum number of added plus removed lines in a diff, which takes quadratic time. */
+/** The maximum number of added plus removed lines. Computing a diff takes quadratic time. */
 const CHANGED_LINES_MAX = 4_000;
 
 /**

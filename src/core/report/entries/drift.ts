@@ -102,8 +102,8 @@ function describeFight(
 }
 
 /**
- * Suggests `ownership.allow` entries that would end a fight. There are none for a deletion, which
- * no rule allows, or for a masked path or name, which would not match.
+ * Suggests `ownership.allow` entries that would end a contested fight. There are none for a deleted
+ * object, which no rule allows, or for a masked path or name, which would not match.
  */
 function suggestAllowEntries(
   id: string,

@@ -12,7 +12,8 @@ import {
 } from "../messages/rollouts.ts";
 
 /**
- * The maximum number of lines in one page. A commit rewrites only the last page, so its cost does not grow.
+ * The maximum number of records in one page. Full pages are never rewritten, so the cost of a
+ * commit does not grow with the history.
  */
 export const PAGE_LINES_MAX = 100;
 
@@ -23,7 +24,7 @@ export interface HistoryLocation {
   readonly stack: string;
 }
 
-/** One page of a stack's history on the report branch, oldest first. Its texts are empty if it is new. */
+/** One page of a stack's rollouts on the report branch. A new page has empty texts. */
 export interface HistoryPage {
   readonly number: number;
   readonly json: string;
@@ -116,16 +117,17 @@ export function appendRollouts(
   return { files, message: renderMessage(location, newest, added.length) };
 }
 
+/** Only the last page is checked. An older rollout is assumed to be on an earlier page. */
 function isOnBranch(
   record: RolloutRecord,
   lastPageRecords: readonly RolloutRecord[],
   lastPageNumber: number,
 ): boolean {
   const [first] = lastPageRecords;
-  const isOnEarlierPage =
+  const predatesLastPage =
     lastPageNumber > 1 && first !== undefined && compareRollouts(record, first) < 0;
   return (
-    isOnEarlierPage ||
+    predatesLastPage ||
     lastPageRecords.some(
       (each) => compareRollouts(each, record) === 0 && each.outcome === record.outcome,
     )

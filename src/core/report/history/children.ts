@@ -48,8 +48,8 @@ export function findChildRollouts<Rollout extends RolloutStart>(
     if (commit === previous.commit && !hasNewInputs) return false;
     // A child stays at the last commit that touched it, so its commit may match neither of the parent's
     // rollouts. The start time then decides.
-    const isAtRevision = commit === revision.commit && commit !== previous.commit;
-    return isAtRevision ? start >= previous.start : start > (previous.end ?? previous.start);
+    const isAtNewCommit = commit === revision.commit && commit !== previous.commit;
+    return isAtNewCommit ? start >= previous.start : start > (previous.end ?? previous.start);
   }
   return rollouts.filter((each) => isCausedByParent(each) && isAfterPreviousRollout(each));
 }
@@ -75,8 +75,8 @@ function findRolloutForChangedDeclaration(
 }
 
 /**
- * What the children change as part of their parent's newest rollout, while that rollout has not
- * succeeded.
+ * The children's rollouts that are part of their parent's newest rollout; empty once the parent's
+ * has succeeded.
  */
 export function findChildChanges(
   children: readonly ChildRollout[],
@@ -153,22 +153,25 @@ function assessChild({ name, status, newest }: ChildRollout): RolloutProgress {
   return { isDone: false, cause: `stack ${name}: ${cause}`, held };
 }
 
-/** A child that is unhealthy, but has no change to roll out, does not keep its parent's rollout open. */
+/**
+ * The progress of a child that has no rollout under way for its parent's commit. Being unhealthy
+ * does not by itself keep the parent's rollout open.
+ */
 function assessUnchanged(
   { name, isProgressing, isRolledOut }: ChildState,
   { objects, revision, rollout, tip }: StackStatus,
 ): RolloutProgress {
   if (isRolledOut) return { isDone: true, held: [] };
-  const isHeld = withoutReady(objects).some(
+  const hasHeldObjects = withoutReady(objects).some(
     ({ blockers, mode }) => blockers.length > 0 && mode !== "observe",
   );
   return {
-    isDone: rollout !== undefined && revision === tip && !isHeld && !isProgressing,
-    held: isHeld ? [HELD_STACK_PREFIX + name] : [],
+    isDone: rollout !== undefined && revision === tip && !hasHeldObjects && !isProgressing,
+    held: hasHeldObjects ? [HELD_STACK_PREFIX + name] : [],
   };
 }
 
-/** Why a child does not apply its parent's commit at all. */
+/** Why a child cannot roll out its parent's commit: its own rollback, or a validation error. */
 function explainNotApplied({ problems: [problem], rollback }: StackStatus): string | undefined {
   if (rollback !== undefined && rollback.inheritedFrom === undefined) return "it was rolled back";
   return problem && describeValidationError(problem);

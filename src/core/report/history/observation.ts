@@ -10,7 +10,7 @@ import { explainCause } from "../messages/blockers.ts";
 import { explainManualRepair } from "../messages/stack-state.ts";
 import type { StepResult } from "../status/summary.ts";
 
-/** What a rollout changes, as far as one plan or one child shows it. */
+/** The part of a rollout's changes that comes from one plan or one child. */
 export type RolloutChanges = Pick<RolloutRecord, "versions" | "secrets" | "startedHooks">;
 
 /** The progress of a stack, or of one of its children, in rolling out the active revision. */
@@ -23,8 +23,8 @@ export interface RolloutProgress {
 }
 
 /**
- * Whether the plan writes a change from Git, or the API server has rejected one. Reverts, restarts
- * and changes that are only held do not count.
+ * Whether the plan writes a change from Git or prunes an orphan, or the API server has rejected a
+ * change. Reverts, restarts and changes that are only held do not count.
  */
 export function hasChanges({ active, orphans }: Plan): boolean {
   return (
@@ -40,10 +40,10 @@ function writesChange({ step, drifts }: ObjectPlan): boolean {
 }
 
 function isChangeRejected(plan: ObjectPlan): boolean {
-  return plan.error !== undefined && plan.phase === "Stalled" && isHeldChange(plan);
+  return plan.error !== undefined && plan.phase === "Stalled" && hasUnappliedChange(plan);
 }
 
-function isHeldChange({ action, appliedRevision, mode, pending }: ObjectPlan): boolean {
+function hasUnappliedChange({ action, appliedRevision, mode, pending }: ObjectPlan): boolean {
   const isChange = pending !== undefined || (action === "hold" && appliedRevision === "");
   return isChange && mode.mode !== "observe";
 }
@@ -94,7 +94,7 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
   const startsHook = writtenPlans.some(
     (each) => hookKeys.has(objectKey(each.ref.id)) && each.action !== "recreate",
   );
-  // Include pruned Secrets, because a kustomize generator replaces a Secret with one of another name.
+  // Include Secrets to be pruned: a kustomize generator replaces a Secret under another name.
   const secrets = [
     ...writtenPlans.filter((each) => isSecret(each) && replacesData(each)),
     ...orphans.filter((each) => isSecret(each) && each.action !== "keep" && each.hook !== true),
@@ -107,8 +107,8 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
 }
 
 /**
- * The progress of a stack's own objects. Objects that are only observed never roll out, and a prune may be
- * held indefinitely, so neither keeps a rollout in progress.
+ * The progress of a stack's own objects. Objects in mode `observe` and held prunes may wait
+ * indefinitely, so they do not keep a rollout in progress.
  */
 export function assessProgress(
   status: StackStatus,
@@ -117,20 +117,20 @@ export function assessProgress(
   const unsettled = withoutReady(status.objects).filter(
     (each) => each.mode !== "observe" && !isSettled(each),
   );
-  const isHealthy =
+  const isFinished =
     status.rollout !== undefined &&
     unsettled.length === 0 &&
     status.healthChecks === undefined &&
     !status.orphans.some(({ action }) => action === "prune");
   const [failedCheck] = status.healthChecks?.filter((each) => !each.isProgressing) ?? [];
   const [repairedId] = status.manualRepairs ?? [];
-  const repairCause = isHealthy && repairedId ? explainManualRepair(repairedId) : undefined;
+  const repairCause = isFinished && repairedId ? explainManualRepair(repairedId) : undefined;
   const cause =
     repairCause ??
     unsettled.map((each) => explainFailure(each, results)).find((each) => each !== undefined) ??
     (failedCheck && `${failedCheck.target}: ${failedCheck.message}`);
   const held = unsettled.filter(({ blockers }) => blockers.length > 0).map(({ id }) => id);
-  return { isDone: isHealthy && repairCause === undefined, cause, held };
+  return { isDone: isFinished && repairCause === undefined, cause, held };
 }
 
 function explainFailure(

@@ -9,7 +9,7 @@ const LISTED_MAX = 20;
 
 const LENGTHS_MAX = { subject: 200, author: 100, cause: 600, version: 80 };
 
-/** A stack's rollouts, newest first. Each function here returns the same array if it changes nothing. */
+/** A stack's rollouts, newest first. An update that changes nothing returns the same array. */
 type Records = readonly RolloutRecord[];
 
 /** Masks the secrets that are known to a stack. */
@@ -77,7 +77,10 @@ export function beginRollout(
     : [record, ...records];
 }
 
-/** Adds what the newest rollout changes. For each object, only the first version change is recorded. */
+/**
+ * Adds changes to the newest rollout. Only the first version change of each object is kept. Once
+ * the rollout has succeeded, only `startedHooks` is updated.
+ */
 export function addChanges(
   records: Records,
   changes: readonly (RolloutChanges & Pick<RolloutRecord, "overrodeWindow">)[],
@@ -139,9 +142,9 @@ function toMaskedLine(text: string, lengthMax: number, mask: Mask): string {
 }
 
 /**
- * The earlier commit whose rollout first failed with the same rendered objects (`content`) as the
- * newest rollout; `undefined` if there is none. Use it only for a failure of the stack's own
- * objects, because `content` does not cover its children.
+ * Finds the earlier commit at which the newest rollout's `content` first failed. The search stops
+ * at the last successful rollout other than a rollback. Use it only for a failure of the stack's
+ * own objects, because `content` does not cover children.
  */
 export function findFirstFailedCommit(
   [newest, ...earlier]: Records,

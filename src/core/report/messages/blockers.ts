@@ -47,8 +47,8 @@ export interface PermanentWait {
   readonly origin: string;
   readonly reason: ReasonCode | undefined;
   /**
-   * True if the object waits for its own dependent. Removing that edge in Git does not help until
-   * the dependent is written.
+   * True if the wait runs against the edge: `target` depends on the waiting object. Removing that
+   * edge in Git does not help until `target` is written.
    */
   readonly isReverse: boolean;
   /** The number of other gates that hold the waiting object. */
@@ -66,8 +66,8 @@ function describeWait({ gate, origin }: PermanentWait): string {
 }
 
 /**
- * Suggests a change in Git that breaks the deadlock. It prefers removing an ordering annotation to
- * overriding a reference, which the object may need. If no edge can be removed, it suggests
+ * Suggests a change in Git that breaks the deadlock. Edges from annotations are removed first,
+ * because an object may really need what it refers to. If no edge can be removed, it suggests
  * postponing a downgrade.
  */
 function suggestFix(cycle: readonly PermanentWait[]): string {

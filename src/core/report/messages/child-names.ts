@@ -1,6 +1,6 @@
 const NAMES_MAX = 10;
 
-/** A child that is not in sync, with its descendants that are not in sync either (`below`): `team (db)`. */
+/** Names an out-of-sync child, followed by its out-of-sync descendants: `team (db)`. */
 export function nameChild({
   name,
   below,
@@ -11,7 +11,7 @@ export function nameChild({
   return below === undefined ? name : `${name} (${below.join(", ")})`;
 }
 
-/** Lists the first few stack names, and counts the rest. */
+/** Lists the first few names, and counts the rest. */
 export function listNames(names: readonly string[], total = names.length): string {
   const listed = names.slice(0, NAMES_MAX);
   return listed.join(", ") + (total > listed.length ? ` and ${total - listed.length} more` : "");

@@ -56,22 +56,21 @@ export function describeCommitStatuses(
 }
 
 /**
- * The commit status of the active revision. Outages of the cluster, the repository and the forge
- * (the errors in `refusals` without an object id) are ignored, because the commit did not cause
- * them.
+ * The commit status of the active revision. Errors of the whole stack (`refusals` without an object
+ * id), such as outages, are not blamed on the commit.
  */
 function describeActiveCommit(stack: StackStatus): Verdict {
-  const { notEnforcing: _, children: __, window: ___, ...withoutOutage } = stack;
+  const { notEnforcing: _, children: __, window: ___, ...rest } = stack;
   const { revision } = stack;
   const revisionStatus: StackStatus = {
-    ...withoutOutage,
+    ...rest,
     tip: revision,
     problems: isTipRejected(stack) ? [] : stack.problems,
     refusals: stack.refusals.filter(({ id }) => id !== ""),
   };
   const { text, tone } = describeState(revisionStatus);
   if (stack.manualRepairs !== undefined) return { state: "failure", text };
-  // A window or rollback holds only later changes, so this commit still counts as rolled out.
+  // Despite the stack's own window, rollback or hot-fix, the active commit counts as rolled out.
   const statusWithWindow = { ...revisionStatus, ...(stack.window && { window: stack.window }) };
   const isOnHold = findHold(statusWithWindow) !== undefined;
   const ownVerdict: Verdict =
@@ -82,7 +81,7 @@ function describeActiveCommit(stack: StackStatus): Verdict {
         }
       : { state: "success", text: `rolled out ${shortCommit(revision)}` };
   const verdict = stack.children ? withChildren(ownVerdict, stack.children) : ownVerdict;
-  // A success is final, so it waits for the prunes. A rollback or hot-fix holds orphans on purpose.
+  // A posted success is never updated, so wait for prunes. A stack on hold may keep its orphans.
   const orphan = stack.orphans.find(({ action }) => action !== "keep");
   const isPruning = !isOnHold && (stack.rollout === "pruning" || orphan !== undefined);
   const reason = (orphan?.reason ?? "") === "" ? "" : `: ${orphan?.reason}`;
@@ -98,8 +97,8 @@ interface Verdict {
 
 /**
  * Adds the children to a commit status. It succeeds once all children have rolled out and pruned,
- * and fails once the remaining ones cannot progress. It stays pending while a prune waits for
- * confirmation or a child waits for its deployment window.
+ * and fails once the remaining ones cannot progress. It stays pending while a child has yet to
+ * prune, or waits for its deployment window.
  */
 function withChildren(
   ownVerdict: Verdict,

@@ -44,7 +44,7 @@ export function explainDriftWithValues(drift: DriftStatus): string {
       return `${who} deleted it`;
     case "coowned":
       return `${ownerOf(drift)} owns ${fieldNameOf(drift)} too`;
-    // Field ownership that predates Lockstep.
+    // An earlier writer still owns fields, or Lockstep's `managedFields` entry is gone.
     case "legacy":
       return drift.manager === "" && path === ""
         ? `${who} removed Lockstep's field ownership`
@@ -54,10 +54,7 @@ export function explainDriftWithValues(drift: DriftStatus): string {
   }
 }
 
-/**
- * Introduces the desired value by its origin. The agent's own labels and annotations are not in
- * Git.
- */
+/** Says where the desired value comes from. Lockstep's labels and annotations are not in Git. */
 function desiredValuePrefix({ path }: DriftStatus): string {
   return isSetByAgent(path) ? "Lockstep sets it to" : "Git says";
 }
@@ -111,8 +108,8 @@ function explainUnknown({ class: kind, manager, operation }: DriftStatus): strin
 }
 
 /**
- * Describes a drift without values, for texts with a wider audience than the report: `kubectl-edit
- * changed spec.replicas`.
+ * Describes a drift without values, for logs and notifications: `kubectl-edit changed
+ * spec.replicas`.
  */
 export function explainDriftWithoutValues(drift: DriftStatus): string {
   const { class: kind, path, manager, attribution, sharedWith = [] } = drift;
