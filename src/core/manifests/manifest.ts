@@ -4,7 +4,7 @@ import type { ObjectId } from "../model/object/object-id.ts";
 import type { Hook } from "./hook-annotations.ts";
 import type { GeneratedField } from "./inputs/generated/generated-fields.ts";
 
-/** One file of a revision, as it is in the repository. */
+/** A file to parse, from the repository or a renderer. */
 export interface SourceFile {
   /** Path from the repository's root, `/` between folders. */
   readonly path: string;
@@ -45,7 +45,7 @@ export function fileAndLine({ file, line, object }: ManifestLocation): string {
 /** What `helm.crds` does with the `crds/` folders of a chart. */
 export type CrdPolicy = "create" | "replace" | "skip";
 
-/** Extra facts about a manifest that depends on a chart, variables or a decryption key. */
+/** Extra facts about a manifest that depends on more than its commit, such as on variables. */
 interface Rendering {
   /** The fields that a chart generates differently in each render, such as random passwords. */
   readonly generated: readonly GeneratedField[];
@@ -53,17 +53,20 @@ interface Rendering {
   readonly isSensitive: boolean;
   /** The fields that variables were substituted into. */
   readonly substituted?: readonly (readonly PathSegment[])[];
-  /** The fields that got a variable from a Secret. */
+  /** The fields that a secret variable was substituted into. */
   readonly secretFields?: readonly SecretField[];
   /** The fields that got a placeholder, because there is no cluster to read the variable from. */
   readonly placeholderFields?: readonly (readonly PathSegment[])[];
-  /** For a sensitive object: the secret values of the file or build that it comes from. */
+  /** The secret values of the object's file or build. Set only if the object may hold one. */
   readonly decrypted?: DecryptedValues;
   /** Whether it is renderer output, and so does not appear as text in its file. */
   readonly isBuilt?: boolean;
   /** Whether it is part of the stack's Helm release. */
   readonly isInRelease?: boolean;
-  /** With `isInRelease`: unset for a release that an earlier Lockstep installed, until it changes. */
+  /**
+   * Whether Lockstep tracks the revisions of the object's Helm release. If a version without such
+   * tracking applied the release, tracking starts when the release next changes.
+   */
   readonly isRevisionTracked?: boolean;
   /** Whether it comes from the `crds/` folder of a chart. */
   readonly isChartCrd?: boolean;
@@ -75,7 +78,7 @@ interface Rendering {
 export interface SecretField {
   readonly path: readonly PathSegment[];
   readonly secrets: readonly string[];
-  /** Set if the field only equals a decrypted value that Git also shows openly, such as `postgres`. */
+  /** Set if the only match is a secret that also occurs unencrypted in Git, such as `postgres`. */
   readonly mayBeCoincidence?: true;
 }
 
@@ -95,12 +98,15 @@ export interface Manifest {
    */
   readonly body: JsonObject;
   readonly location: ManifestLocation;
-  /** Set for the Namespace of `createNamespace`. It is only ever created, and belongs to no stack. */
+  /**
+   * Set for the Namespace that `createNamespace` adds without `namespaceMetadata`. It is only ever
+   * created, and belongs to no stack.
+   */
   readonly isImplicit?: true;
   readonly hook?: Hook;
   /**
    * The hooks that had the same id as this object and were merged into it. The list is empty if all
-   * such hooks were renamed instead, and absent if Git has none.
+   * such hooks were renamed instead, and absent if there were none.
    */
   readonly twins?: readonly Hook[];
   /** Absent when the commit alone determines the manifest. */
@@ -111,8 +117,8 @@ export interface Manifest {
    */
   readonly digest?: string;
   /**
-   * The manifest as it was last applied. Set only if a generated value has to change. `digest` leaves out
-   * generated values, so it cannot show that such a change is pending.
+   * This manifest with the generated values that were last applied. Set only if one of them has to
+   * change, which `digest` cannot show because it leaves them out.
    */
   readonly asApplied?: Manifest;
 }
@@ -154,7 +160,7 @@ export interface ParsedManifest {
   readonly isImplicit?: true;
 }
 
-/** The parsed content of one file. It depends only on the file's path and text. */
+/** The parsed content of one file. */
 interface FileContent {
   readonly manifests: readonly ParsedManifest[];
   readonly warnings: readonly Warning[];

@@ -121,8 +121,8 @@ function unstableNamesError(where: string): Problem {
 }
 
 /**
- * Removes the random suffix that a chart gives a Job to rerun it. The Job then reruns only when it
- * changes.
+ * Removes the random suffix that a chart gives a Job or Pod to rerun it, and allows recreation by
+ * default. The Job or Pod then reruns only when it changes.
  */
 function withStableName(manifest: ParsedManifest, counterpart: ParsedManifest): ParsedManifest {
   if (manifest.id.name === counterpart.id.name) return manifest;
@@ -145,8 +145,8 @@ function withStableName(manifest: ParsedManifest, counterpart: ParsedManifest): 
 }
 
 /**
- * A generated checksum annotation keeps its live value, so it no longer rolls the pods when their Secret
- * changes. To make up for that, this turns on Lockstep's own restarts for the workload.
+ * Turns on Lockstep's restarts for a workload with a generated checksum annotation. That annotation
+ * keeps its live value, so it does not roll the pods when their Secret changes.
  */
 function withRestarts(body: JsonObject, generated: readonly GeneratedField[]): JsonObject {
   const hasGeneratedChecksum = generated.some(({ path }) =>

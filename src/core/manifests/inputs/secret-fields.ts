@@ -7,8 +7,8 @@ import { parseValues } from "./values/merge.ts";
 const SUBSTRING_LENGTH_MIN = 4;
 
 /**
- * The fields that hold a variable from a Secret, or a decrypted value. Unlike `SecretValues`, it does
- * not match fragments or checksums, so the result is precise enough to reject an object.
+ * Finds the fields that hold a secret variable or a decrypted value. Unlike `SecretValues`, this
+ * does not match fragments or checksums, so a match is reliable enough to reject an object.
  */
 export function findSecretFields({ body, rendering }: ParsedManifest): readonly SecretField[] {
   if (rendering?.isSensitive !== true) return [];
@@ -31,7 +31,7 @@ export function findSecretFields({ body, rendering }: ParsedManifest): readonly 
   return [...(rendering.secretFields ?? []), ...visit(body, [])];
 }
 
-/** The secret values in the fields. If a secret is itself YAML, each value in it counts as a secret too. */
+/** The secrets in the fields. If a secret is a YAML mapping, its values count as secrets too. */
 export function secretsIn(fields: readonly SecretField[]): readonly string[] {
   const texts = fields.flatMap(({ secrets }) => secrets);
   const parts = texts.flatMap((text) =>

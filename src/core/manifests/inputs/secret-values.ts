@@ -9,14 +9,14 @@ import type { DriftStatus } from "../../report/documents/status-document.ts";
 import type { KnownSecrets } from "./known-secrets.ts";
 
 /**
- * Any substring of this length counts as the secret, because templates split values and servers
- * truncate what they quote.
+ * Any part of a secret with this length counts as a match, because templates split values and
+ * servers truncate what they quote.
  */
 const FRAGMENT_LENGTH = 12;
 
 /**
  * The shortest secret that is matched as a substring. Shorter ones occur inside ordinary words, so
- * they match only as a whole word.
+ * `occursIn` matches them only as whole words, and `mask` ignores them.
  */
 const SUBSTRING_LENGTH_MIN = 4;
 
@@ -60,7 +60,7 @@ export class SecretValues {
     }
   }
 
-  /** Whether a value holds a secret: as it is, in base64, or possibly as a checksum. */
+  /** Whether a value holds a secret, plain or encoded. By default, any checksum counts as one. */
   occursIn(value: Json, countsChecksums = true): boolean {
     if (isJsonList(value)) return value.some((item) => this.occursIn(item, countsChecksums));
     if (isJsonObject(value)) return this.occursIn(Object.values(value), countsChecksums);
@@ -73,8 +73,9 @@ export class SecretValues {
   }
 
   /**
-   * Whether a live value contains a secret that the desired value does not. A secret that Git shows
-   * openly does not count, because masking it would reveal that the text is also a secret.
+   * Whether a string in `live` contains a secret and is not one of the strings in `desired`. A
+   * secret from `processSecrets` does not count if `desired` contains it, because masking it would
+   * reveal that this text in Git is also a secret.
    */
   isPasted(live: Json | undefined, desired: Json | undefined): boolean {
     const inGit = scalarStringsOf(desired);

@@ -39,7 +39,7 @@ export interface AssembleOptions {
    * namespaced.
    */
   readonly scopeOf: ScopeOf;
-  /** Lockstep's state ConfigMap, Lease and key Secrets, which no manifest may define. */
+  /** The objects that no manifest may define: the stack's state ConfigMap. */
   readonly ownObjects: ReadonlySet<ObjectKey>;
 }
 
@@ -56,8 +56,8 @@ export interface AssembledManifests {
 }
 
 /**
- * The assembled manifests, or validation errors. With errors, it also has the first manifest of
- * each object, which is used to find more errors and is never applied.
+ * The assembled manifests, or validation errors. `readableManifests` has the first definition of
+ * each object. These are used to find more errors, and never applied.
  */
 export type Assembly =
   | { readonly ok: true; readonly value: AssembledManifests }
@@ -333,13 +333,13 @@ function duplicatesIn(
 function describeItemKeys(item: Json, keys: readonly string[]): readonly string[] {
   if (!isJsonObject(item)) return [];
   const values = keys.map((key) => valueAt(item, key) ?? KEY_DEFAULTS.get(key));
-  if (!values.every(isScalar)) return [];
+  if (!values.every(isStringOrNumber)) return [];
   const parts = values.map(formatValue);
   if (keys.length === 1 && keys[0] === "name") return [`named ${parts.join("")}`];
   return [`with ${keys.map((key, index) => `${key} ${parts[index] ?? ""}`).join(", ")}`];
 }
 
-function isScalar(value: Json | undefined): value is string | number {
+function isStringOrNumber(value: Json | undefined): value is string | number {
   return typeof value === "string" || typeof value === "number";
 }
 

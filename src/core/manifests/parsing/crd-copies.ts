@@ -10,8 +10,8 @@ export function mayHaveCopies({ id, rendering }: ParsedManifest): boolean {
 }
 
 /**
- * Drops identical copies of a chart's CRDs, which Helm renders once for each alias of a dependency. The
- * copy from `crds/` is preferred. Copies that differ are kept, so that they are reported as duplicates.
+ * Drops identical copies of a chart's CRDs, which Helm renders once for each alias of a dependency.
+ * The copy from `crds/` is preferred. Copies that differ are kept, to be reported as duplicates.
  */
 export function withoutCrdCopies(manifests: readonly Manifest[]): readonly Manifest[] {
   const groups = groupBy(manifests.filter(mayHaveCopies), ({ id }) => objectKey(id));

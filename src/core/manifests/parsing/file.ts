@@ -20,7 +20,7 @@ const CONTROL_CHARACTER = /[^\P{Cc}\t\n\r\u{85}]/u;
 
 /**
  * Parses the Kubernetes objects in a YAML or JSON file, and skips other documents. It never throws
- * and is pure, so results can be cached by blob.
+ * and is pure, so results can be cached.
  *
  * @returns The objects, or all errors with `path:line:column`. Nothing in a file with errors may be
  * applied.
@@ -99,8 +99,8 @@ function skipFile(input: SkippedInput): ParsedFile {
 }
 
 /**
- * Handles a file that cannot be parsed. It is an error if the file looks like a manifest. Otherwise the
- * file is skipped and blocks pruning.
+ * Handles a file that cannot be parsed. It is an error if the file looks like a manifest. Otherwise
+ * the file is skipped and blocks pruning.
  */
 function rejectOrSkip(
   fault: YamlProblem,
@@ -158,7 +158,8 @@ function readDocument(
   return {
     ...objects,
     warnings: [...documentWarnings(document, file), ...objects.warnings],
-    // Invalid values were replaced with null, which could cause misleading errors later.
+    // Drop the objects after a YAML error: invalid values became null, which would cause
+    // misleading errors later.
     manifests: problems.length === 0 ? objects.manifests : [],
     problems: [...problems, ...(pasteErrors.length > 0 ? pasteErrors : objects.problems)],
     isNonObject: false,
@@ -210,8 +211,8 @@ function readNonObject({ value, positionOf }: YamlDocument, file: SourceFile): D
 }
 
 /**
- * Whether the text has `apiVersion`, `kind` or `metadata` as a key, in any case. If not, it is not
- * meant as a manifest.
+ * Whether the text has `apiVersion`, `kind` or `metadata` as a key, ignoring case. If not, it is
+ * not meant as a manifest.
  */
 function containsManifestKey(text: string): boolean {
   return /(?<![\w-])(?:api[_-]?version|kind|metadata)["']?\s*:/i.test(text);

@@ -45,8 +45,8 @@ const SERVER_FIELDS: readonly (readonly string[])[] = [
 ];
 
 /**
- * Labels and annotations that users set on live objects as requests. In Git, every apply would
- * repeat them.
+ * Labels and annotations that users set on a live object to request an action. If they came from
+ * Git, every apply would repeat the request.
  */
 const LIVE_ONLY_KEYS: readonly (readonly ["labels" | "annotations", string])[] = [
   ["labels", CONTROL_KEYS.skip],

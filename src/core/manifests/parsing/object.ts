@@ -56,7 +56,7 @@ export function isObjectLike(value: Json): value is JsonObject {
 
 /**
  * Whether a document has `apiVersion`, `kind` or `metadata`. Similar keys also occur in other file
- * formats, so misspelt keys count only if there are two, or if one is a variant of `apiVersion`.
+ * formats, so misspelt keys count only if there are several, or one is like `api_version`.
  */
 function hasIdentityKeys(value: JsonObject): boolean {
   if (IDENTITY_KEYS.some((key) => Object.hasOwn(value, key))) return true;
@@ -64,7 +64,10 @@ function hasIdentityKeys(value: JsonObject): boolean {
   return typos.size > 1 || isSameKey(typos.get("apiVersion") ?? "", "apiVersion");
 }
 
-/** Parses one object, or the items of a `List`. Invalid ones are left out of `manifests`. */
+/**
+ * Parses one object, or the items of a `List`. Invalid objects are left out of `manifests`, unless
+ * their only errors are misspelt keys.
+ */
 export function parseObject(written: JsonObject, outerContext: ParseContext): ParsedObjects {
   const { value, typos } = correctKeys(written);
   const context =
@@ -243,10 +246,7 @@ function locationOf(context: ParseContext, path: readonly PathSegment[]): Manife
 
 const IDENTITY_KEYS: readonly string[] = ["apiVersion", "kind", "metadata"];
 
-/**
- * The identity keys without case, dashes and underscores, so that `api_version` matches
- * `apiVersion`.
- */
+/** In lower case, without dashes or underscores, so that `api_version` matches `apiVersion`. */
 const NORMALIZED_KEYS: readonly string[] = IDENTITY_KEYS.map(normalizeKey);
 
 interface CorrectedObject {
@@ -320,13 +320,13 @@ const IDENTITY_FIELDS: readonly IdentityField[] = [
   {
     path: ["metadata", "name"],
     isRequired: true,
-    isWellFormed: isPathSegment,
+    isWellFormed: isUrlPathSegment,
     expectedFormat: "a name such as `web-settings`",
   },
   {
     path: ["metadata", "namespace"],
     isRequired: false,
-    isWellFormed: (text) => text === "" || isPathSegment(text),
+    isWellFormed: (text) => text === "" || isUrlPathSegment(text),
     expectedFormat: "the name of a namespace",
   },
 ];
@@ -344,6 +344,7 @@ function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
   const hasGenerateName = (metadata["generateName"] ?? "") !== "";
   const problems = IDENTITY_FIELDS.flatMap((field) => fieldProblems(field, body));
   if (!hasGenerateName) return problems;
+  // Only a hook may use `generateName`.
   if (hookEventsOf(body).length > 0) {
     const name = metadata["name"] ?? metadata["generateName"] ?? null;
     return IDENTITY_FIELDS.flatMap((field) =>
@@ -392,6 +393,6 @@ function describeInvalid(value: Json, field: IdentityField): string {
 
 const FORBIDDEN_IN_NAME = /[/%\s\p{Cc}\p{Cf}\p{Cs}]/u;
 
-function isPathSegment(text: string): boolean {
+function isUrlPathSegment(text: string): boolean {
   return text !== "" && text !== "." && text !== ".." && !FORBIDDEN_IN_NAME.test(text);
 }

@@ -26,7 +26,7 @@ export function reassemble(
   edit: Edit,
   options: AssembleOptions,
 ): AssembledManifests | undefined {
-  // Hooks that share an id with another object are resolved across files, so any edit may affect them.
+  // A hook may share its id with an object in another file, so any edit may affect the hook.
   if (base.manifests.some(({ twins }) => twins !== undefined)) return undefined;
   const scopeOf = combineScopes(base.definedScopes, options.scopeOf);
   const before = assembleInIsolation(edit.before, { ...options, scopeOf });
@@ -47,9 +47,9 @@ export function reassemble(
 }
 
 /**
- * Assembles the manifests of some files without the other files, or returns `undefined` if that is unsafe:
- * a CRD sets the scope of other objects and may have copies, and a hook's generated name depends on all
- * other names.
+ * Assembles some files without the others. Returns `undefined` if they have errors, CRDs, or hooks
+ * that were renamed or share an id. A CRD sets the scope of other objects and may have copies, and
+ * a hook's new name depends on all other names.
  */
 function assembleInIsolation(
   parsedManifests: readonly ParsedManifest[],

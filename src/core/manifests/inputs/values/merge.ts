@@ -61,7 +61,10 @@ export function mergeReferencedValues(
   return { ok: true, value: { ...helm, values, ...(integers.length > 0 && { parameters }) } };
 }
 
-/** `undefined` unless the text is a mapping, or empty. Like Flux, it reads only the first document. */
+/**
+ * Parses Helm values from the first YAML document only, as Flux does. Returns `undefined` unless
+ * that document is empty or a valid mapping.
+ */
 export function parseValues(text: string): JsonObject | undefined {
   const [document] = parseYaml(text);
   const isValid = (document?.problems ?? []).every(
@@ -106,7 +109,7 @@ function assignAll(root: Mapping, path: string, referenced: ReferencedText): boo
   return assignments?.every((each) => assign(root, each.path, toNode(each.value))) ?? false;
 }
 
-/** Returns false where Helm fails, because the path leads through a value of another type. */
+/** Sets a value at a path. Returns false if Helm would fail on a parent of the wrong type. */
 function assign(
   parent: Mapping | Node[],
   [step, ...rest]: readonly PathSegment[],

@@ -3,7 +3,7 @@ export type VariableLookup = (name: string, hasDefault: boolean) => string | und
 
 interface Options {
   readonly depth?: number;
-  /** Called with the result of each expression, after `lookup` has been called for its variables. */
+  /** Called with the result of each top-level expression or `$$`, after its `lookup` calls. */
   readonly onExpression?: (text: string) => void;
 }
 
@@ -14,7 +14,7 @@ export interface Expansion {
 
 export const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
 
-/** How deeply expressions may be nested in the defaults of other expressions. */
+/** How deeply expressions may be nested in other expressions. */
 const DEPTH_MAX = 16;
 
 /** The limit on the expanded text. Nested replacements could otherwise grow exponentially. */
@@ -27,7 +27,8 @@ const TOO_LONG: Expansion = {
 const ESCAPE_HINT = "$${…} to keep the text as it is";
 
 /**
- * Replaces `${…}` expressions by the rules of Flux. `$name` is left alone, `$$` stands for `$`, and values are not expanded again.
+ * Replaces `${…}` expressions by the rules of Flux. `$name` is left alone, `$$` stands for `$`, and
+ * values are not expanded again.
  *
  * @see https://fluxcd.io/flux/components/kustomize/kustomizations/#post-build-variable-substitution
  */
@@ -85,13 +86,13 @@ function evaluate(expression: string, lookup: VariableLookup, depth: number): Ex
     const expected = `a value in substitute.vars or substitute.from, a default as in \${${name}:=value}, \${${name}:=} for an empty one, or ${ESCAPE_HINT}`;
     return { text: "", errors: [{ what: `variable ${name} is not set`, expected }] };
   }
-  const operand = expand(operation, lookup, { depth: depth + 1 });
-  if (operand === TOO_LONG) return TOO_LONG;
-  const text = transform(value, operand.text);
+  const expandedOperation = expand(operation, lookup, { depth: depth + 1 });
+  if (expandedOperation === TOO_LONG) return TOO_LONG;
+  const text = transform(value, expandedOperation.text);
   if (typeof text === "object") return text;
   return text === undefined
     ? invalid(`variable ${name} is used with an unsupported operator`)
-    : { text, errors: operand.errors };
+    : { text, errors: expandedOperation.errors };
 }
 
 function transform(value: string, operation: string): string | typeof TOO_LONG | undefined {
@@ -130,8 +131,8 @@ function replaceAffix(value: string, operation: string): string | undefined {
 }
 
 /**
- * Removes a prefix (`#`) or suffix (`%`), the longest if the sign is doubled. The pattern may have
- * one `*`, which splits it into `head` and `tail`.
+ * Removes a prefix (`#`) or suffix (`%`). `##` and `%%` remove the longest match. The pattern may
+ * have one `*`, which splits it into `head` and `tail`.
  */
 function trim(value: string, operation: string): string | undefined {
   const [, operator = "", pattern = ""] = /^(##?|%%?)([^?[\\]*)$/.exec(operation) ?? [];

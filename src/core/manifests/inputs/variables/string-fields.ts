@@ -1,4 +1,4 @@
-// Which fields keep a substituted value as a string. Everywhere else it is read as YAML, as in Flux.
+// The fields in which a substituted value stays a string. Others are read as YAML, as in Flux.
 
 import {
   isJsonObject,
@@ -26,7 +26,7 @@ const STRING_FIELDS: readonly (readonly string[])[] = [
   "env.[].value",
   "command.[]",
   "args.[]",
-  // The Secret in an ExternalSecret or SealedSecret, and the settings of a KEDA scaler.
+  // The Secret template of an ExternalSecret or SealedSecret, and the settings of a KEDA scaler.
   "template.data.*",
   "triggers.[].metadata.*",
 ].map((pattern) => pattern.split("."));

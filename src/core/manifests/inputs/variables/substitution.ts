@@ -26,13 +26,13 @@ import {
 /** The variables of a stack. */
 export interface Variables {
   readonly values: Readonly<Record<string, string>>;
-  /** Variables whose value comes from a Secret. */
+  /** Variables whose value comes from a Secret, or contains a secret such as a decrypted value. */
   readonly secretNames: readonly string[];
-  /** Variables whose value had several lines before they were joined. */
+  /** Variables whose value had several lines, which are joined in `values`. */
   readonly multilineNames?: readonly string[];
   /**
-   * `substitute.from` was not read because there is no cluster, so an unknown variable gets a
-   * placeholder.
+   * `substitute.from` was not read because there is no cluster, so an unknown variable without a
+   * default gets a placeholder.
    */
   readonly isIncomplete?: boolean;
 }
@@ -52,7 +52,7 @@ interface Substitution {
   readonly warnings: ReturnType<typeof describeUnintendedChanges>;
 }
 
-/** Fills variables into the keys and strings of one object. A value cannot change anything outside its own field. */
+/** Substitutes variables in an object's keys and strings. A value affects only its own field. */
 export function substitute(object: JsonObject, variables: Variables): Substitution {
   const errors: Substitution["errors"][number][] = [];
   const unintendedChanges: UnintendedChange[] = [];
@@ -106,10 +106,11 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     if (isJsonObject(value)) return visitObject(value, path);
     if (typeof value !== "string") return value;
     const text = expandString(value, path);
-    // Flux substitutes in serialized YAML. There, a string that begins with punctuation or has several
-    // lines is quoted, so it stays a string.
+    // Flux substitutes in serialized YAML. There, a string that begins with punctuation or has
+    // several lines is quoted, so it stays a string.
     if (text === value || /^[^\w$]|\n/.test(value)) return text;
     const parsedValue = parseSubstitutedValue(text, isStringField(object, path));
+    // If the field holds a secret, its parsed form is secret too.
     if (parsedValue !== text && secretFields.at(-1)?.path === path) {
       const secrets =
         typeof parsedValue === "number" ? [String(parsedValue)] : stringsIn(parsedValue);
@@ -135,7 +136,7 @@ function isOptedOut(object: JsonObject): boolean {
   return [labelOf(object, OPT_OUT_KEY), annotationOf(object, OPT_OUT_KEY)].includes("disabled");
 }
 
-/** Expands a template, and collects the results of the expressions that use a variable from a Secret. */
+/** Expands a template, and collects the results of the expressions that use a secret variable. */
 function expandWithSecrets(
   template: string,
   { secretNames }: Variables,
@@ -172,12 +173,12 @@ export function findSubstituted(
 }
 
 /**
- * Parses a substituted value as YAML. Flux substitutes in YAML text, so the result may be a number,
- * a boolean, a list or a quoted string.
+ * Parses a substituted value as YAML, because Flux substitutes in YAML text. The result may have
+ * any type, unless it is for a string field.
  */
-function parseSubstitutedValue(text: string, isString: boolean): Json {
+function parseSubstitutedValue(text: string, isForStringField: boolean): Json {
   if (/^(["']).*\1$/.test(text)) return readYaml(text);
-  if (isString) return text;
+  if (isForStringField) return text;
   if (/^(?:\[.*\]|\{.*\})$/.test(text)) return readYaml(text);
   const scalar = parseScalar(text);
   if (scalar.kind === "null") return null;
@@ -191,7 +192,10 @@ function readYaml(text: string): Json {
 
 const FLUX_LABEL = "kustomize.toolkit.fluxcd.io/name";
 
-/** Variables that Flux filled in on a live object, and that applying the manifest would turn back into `${…}`. */
+/**
+ * Finds the variables that are still `${…}` in the manifest, but not in a live object that Flux
+ * applied. Applying the manifest would overwrite their values.
+ */
 export function findUnfilledVariables(manifest: JsonObject, live: JsonObject): readonly string[] {
   if (labelOf(live, FLUX_LABEL) === undefined) return [];
   const liveExpressions = expressionsIn(live);

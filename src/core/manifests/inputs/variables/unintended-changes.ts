@@ -1,4 +1,5 @@
-// Substitution follows Flux's rules even where the author probably meant the text as written. These cases get a warning.
+// Substitution follows Flux's rules even where the author probably meant the text as written.
+// These cases get a warning.
 
 import { groupBy } from "../../../model/base/group-by.ts";
 import { pathText } from "../../../model/base/text.ts";
