@@ -10,8 +10,8 @@ import {
 } from "./permissions.ts";
 
 /**
- * Formats a validation error in a line that editors can link: `shop/web.yaml:12:5: what; expected
- * …`.
+ * Formats a validation error so that editors can link to its location:
+ * `shop/web.yaml:12:5: what; expected …`.
  */
 export function describeValidationError({ where, what, expected, isSuggestion }: Problem): string {
   const hint = isSuggestion ? `; ${expected}` : `; expected ${expected}`;
@@ -60,7 +60,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
 };
 
 /**
- * Formats a stack's API and Git errors, one line each. Missing permissions share a line.
+ * Formats a stack's API and Git errors, one line each. RBAC denials get one line per user.
  * @param ref The unmerged ref that was planned, quoted for a shell.
  */
 export function describeApiErrors(errors: readonly ErrorStatus[], ref?: string): readonly string[] {
@@ -87,7 +87,7 @@ const SERVICE_NAMES: Readonly<Record<NonNullable<ErrorStatus["service"]>, string
 };
 
 /**
- * The errors of the whole stack (those without an object id) in a few words: `a request to the
+ * Summarizes the errors of the whole stack (those without an object id): `a request to the
  * repository failed (unreachable)`. Empty if there are none.
  */
 export function explainFailedRequests(refusals: readonly ErrorStatus[]): string {
@@ -96,7 +96,7 @@ export function explainFailedRequests(refusals: readonly ErrorStatus[]): string 
     .map(({ service, code }) => {
       if (code === "held-by-parent") return `its parent holds it (${code})`;
       if (code === "not-ours") return `its name is in use (${code})`;
-      // A status that an earlier version stored does not name the service.
+      // Statuses stored by older Lockstep versions have no `service`.
       const target = service === undefined ? "" : ` to ${SERVICE_NAMES[service]}`;
       return `a request${target} failed (${code})`;
     });
@@ -124,15 +124,12 @@ export function explainLostCommit(commit: string, cause: "unreachable" | "lost")
   }
 }
 
-/**
- * The maximum number of kinds that the warning names. A restricted service account may be forbidden to list
- * dozens.
- */
+/** A restricted service account may be forbidden to list dozens of kinds. */
 const LISTED_KINDS_MAX = 5;
 
 /**
- * A warning about kinds that the agent is forbidden to list, although the stack may have objects of
- * them. Empty if there are none.
+ * Warns about kinds that the stack may contain, but that the agent is forbidden to list. Empty if
+ * there are none.
  */
 export function explainListForbidden(kinds: Iterable<string>): readonly Warning[] {
   const sortedKinds = [...kinds].toSorted();
@@ -188,7 +185,10 @@ export function explainSkippedFiles({ count, files }: LeftOutStatus): string {
   return `${countText(count, "file")} skipped: ${list}${advice}`;
 }
 
-/** The warning for an invalid change of the configuration file. It omits the errors, because they may quote the settings of other stacks. */
+/**
+ * The warning for an invalid change of the configuration file. It omits the errors, because they
+ * may quote the settings of other stacks.
+ */
 export const CONFIG_REJECTED = {
   where: "configuration",
   what: "the changed file is invalid, so the previous one stays active; the agent's log has the errors",

@@ -25,8 +25,8 @@ export interface LinkedStack {
 }
 
 /**
- * The repository and forge for a stack's links. The forge comes from the top-level stack's settings,
- * without credentials, and is also used for a child's repository on the same host.
+ * The repository and forge for a stack's links, without the forge's credentials. The top-level
+ * stack's forge is also used for a child's repository on the same host.
  */
 export function linksOf({ source }: StackConfig, root: StackConfig): LinkedStack {
   const settings = root.previews ?? forgeOf(root);
@@ -38,7 +38,7 @@ export function linksOf({ source }: StackConfig, root: StackConfig): LinkedStack
 
 const COMMIT_HASH = /^[0-9a-f]{7,64}$/;
 
-/** The web page of a commit. Like the other URLs here, it is `undefined` if the forge is unknown. */
+/** The web page of a commit. All page URLs are `undefined` if the forge is unknown. */
 export function commitUrl(stack: LinkedStack, commit: string): string | undefined {
   return COMMIT_HASH.test(commit) ? pageUrl(stack, "commit", commit) : undefined;
 }
@@ -81,8 +81,8 @@ function locateRepository(
   const sourceUrl = webUrl(source.url) ?? source.url.replace(/(?<=:\/\/)[^/]*@/, "");
   const { forge, api, repository } = inferForge(sourceUrl, settings ?? {});
   if (forge === undefined || api === undefined || repository === undefined) return undefined;
-  // Derive the web URL from the API URL. GitHub's hosted services serve the API on its own host, and every
-  // other forge under a path.
+  // Derive the web URL from the API URL. The API is on an `api.` subdomain for GitHub's hosted
+  // services, and under `/api/v<n>` elsewhere.
   const site = api
     .replace(/^https:\/\/api\.(github\.com|[\w-]+\.ghe\.com)$/, "https://$1")
     .replace(/\/api\/v\d+$/, "");

@@ -15,7 +15,7 @@ import { createObjectNamer } from "./objects.ts";
 /** A line below a stack's state. */
 export interface IncidentNote {
   readonly label: "rollback" | "window" | "hot-fix" | "revert" | "hook" | "next";
-  /** Commands and commit trailers are separate parts, so that the status page can format them as code. */
+  /** Commands and commit trailers are `code` parts, which the status page formats as code. */
   readonly parts: readonly (string | { readonly code: string })[];
   /** A pull request to link to at the end of the note. */
   readonly pullRequest?: HotfixStatus["pullRequest"] | undefined;
@@ -25,8 +25,8 @@ export interface IncidentNote {
 const HOTFIXES_MAX = 20;
 
 /**
- * Explains a stack's rollback, window, hot-fixes and revert pull request, and what to do about a
- * stall.
+ * Explains a stack's rollback, leftover hooks, window, hot-fixes, revert pull request and
+ * `onFailure` state, and what to do about a stall.
  *
  * @param nowMs If given, each deadline also shows the time left.
  */
@@ -86,8 +86,8 @@ export function noteRollback(
 }
 
 /**
- * Warns that a rollback restores earlier values of Secrets. A child that inherits the rollback does not
- * warn, because its ancestor's list covers all children.
+ * Warns that a rollback restores earlier values of Secrets. A child that inherits the rollback does
+ * not warn, because its ancestor's list covers all children.
  */
 export function warnOfSecrets(rollback: RollbackStatus | undefined): readonly string[] {
   if (rollback?.secrets === undefined || rollback.inheritedFrom !== undefined) return [];
@@ -184,7 +184,6 @@ function noteOnFailure(
 function noteStall(stack: StackStatus): IncidentNote | undefined {
   const { hotfixes = [], name, notEnforcing, objects, refusals, rollback } = stack;
   if (rollback !== undefined || notEnforcing !== undefined) return undefined;
-  // `refusals` are API errors.
   const explainedIds = new Set([...refusals, ...hotfixes].map(({ id }) => id));
   const hasStall = withoutReady(objects).some(
     ({ id, phase }) => phase === "Stalled" && !explainedIds.has(id),
@@ -213,8 +212,8 @@ export function explainRollback({ from, to }: RollbackStatus, isFinished: boolea
 }
 
 /**
- * `5d6e7f8 waits for the deployment window at …`. What waits may also be a change of inputs
- * (settings, variables or chart version) without a commit.
+ * `5d6e7f8 waits for the deployment window at …`. Instead of a commit, it may name a change of
+ * inputs, or an ancestor's change.
  */
 export function explainWindow(
   { inheritedFrom, opensAt }: WindowHoldStatus,

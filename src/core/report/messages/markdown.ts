@@ -12,7 +12,7 @@ const SENTENCE_TAIL_LENGTH = 600;
  */
 const VALUE_LENGTH_MAX = 60;
 
-/** Rows from `markdownRow`, or lines of a list where there are no columns. */
+/** With `columns`, the rows come from `markdownRow`. Without, they are the lines of a list. */
 export interface MarkdownTable {
   readonly columns?: readonly string[];
   readonly rows: readonly string[];
@@ -70,8 +70,8 @@ export function markdownSentence(text: string): string {
 }
 
 /**
- * Builds a code span of at most `lengthMax` characters. If the text is truncated, its last `tailLength`
- * characters are kept.
+ * Builds a code span that shows at most `lengthMax` characters of the text. If the text is
+ * truncated, its last `tailLength` characters are kept.
  */
 function codeSpan(text: string, lengthMax: number, tailLength = 0): string {
   const characters = Array.from(escapeForgeCommands(escapeInvisibleCharacters(text)));
@@ -103,7 +103,7 @@ const SKIP_CI_MARKER = /\[(?=(?:skip|no)[ _-][a-z]{1,20}\]|[a-z]{1,20}[ _-]skip\
 const ISSUE_CLOSING_KEYWORD =
   /\b(clos(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|resolv(?:e[sd]?|ing)|implement(?:s|ed|ing)?)(:?) (?= *(?:issues? +)?(?:[\w./-]{0,99}#\d|https?:|[a-z][a-z0-9_]{0,30}-\d))/gi;
 
-/** Escapes one character of each forge command in untrusted text, which disables the command. */
+/** Disables skip-CI markers and issue-closing keywords, by escaping one character of each. */
 export function escapeForgeCommands(text: string): string {
   return text
     .replaceAll(SKIP_CI_MARKER, "\\u005b")

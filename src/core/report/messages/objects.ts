@@ -7,8 +7,8 @@ import type { ObjectStatus, Phase, StackStatus } from "../documents/status-docum
 export type ObjectNamer = (id: string) => string;
 
 /**
- * Names the objects of a status without the API group (`Kibana/elastic/kb`), except for kinds that occur in more than
- * one group.
+ * Returns a function that drops the API group from an id (`Kibana/elastic/kb`), unless the status
+ * has that kind in more than one group.
  */
 export function createObjectNamer(stack: StackStatus): ObjectNamer {
   // Computed on first use, because most passes format no names.
@@ -32,7 +32,6 @@ function findAmbiguousKinds(stack: StackStatus): ReadonlySet<string> {
     groups.set(kind, (groups.get(kind) ?? new Set()).add(group));
   }
   for (const kind of findKinds(stack.objects)) addKind(kind);
-  // `refusals` are API errors.
   for (const { id } of [...stack.drift, ...stack.orphans, ...stack.refusals]) addKind(id);
   for (const id of stack.cycles.flat()) addKind(id);
   return new Set([...groups].flatMap(([kind, { size }]) => (size > 1 ? [kind] : [])));
@@ -49,7 +48,7 @@ function partsOf(id: string): ReturnType<typeof parseKind> & { readonly suffix: 
  * Shows one version if Git and the cluster agree, and both otherwise. Empty if the object has no
  * version.
  *
- * @param isRollback Whether the declared version comes from a rollback, and not from Git's newest commit.
+ * @param isRollback Whether the declared version comes from a rollback instead of the tip.
  */
 export function describeVersion(
   { phase, version: { declared, running } }: ObjectStatus,
@@ -58,7 +57,7 @@ export function describeVersion(
   const declaredText = `${isRollback ? "going back to" : "Git says"} ${declared}`;
   const runningText = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
   if (declared === null) return runningText;
-  // A rollback does not rerun a Job, so do not say "going back to" when nothing runs or the Job is `Done`.
+  // Avoid "going back to" if nothing runs, or for a `Done` Job, which a rollback does not rerun.
   if (isRollback && phase === "Done" && runningText !== "") return runningText;
   if (runningText === "") return isRollback ? `declares ${declared}` : declaredText;
   return running.every((version) => version === declared)

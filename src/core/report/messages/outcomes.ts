@@ -56,7 +56,6 @@ function explainPendingRevert(
   { id }: DriftStatus,
   context: { readonly stack: StackStatus; readonly object: ObjectStatus | undefined },
 ): string {
-  // `refusals` are API errors.
   const error = context.stack.refusals.find((each) => each.id === id);
   if (error !== undefined) return describeApiError(error);
   const [blocker] = context.object?.blockers ?? [];
@@ -103,7 +102,7 @@ export function explainRestart({ source, consumers }: RestartStatus): string {
 
 /**
  * Describes a skip: `no changes are applied until 2030-01-31T18:00:00Z (label …, set by
- * kubectl-label)`. An invalid time does not end a skip, so it is left out.
+ * kubectl-label)`. An invalid `until` is left out, because it does not end the skip.
  */
 export function explainSkip({
   label,

@@ -22,8 +22,8 @@ import { describeState, type StateSummary, waitsOnlyForChildren } from "./stack-
 export const DETAILED_STACKS_MAX = 8;
 
 /**
- * The groups of an overview, the most urgent first. Each stack is in exactly one. A parent is `waiting`
- * if only its children keep it out of sync, so that their problems count once.
+ * The groups of an overview, the most urgent first. Each stack is in exactly one. A parent is
+ * `waiting` if only its children keep it out of sync, so that their problems count once.
  */
 export const STACK_GROUPS = [
   "failing",
@@ -83,9 +83,7 @@ export function assessStack(listedStack: ListedStack): StackAssessment {
   };
 }
 
-/**
- * The group of a stack without faults, if its state explains it fully, so that no `cause` is shown.
- */
+/** For a stack without faults: its group, if that is one of the groups that show no `cause`. */
 function findGroupWithoutCause(
   stack: StackStatus,
   tone: StateSummary["tone"],
@@ -117,7 +115,7 @@ function isOnlyObserved(stack: StackStatus): boolean {
 }
 
 function isPaused({ status, mode }: ListedStack, tone: StateSummary["tone"]): boolean {
-  // Use the configured mode: a status has a mode only on its objects, and a parent may have no objects.
+  // Use the configured mode: a status has modes only on its objects, and a parent may have none.
   if (tone === "good") return mode === "off" || status.suspendedInGit !== undefined;
   const isSuspended = (status.suspended ?? status.suspendedInGit) !== undefined;
   return tone === "wait" && (isSuspended || isStackOff(status));
@@ -148,10 +146,10 @@ export function describeSize(stacks: readonly StackStatus[]): string {
   return `${countText(stacks.length, "stack")}, ${countText(objectCount, "object")}`;
 }
 
-/** The most severe finding that waiting does not resolve, in the order of `describeState`. */
+/** Describes the most severe fault: an error, stall, deadlock or other failure. */
 function findFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined {
   const { refusals, problems, cycles, promotion, notEnforcing } = stack;
-  // `refusals` are API errors. One with an empty id affects the whole stack.
+  // An error with an empty id affects the whole stack.
   const stackWideError = refusals.find(({ id }) => id === "");
   if (stackWideError !== undefined) return describeApiError(stackWideError);
   const [problem] = problems;
@@ -188,7 +186,10 @@ function findObjectFault({ objects }: StackStatus, nameOf: ObjectNamer): string 
   return undefined;
 }
 
-/** What keeps a stack without faults from being in sync. The lowest tier comes first, because it holds the others. */
+/**
+ * Describes what keeps a stack without faults out of sync. It picks the unsettled object in the
+ * lowest tier, because higher tiers may be waiting for it.
+ */
 function findDelay(stack: StackStatus, nameOf: ObjectNamer): string | undefined {
   const [object] = withoutReady(stack.objects)
     .filter((each) => !isSettled(each))
@@ -208,7 +209,7 @@ function describeObject(object: ObjectStatus, nameOf: ObjectNamer): string {
   if (phase === "Pending" && object.mode === "observe") {
     return `${nameOf(id)}: differs from Git, and is only observed`;
   }
-  // A hook's first condition only names its phase. Prefer the next one, which says what it waits for.
+  // A `Hook` condition only names the hook's phase. The next one says what the hook waits for.
   const [first, second] = conditions.filter(({ message }) => message !== "");
   const detail = ((first?.type === "Hook" ? second : undefined) ?? first)?.message;
   return `${nameOf(id)}: ${PHASE_NAMES[phase].toLowerCase()}${detail === undefined ? "" : `; ${detail}`}`;

@@ -9,7 +9,7 @@ const SERVICE_ACCOUNT_PREFIX = "system:serviceaccount:";
 /** The maximum number of denied actions that a line names. */
 const ACTIONS_MAX = 3;
 
-/** Whether a message quotes an RBAC denial, which `describeMissingPermissions` covers. */
+/** Whether a message quotes an RBAC denial. */
 export function isMissingPermission(message: string): boolean {
   return parseDenial(message) !== undefined;
 }
@@ -30,10 +30,9 @@ export function markServiceAccountDenial(
 }
 
 /**
- * One line for each user that lacks permissions, however many objects are affected. It names the
- * command to run. Errors that are not RBAC denials are left out.
+ * Formats RBAC denials as one line per user, with the command to run. Other errors are left out.
  *
- * @param ref The unmerged ref that needs the permissions, quoted for a shell.
+ * @param ref The unmerged ref that was planned, quoted for a shell.
  */
 export function describeMissingPermissions(
   errors: readonly RequestError[],
@@ -52,9 +51,9 @@ export function describeMissingPermissions(
 }
 
 /**
- * Explains an RBAC denial to an on-call engineer who runs a command, even as a service account. It
- * suggests only the missing rule, because `lockstep install` and `lockstep check` would list all
- * the rules that the agent needs. `undefined` for other errors.
+ * Explains an RBAC denial to an on-call engineer, who may be using a service account. It suggests
+ * only the missing rule, because `lockstep install` and `lockstep check` would list all the rules
+ * that the agent needs. `undefined` for other errors.
  */
 export function describeOnCallDenial(message: string): string | undefined {
   const denial = parseDenial(message);

@@ -21,8 +21,8 @@ export function explainPromotion({
 }
 
 /**
- * The title and body of a promotion pull request. The body has the full commit id, by which
- * Lockstep recognizes a closed pull request.
+ * The title and body of a promotion pull request. Lockstep searches the body for the full commit
+ * id, so that it does not propose a commit twice.
  */
 export function describePromotionRequest(facts: {
   readonly commit: string;

@@ -1,13 +1,13 @@
 const TRAILER = /^Lockstep-Report: .*$/gm;
 
-/** The message of a commit with the reports of several stacks: their subjects, then their trailers. */
+/** Merges the commit messages of several stacks into one: their subjects, then their trailers. */
 export function joinReportMessages(messages: readonly string[]): string {
   if (messages.length <= 1) return messages.join("");
   const subjects = messages.map((each) => `- ${each.slice(0, each.indexOf("\n"))}`);
   const trailers = messages.flatMap((each) => each.match(TRAILER) ?? []);
   // The subject of a commit to the rollout history starts with "Record".
-  const hasOnlyDriftReports = !subjects.some((each) => each.startsWith("- Record "));
-  return `${hasOnlyDriftReports ? "Drift reports" : "Reports"} of ${messages.length} stacks\n\n${subjects.join("\n")}\n\n${trailers.join("\n")}\n`;
+  const hasNoRolloutRecords = !subjects.some((each) => each.startsWith("- Record "));
+  return `${hasNoRolloutRecords ? "Drift reports" : "Reports"} of ${messages.length} stacks\n\n${subjects.join("\n")}\n\n${trailers.join("\n")}\n`;
 }
 
 /** The message of the commit that deletes the report of a removed child. */

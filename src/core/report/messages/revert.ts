@@ -25,7 +25,7 @@ export interface RevertedStack extends UnresolvedFailure {
 interface RevertRequest {
   readonly cluster: string;
   readonly stacks: readonly [RevertedStack, ...RevertedStack[]];
-  /** The failed stacks whose files it does not restore, with the reason. */
+  /** The failed stacks whose files are not restored, with the reason. */
   readonly omitted: readonly { readonly stack: string; readonly reason: string }[];
   readonly otherStacksReadingRestoredFiles: readonly string[];
 }
@@ -39,11 +39,11 @@ export function describeRevertPullRequest(
 ): Record<"title" | "body" | "message", string> {
   const { cluster, stacks, omitted, otherStacksReadingRestoredFiles } = request;
   const [first, ...others] = stacks;
-  const subject =
+  const target =
     others.length === 0
       ? `${first.stack} to ${shortCommit(first.good)}`
       : `${first.stack} and ${countText(others.length, "other stack")}`;
-  const title = `Revert ${subject}: the rollout failed in cluster ${cluster}`;
+  const title = `Revert ${target}: the rollout failed in cluster ${cluster}`;
   const blocks = [
     ...stacks.slice(0, DETAILED_STACKS_MAX).map((each) => summarize(each, cluster)),
     ...markdownSection("Before you merge", [
@@ -71,7 +71,7 @@ export function describeRevertPullRequest(
   return {
     title,
     body: blocks.join("\n\n"),
-    message: `Revert ${subject}\n\n${messageLines.join("\n")}`,
+    message: `Revert ${target}\n\n${messageLines.join("\n")}`,
   };
 }
 

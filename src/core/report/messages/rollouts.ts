@@ -14,7 +14,7 @@ export function describeOutcome({ outcome, trigger }: RolloutRecord): string {
   return `${trigger === "rollback" ? "rollback " : ""}${OUTCOME_NAMES[outcome]}`;
 }
 
-/** Empty for a rollout that is in progress, or that had already finished when the history began (`found`). */
+/** How long a rollout took. Empty if it is in progress, or was only `found` already in sync. */
 export function describeDuration({ end = "", start, trigger }: RolloutRecord): string {
   const durationMs = Date.parse(end) - Date.parse(start);
   if (trigger === "found" || Number.isNaN(durationMs)) return "";
@@ -59,7 +59,7 @@ export function findCommitRange(
     : { base: previous.commit, head: commit };
 }
 
-/** The pull request that a merge or squash commit of GitHub or Gitea names in its subject. */
+/** The pull request number in the subject of a GitHub or Gitea merge or squash commit. */
 export function pullRequestNumberOf({ subject }: RolloutRecord): number | undefined {
   const match = /^Merge pull request #(\d{1,9}) |\(#(\d{1,9})\)(?: from \S+ into \S+)?$/.exec(
     subject,

@@ -28,7 +28,7 @@ export function describeState(stack: StackStatus): StateSummary {
   const severeState = findSevereState(stack);
   const { hotfixes = [], rollback, suspended, window } = stack;
   const { text, tone } = severeState ?? withMode(summarizeProgress(stack), stack);
-  // `summarizeProgress` already mentions a rollback. The more severe states do not, so add it for them.
+  // Unlike `summarizeProgress`, the severe states do not mention a rollback, so add it here.
   const rollbackText =
     severeState && rollback && explainRollback(rollback, isRollbackFinished(stack));
   const parts = [
@@ -54,13 +54,13 @@ function findSevereState(stack: StackStatus): StateSummary | undefined {
 }
 
 /**
- * Whether a rollback is active during an outage. It is then mentioned first, before the list of failed
- * requests.
+ * Whether the stack still enforces a rollback despite a stack-wide error. The rollback is then
+ * mentioned before the failed requests.
  */
 function isRollbackInOutage({ notEnforcing, refusals, revision, rollback }: StackStatus): boolean {
-  // `refusals` are API errors. One with an empty id affects the whole stack.
-  const hasOutage = refusals.some(({ id }) => id === "");
-  return hasOutage && notEnforcing === undefined && revision === rollback?.to;
+  // An error with an empty id affects the whole stack.
+  const hasStackError = refusals.some(({ id }) => id === "");
+  return hasStackError && notEnforcing === undefined && revision === rollback?.to;
 }
 
 function isRollbackFinished({ children, healthChecks, objects }: StackStatus): boolean {
@@ -97,8 +97,8 @@ function findUnmetHealthCheck({
 }
 
 /**
- * Describes an outage, using the API errors in `refusals`. A suspension is mentioned too, because
- * it will still apply when the outage ends.
+ * Describes an outage: a stack-wide error, or `notEnforcing`. A suspension is mentioned too,
+ * because it will still apply when the outage ends.
  */
 function findOutage(stack: StackStatus): StateSummary | undefined {
   const { notEnforcing, refusals, revision } = stack;
@@ -178,8 +178,8 @@ function findErrors(stack: StackStatus): StateSummary | undefined {
 }
 
 /**
- * Appends the mode if it is set for the whole stack, because the output then omits it for each
- * object.
+ * Appends a stack-wide mode, which the output omits for each object. If Flux or Argo CD may still
+ * manage the stack, it says that instead.
  */
 function withMode(state: StateSummary, { objects, otherAgent }: StackStatus): StateSummary {
   if (otherAgent !== undefined) {
@@ -249,7 +249,7 @@ function findOnHold(stack: StackStatus): StateSummary | undefined {
   if (rollback !== undefined) return { text: explainRollback(rollback, true), tone: "wait" };
   const childHolds = children === undefined ? "" : onHoldCountsSuffix(children);
   const suffix = childHolds === "" ? "" : `; children: ${childHolds.slice(", ".length)}`;
-  // Say "on hold" only if a window delays a commit. A stack with a hot-fix is shown as "out of sync".
+  // Only a change that waits for a window is shown as "on hold". A hot-fix is "out of sync".
   const state = stack.window === undefined ? "out of sync" : "on hold";
   return { text: `${state} at ${shortCommit(revision)}${suffix}`, tone: "wait" };
 }
@@ -277,13 +277,14 @@ function summarizeSettledObjects(stack: StackStatus): StateSummary {
     openDriftCount === 0 ? "" : ` with ${countText(openDriftCount, "unresolved difference")}`;
   const tone = reconciling === true && openDriftCount === 0 ? "wait" : "bad";
   if (rollback !== undefined) {
+    // Without open drift, the stack is out of sync because the rollback's prunes are pending.
     const isFinished = openDriftCount > 0;
     return { text: explainRollback(rollback, isFinished) + why, tone: isFinished ? "bad" : "wait" };
   }
   return { text: `out of sync at ${shortCommit(revision)}${why}${skippedText(objects)}`, tone };
 }
 
-/** Whether children are not in sync, while the parent's own objects have nothing left to do. */
+/** Whether a child is out of sync, while the parent's own objects have nothing left to do. */
 export function waitsOnlyForChildren({ children, objects, drift, orphans }: StackStatus): boolean {
   return (
     children !== undefined &&
@@ -294,7 +295,7 @@ export function waitsOnlyForChildren({ children, objects, drift, orphans }: Stac
   );
 }
 
-/** Counts the objects that have a skip label or mode `off`. */
+/** `, 2 skipped, 1 off`. Empty if no object is skipped. */
 function skippedText(objects: readonly ObjectStatus[]): string {
   const skippedObjects = withoutReady(objects).filter(({ phase }) => phase === "Skipped");
   const offCount = skippedObjects.filter(({ mode }) => mode === "off").length;

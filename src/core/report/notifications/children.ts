@@ -20,7 +20,7 @@ const SUMMARIES: Readonly<Record<Notification["event"], string>> = {
 };
 
 /**
- * Splits a batch of children's notifications into those that can share a message. Each child's
+ * Splits children's notifications into groups that can each be sent as one message. Each child's
  * notifications stay in order, so that the last message about a child gives its current state.
  */
 export function groupNotifications<Entry extends { readonly notification: Notification }>(

@@ -8,7 +8,10 @@ import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
 const DETAILS_MAX = 10;
 const DETAIL_LENGTH_MAX = 300;
 
-/** @param mask Hides the stack's secret values. */
+/**
+ * Masks, escapes and truncates the first lines, and counts the rest.
+ * @param mask Hides the stack's secret values.
+ */
 export function limitDetails(
   details: readonly string[],
   mask = (text: string): string => text,

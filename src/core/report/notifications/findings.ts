@@ -11,8 +11,8 @@ import { isResolvedDrift } from "../status/history.ts";
 import { describeStall } from "./obstacles.ts";
 
 /**
- * Marks the finding with this key as reported, and returns whether it was new. It stays reported for as
- * long as `listFindingKeys` returns the key.
+ * Marks the finding with this key as reported, and returns whether it was new. It stays reported
+ * for as long as `listFindingKeys` returns the key.
  */
 type MarkReported = (key: string) => boolean;
 
@@ -27,14 +27,14 @@ export interface FindingsInput {
 }
 
 /**
- * The keys of a status's findings: validation errors, stalls, fights and drift. A finding is not reported
- * again while its key is present.
+ * The keys of a status's findings: validation errors, stalls, fights and drift. A finding is not
+ * reported again while its key is present.
  */
 export function listFindingKeys(
   status: StackStatus,
   listsOnlyStalledObjects = false,
 ): readonly string[] {
-  // A crash-looping object leaves `Stalled` repeatedly, so its stall lasts until it is ready.
+  // A crash-looping object leaves `Stalled` repeatedly, so keep its stall key until it is ready.
   const unready = withoutReady(status.objects).filter(({ phase }) =>
     listsOnlyStalledObjects ? phase === "Stalled" : phase !== "Ready",
   );
@@ -50,8 +50,8 @@ export function listFindingKeys(
 }
 
 /**
- * The notifications for findings that have not been reported yet.
- * @param drift What this pass found, which includes the drift that earlier passes left in place.
+ * Returns notifications for the findings that are not reported yet, and marks them as reported.
+ * @param drift The drift that this pass found, including any that earlier passes left in place.
  */
 export function findUnreportedFindings(
   input: FindingsInput,
@@ -60,7 +60,7 @@ export function findUnreportedFindings(
 ): readonly Change[] {
   const { status } = input;
   const { name, problems, tip, revision } = status;
-  const isNewlyRejected = problems.length > 0 && markReported(`tip ${tip}`);
+  const hasNewProblems = problems.length > 0 && markReported(`tip ${tip}`);
   // A rejected declaration creates no child stack, so the parent has to report it.
   const rejectedDeclarations = (status.children?.rejected ?? []).filter(({ what }) =>
     markReported(`declaration ${what}`),
@@ -77,7 +77,7 @@ export function findUnreportedFindings(
       event: "commit-rejected",
       commit: tip,
       summary: `rejected commit ${shortCommit(tip)}`,
-      details: isNewlyRejected ? problems.map(describeValidationError) : [],
+      details: hasNewProblems ? problems.map(describeValidationError) : [],
       next: "push a commit that fixes it; lockstep validate checks one beforehand",
     },
     {
@@ -129,8 +129,8 @@ function adviseOnStall({
 }
 
 /**
- * The notification for new drift. Drift in which only a field's ownership differs (`coowned`,
- * `legacy`) is left out. So are all values, because a chat channel has more readers than the drift
+ * The notification for new drift, except ignored drift, hot-fixes and mere differences in ownership
+ * (`coowned`, `legacy`). It shows no values, because a chat channel has more readers than the drift
  * report.
  */
 function describeDrift(
@@ -150,8 +150,8 @@ function describeDrift(
 }
 
 /**
- * Identifies a field. The value is left out, because a controller may keep changing a field that is not
- * reverted.
+ * Identifies a field. The value is left out, because a controller may keep changing a field that is
+ * not reverted.
  */
 function fieldKey({ id, path }: Pick<DriftStatus, "id" | "path">): string {
   return `${id} ${path}`;

@@ -12,7 +12,7 @@ type NotifiedHotfix = NonNullable<Notified["hotfixes"]>[number];
 
 /**
  * The current suspension, rollback and hot-fixes.
- * @param suspension The stack's own suspension. An inherited suspension is reported by the ancestor.
+ * @param suspension The stack's own suspension. An inherited one is reported by the ancestor.
  */
 export function listInterventions(
   { rollback, hotfixes = [], reconciling, tip }: StackStatus,
@@ -22,6 +22,7 @@ export function listInterventions(
   const hasOwnRollback = rollback !== undefined && rollback.inheritedFrom === undefined;
   return {
     suspension: suspension && { since: suspension.since, until: suspension.until },
+    // While `reconciling`, the tip may be a new commit that is about to end the rollback.
     rollback: hasOwnRollback
       ? { since: rollback.since, tip: reconciling ? rollback.from : tip }
       : undefined,
@@ -40,7 +41,7 @@ function toNotifiedHotfix(hotfix: HotfixStatus, before?: NotifiedHotfix): Notifi
   return { id, since, until, reason, pullRequest };
 }
 
-/** Whether a hot-fix is new, or has another expiry, reason or pull request than was announced. */
+/** Whether a hot-fix is new, or its announced expiry, reason or pull request has changed. */
 function needsAnnouncement(hotfix: HotfixStatus, before: NotifiedHotfix | undefined): boolean {
   if (before === undefined) return true;
   const current = toNotifiedHotfix(hotfix, before);
@@ -86,7 +87,7 @@ export function findRollbackChange(
             revision,
             `is no longer rolled back, but stays at ${shortCommit(revision)}: ${windowHoldText}`,
           ];
-    // A new commit that ends a rollback gets its own message when it has rolled out.
+    // If a new commit ended the rollback, its `rolled-out` notification is enough.
     return before?.tip === tip ? [{ event: "resumed", commit, summary, details: [] }] : [];
   }
   const { automatic, from, inheritedFrom, reason, since, to } = rollback;
@@ -148,7 +149,7 @@ function isSameHotfix(a: Record<"id" | "since", string>): (b: typeof a) => boole
   return (b) => a.id === b.id && a.since === b.since;
 }
 
-/** Parses and reformats a time that was read from the cluster, so that a summary quotes no untrusted text. */
+/** Reformats a time that was read from the cluster, so that a summary quotes no untrusted text. */
 function timeText(time: string): string | undefined {
   const atMs = Date.parse(time);
   return Number.isNaN(atMs) ? undefined : new Date(atMs).toISOString().replace(/\.\d+Z$/, "Z");

@@ -13,24 +13,22 @@ const OUTBOX_BYTES_MAX = 30_000;
 /** A period in which a stack cannot deploy. */
 const outageSchema = z.object({
   sinceMs: z.number(),
-  /** When a cause appeared that no `stalled` or `commit-rejected` event has reported. */
+  /** When an obstacle appeared without a `stalled` or `commit-rejected` event to report it. */
   unreportedSinceMs: z.number().optional(),
   /**
    * Set once the `blocked` event was sent. `repeat`: that event only repeated a `stalled` or
-   * `commit-rejected` event. `new`: it reported another cause.
+   * `commit-rejected` event. `new`: it reported another obstacle.
    */
   sent: z.enum(["repeat", "new"]).optional(),
 });
 export type Outage = Readonly<z.output<typeof outageSchema>>;
 
 const notifiedSchema = z.object({
-  /**
-   * How many notifications the stack has produced. Of two records, the one with the higher count is newer.
-   */
+  /** How many notifications the stack has produced. A record with a higher count is newer. */
   count: z.int().optional(),
   /**
-   * The last commit that was reported as rolled out, and the number of the newest rollout at that time.
-   * `isPartial`: some children still waited for their own windows.
+   * The last commit that was reported as rolled out, and the number of the newest rollout at that
+   * time. `isPartial`: some children still waited for their own windows.
    */
   rolledOut: z
     .object({ commit: z.string(), rollout: z.int(), isPartial: z.literal(true).optional() })
@@ -46,7 +44,7 @@ const notifiedSchema = z.object({
   rollback: z.object({ since: z.string(), tip: z.string() }).optional(),
   /** Set after an automatic rollback is reported, until its end is reported. */
   isRollingBack: z.literal(true).optional(),
-  /** The URL of the last revert pull request. */
+  /** The URL of the last revert pull request that was reported. */
   revert: z.string().optional(),
   hotfixes: z
     .array(
@@ -55,7 +53,7 @@ const notifiedSchema = z.object({
         since: z.string(),
         until: z.string().optional(),
         reason: z.string().optional(),
-        /** The number of the hot-fix's latest pull request, kept after that pull request has ended. */
+        /** The number of its latest pull request, kept after that is merged or closed. */
         pullRequest: z.int().optional(),
       }),
     )
@@ -73,7 +71,10 @@ export function parseNotified(text = ""): Notified | undefined {
   return text === "" ? undefined : notifiedSchema.safeParse(parseJson(text)).data;
 }
 
-/** Empty if there is nothing to remember, as for most children. */
+/**
+ * Serializes the record, without the oldest notifications if the outbox is too large. Empty if
+ * there is nothing to store, as for most children.
+ */
 export function serializeNotified({ findings = [], outbox = [], ...others }: Notified): string {
   const text = JSON.stringify({
     ...others,

@@ -16,8 +16,8 @@ export interface Obstacle {
 
 /**
  * Whether a stack can deploy.
- * - `waiting`: it waits for a prune, or for a parent or child, which reports its own obstacles.
- * - `paused`: it is suspended, so it is unknown whether it could deploy.
+ * - `waiting`: for a prune, or for an ancestor or child that reports its own obstacles.
+ * - `paused`: unknown, because it is suspended, or is a removed child (see `isObserveMode`).
  * - `unblocked`: it has nothing to do, or waits on purpose.
  */
 export type ObstacleAssessment =
@@ -43,8 +43,8 @@ export function assessObstacles({
   const { refusals, suspended } = status;
   // A `manual` suspension only means that the stack waits for `lockstep sync` (`apply.manual`).
   if (suspended !== undefined && suspended.manual !== true) return { kind: "paused" };
-  // `refusals` are API errors, and one with an empty id affects the whole stack. Errors of the
-  // report branch and the forge do not keep a stack from deploying.
+  // An error with an empty id affects the whole stack. Errors of the report branch and the forge do
+  // not keep a stack from deploying.
   const stackWideErrors = refusals.filter(
     ({ id, service }) => id === "" && service !== "reports" && service !== "forge",
   );
@@ -76,8 +76,8 @@ export function assessObstacles({
     blockers.some(isStackRollingOut),
   );
   if (waitsForRollout || unfinishedObjects.some(isChanging)) return { kind: "progressing" };
-  const isPruning = status.orphans.some(({ action }) => action !== "keep");
-  return { kind: isPruning || waitsForChildRollbacks(status) ? "waiting" : "unblocked" };
+  const hasPendingPrunes = status.orphans.some(({ action }) => action !== "keep");
+  return { kind: hasPendingPrunes || waitsForChildRollbacks(status) ? "waiting" : "unblocked" };
 }
 
 function waitsForChildRollbacks(status: StackStatus): boolean {
@@ -126,7 +126,7 @@ function findRolloutObstacles(
       .map((each) => ({ text: describeApiError(each) })),
     ...findRootBlockers(status, unfinishedObjects, idsOf(objectErrors)),
   ];
-  // While objects are unfinished, prunes and health checks only wait for them, and are not listed.
+  // Prunes and health checks wait for unfinished objects, so they are not obstacles yet.
   if (unfinishedObjects.length > 0) return ownObstacles;
   return [
     ...ownObstacles,
@@ -143,22 +143,22 @@ export function describeStall({ id, cause }: ObjectStatus): string {
 
 /**
  * Why objects are held. If A waits for B and B for C, only B's gate to C is listed, and each target
- * is listed once. A gate is left out if its target is rolling out, is stalled or rejected, or waits
- * on purpose, because that already explains the hold.
+ * is listed once. A gate is left out if its target's state already explains the hold: it is rolling
+ * out, stalled or only observed, or has an API error or a hot-fix.
  */
 function findRootBlockers(
   { hotfixes = [], objects: allObjects }: StackStatus,
   unfinishedObjects: readonly ObjectStatus[],
-  rejectedIds: ReadonlySet<string>,
+  apiErrorIds: ReadonlySet<string>,
 ): readonly Obstacle[] {
   const explainedIds = new Set([
-    ...rejectedIds,
+    ...apiErrorIds,
     ...idsOf(hotfixes),
     ...idsOf(withoutReady(allObjects).filter(({ mode }) => mode === "observe")),
     ...idsOf(unfinishedObjects.filter((each) => isChanging(each) || each.phase === "Stalled")),
   ]);
   const heldObjects = unfinishedObjects.filter(
-    ({ id, blockers }) => blockers.length > 0 && !rejectedIds.has(id),
+    ({ id, blockers }) => blockers.length > 0 && !apiErrorIds.has(id),
   );
   const heldIds = idsOf(heldObjects);
   const gates = heldObjects.flatMap(({ id, blockers }) =>
@@ -167,7 +167,7 @@ function findRootBlockers(
   const rootGates = gates.filter(
     ({ id, blocker }) => blocker.to === id || !heldIds.has(blocker.to),
   );
-  // Objects that hold each other in a cycle form no chain with an end, so use all gates then.
+  // A cycle of held objects has no root gate, so fall back to all gates.
   const causes = (rootGates.length === 0 ? gates : rootGates).filter(
     ({ blocker }) => !explainedIds.has(blocker.to) && !isStackRollingOut(blocker),
   );
@@ -178,6 +178,7 @@ function findRootBlockers(
   });
 }
 
+/** The prunes that are held or unfinished, or else why a removed child still exists. */
 function findHeldPrunes(status: StackStatus): readonly Obstacle[] {
   const { orphans, children, lints, removed, reconciling, name } = status;
   const waitsForChildren = children?.rolledOut !== children?.total;
