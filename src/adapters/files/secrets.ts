@@ -24,7 +24,7 @@ export class TokenFile {
     this.#label = label;
   }
 
-  /** @throws {SourceError} `unauthorized` when the file cannot be read or is empty. */
+  /** @throws {SourceError} `unauthorized` if the file is unreadable, empty or too large. */
   async read(): Promise<string> {
     try {
       const { mtimeMs, size, ino } = await stat(this.#path);

@@ -25,7 +25,7 @@ export async function chooseWorkTree(
     : found;
 }
 
-/** The folder of a source URL that is a local path with a `.git` in it, or else `undefined`. */
+/** Resolves a source URL to a local folder. Returns `undefined` unless that contains `.git`. */
 async function findCheckout(url: string, configFolder: string): Promise<string | undefined> {
   if (/^[a-z][a-z0-9+.-]*:/i.test(url)) return undefined;
   const folder = resolve(configFolder, url);
@@ -42,8 +42,8 @@ function ignoreMissing(error: unknown): undefined {
 const FILE_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Opens a working tree for reading and editing. Paths through a symlink are treated as missing,
- * since they may lead outside the folder.
+ * Opens a working tree for reading and editing. `read` treats a path through a symlink as missing,
+ * since it may lead outside the folder.
  */
 function openWorkTree(root: string, displayName: string): WorkTreePort {
   return {

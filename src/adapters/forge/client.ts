@@ -43,7 +43,7 @@ export interface ForgeRequest {
   readonly body?: Json;
   /** Completes "cannot …" in error messages: `open a pull request`. */
   readonly action: string;
-  /** Set for a read that is repeated. Its response is cached, and revalidated by its ETag. */
+  /** Whether to cache the response by its ETag, and revalidate it on the next request. */
   readonly isConditional?: boolean;
 }
 
@@ -118,8 +118,8 @@ export class ForgeClient {
   }
 
   /**
-   * Returns the response whatever its status. Redirects are followed only within the API. A 304
-   * yields the cached response, and does not count against GitHub's rate limit.
+   * Sends a request and returns the response, whatever its status. Redirects are followed only
+   * within the API. A 304 yields the cached response, and is exempt from GitHub's rate limit.
    *
    * @see https://docs.github.com/en/rest/using-the-rest-api/best-practices-for-using-the-rest-api#use-conditional-requests-if-appropriate
    */
@@ -144,6 +144,7 @@ export class ForgeClient {
         followRedirect: async (redirect, redirectCount) => {
           const target =
             redirectCount < REDIRECTS_MAX ? chooseRedirect(redirect, method, api) : undefined;
+          // Drain the redirect's body before following it.
           if (target !== undefined) await this.#readText(redirect);
           return target;
         },
@@ -195,10 +196,7 @@ export class ForgeClient {
     );
   }
 
-  /**
-   * Turns errors of the network, the CA file and the token file into `ForgeError`. Internal errors
-   * pass through.
-   */
+  /** Turns network, CA file and credential errors into `ForgeError`. Others pass through. */
   #translateError(error: unknown): unknown {
     if (error instanceof ForgeError) return error;
     if (error instanceof CaFileError) {
@@ -232,7 +230,7 @@ function parseUrl(text: string, section: string): URL {
  * The redirects that are followed for any method. 302 is followed only for GET, because most
  * clients follow a 302 by turning a POST into a GET.
  */
-const METHOD_PRESERVING_REDIRECTS = new Set([301, 307, 308]);
+const ANY_METHOD_REDIRECTS = new Set([301, 307, 308]);
 
 /**
  * The redirect's target if it is within the API, as for a renamed repository. The token must not go
@@ -240,8 +238,7 @@ const METHOD_PRESERVING_REDIRECTS = new Set([301, 307, 308]);
  */
 function chooseRedirect(response: HttpResponse, method: string, api: string): URL | undefined {
   const { status, url } = response;
-  const isFollowed =
-    METHOD_PRESERVING_REDIRECTS.has(status) || (status === 302 && method === "GET");
+  const isFollowed = ANY_METHOD_REDIRECTS.has(status) || (status === 302 && method === "GET");
   const location = response.joinedHeaders()["location"] ?? "";
   if (!isFollowed || location === "" || !URL.canParse(location, url.href)) return undefined;
   const target = new URL(location, url);

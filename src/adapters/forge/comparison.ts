@@ -12,10 +12,10 @@ const COMMITS_MAX = 100;
 const ACTION = "compare two commits";
 
 /**
- * Compares two commits on GitHub. The first page of the comparison includes the diffs of `head`, so
- * it may exceed the size limit. The merge base is then taken from the reverse comparison, which has
- * the diffs of `base` instead. The second page has no diffs, but is the last resort, because GitHub
- * does not document what it returns there if the comparison has only one commit.
+ * Compares two commits on GitHub. Page 1 includes the diff from the merge base to `head`, so it may
+ * exceed the size limit. The merge base is then read from the reverse comparison, whose diff leads
+ * to `base`. If that is too large as well, it is read from page 2, which has no diff. Page 2 comes
+ * last because GitHub does not document its content for a comparison of only one commit.
  *
  * @see https://docs.github.com/en/rest/commits/commits#compare-two-commits
  */

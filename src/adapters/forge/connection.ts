@@ -21,13 +21,13 @@ import { GitHubApp } from "./github-app.ts";
 import { createGitLabForge, gitLabHeaders } from "./gitlab.ts";
 import { PreviewApi } from "./previews.ts";
 
-/** What a forge connection needs from the environment. `main.ts` reads it. */
+/** What a forge connection needs from the process environment. */
 export interface ForgeConnectionOptions extends NetworkSettings {
   /** The folder of the config file; paths in the config are relative to it. */
   readonly configFolder: string;
   /** The value of the variable that `tokenEnv` names. */
   readonly token: string | undefined;
-  /** The configuration key of these settings, for error messages. Defaults to `reports.pullRequest`. */
+  /** The configuration key to name in error messages. Defaults to `reports.pullRequest`. */
   readonly section?: string;
   readonly limits?: Partial<ForgeClientLimits>;
   /** Returns the time in epoch milliseconds. */
@@ -41,7 +41,8 @@ const LIMITS: ForgeClientLimits = {
   idleTimeoutMs: 20_000,
   timeoutMs: 30_000,
   // Large enough for any one GitLab merge request: its description has up to 1,048,576 characters,
-  // and JSON takes six bytes for an escaped character. See https://docs.gitlab.com/api/merge_requests/
+  // and JSON takes six bytes for an escaped character.
+  // See https://docs.gitlab.com/api/merge_requests/
   responseBytesMax: 8 * 1024 * 1024,
 };
 
@@ -65,8 +66,8 @@ export function openForge(
 }
 
 /**
- * A key under which stacks may share the data that their previews read. Stacks have the same key if
- * they have the same repository and branch, and the same credentials for both Git and the forge.
+ * Stacks with the same key may share what previews read from the repository. The key covers the
+ * repository, the branch, and the connection settings and credentials for Git and the forge.
  */
 export function previewSharingKey(source: SourceConfig, config: PullRequestConfig): string {
   const { forge, api, repository, tokenFile, tokenEnv, githubApp, caFile } = config;

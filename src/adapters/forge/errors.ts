@@ -21,10 +21,7 @@ interface FailedRequest {
   readonly nowMs: number;
 }
 
-/**
- * Turns a non-2xx response into an error with advice. The code `bad-answer` means an invalid
- * response, and `refused` means any other rejected request.
- */
+/** Turns a non-2xx response into an error with advice. */
 export function translateForgeError(response: ResponseSummary, request: FailedRequest): ForgeError {
   const { status, detail } = response;
   const where = `${request.api}: ${request.repository}`;
@@ -46,6 +43,7 @@ function describeStatus(
   { status, headers }: ResponseSummary,
   { api, section, action, statusText }: FailedRequest & { readonly statusText: string },
 ): { readonly code: ForgeErrorCode; readonly text: string } {
+  // A 3xx gets here only if the client did not follow it.
   if (status < 400) {
     return { code: "bad-answer", text: describeRedirect(headers, { api, section, statusText }) };
   }
@@ -176,7 +174,7 @@ const ERROR_TEXT_LENGTH_MAX = 200;
  * The message is cut to this length before it is masked, because the masking patterns would
  * overflow the call stack on a quoted value of several megabytes.
  */
-const MASKED_LENGTH_MAX = 65_536;
+const MASKING_INPUT_MAX = 65_536;
 
 /**
  * The forge's error message as one short line without credentials. It reads GitHub's `message` and
@@ -184,7 +182,7 @@ const MASKED_LENGTH_MAX = 65_536;
  * `error` and `error_description`.
  */
 export function forgeErrorText(json: Json | undefined, secrets: readonly string[]): string {
-  const detail = [...messagesOf(json), ...errorsOf(json)].join("; ").slice(0, MASKED_LENGTH_MAX);
+  const detail = [...messagesOf(json), ...errorsOf(json)].join("; ").slice(0, MASKING_INPUT_MAX);
   const masked = escapeInvisibleCharacters(
     maskCredentialPatterns(maskCredentials(detail, secrets)),
   );

@@ -52,8 +52,8 @@ const LIST_REQUEST = { method: "GET", action: "list pull requests" } as const;
 
 /**
  * Finds the pull request of a branch. Gitea cannot filter a list by head branch, so a search may
- * read many pages. Its lookup by `base/head` is cheap but returns an arbitrary match. The closed
- * pull requests are therefore searched for the newest match only if that lookup finds any.
+ * read many pages. If none is open, a cheap lookup by `base/head` shows whether a closed one
+ * exists. It returns an arbitrary match, so the closed list is then searched for the newest.
  */
 async function findPullRequest(
   search: SearchContext,

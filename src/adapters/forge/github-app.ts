@@ -6,13 +6,13 @@ import { type ForgeAccess, ForgeClient, type ForgeRequest, VALID_TOKEN } from ".
 import { gitHubHeaders } from "./github.ts";
 
 /**
- * How long a token is reused. It is valid for an hour, but renewing it early replaces a token that
- * was revoked or lacks a newly granted permission.
+ * How long a token is reused. Tokens are valid for an hour, but are renewed sooner in case one was
+ * revoked or lacks a newly granted permission.
  */
 const TOKEN_REUSE_MS = 600_000;
 
 /** How long a failed request for a token is cached, unless GitHub names a time to retry. */
-const RETRY_MS = 5_000;
+const FAILURE_CACHE_MS = 5_000;
 
 const ADVICE_BY_STATUS: ReadonlyMap<number, string> = new Map([
   [401, "check source.githubApp.appId, the private key and the system clock"],
@@ -81,7 +81,7 @@ export class GitHubApp {
       throw new ForgeError("bad-answer", `${api}: the response has no installation token`);
     } catch (error) {
       const retryAtMs = error instanceof ForgeError ? error.retryAtMs : undefined;
-      this.#renewAtMs = retryAtMs ?? now() + RETRY_MS;
+      this.#renewAtMs = retryAtMs ?? now() + FAILURE_CACHE_MS;
       throw error;
     } finally {
       await http.close();

@@ -12,7 +12,7 @@ export interface Pipeline {
  * The pipeline that decides whether GitLab allows the merge, or `undefined` if the head commit has
  * none yet. Like GitLab's `MergeRequest#diff_head_pipeline`, it ignores the pipeline of an earlier
  * commit. A "merged results pipeline" runs on a temporary merge commit, and counts if the head
- * commit is a parent of that commit.
+ * commit is one of the merge's parents.
  *
  * @see https://gitlab.com/gitlab-org/gitlab/-/blob/master/app/models/merge_request.rb
  */

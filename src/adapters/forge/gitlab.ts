@@ -24,7 +24,7 @@ interface Project {
   readonly root: string;
 }
 
-/** The longest texts that GitLab accepts, in characters. `description` is the text of a commit status. */
+/** GitLab's text limits, in characters. `description` is the text of a commit status. */
 const LIMITS = { title: 255, body: 1_048_576, description: 255 };
 
 /** GitLab's HTTP status for a second open merge request between the same branches. */
@@ -136,7 +136,7 @@ async function closePullRequest({ http, api, root }: Project, number: number): P
   const path = `${root}/merge_requests/${number}`;
   const action = `close merge request ${number}`;
   const current = await http.requestJson({ method: "GET", path, action });
-  // Check the state first: the response to closing a merged request varies by GitLab version.
+  // Check the state first: GitLab versions respond differently to a close after a merge.
   if (readPullRequest(current, parseMergeRequest, api).state !== "open") return;
   await http.requestJson({ method: "PUT", path, body: { state_event: "close" }, action });
 }

@@ -16,10 +16,7 @@ interface PagedRequest {
   readonly field?: string;
 }
 
-/**
- * A list is read up to this many pages of the preferred size. Real lists of open pull requests or
- * labels are far shorter.
- */
+/** The most pages of the preferred size that are read from a list. The rest is ignored. */
 const PAGES_MAX = 20;
 
 export const PULL_REQUESTS_PER_PAGE = 30;
@@ -61,7 +58,7 @@ export async function* readPages(
   }
 }
 
-/** Returns `undefined` if the page is too large. */
+/** Requests a page. Returns `undefined` if it is too large, or was recently. */
 async function sendUnlessTooLarge(
   http: ForgeClient,
   request: ForgeRequest,
@@ -85,8 +82,8 @@ function nextSmallerDivisor(size: number): number {
 
 /**
  * Whether another page may follow. Most lists have a `Link` header, but Gitea's label list only has
- * a total count. A full page keeps its ETag when the list grows beyond it, so its cached headers
- * may be outdated. After a full page from the cache, the next page is therefore always requested.
+ * a total count. A full page from the cache always counts as having more: its ETag stays the same
+ * when later pages are added, so its cached headers may be outdated.
  */
 function hasMore(
   { headers, isNotModified }: ForgeResponse,

@@ -21,7 +21,7 @@ import { escapeQuickActions } from "./gitlab.ts";
 import { findHeadPipeline } from "./gitlab-pipeline.ts";
 import { readPages } from "./pagination.ts";
 
-/** The most open pull requests that are listed. */
+/** No further page is read once this many open pull requests are listed, including forks'. */
 const PULL_REQUESTS_MAX = 600;
 
 type StatusPort = Pick<ForgePort, "findCommitStatus" | "setCommitStatus">;
@@ -39,7 +39,7 @@ export class PreviewApi implements PreviewForge {
   /** The id of the GitHub App that our token belongs to, if any. */
   readonly #appId: number | undefined;
   readonly #statusPort: StatusPort;
-  /** The user that our token belongs to, once requested. `id` is unset if the token may not read it. */
+  /** Our token's user, cached after the first lookup. `id` is unset if the lookup is forbidden. */
   #tokenUser: { readonly id: number | undefined } | undefined;
 
   constructor(
@@ -87,8 +87,8 @@ export class PreviewApi implements PreviewForge {
   }
 
   /**
-   * Sets a commit status unless it is already set. Returns whether the caller should repeat the call
-   * later, because GitLab may start a pipeline that lacks the status.
+   * Sets a commit status unless it is already set. Returns whether the caller should repeat the
+   * call later, because GitLab may start a pipeline that lacks the status.
    *
    * GitLab adds a status to the pipeline that matches its commit, ref and `pipeline_id`, and
    * otherwise creates a pipeline. A success is therefore not posted until a pipeline exists: a new
@@ -107,6 +107,7 @@ export class PreviewApi implements PreviewForge {
     const pipeline = isGitLab
       ? await findHeadPipeline(this.#http, this.#repositoryPath, pull)
       : undefined;
+    // Post nothing yet, and have the caller try again.
     if (isGitLab && isSuccess && pipeline === undefined) return true;
     const { id: pipelineId, commit = pull.headCommit, ref: branch = pull.branch } = pipeline ?? {};
     const posted = await this.#statusPort.findCommitStatus(commit, context, pipelineId);

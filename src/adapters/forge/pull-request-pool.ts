@@ -16,7 +16,7 @@ interface SharedPorts {
   /** The settings that the ports were opened with, as JSON. Changed settings need new ports. */
   readonly settings: string;
   readonly ports: PullRequestPorts;
-  /** How many results of `openSharedPorts` have not been closed yet. */
+  /** The number of callers that have not closed the ports yet. */
   openCount: number;
 }
 

@@ -54,9 +54,9 @@ export function choosePullRequest(
 }
 
 /**
- * Lists pull requests until a page has the wanted one.
+ * Reads pages of pull requests until `choosePullRequest` finds a match in one.
  *
- * @param selectFromPage Returns the pull requests of a page that come from the wanted branch, newest first.
+ * @param selectFromPage Returns a page's pull requests from the head branch, newest first.
  */
 export async function searchPullRequests(
   http: ForgeClient,

@@ -12,7 +12,7 @@ import { readCommitStatus } from "./commit-status.ts";
 import { createFileUrlFinder, readPages } from "./pagination.ts";
 import { checkTextLimits, type PullRequestFields, readPullRequest } from "./pull-request.ts";
 
-/** The differences between the APIs of GitHub and Gitea. */
+/** The connection to a repository, and what differs between the APIs of GitHub and Gitea. */
 export interface ReposDialect {
   readonly http: ForgeClient;
   readonly api: string;

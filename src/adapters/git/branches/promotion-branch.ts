@@ -9,8 +9,8 @@ import { parseRepositoryUrl } from "../remote/location.ts";
 import { RemoteRepository } from "../remote/repository.ts";
 
 /**
- * Opens the promotion branch of a remote repository. It uses a separate clone, so that fetching
- * history never delays the sync.
+ * Opens a remote repository for promoting commits to its branches. It uses a separate clone, so
+ * that fetching history never delays the sync.
  */
 export function openPromotion(config: SourceConfig, options: RepositoryOptions): PromotionPort {
   const location = parseRepositoryUrl(config.url, options.configFolder);

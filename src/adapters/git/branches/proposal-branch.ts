@@ -104,7 +104,7 @@ class RemoteProposalBranch implements ProposalBranchPort {
     if (commit === undefined) return undefined;
     // Called for its side effect: it creates the clone that `tryFetch` fetches into.
     await clone.findAndFetchTip();
-    // A server serves every tip that it lists, so this is an outage, or the branch has just moved.
+    // A listed tip can always be fetched, unless there is an outage or the branch has just moved.
     if (!(await clone.tryFetch(commit))) {
       throw new SourceError("unreachable", `the tip of branch ${branch} could not be fetched`);
     }
@@ -112,9 +112,9 @@ class RemoteProposalBranch implements ProposalBranchPort {
   }
 
   /**
-   * Rewrites the branch as one commit on `base`, if its tip is still `expected`. Returns `lost-race` if
-   * this branch or the source branch has moved, `empty` if `base` already has the files, and `same`
-   * if this branch already has them.
+   * Rewrites the branch as one commit on `base`. Returns `empty` if `base` already has the files,
+   * and `same` if `expected` is already such a commit. Returns `lost-race` if the push finds the
+   * branch moved from `expected`, or if `base` must be the source branch's tip and is not.
    */
   async rebuild(change: ProposalChange): Promise<RebuildResult> {
     const { clone, branch, clock, committer, mustBeOnSourceTip, sign } = this.#options;
@@ -128,8 +128,8 @@ class RemoteProposalBranch implements ProposalBranchPort {
       return await stageFiles(clone.store, base, files);
     });
     if (staged.isUnchanged) return { kind: "empty" };
-    const currentTip = expected === undefined ? undefined : await this.#readCommit(expected);
-    const isUpToDate = currentTip?.tree === staged.tree && currentTip.parents.join() === base;
+    const expectedTip = expected === undefined ? undefined : await this.#readCommit(expected);
+    const isUpToDate = expectedTip?.tree === staged.tree && expectedTip.parents.join() === base;
     if (expected !== undefined && isUpToDate) return { kind: "same", commit: expected };
     const request = {
       store: clone.store,
@@ -148,7 +148,7 @@ class RemoteProposalBranch implements ProposalBranchPort {
     await this.#options.clone.close();
   }
 
-  /** Fetches and parses a commit. Returns `undefined` if the server does not serve it. */
+  /** Fetches and parses a commit. Returns `undefined` if it is unavailable or malformed. */
   async #readCommit(commit: string): Promise<BranchCommit | undefined> {
     const { clone, committer } = this.#options;
     if (!(await clone.tryFetch(commit))) return undefined;

@@ -60,10 +60,7 @@ interface RemoteReportBranchOptions extends Authorship {
   readonly where: string;
 }
 
-/**
- * The report branch of a remote repository. A new one is an orphan branch, without the source's
- * history.
- */
+/** The report branch of a remote repository. A new one shares no history with the source. */
 class RemoteReportBranch implements ReportBranchPort {
   readonly #options: RemoteReportBranchOptions;
   /**
@@ -225,8 +222,8 @@ const BACKOFF_BASE_MS = 50;
 const WAIT_MAX_MS = 2_000;
 
 /**
- * The result of one attempt to commit. `lost-race` means that another writer moved the branch
- * first.
+ * The result of one attempt to commit. `commit` is unset if nothing changed. `lost-race` means that
+ * another writer moved or locked the branch.
  */
 type CommitAttempt =
   | { readonly kind: "done"; readonly commit: string | undefined }

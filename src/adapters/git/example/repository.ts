@@ -41,7 +41,7 @@ export async function seedRepository(seed: SeedOptions): Promise<boolean> {
   }
 }
 
-/** @returns false if another process created the repository first. */
+/** Builds the repository and renames it into place. Returns false if another process was first. */
 async function createAtomically(
   { repository, branch }: SeedOptions,
   { staging, files }: { readonly staging: string; readonly files: ReadonlyMap<string, string> },
@@ -70,7 +70,7 @@ async function removeFolder(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true, maxRetries: 10 });
 }
 
-/** Whether the repository is missing and its manifests exist. */
+/** Whether the repository is missing and the manifests to copy exist. */
 export function needsSeeding({
   repository,
   manifests,
