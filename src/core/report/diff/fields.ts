@@ -1,7 +1,7 @@
 import { diffJson } from "../../drift/ownership/fields/diff.ts";
 import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
 import { shapeOf } from "../../drift/ownership/fields/merge-shape.ts";
-import { formatPath } from "../../drift/ownership/fields/path.ts";
+import { formatPath, type PathElement } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES, LAST_APPLIED } from "../../model/base/control-keys.ts";
 import { maskCredentials } from "../../model/base/masking.ts";
 import { maskValue } from "../../model/object/credentials.ts";
@@ -44,7 +44,7 @@ export interface DiffOptions {
   readonly isSensitive: boolean;
   /** Hides known secrets in a text. */
   readonly mask?: (text: string) => string;
-  /** Like `mask`, but for old values only. */
+  /** Like `mask`, but only for old values and the paths of removed fields. */
   readonly maskOld?: (text: string) => string;
 }
 
@@ -64,15 +64,19 @@ export function diffFields(
           (each) => !isJsonEqual(each.after, {}),
         )
       : diffJson(contentOf(before), contentOf(after), shape);
+  const { maskOld = String } = options;
   return differences.map((difference) => {
-    const maskedBefore =
-      difference.before && mapStrings(difference.before, options.maskOld ?? String);
+    const maskedBefore = difference.before && mapStrings(difference.before, maskOld);
     const path = formatPath(difference.path);
+    const maskedPath =
+      difference.after === undefined
+        ? formatPath(difference.path.map((element) => mapElement(element, maskOld)))
+        : path;
     // A list item's path contains one of its values, which may be secret. Container names are
     // visible in every pod anyway.
     const displayPath = options.isSensitive
-      ? path.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET_MASK}]`)
-      : path;
+      ? maskedPath.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET_MASK}]`)
+      : maskedPath;
     return {
       path: redactPath(options.mask?.(displayPath) ?? displayPath),
       ...(maskedBefore === undefined ? {} : { before: maskField(maskedBefore, path, options) }),
@@ -142,6 +146,22 @@ function maskField(value: Json, path: string, { id, isSensitive, mask }: DiffOpt
   return showsKeys
     ? Object.fromEntries(Object.keys(value).map((key) => [maskText(key), SECRET_MASK]))
     : SECRET_MASK;
+}
+
+/** Maps the texts of a path element. A formatted path escapes them, so a secret would not match. */
+function mapElement(element: PathElement, map: (text: string) => string): PathElement {
+  switch (element.kind) {
+    case "field":
+      return { ...element, name: map(element.name) };
+    case "key": {
+      const keys = [...element.keys].map(([name, each]) => [name, mapStrings(each, map)] as const);
+      return { ...element, keys: new Map(keys) };
+    }
+    case "value":
+      return { ...element, value: mapStrings(element.value, map) };
+    case "index":
+      return element;
+  }
 }
 
 function mapStrings(value: Json, map: (text: string) => string): Json {

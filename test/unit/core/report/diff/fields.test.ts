@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { type Json, type JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { diffManifests } from "../../../../../src/core/report/diff/change.ts";
 import { diffFields } from "../../../../../src/core/report/diff/fields.ts";
 import { diffLines } from "../../../../../src/core/report/diff/lines.ts";
@@ -61,6 +61,35 @@ test("an object with decrypted values has all values masked, even in the key of 
   );
   expect(text).toBe("  spec.hosts[(secret)]:\n-   (secret)");
 });
+
+test.each<[string, JsonObject, Json, Json, string]>([
+  ["a set item", { 'v:"hidden/1"': {} }, ["hidden/1"], [], '[="(secret)"]'],
+  ["a keyed item", { 'k:{"ip":"hidden/1"}': {} }, [{ ip: "hidden/1" }], [], "[ip=(secret)]"],
+  ["a map key", { "f:hidden/1": {} }, { "hidden/1": "a" }, {}, "(secret)"],
+])(
+  "a secret pasted as %s is masked in the path of its removal",
+  (_, fields, pasted, empty, end) => {
+    const fieldsV1 = { "f:spec": { "f:hosts": fields } };
+    const managedFields = [
+      { manager: "m", operation: "Update", apiVersion: "v1", fieldsType: "FieldsV1", fieldsV1 },
+    ];
+    function pathsOf(before: Json, after: Json): readonly string[] {
+      return diffFields(
+        { spec: { hosts: before } },
+        { spec: { hosts: after } },
+        {
+          id: ID,
+          serverObjects: [{ metadata: { managedFields } }],
+          isSensitive: false,
+          maskOld: (text) => text.replaceAll("hidden/1", "(secret)"),
+        },
+      ).map(({ path }) => path);
+    }
+    expect(pathsOf(pasted, empty)).toEqual([`/spec/hosts/${end}`]);
+    // Masking what Git adds would tell its author that it matches a secret.
+    expect(pathsOf(empty, pasted)).toEqual([expect.stringContaining("hidden~11")]);
+  },
+);
 
 test("generated values and credentials in URLs are masked", () => {
   const wanted = { data: { password: "hidden-password", url: "postgres://me:hidden@db" } };
