@@ -114,6 +114,12 @@ function parseObjectOrList(value: JsonObject, context: ParseContext): ParsedObje
   const items = itemsOf(value);
   if (items === undefined) return substituteAndParse(value, context);
   if (!isJsonList(items)) return listError(context, ["items"], "items is not a list");
+  // Reading a misspelt `items` as an empty list would prune its objects.
+  const unknownKey = Object.keys(value).find((key) => !IDENTITY_KEYS.includes(key));
+  if (unknownKey !== undefined && !Object.hasOwn(value, "items")) {
+    const what = `unknown key ${quoted(unknownKey)} in a List without items`;
+    return listError(context, [unknownKey], what);
+  }
   const parsed = items.map((item, index) => parseItem(item, value, itemContext(context, index)));
   return {
     manifests: parsed.flatMap((each) => each.manifests),

@@ -75,6 +75,18 @@ describe("parseFile, objects", () => {
       ["P/p at 7:5"],
     ],
     ["an empty list", "{apiVersion: v1, kind: List, items: }", []],
+    ["an empty list without items", "{apiVersion: v1, kind: List, metadata: {}}", []],
+    ["an unknown key beside items", "{apiVersion: v1, kind: List, items: [], x: 1}", []],
+    [
+      "misspelt items are not an empty list",
+      "apiVersion: v1\nkind: List\nitmes:\n- {apiVersion: v1, kind: P, metadata: {name: p}}\n",
+      ['f.yaml:3:1 unknown key "itmes" in a List without items'],
+    ],
+    [
+      "objects under another key are not an empty list",
+      "apiVersion: v1\nkind: List\nobjects:\n- {apiVersion: v1, kind: P, metadata: {name: p}}\n",
+      ['f.yaml:3:1 unknown key "objects" in a List without items'],
+    ],
     [
       "a kind that only ends in List",
       "{apiVersion: x.io/v1, kind: AllowList, metadata: {name: a}}",
