@@ -170,6 +170,12 @@ describe("the report branch is unreachable", () => {
     expect(line).toContain("3 dropped");
   });
 
+  test("open drift is kept in preference to 1,000 reverted drifts", () => {
+    const reverted = Array.from({ length: 1000 }, (_, index) => `d${index}=1`);
+    const line = new ReportHistory().passAt(0, ["a=1 observed", ...reverted]);
+    expect([line.includes("a=1 open"), line.includes("1 dropped")]).toEqual([true, true]);
+  });
+
   test("more than 1,000 open drifts do not cause repeated commits", () => {
     const reportBranch = new ReportHistory();
     const many = Array.from({ length: 1500 }, (_, index) => `d${index}=1 observed`);
