@@ -64,7 +64,7 @@ export class CaFileError extends Error {
   }
 }
 
-/** The checked addresses for a request, if the settings ask for a check. */
+/** Runs `checkAddresses`, if the settings have it, and returns the addresses that it allows. */
 export async function findPinnedAddresses(
   settings: ConnectionSettings,
   url: URL,
@@ -90,7 +90,7 @@ export async function createDispatcher(
     const { ca, cert, key } = certificates?.origin === origin ? certificates : {};
     const additionalCas = ca === undefined ? configuredCas : [...configuredCas, ca];
     if (additionalCas.length === 0 && cert === undefined) return {};
-    const pem = [...additionalCas, ...extraCertificates(extraCaFile)].join("\n");
+    const pem = [...additionalCas, ...readExtraCas(extraCaFile)].join("\n");
     if (cert === undefined) return { secureContext: secureContextFor(pem) };
     return { secureContext: createSecureContext({ ca: [...rootCertificates, pem], cert, key }) };
   }
@@ -153,7 +153,7 @@ async function readCa(path: string): Promise<string> {
  * The certificates in `NODE_EXTRA_CA_CERTS`. They must be added explicitly, because passing `ca`
  * replaces everything that Node trusts, and `rootCertificates` does not include them.
  */
-function extraCertificates(path: string | undefined): readonly string[] {
+function readExtraCas(path: string | undefined): readonly string[] {
   try {
     return path === undefined ? [] : [readFileSync(path, "utf8")];
   } catch {

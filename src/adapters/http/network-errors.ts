@@ -31,7 +31,7 @@ const TIMEOUT_CODES = new Set([
 const TLS_ERROR_CODE = /CERT|^UNABLE_TO_|^ERR_TLS|^EPROTO$|^ERR_SSL/;
 
 /**
- * Translates a network error of undici or Node. Returns `undefined` for an internal error.
+ * Translates a network error of undici or Node. Returns `undefined` for any other error.
  *
  * @param where The server's URL, without credentials.
  */
@@ -67,8 +67,8 @@ export function translateNetworkError(
 }
 
 /**
- * Whether the `connect` system call failed, so that no request was sent. The code alone cannot tell:
- * with Cilium, a Service without backends may give EPERM, as a file does.
+ * Whether the `connect` system call failed, so that no request was sent. The error code is not
+ * enough: with Cilium, a Service without backends may give EPERM, which is also a file error.
  *
  * @see https://github.com/cilium/cilium/issues/45184
  */
@@ -94,10 +94,10 @@ function describeProxyError(error: unknown, httpsProxy: string): string | undefi
     return `proxy ${host} requires authentication (HTTP 407); check the user and password in HTTPS_PROXY`;
   }
   if (status !== undefined) return `proxy ${host} refused the connection (HTTP ${status})`;
-  const isProxyAddress =
+  const matchesProxyHostOrPort =
     ("port" in error && String(error.port) === port) ||
     ("hostname" in error && error.hostname === hostname);
-  return isProxyAddress
+  return matchesProxyHostOrPort
     ? `cannot connect to proxy ${host} (${errorCodeOf(error)}); check HTTPS_PROXY`
     : undefined;
 }

@@ -20,7 +20,7 @@ export interface SecretOptions {
 }
 
 /**
- * One server's credentials and certificates, from Secrets with the keys that Flux reads. Methods
+ * Reads one server's credentials and certificates from Secrets in Flux's format. Methods
  * throw `SourceError`.
  */
 export class ServerSecrets {
@@ -47,7 +47,7 @@ export class ServerSecrets {
     const token = data.get("bearerToken")?.trim();
     if (token !== undefined) {
       if (!/^[!-~]+$/.test(token)) {
-        throw invalidError(credentialsSecret, "has an invalid bearerToken");
+        throw secretError(credentialsSecret, "has an invalid bearerToken");
       }
       this.#options.maskSecrets?.([token]);
       return `Bearer ${token}`;
@@ -66,7 +66,7 @@ export class ServerSecrets {
     if (credentialsSecret === undefined || data === undefined) return undefined;
     const [identity, knownHosts] = [data.get("identity"), data.get("known_hosts")];
     if (identity === undefined || knownHosts === undefined) {
-      throw invalidError(
+      throw secretError(
         credentialsSecret,
         "needs the keys identity and known_hosts for an SSH URL",
       );
@@ -87,12 +87,12 @@ export class ServerSecrets {
     const key = data.get("tls.key") ?? data.get("keyFile");
     if ((ca ?? cert) === undefined) {
       if (secret === this.credentialsSecret) return undefined;
-      throw invalidError(secret, "has neither ca.crt nor tls.crt");
+      throw secretError(secret, "has neither ca.crt nor tls.crt");
     }
     this.#options.maskSecrets?.(key === undefined ? [] : [key]);
     const certificates = { origin, ca, cert, key };
     if (areValid(certificates)) return certificates;
-    throw invalidError(
+    throw secretError(
       secret,
       "needs PEM text in ca.crt, or a matching pair in tls.crt and tls.key",
     );
@@ -107,7 +107,7 @@ function findUserAndPassword(secret: SecretUse, data: SecretData): string | unde
   const hasOnlyCertificates =
     (username ?? password) === undefined && CERTIFICATE_KEYS.some((key) => data.has(key));
   if (hasOnlyCertificates) return undefined;
-  throw invalidError(secret, "needs username and password, bearerToken or .dockerconfigjson");
+  throw secretError(secret, "needs username and password, bearerToken or .dockerconfigjson");
 }
 
 /**
@@ -116,7 +116,7 @@ function findUserAndPassword(secret: SecretUse, data: SecretData): string | unde
  */
 function findDockerLogin(secret: SecretUse, text: string): string | undefined {
   const auths = objectAt(parseJson(text), "auths");
-  if (auths === undefined) throw invalidError(secret, "has no auths in .dockerconfigjson");
+  if (auths === undefined) throw secretError(secret, "has no auths in .dockerconfigjson");
   const [name] = Object.keys(auths)
     .filter((each) =>
       normalizeRegistryPrefix(secret.url ?? "").startsWith(normalizeRegistryPrefix(each)),
@@ -128,7 +128,7 @@ function findDockerLogin(secret: SecretUse, text: string): string | undefined {
   );
   if (auth !== undefined && auth !== "") return String(Buffer.from(auth, "base64"));
   if (username !== undefined && password !== undefined) return `${username}:${password}`;
-  throw invalidError(secret, "has no password for this registry in .dockerconfigjson");
+  throw secretError(secret, "has no password for this registry in .dockerconfigjson");
 }
 
 /** Reduces a registry address to `host/path/`, without scheme, API version or Docker Hub's aliases. */
@@ -150,6 +150,6 @@ function areValid({ ca, cert, key }: Certificates): boolean {
   }
 }
 
-function invalidError(secret: SecretUse, reason: string): SourceError {
+function secretError(secret: SecretUse, reason: string): SourceError {
   return new SourceError("not-found", `${describeSecretUse(secret)} ${reason}`);
 }

@@ -91,7 +91,7 @@ export class KubernetesCluster implements ClusterPort {
    */
   readonly #lastApplyResults = new Map<string, JsonObject>();
 
-  /** @param agentCluster When impersonating, the agent's own instance, whose caches are shared. */
+  /** @param agentCluster When impersonating, the agent's own instance, to share its discovery. */
   constructor(options: KubernetesClusterOptions, agentCluster?: KubernetesCluster) {
     const { client, manager, log } = options;
     this.#options = options;
@@ -137,7 +137,7 @@ export class KubernetesCluster implements ClusterPort {
     return this.#discovery.capabilities(bypassesCache);
   }
 
-  /** Reads an object. A forbidden object is `unreadable`, and an unreachable server throws. */
+  /** Reads an object. A forbidden object is `unreadable`. Other failures throw. */
   async read(ref: ObjectRef): Promise<Observation> {
     const kind = await this.#discovery.find(kindQueryOf(ref));
     if (kind === undefined) return { kind: "not-served" };
@@ -207,7 +207,7 @@ export class KubernetesCluster implements ClusterPort {
       mayWrite,
     });
     if (!isDryRun && changesDiscovery(ref.id)) this.#invalidateDiscovery();
-    const readObject = once(() => {
+    const deduplicatedObject = once(() => {
       const object = shareEqualParts(response.body, this.#lastApplyResults.get(ref.id.kind));
       this.#lastApplyResults.set(ref.id.kind, object);
       return object;
@@ -215,7 +215,7 @@ export class KubernetesCluster implements ClusterPort {
     return {
       isCreated: response.status === 201,
       get object() {
-        return readObject();
+        return deduplicatedObject();
       },
     };
   }
@@ -343,8 +343,8 @@ export class KubernetesCluster implements ClusterPort {
   }
 
   /**
-   * After a CRD or APIService changes, drops the cached discovery and retries the kinds that were
-   * not served.
+   * Drops the cached discovery and retries the kinds that were not served. Called when a CRD or
+   * APIService changes, or when the server no longer serves a discovered kind.
    */
   #invalidateDiscovery(): void {
     this.#discovery.invalidate();

@@ -1,9 +1,6 @@
 import type { CommitRelation } from "../../../ports/source-port.ts";
 
-/**
- * The most commits to walk from each side. The relation of commits that are farther apart is
- * `unknown`.
- */
+/** The most commits that one search visits before it gives up as `incomplete`. */
 const COMMITS_MAX = 10_000;
 
 /** The parents of a commit, or `undefined` if the commit is not in the local history. */

@@ -14,8 +14,8 @@ const SYNC_WRITE_BYTES_MAX = 1024 * 1024;
  * or ref. Like Git by default, it does not fsync each object. Temporary names start with `tmp_`, so
  * `git gc` removes them.
  *
- * The calls are synchronous, because a fetch makes dozens in a row. If each waited for a turn of
- * the event loop, a busy agent would need many seconds to notice a commit.
+ * The common calls are synchronous, because a fetch makes dozens in a row. If each waited for a
+ * turn of the event loop, a busy agent would need many seconds to notice a commit.
  */
 export const atomicFs = {
   promises: {

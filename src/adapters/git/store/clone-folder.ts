@@ -12,21 +12,21 @@ const BLOCK_BYTES = 4_096;
 const LOOSE_BYTES_ALLOWED = 2 * 1024 * 1024;
 
 /**
- * Whether the loose objects, which our own commits leave behind, take more of the disk than a new clone
- * would. A large repository is thus cloned again less often than a small one.
+ * Whether the loose objects from our own commits use more disk space than a new clone would. The
+ * threshold grows with the repository, so a large one is cloned again less often.
  */
 export async function hasTooManyLooseObjects(gitdir: string): Promise<boolean> {
   try {
     const paths = await readdir(join(gitdir, "objects"), { recursive: true });
-    const bytes = paths.filter((path) => /[0-9a-f]{38}$/.test(path)).length * BLOCK_BYTES;
-    return bytes > LOOSE_BYTES_ALLOWED && bytes > (await largestPackBytes(gitdir));
+    const looseBytes = paths.filter((path) => /[0-9a-f]{38}$/.test(path)).length * BLOCK_BYTES;
+    return looseBytes > LOOSE_BYTES_ALLOWED && looseBytes > (await largestPackBytes(gitdir));
   } catch (error) {
     if (errorCode(error) === "ENOENT") return false;
     throw error;
   }
 }
 
-/** The number of packs in a clone, or 0 if it does not exist. */
+/** The number of packs in a clone, or 0 if there is no clone. */
 export async function countPacks(gitdir: string): Promise<number> {
   const folder = join(gitdir, "objects/pack");
   if (!(await exists(folder))) return 0;

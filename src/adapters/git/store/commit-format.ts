@@ -13,7 +13,7 @@ export interface GitCommit {
 }
 
 /**
- * A commit object's headers and message, or `undefined` when it names no tree.
+ * Parses a commit object. Returns `undefined` if it has no `tree` header.
  *
  * @see https://git-scm.com/book/en/v2/Git-Internals-Git-Objects
  */
@@ -45,7 +45,7 @@ function valuesOf(headers: readonly string[], name: string): readonly string[] {
 
 /**
  * Whether the store has the commit and its root tree. The commit's other objects need no check,
- * because they came in the same pack, and a pack is verified as a whole.
+ * because they came in the same pack or an earlier one, and a pack is verified as a whole.
  */
 export async function hasCommit(store: ObjectStore, id: string): Promise<boolean> {
   const found = await store.find(id);

@@ -74,12 +74,12 @@ export class CommitReader {
     return found?.kind === "file" ? { path, kind: "file", oid: found.oid } : undefined;
   }
 
-  async readBytes(blob: string): Promise<Uint8Array> {
-    return await this.#blobs.readBytes(blob);
+  async readBytes(blobId: string): Promise<Uint8Array> {
+    return await this.#blobs.readBytes(blobId);
   }
 
-  async readText(blob: string): Promise<string> {
-    return decodeEditableText(await this.#blobs.readBytes(blob));
+  async readText(blobId: string): Promise<string> {
+    return decodeEditableText(await this.#blobs.readBytes(blobId));
   }
 
   async readParents(id: string): Promise<readonly string[] | undefined> {
@@ -108,14 +108,14 @@ class BlobReader {
   }
 
   /** @throws {SourceError} `too-large` over 128 MiB. */
-  async readBytes(blob: string): Promise<Uint8Array> {
-    const cachedBytes = this.#cache.get(blob);
+  async readBytes(blobId: string): Promise<Uint8Array> {
+    const cachedBytes = this.#cache.get(blobId);
     if (cachedBytes !== undefined) return cachedBytes;
-    const stored = await this.#store.read(blob, "blob");
+    const stored = await this.#store.read(blobId, "blob");
     checkFileSize(stored.length);
     // Copied, because a view would keep its whole backing buffer in the cache.
     const bytes = new Uint8Array(stored);
-    this.#cache.set(blob, bytes);
+    this.#cache.set(blobId, bytes);
     return bytes;
   }
 }

@@ -65,8 +65,9 @@ interface ObjectWriter {
 type Leaf = string | StoredEntry | null;
 
 /**
- * The changes in a folder, by name. `leaf` changes the file of that name, and `children` changes the
- * contents of the folder of that name. Both are set if a file is replaced by a folder.
+ * The changes in a folder, by name. `leaf` changes the file of that name, and `children` changes
+ * the contents of the folder of that name. A name can have both if a file replaces a folder or vice
+ * versa.
  */
 type ChangeTree = ReadonlyMap<
   string,
@@ -198,6 +199,7 @@ async function writeFolder(
   return await storeObject(writer, "tree", renderGitTree([...entries.values()]));
 }
 
+/** Applies the change to one name. Returns the new entry, or `undefined` for a deleted file. */
 async function writeEntry(
   writer: ObjectWriter,
   entry: {
@@ -217,8 +219,8 @@ async function writeEntry(
   if (leaf) {
     // Count a copied blob as new, so that it is pushed. The server may have garbage-collected it if
     // its commit is no longer on a branch.
-    const isNewBlob = leaf.oid !== existing?.oid && leaf.mode !== SUBMODULE_MODE;
-    if (isNewBlob) writer.newObjectIds.add(leaf.oid);
+    const needsPush = leaf.oid !== existing?.oid && leaf.mode !== SUBMODULE_MODE;
+    if (needsPush) writer.newObjectIds.add(leaf.oid);
     return leaf;
   }
   if (children.size === 0) return undefined;
@@ -307,7 +309,7 @@ function segmentsOf(path: string): readonly string[] {
   return segments;
 }
 
-/** A name as `StoredEntry` holds it: its UTF-8 bytes as latin1. */
+/** Converts a name to the form of `StoredEntry.name`: one character for each UTF-8 byte. */
 function toStoredName(name: string): string {
   return Buffer.from(name, "utf8").toString("latin1");
 }

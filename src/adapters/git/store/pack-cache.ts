@@ -7,7 +7,7 @@ interface UnpackedObject {
 }
 
 /**
- * The open packs of a Git folder, and a cache of the objects last unpacked from them. Git stores
+ * The open packs of a Git folder, and a cache of their recently unpacked objects. Git stores
  * similar files as chains of up to 50 deltas. isomorphic-git caches delta bases only while it
  * indexes a pack, so without this cache it would unpack the whole chain for each file.
  */
@@ -42,7 +42,7 @@ export class PackCache {
     }
   }
 
-  /** The shared cache as isomorphic-git expects it: one pack's objects, indexed by offset. */
+  /** A view of the shared cache for isomorphic-git: one pack's objects, indexed by offset. */
   #offsetCacheFor(file: string): object {
     return new Proxy(this.#unpackedObjects, {
       get: (cache, offset: string) => cache.get(offset + file),

@@ -5,10 +5,10 @@ import { isTree, parseGitTree, type StoredEntry } from "./git-tree.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 
 /** The most files in one listing. */
-const ENTRIES_MAX = 500_000;
+const FILES_MAX = 500_000;
 /**
- * The most folders in one listing. A tree can reference one subtree many times, so ten small
- * objects could expand almost without limit.
+ * The most folders in one listing. A tree can reference one subtree many times, so a few small
+ * trees could expand almost without limit.
  */
 const FOLDERS_MAX = 100_000;
 const DEPTH_MAX = 200;
@@ -71,7 +71,7 @@ export class TreeReader {
    * because the Kubernetes objects in the omitted files would be pruned.
    *
    * @throws {SourceError} `too-large` for more than 500,000 files, 100,000 folders or a depth
-   * over 200; `unsupported` for names that are not UTF-8.
+   * over 200; `unsupported` for an unknown mode, or a name that is not UTF-8 or that Git forbids.
    */
   async list(tree: { readonly oid: string; readonly path: string }): Promise<readonly TreeEntry[]> {
     const prefix = tree.path === "." || tree.path === "" ? "" : `${tree.path}/`;
@@ -101,8 +101,8 @@ export class TreeReader {
           pendingFolders.push({ prefix: `${path}/`, oid, depth: folder.depth + 1 });
         } else found.push({ path, kind, oid });
       }
-      if (found.length > ENTRIES_MAX) {
-        throw new SourceError("too-large", `the tree has more than ${ENTRIES_MAX} files`);
+      if (found.length > FILES_MAX) {
+        throw new SourceError("too-large", `the tree has more than ${FILES_MAX} files`);
       }
     }
     return found;
@@ -145,8 +145,8 @@ function reuseIfUnchanged(
 function toFolderEntry(entry: StoredEntry, prefix: string): FolderEntry {
   const bytes = Buffer.from(entry.name, "latin1");
   const name = bytes.toString("utf8");
-  const isSafe = name !== "" && name !== "." && name !== ".." && !name.includes("/");
-  if (!isSafe || name.toLowerCase() === ".git" || !bytes.equals(Buffer.from(name, "utf8"))) {
+  const isSegment = name !== "" && name !== "." && name !== ".." && !name.includes("/");
+  if (!isSegment || name.toLowerCase() === ".git" || !bytes.equals(Buffer.from(name, "utf8"))) {
     throw new SourceError(
       "unsupported",
       `${prefix}${name}: the file name is not UTF-8 or is forbidden by Git; rename it`,

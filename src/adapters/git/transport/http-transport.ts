@@ -19,9 +19,9 @@ import { bodyFrom, bytesOf, type GitTransport, type RequestLimits } from "./tran
 interface HttpAccess extends NetworkSettings {
   readonly url: string;
   readonly username: string | undefined;
-  /** Returns the token before each request. `undefined` for anonymous access. */
+  /** Called before each request. `undefined` if no token is available. */
   readonly readToken: (() => Promise<string>) | undefined;
-  /** The variable that should hold the token, for messages. */
+  /** The name of the token's environment variable, for messages. */
   readonly tokenEnv: string | undefined;
   readonly secrets?: ServerSecrets;
   readonly checkRedirect?: (url: URL) => void;

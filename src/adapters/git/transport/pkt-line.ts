@@ -5,7 +5,7 @@ const LENGTH_BYTES = 4;
 const FLUSH = "0000";
 
 /**
- * Encodes a pkt-line: four hex digits of length, which count themselves, and then the text.
+ * Encodes a pkt-line: its total length in four hex digits, followed by the text.
  *
  * @see https://git-scm.com/docs/protocol-common#_pkt_line_format
  */
@@ -30,7 +30,7 @@ export function parsePktLines(bytes: Buffer): readonly PktLine[] | undefined {
       offset += LENGTH_BYTES;
       continue;
     }
-    // Lengths 1 to 3 are markers of protocol version 2, which pushes do not use.
+    // The special packets of protocol version 2 (lengths 1 and 2) are not supported.
     if (length < LENGTH_BYTES || offset + length > bytes.length) return undefined;
     lines.push({ kind: "line", data: bytes.subarray(offset + LENGTH_BYTES, offset + length) });
     offset += length;

@@ -2,7 +2,7 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import { parsePktLines, textOfPkt } from "./pkt-line.ts";
 
 const QUOTE_LENGTH_MAX = 500;
-/** Only responses up to this size are searched for an error. Larger ones are packs. */
+/** Larger responses hold a pack or a list of refs, and are not searched for an error. */
 const SCANNED_BYTES_MAX = 1024 * 1024;
 
 /**
@@ -33,22 +33,22 @@ export function findErrorPacket(chunks: readonly Uint8Array[]): string | undefin
 /**
  * An error that the server reported only as text.
  *
- * @param isFirstRequest Whether this was the request for the list of refs. In later requests, "not
+ * @param wasListingRefs Whether the request was for the list of refs. In later requests, "not
  * found" refers to an object and not to the repository.
  */
 export function serverError(
   url: string,
   maskedMessage: string,
-  isFirstRequest: boolean,
+  wasListingRefs: boolean,
 ): SourceError {
   const message = `${url}: the server reported an error: ${formatServerMessage(maskedMessage)}`;
   if (
-    isFirstRequest &&
+    wasListingRefs &&
     /not (?:be )?found|cannot find|does not (?:appear|exist)/i.test(maskedMessage)
   ) {
     return new SourceError("not-found", `${message}; check source.url`);
   }
   const isDenied =
-    isFirstRequest && /denied|read.only|not (?:allowed|authorized)|permission/i.test(maskedMessage);
+    wasListingRefs && /denied|read.only|not (?:allowed|authorized)|permission/i.test(maskedMessage);
   return new SourceError(isDenied ? "forbidden" : "unreachable", message);
 }

@@ -133,27 +133,23 @@ export class SshSession {
     return setTimeout(() => this.abort("timed-out", `timed out after ${delayMs / 1000}s`), delayMs);
   }
 
-  /**
-   * Returns the chunks unless they hold an error from the server.
-   *
-   * @param isFirstRequest True for the advertisement, and false for the request that follows it.
-   */
-  #throwOnErrorPacket(chunks: readonly Buffer[], isFirstRequest: boolean): readonly Buffer[] {
+  /** Returns the chunks unless they hold an error from the server. */
+  #throwOnErrorPacket(chunks: readonly Buffer[], wasListingRefs: boolean): readonly Buffer[] {
     const serverText = findErrorPacket(chunks);
     if (serverText !== undefined) {
-      throw serverError(this.#command.url, maskCredentials(serverText), isFirstRequest);
+      throw serverError(this.#command.url, maskCredentials(serverText), wasListingRefs);
     }
     return chunks;
   }
 
-  async #errorAfterExit(isFirstRequest: boolean): Promise<SourceError> {
+  async #errorAfterExit(wasListingRefs: boolean): Promise<SourceError> {
     const { url } = this.#command;
     const code = await this.#exitCode;
     if (this.#abortReason !== undefined) return this.#abortReason;
     const serverText = maskCredentials(this.#stderr).trim() || "the connection was closed";
     return code === SSH_ERROR_EXIT_CODE
       ? sshError(url, serverText)
-      : serverError(url, serverText, isFirstRequest);
+      : serverError(url, serverText, wasListingRefs);
   }
 }
 

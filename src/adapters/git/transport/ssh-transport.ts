@@ -197,11 +197,11 @@ async function readFiles({ secrets, keyFile, knownHostsFile }: SshAccess): Promi
 }
 
 /** Rejects a public or encrypted key, which ssh would only report as "Permission denied". */
-function checkPrivateKey(text: string, path: string, setting: string): string {
+function checkPrivateKey(text: string, keyName: string, setting: string): string {
   const { kind } = parsePrivateKey(text);
   if (kind !== "encrypted" && kind !== "public") return text;
   throw new SourceError(
     "unauthorized",
-    `${path} ${kind === "public" ? "is a public key" : "has a passphrase"}; ${setting} must be a private key without a passphrase`,
+    `${keyName} ${kind === "public" ? "is a public key" : "has a passphrase"}; ${setting} must be a private key without a passphrase`,
   );
 }

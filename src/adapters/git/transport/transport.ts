@@ -21,8 +21,8 @@ export interface GitTransport {
 }
 
 /**
- * The URL to pass to isomorphic-git. It rejects SSH URLs, so they become a placeholder that the SSH
- * transport ignores.
+ * isomorphic-git rejects SSH URLs, so this replaces them with a placeholder that the SSH transport
+ * ignores.
  */
 export function isomorphicGitUrl(url: string): string {
   return isSshUrl(url) ? "https://ssh.invalid/repository" : url;
