@@ -76,8 +76,6 @@ export function createMetrics(): ScrapedMetrics {
         new Set([...(reportedPhasesByStack.get(stack) ?? []), ...counts.keys()]),
       );
     },
-    // A field is contested while another field manager changes it again after every revert (a
-    // fight).
     contested(stack, fights) {
       for (const labels of contestedLabelsByStack.get(stack) ?? []) {
         instruments.contested.remove(labels);
@@ -116,8 +114,8 @@ function registerProcessMetrics(registry: Registry): void {
     register: registry,
     eventLoopMonitoringPrecision: LOOP_SAMPLE_MS.actual,
   });
-  // Each lag sample includes the sampling interval. Subtract the difference, so that alerts see the
-  // same values as with the default interval.
+  // Each lag sample includes the sampling interval. Subtract the excess over the default interval,
+  // so that alerts see the usual values.
   const excessSeconds = (LOOP_SAMPLE_MS.actual - LOOP_SAMPLE_MS.default) / 1000;
   for (const statistic of ["min", "max", "mean", "p50", "p90", "p99"]) {
     const gauge = registry.getSingleMetric(`nodejs_eventloop_lag_${statistic}_seconds`);

@@ -37,8 +37,8 @@ export async function readMany(
   async function listNamesIfCheaper(group: readonly ObjectRef[]): Promise<ExistingNames> {
     const [sample] = group;
     if (sample === undefined || group.length < NEW_NAMESPACE_LIST_THRESHOLD) return undefined;
-    // Even a missing namespace is listed instead of assumed empty, because its objects survive if
-    // its finalizer was removed by hand.
+    // A missing namespace is not assumed to be empty: objects outlive a namespace whose finalizer
+    // was removed by hand.
     const isListCheaper =
       group.length >= LIST_THRESHOLD ||
       (await namespaceReads.get(sample.id.namespace))?.kind === "absent";
@@ -63,9 +63,9 @@ export async function readMany(
   return new Map(await Promise.all(reads));
 }
 
+/** `undefined` if the names are unknown, so that each object needs a GET. */
 type ExistingNames = ReadonlySet<string> | undefined;
 
-/** The names of the existing objects. `undefined` if the list fails; each object is then read by itself. */
 async function findNames(sample: ObjectRef, reader: BulkReader): Promise<ExistingNames> {
   try {
     return await reader.listNames(sample);

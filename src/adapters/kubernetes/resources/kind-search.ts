@@ -26,8 +26,7 @@ interface SearchScope {
 /**
  * Finds the kinds that have objects with a label. On a first start, many stacks search at once.
  * Searches that arrive while another is running wait for it, and then share one search for the
- * label with any value. Each of them then only has to list the kinds that the shared search did not
- * find empty.
+ * label with any value. Each then skips the kinds in which the shared search found nothing.
  */
 export class KindSearch {
   #runningSearch: Promise<unknown> | undefined;
@@ -128,7 +127,7 @@ async function searchKind(
   const namespaceResults = await Promise.all(
     namespaces.map(async (namespace) => probeKind(client, kind, query, namespace)),
   );
-  // Take the first of these that any namespace returned. If all were forbidden, so is the kind.
+  // In order of precedence. The result stays `forbidden` if no namespace could be listed.
   return (
     (["has-objects", "unavailable", "empty"] as const).find((result) =>
       namespaceResults.includes(result),

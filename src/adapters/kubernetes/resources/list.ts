@@ -27,8 +27,8 @@ export interface ListResult {
 
 const PAGE_SIZE = 500;
 /**
- * The most pages of one list. This allows far more than a stack's limit of 100,000 objects, because
- * a list may cover a kind in the whole cluster.
+ * Limits a list to a million objects. A stack has at most 100,000, but a list may cover a kind in
+ * the whole cluster.
  */
 const PAGES_MAX = 2_000;
 /** The most attempts at one list. A list starts again when its continue token expires. */
@@ -98,6 +98,6 @@ async function getPage(
     throw translateApiError(response, { what: request.what, isSecret: false });
   }
   if ("items" in response.body || "metadata" in response.body) return response.body;
-  // A proxy's login page or a truncated body must not pass for an empty list.
+  // A proxy's login page or a truncated body must not be mistaken for an empty list.
   throw new ClusterError("unreachable", `${request.what}: the response is not a Kubernetes list`);
 }

@@ -30,12 +30,12 @@ export function trimForCache(item: JsonObject, selection: ObjectSelection): Json
 }
 
 /** Stands in for every `{}`. This saves memory, because each leaf of managedFields is `{}`. */
-const EMPTY = Object.freeze({});
+const EMPTY_OBJECT = Object.freeze({});
 
 /**
  * Saves memory by replacing each part of `fresh` with the equal part of `similar`. Objects of one
- * kind mostly have the same managedFields, labels and defaults. Modifies `fresh`, which must be
- * newly parsed, and never `similar`.
+ * kind mostly have the same managedFields, labels and defaults. Only `fresh` is modified, so it
+ * must be newly parsed.
  */
 export function shareEqualParts(fresh: JsonObject, similar: JsonObject | undefined): JsonObject {
   const shared = shareValue(fresh, similar);
@@ -47,7 +47,7 @@ function shareValue(fresh: unknown, similar: unknown): unknown {
   if (fresh === similar) return similar;
   if (!isMapOrList(fresh)) return fresh;
   const keys = Object.keys(fresh);
-  if (keys.length === 0 && !Array.isArray(fresh)) return EMPTY;
+  if (keys.length === 0 && !Array.isArray(fresh)) return EMPTY_OBJECT;
   const similarCollection =
     isMapOrList(similar) && Array.isArray(similar) === Array.isArray(fresh) ? similar : undefined;
   let isEqual = similarCollection !== undefined;

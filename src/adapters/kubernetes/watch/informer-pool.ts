@@ -34,17 +34,16 @@ interface PooledInformer {
  */
 interface InformerGroup {
   informerCount: number;
-  /** False if a shared watch would cover all Secrets, or if RBAC or the server has ruled it out. */
+  /** False if a shared watch would receive unrelated Secrets, or RBAC or the server rejects it. */
   isShareable: boolean;
   sharedWatch?: SharedWatch;
-  /** The object that the group cached last. The next object reuses its equal parts, to save memory. */
+  /** The object that the group cached last. The next one reuses its equal parts to save memory. */
   readonly lastCached: { object?: JsonObject };
 }
 
 /**
- * The most informers of a group that each keep their own watch. The limit depends on the filter in
- * which they differ. A shared watch also receives events that no informer needs, so only larger
- * groups use one.
+ * By the group's filter: up to this many informers each keep their own watch. Only larger groups
+ * share one, because a shared watch also receives events that no informer needs.
  */
 const SEPARATE_WATCHES_MAX = { applySet: 4, name: 8, namespace: 16 };
 
@@ -98,7 +97,6 @@ export class InformerPool {
     }
   }
 
-  /** Retries the kinds that were not served. */
   retryUnservedKinds(): void {
     for (const { informer } of this.#informersBySelection.values()) informer.retryIfUnserved();
   }
@@ -115,7 +113,7 @@ export class InformerPool {
     const group = this.#groups.get(groupKey) ?? {
       informerCount: 0,
       lastCached: {},
-      // Never widen a watch to all Secrets: those that no stack uses should not reach this process.
+      // Secrets that no stack uses should not reach this process.
       isShareable: wideSelection.kind !== "Secret" || wideSelection.labelSelector !== "",
     };
     this.#groups.set(groupKey, group);

@@ -32,7 +32,7 @@ import {
 const DELETED_JOBS_MAX = 100;
 
 /**
- * One broken connection is resumed silently. A second failure in a row makes the cache unreadable.
+ * A synced cache becomes unreadable after more failures in a row than this, or at once on a 403.
  */
 const TOLERATED_FAILURES = 1;
 
@@ -86,7 +86,7 @@ export class Informer implements ResourceWatch {
   /** Aborts the current list, watch or backoff. */
   #attemptController = new AbortController();
   #reconnectTimer: NodeJS.Timeout | undefined;
-  /** When the cache was last known to be current: at the end of a list or of an accepted watch. */
+  /** When the cache was last current: at the end of a list, or of a watch that was not rejected. */
   #upToDateAtMs = Date.now();
   readonly #lastCached: { object?: JsonObject };
   #isStopped = false;
@@ -130,8 +130,8 @@ export class Informer implements ResourceWatch {
   }
 
   /**
-   * Remembers the version of our own write. If the watch misses that write's event, the next list
-   * then calls the handlers even if it equals the cache.
+   * Remembers the version of our own write. If the watch misses that write's event, the handlers
+   * are called after the next list, even if no object has changed.
    */
   recordWrite(object: JsonObject): void {
     const version = resourceVersionOf(object);
@@ -249,8 +249,8 @@ export class Informer implements ResourceWatch {
   }
 
   /**
-   * Starts a timer that marks the cache as syncing once it has been out of date for `reconnectMs`.
-   * A watch that opens before then cancels the timer.
+   * Marks the cache as syncing once it has been out of date for `reconnectMs`, unless a watch opens
+   * before then.
    */
   #markSyncingUnlessReconnected(): void {
     const reason = "the watch is reconnecting";
@@ -390,7 +390,7 @@ function stackOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
-/** Edits are kept for this many objects. The oldest entry is evicted. */
+/** Edits are kept for this many objects. The least recently edited one is evicted. */
 const EDITED_OBJECTS_MAX = 1_000;
 
 /**
@@ -426,7 +426,7 @@ class EditHistory {
     this.#editsByKey.delete(key);
   }
 
-  /** Clears the history. It is called after a list, because events may have been missed. */
+  /** Clears the history, which is unreliable once events may have been missed. */
   forgetAll(): void {
     this.#editsByKey.clear();
   }

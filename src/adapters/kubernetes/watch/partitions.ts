@@ -34,8 +34,8 @@ export function partitionOf(selection: ObjectSelection): Partition {
 }
 
 /**
- * Whether one list of the wide selection should replace a list per informer, although it also
- * returns objects that no stack selects. For selections by name, this holds only for ConfigMaps
+ * Whether one list of the wide selection should replace a list per informer. A wide list also
+ * returns objects that no stack selects. Selections by name therefore share one only for ConfigMaps
  * (the stacks' state) and Namespaces, where the stacks usually select most objects.
  */
 export function isSharedListWorthwhile(by: Partition["by"], { kind }: ObjectSelection): boolean {

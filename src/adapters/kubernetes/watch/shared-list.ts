@@ -6,8 +6,8 @@ import { shareEqualParts, trimForCache } from "./cached-object.ts";
 import { type Partition, partitionValueOf } from "./partitions.ts";
 
 /**
- * Objects that no informer has taken are dropped this long after the last `take`. The delay gives
- * stacks that are still starting the time to take their partitions.
+ * Objects that no informer has taken are dropped this long after the list or the last `take`. The
+ * delay gives stacks that are still starting the time to take their partitions.
  */
 const KEEP_MS = 60_000;
 

@@ -60,7 +60,10 @@ const SHARED_LIST_OBJECTS_MAX = 10_000;
  * watch ends and its subscribers start again.
  */
 export class SharedWatch {
-  /** Resolves to false if RBAC or the server rules out this watch. Rejects on other errors. */
+  /**
+   * Resolves to true once the watch has opened or stopped, and to false if RBAC or the server rules
+   * it out. Rejects on other errors.
+   */
   readonly isAvailable: Promise<boolean>;
   readonly #partitionBy: Partition["by"];
   readonly #subscriptionsByPartition = new Index<Subscription>();
@@ -161,19 +164,19 @@ export class SharedWatch {
   async #run(
     target: WatchTarget,
     sampleSelection: ObjectSelection,
-    onOpened: (isUsable: boolean) => void,
+    setAvailable: (isAvailable: boolean) => void,
   ): Promise<void> {
     const { signal } = this.#stopController;
     const startVersion = await this.#listInitialObjects(target, sampleSelection);
     // Sharing requires resource versions that can be ordered. An aggregated API may not have them.
-    if (!/^\d+$/.test(startVersion)) return onOpened(false);
+    if (!/^\d+$/.test(startVersion)) return setAvailable(false);
     this.#deliveredVersion = startVersion;
     const stream = new WatchStream(target, startVersion);
     let reconnectTimer: NodeJS.Timeout | undefined;
     const listener: WatchListener = {
       onOpen() {
         clearTimeout(reconnectTimer);
-        onOpened(true);
+        setAvailable(true);
       },
       onEvent: (event) => this.#deliver(event),
     };
@@ -181,8 +184,8 @@ export class SharedWatch {
       // A watch that ends before this time has failed, and is not resumed.
       const healthyAtMs = Date.now() + target.times.shortWatchMs;
       await stream.watch(listener, signal).catch((error: unknown) => {
-        const isDisconnected = error instanceof ClusterError && error.code === "unreachable";
-        if (!isDisconnected || !stream.canResume || Date.now() < healthyAtMs) throw error;
+        const isUnreachable = error instanceof ClusterError && error.code === "unreachable";
+        if (!isUnreachable || !stream.canResume || Date.now() < healthyAtMs) throw error;
       });
       if (Date.now() < healthyAtMs) return;
       reconnectTimer = setTimeout(() => this.stop(), target.times.reconnectMs).unref();
@@ -190,7 +193,7 @@ export class SharedWatch {
   }
 
   /**
-   * Fills the shared list, unless it would mostly hold objects that no stack selects.
+   * Fills the shared list, unless it is not worthwhile for this kind or would be too large.
    *
    * @returns the resource version from which to watch.
    */

@@ -77,9 +77,9 @@ export class WatchStream {
   }
 
   /**
-   * Whether a new watch request may continue from the last resource version. False after a 410, an
-   * outage or a long time without data. The cluster may have been rebuilt or restored meanwhile. It
-   * would then accept a version that it has not reached, and send no events.
+   * Whether a new watch request may continue from the last resource version. False after a failed
+   * connect, any error status but 429, or a long time without data. The cluster may have been
+   * rebuilt or restored meanwhile, and would then accept the old version but send no events.
    */
   get canResume(): boolean {
     // The factor 0.9 allows for undici's idle timer, which is coarse and may fire slightly early.
@@ -87,8 +87,8 @@ export class WatchStream {
   }
 
   /**
-   * Whether the first event of the last watch was an error. The server reports an expired resource version
-   * that way, after the watch has opened.
+   * Whether the last watch that opened had an error as its first event. The server reports an
+   * expired resource version that way.
    */
   get wasRejected(): boolean {
     return this.#wasRejected;

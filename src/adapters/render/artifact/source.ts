@@ -18,8 +18,8 @@ import { DownloadCache } from "../remote/cache.ts";
 import type { Registry } from "../remote/registry.ts";
 
 /**
- * Two revisions stay unpacked in memory: the active one and the one that replaces it. Any other is
- * unpacked again from the download cache.
+ * The two revisions used last stay unpacked in memory, which covers the active one and its
+ * replacement. Any other is unpacked again from the download cache.
  */
 const UNPACKED_REVISIONS_MAX = 2;
 const KNOWN_BLOBS_MAX = 200_000;
@@ -46,6 +46,7 @@ export class ArtifactSource implements SourcePort {
   readonly #cache: DownloadCache;
   readonly #revisions = new LRUCache<string, Revision>({
     max: UNPACKED_REVISIONS_MAX,
+    // Otherwise, evicting a revision that is still loading would fail the load.
     ignoreFetchAbort: true,
     fetchMethod: async (commit) => withSourceErrors(async () => this.#unpack(commit)),
   });

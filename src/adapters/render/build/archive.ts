@@ -53,7 +53,7 @@ export function unpackDependencyArchives(
   return new Map(entries);
 }
 
-/** Replaces each file with this name, also inside the archives in `charts/` folders. */
+/** Applies `replace` to each file called `name`, also inside the archives in `charts/` folders. */
 export async function replaceChartFiles(
   files: ReadonlyMap<string, Buffer>,
   name: string,
@@ -83,11 +83,11 @@ export function packChart(files: ReadonlyMap<string, Buffer>): Buffer {
     const path = `chart/${name}`;
     const header = new Header({ path, type: "File", mode: 0o644, size: bytes.length });
     const block = Buffer.alloc(BLOCK_BYTES);
-    const isPathTooLong = header.encode(block);
+    const needsPaxHeader = header.encode(block);
     const padding = Buffer.alloc(
       Math.ceil(bytes.length / BLOCK_BYTES) * BLOCK_BYTES - bytes.length,
     );
-    return [...(isPathTooLong ? [new Pax({ path }).encode()] : []), block, bytes, padding];
+    return [...(needsPaxHeader ? [new Pax({ path }).encode()] : []), block, bytes, padding];
   });
   return gzipSync(Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK_BYTES)]));
 }
