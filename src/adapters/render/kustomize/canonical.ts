@@ -1,6 +1,6 @@
-// Lockstep serializes kustomizations and plugin configurations again before kustomize gets them. So
-// kustomize reads exactly the paths that were checked, even where two YAML parsers would read the
-// original differently.
+// Kustomizations and plugin configurations are parsed and rewritten before kustomize gets them.
+// kustomize then sees exactly the paths that `Collector` checked, even if its YAML parser would
+// read the original differently from ours.
 
 import { type Document, isAlias, isMap, isScalar, isSeq, type Scalar } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
@@ -21,8 +21,8 @@ const MAY_BE_TYPED = /^(?:[-+]?\.?\d[\w.+-]*|[-+]?\.(?:inf|nan)|y|n|yes|no|on|of
 const STRING_TAG = "tag:yaml.org,2002:str";
 const BINARY_TAG = "tag:yaml.org,2002:binary";
 /**
- * The characters that Go's YAML parser rejects or reads as line breaks, and the slash, so that an
- * inline configuration cannot be read as a path with folders.
+ * The slash is escaped so that an inline configuration cannot be read as a path with folders. Go's
+ * YAML parser rejects the other characters or reads them as line breaks.
  */
 const CHARACTERS_TO_ESCAPE = /[/\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
 /** Inline configurations are padded to this length, which is too long for a file name. */

@@ -41,7 +41,7 @@ const PLUGIN_FIELDS = ["generators", "transformers", "validators"];
 /** A folder of the stack's repository or of a remote base. */
 interface Folder {
   readonly tree: CommitFileSystem;
-  /** The folder in the build where the root of `tree` is placed. */
+  /** The path of `tree`'s root in the build. */
   readonly mount: string;
   readonly path: string;
 }
@@ -68,8 +68,8 @@ interface Collected {
   readonly hasCharts: boolean;
   readonly hasRemotes: boolean;
   /**
-   * The repository's files that the build uses in place. Files that are copied in from outside a
-   * kustomization's folder are left out.
+   * The original paths of the build's input files, except single files that were copied into a
+   * kustomization's folder.
    */
   readonly includedPaths: ReadonlySet<string>;
 }
@@ -86,14 +86,14 @@ export class Collector {
   readonly #visitedFolders = new Set<string>();
   /** The rewritten kustomizations and plugin configurations, by their path in the build. */
   readonly #rewrittenTexts = new Map<string, string>();
-  readonly #copiedPaths = new Set<string>();
+  readonly #copiedSourcePaths = new Set<string>();
   #hasCharts = false;
   #hasRemotes = false;
   /**
-   * The path of a file that changes plugin configurations during the build, so that their final
-   * fields cannot be checked.
+   * A file that keeps us from checking a plugin's final fields: an encrypted plugin configuration,
+   * or a kustomization that can modify plugin configurations.
    */
-  #pluginModifierPath: string | undefined;
+  #uncheckedPluginPath: string | undefined;
 
   constructor(inputs: BuildInputs, remotes: Remotes) {
     this.#inputs = inputs;
@@ -111,14 +111,14 @@ export class Collector {
     const value = overlay ? withStackOverlay(kustomization.value, overlay) : kustomization.value;
     this.#visitedFolders.add(visitKey(root, undefined));
     await this.#addKustomization(root, { ...kustomization, value }, undefined);
-    if (this.#hasCharts && this.#pluginModifierPath !== undefined) {
+    if (this.#hasCharts && this.#uncheckedPluginPath !== undefined) {
       const what = "a folder of plugin configurations cannot modify them in a build that uses Helm";
-      throw new RenderError({ where: this.#pluginModifierPath, what, expected: "only resources" });
+      throw new RenderError({ where: this.#uncheckedPluginPath, what, expected: "only resources" });
     }
     // Add the rewritten files last, so that their unchecked originals cannot overwrite them.
     for (const [path, rewritten] of this.#rewrittenTexts) this.#inputs.addText(path, rewritten);
     const includedPaths = [...this.#inputs.repositoryPaths()].filter(
-      (path) => !this.#copiedPaths.has(path),
+      (path) => !this.#copiedSourcePaths.has(path),
     );
     return {
       hasCharts: this.#hasCharts,
@@ -128,8 +128,8 @@ export class Collector {
   }
 
   /**
-   * @param pluginOwner Set if this folder holds plugin configurations: the folder whose
-   * kustomization lists it under `generators`, `transformers` or `validators`.
+   * @param pluginOwner Set if `folder` holds plugin configurations: the folder of the kustomization
+   * that uses the plugins. Paths in the configurations are relative to it.
    */
   async #addFolder(folder: Folder, where: string, pluginOwner: Folder | undefined): Promise<void> {
     const key = visitKey(folder, pluginOwner);
@@ -151,7 +151,7 @@ export class Collector {
     const hasOnlyResources = Object.keys(value).every((key) =>
       ["apiVersion", "kind", "resources"].includes(key),
     );
-    if (pluginOwner !== undefined && !hasOnlyResources) this.#pluginModifierPath = path;
+    if (pluginOwner !== undefined && !hasOnlyResources) this.#uncheckedPluginPath = path;
     let rewrittenValue: Json = value;
     for (const field of [...RESOURCE_FIELDS, ...PLUGIN_FIELDS]) {
       const owner = PLUGIN_FIELDS.includes(field) ? folder : pluginOwner;
@@ -206,7 +206,7 @@ export class Collector {
     rejectLfsPointer(file.path, bytes);
     const plugins = await this.#addPlugins(owner, file.path, decodeText(bytes).text);
     // Decryption changes a plugin's fields after we have checked them.
-    if (bytes.includes("ENC[AES256_GCM,")) this.#pluginModifierPath = file.path;
+    if (bytes.includes("ENC[AES256_GCM,")) this.#uncheckedPluginPath = file.path;
     else this.#rewrittenTexts.set(buildPath, serializeCanonical(plugins));
   }
 
@@ -295,25 +295,25 @@ export class Collector {
     }
     const found = await folder.tree.get(folder.path, path, where);
     await folder.tree.getFile(found.path, "Chart.yaml", where);
-    // Without `valuesFile`, kustomize itself reads the chart's values.yaml. It can do so only
-    // inside the kustomization's folder, so a chart elsewhere is copied there.
-    const isCopied =
+    // Without `valuesFile`, kustomize itself reads the chart's values.yaml, which must then be
+    // inside the kustomization's folder. A chart in an outside `chartHome` is always copied.
+    const needsCopy =
       localChartHome(chartHome) !== chartHome ||
       (!isWithin(found.path, folder.path) && singleString(referrer, chart, "valuesFile") === "");
-    if (!isCopied) this.#addResolvedPath(folder, path, found);
+    if (!needsCopy) this.#addResolvedPath(folder, path, found);
     await addChart(
       { tree: folder.tree, inputs: this.#inputs, downloads },
       {
         folder: found.path,
-        buildPath: isCopied ? buildPath : posix.join(folder.mount, found.path),
+        buildPath: needsCopy ? buildPath : posix.join(folder.mount, found.path),
       },
     );
   }
 
   /**
-   * Adds the values files of charts. A kustomization nests a chart's fields in `helmCharts` and
-   * `chartHome` in `helmGlobals`, while a plugin configuration has both at the top level. The last
-   * argument gives these two prefixes.
+   * Adds the values files of charts, and rewrites their paths and `chartHome`. The prefixes locate
+   * these fields: under `helmCharts` and `helmGlobals` in a kustomization, and at the top level in
+   * a plugin configuration.
    */
   async #addChartFiles(
     referrer: Referrer,
@@ -339,7 +339,7 @@ export class Collector {
 
   /**
    * Adds a file if it exists, and returns the entry to write into the rewritten kustomization. A
-   * missing file may be part of a downloaded chart, and otherwise kustomize reports it.
+   * missing file is left for kustomize to report, because a downloaded chart may provide it.
    */
   async #addFile({ folder, locate }: Referrer, entry: string): Promise<string> {
     if (isInline(entry)) return entry;
@@ -353,8 +353,8 @@ export class Collector {
   }
 
   /**
-   * Adds a file, or the symlinks that lead to a folder. `localEntry` is what the rewritten
-   * kustomization must list: the path of the copy if one was made, or else `entry`.
+   * Adds a file as a copy, or in place with the symlinks that lead to it. For a folder, adds only
+   * the symlinks. `localEntry` is the entry for the rewritten kustomization.
    */
   #addResolvedPath(
     folder: Folder,
@@ -371,7 +371,7 @@ export class Collector {
       const localEntry = posix.join(copyFolderOf(entry), posix.basename(entry));
       const buildPath = buildPathOf(folder, localEntry);
       this.#inputs.add(buildPath, file, "decrypt");
-      this.#copiedPaths.add(path);
+      this.#copiedSourcePaths.add(path);
       return { localEntry, buildPath };
     }
     for (const [link, target] of links) {

@@ -7,7 +7,8 @@ import type { CommitFileSystem } from "../build/tree.ts";
 import { stringsAt, valuesAt, withField } from "./references.ts";
 
 /**
- * The kustomization for a folder that has none. Folders in `kustomize.components` are left out of `resources`.
+ * Generates a kustomization for a folder that has none. Folders in `kustomize.components` are left
+ * out of `resources`.
  *
  * @param where The path of the generated kustomization.
  */
@@ -118,8 +119,8 @@ function listOf(kustomization: JsonObject, field: string): readonly Json[] {
 }
 
 /**
- * Merges an image into the entry of the same name. A new tag or digest clears both the entry's tag
- * and its digest.
+ * Merges an image into the entry of the same name, or appends it. If the image has a tag or a
+ * digest, the entry's own tag and digest are both dropped.
  */
 function withMergedImage(images: readonly Json[], image: JsonObject): readonly Json[] {
   const index = images.findIndex((each) => nameOf(each) === nameOf(image));

@@ -1,4 +1,4 @@
-// Runs `helm.postRenderers` as Flux does: on everything but `crds/`, and in their order.
+// Runs `helm.postRenderers` as Flux does: in the order listed, on everything but `crds/`.
 // Source: internal/postrender in github.com/fluxcd/helm-controller, and renderResources in Helm.
 
 import type { HelmOptions, PostRenderer } from "../../../core/manifests/render/helm-options.ts";
@@ -83,8 +83,8 @@ async function postRenderTexts(
 }
 
 /**
- * Which kustomize run a document goes into: `main`, a separate one for `hooks`, or `none`. Text
- * without an object is left out, because it would fail the run.
+ * Chooses the kustomize run for a document. With `none`, the document is kept unchanged. Text
+ * without an object gets `none`, because it would fail the run.
  */
 function kustomizeRunOf(text: string, settings: HelmOptions): "main" | "hooks" | "none" {
   const { postRenderStrategy: strategy = "combined" } = settings;

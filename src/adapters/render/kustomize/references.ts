@@ -7,7 +7,7 @@ import {
 import { withoutUnquotedMark } from "./canonical.ts";
 
 /**
- * The values at a dotted path. A list on the way stands for all of its items. Field names are
+ * The values at a dotted path. Each list on the path is expanded into its items. Field names are
  * case-insensitive, as they are in kustomize.
  */
 export function valuesAt(value: Json, path: string): readonly Json[] {
@@ -127,7 +127,7 @@ export function isRemote(entry: string): boolean {
   return REMOTE.test(entry);
 }
 
-/** Reads kustomize's notation for a folder of a Git repository. `undefined` for the URL of a single file. */
+/** Parses kustomize's URL for a folder in Git. Returns `undefined` for the URL of one file. */
 export function parseRemoteBase(entry: string): RemoteBase | undefined {
   const [address = "", query] = entry
     .replace(/^git::/, "")

@@ -7,7 +7,7 @@ import { invariant } from "../../../core/model/base/invariant.ts";
 import type { Renderer } from "../../../ports/renderer.ts";
 import type { Sops } from "../sops/sops.ts";
 
-/** Reads a YAML or JSON file as it is, or decrypted. */
+/** Reads a YAML or JSON file, and decrypts it if it is a SOPS file. */
 export function plainRenderer({ sops }: { readonly sops: Pick<Sops, "decrypt"> }): Renderer {
   async function read(path: string, bytes: Uint8Array): Promise<RenderedFile> {
     const text = decode(path, bytes);

@@ -41,8 +41,8 @@ async function createScratchFolder(parents: readonly string[]): Promise<string> 
 }
 
 /**
- * Removes the scratch folders of killed processes. Failures, as for another user's folders, are
- * ignored.
+ * Removes the scratch folders of killed processes. Failures are ignored, because a folder may
+ * belong to another user.
  */
 async function removeAbandoned(parent: string): Promise<void> {
   const names = (await readdir(parent)).filter((name) => name.startsWith(PREFIX));

@@ -30,7 +30,7 @@ export type HostResolver = (host: string) => Promise<readonly PinnedAddress[]>;
 interface Server {
   readonly host: string;
   readonly secrets: ServerSecrets;
-  /** A registry's scheme: HTTP if it is `insecure`, HTTPS if it has a `certSecretRef`. */
+  /** Forces a registry's scheme: HTTP if it is `insecure`, HTTPS if it has a `certSecretRef`. */
   readonly protocol: "http:" | "https:" | undefined;
 }
 
@@ -80,9 +80,9 @@ export class RemoteAccess {
   }
 
   /**
-   * Whether downloads from the URL's host are allowed. The host must be in `allowHosts` by name or
-   * wildcard, or be a download host of a known public service (`DOWNLOAD_SERVICES`) that is
-   * allowed. Unless the host is listed by name, `checkAddresses` must pass too.
+   * Whether downloads from the URL's host are allowed. The host must match a name or wildcard in
+   * `allowHosts`, or belong to an allowed service in `DOWNLOAD_SERVICES`. Unless the host is listed
+   * by name, `checkAddresses` must pass too.
    *
    * @param via The allowed URLs whose redirects and links led to `url`.
    */
@@ -98,8 +98,8 @@ export class RemoteAccess {
   }
 
   /**
-   * Resolves the host and returns the addresses to connect to. Returns `undefined` for a host that
-   * is listed by name, which may have any address.
+   * Resolves the host and returns the addresses to connect to. Returns `undefined` if any address
+   * will do: the host is listed by name, or resolving it is left to the proxy.
    *
    * @throws {SourceError} `forbidden` if an address is not public.
    */
@@ -151,8 +151,8 @@ export class RemoteAccess {
    */
   registryUrl(httpsUrl: URL): URL {
     const protocol = this.#server?.host === httpsUrl.host ? this.#server.protocol : undefined;
-    const isLocal = isLoopback(httpsUrl.hostname) && this.caFileFor(httpsUrl) === undefined;
-    const isPlainHttp = protocol === undefined ? isLocal : protocol === "http:";
+    const defaultsToHttp = isLoopback(httpsUrl.hostname) && this.caFileFor(httpsUrl) === undefined;
+    const isPlainHttp = protocol === undefined ? defaultsToHttp : protocol === "http:";
     return isPlainHttp ? new URL(httpsUrl.href.replace(/^https:/, "http:")) : httpsUrl;
   }
 
@@ -200,7 +200,7 @@ function matchesGlob(glob: string, url: URL): boolean {
   return new RegExp(`^${pattern}$`, "i").test(hostOf(url));
 }
 
-/** Returns no addresses after a timeout. The lookup runs on, because it cannot be aborted. */
+/** Returns no addresses after a timeout. The lookup continues, because it cannot be aborted. */
 async function resolveWithSystem(host: string): Promise<readonly PinnedAddress[]> {
   return Promise.race([
     lookup(host, { all: true }),

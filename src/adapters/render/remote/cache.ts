@@ -7,7 +7,7 @@ import { translateFileError } from "../../files/errors.ts";
 const UNUSED_MS_MAX = 90 * 86_400_000;
 const CHECKSUM_LENGTH = 64;
 
-/** The running read or download of each entry, by path. Stacks that share a folder wait for it. */
+/** The reads and downloads in progress. This is global, because stacks can share a folder. */
 const pendingByPath = new Map<string, Promise<unknown>>();
 
 /**
@@ -23,8 +23,8 @@ export class DownloadCache {
 
   async get(key: string, download: () => Promise<Buffer>): Promise<Buffer> {
     const path = join(this.#folder, sha256Hex(key));
-    // Wait for a download of the same entry that is in progress. If it fails, each caller downloads
-    // again, so that its error names its own file and line.
+    // Wait for a download of the same entry that is in progress. If it fails, download again, so
+    // that the error names this caller's file and line.
     const pending = pendingByPath.get(path);
     if (pending !== undefined) await Promise.allSettled([pending]);
     const result = this.#readOrDownload(path, download);

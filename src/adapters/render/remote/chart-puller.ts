@@ -15,14 +15,14 @@ import { checkDigest, filterIndex, type IndexEntry } from "./index-filter.ts";
 import { RegistryRelay } from "./registry-relay.ts";
 
 /**
- * Helm's time limit is this multiple of a download's. The download then times out first, and its
- * error names the server that hangs.
+ * Helm gets more time than a download, so that the download times out first, with an error that
+ * names the server.
  */
 const TIMEOUT_FACTOR = 2;
 const TIMEOUT_MS_MIN = 10_000;
 const MESSAGE_LENGTH_MAX = 500;
 
-/** A chart in a repository or registry, whose `url` ends in a slash. */
+/** A chart in the repository or registry at `url`, which ends in a slash. */
 export interface RemoteChart extends Download {
   readonly name: string;
   /** An exact version or a range. */
@@ -31,7 +31,7 @@ export interface RemoteChart extends Download {
 
 /**
  * Runs `helm pull` behind a proxy on loopback. Helm chooses the version and speaks the registry
- * protocol. It has no credentials, and `Downloader` sends every request that leaves the machine.
+ * protocol, but gets no credentials. `Downloader` sends every request that leaves the machine.
  */
 export class ChartPuller {
   readonly #helm: Program;
@@ -82,7 +82,7 @@ export class ChartPuller {
       /^oci:(\/\/.+\/)(\w[^/]*):([^/:]+)$/.exec(entry.link) ?? [];
     if (registry !== undefined) {
       const url = this.#access.registryUrl(resolveLink(`https:${registry}`, chart.url, where));
-      // `registryUrl` may have switched to HTTP. Check again, because an index on HTTPS may not
+      // `registryUrl` may have switched to HTTP. Check again, because an index on HTTPS must not
       // lead to a registry on HTTP.
       const checkedUrl = resolveLink(url.href, chart.url, where);
       return this.#pullFromRegistry({ url: checkedUrl, via, where, name, version: tag });

@@ -50,8 +50,8 @@ export interface DownloadResponse {
 }
 
 /**
- * Sends GET requests. Every redirect must lead to an allowed host, which receives only its own
- * credentials.
+ * Sends GET and HEAD requests. Every redirect must lead to an allowed host, which receives only its
+ * own credentials.
  */
 export class Downloader {
   readonly #access: RemoteAccess;
@@ -86,8 +86,8 @@ export class Downloader {
     if (token?.origin === url.origin) return this.#send(download, token.authorization);
     if (isRegistry !== true) return this.#send(download, await this.#readAuthorization(download));
     const response = await this.#send(download, undefined);
-    const isRefused = [401, 403, 404].includes(response.status);
-    if (!isRefused || bearerChallengeOf(response) !== undefined) return response;
+    const mayNeedLogin = [401, 403, 404].includes(response.status);
+    if (!mayNeedLogin || bearerChallengeOf(response) !== undefined) return response;
     const authorization = await this.#readAuthorization(download);
     return authorization === undefined ? response : this.#send(download, authorization);
   }
@@ -170,7 +170,7 @@ function translateError(
   return new SourceError("unreachable", `${where}: ${describeFailure(url, code)}`, error);
 }
 
-/** Resolves a link in a server's response. It may not lead from HTTPS to HTTP. */
+/** Resolves a link in a server's response. It must not lead from HTTPS to HTTP. */
 export function resolveLink(link: string, url: URL, where: string): URL {
   const next = URL.canParse(link, url.href) ? new URL(link, url) : undefined;
   if (next !== undefined && [url.protocol, "https:"].includes(next.protocol)) return next;

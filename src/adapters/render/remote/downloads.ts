@@ -71,7 +71,7 @@ export class Downloads {
     return this.#limitPulls(async () => registry.listTags());
   }
 
-  /** Asks a registry for the digest of a chart's tag. The answer for an exact version is remembered. */
+  /** Asks a registry for the digest of a chart's tag. The answer is cached for an exact version. */
   async resolveDigest(reference: ChartReference, where: string): Promise<string> {
     const chart = this.#toAllowedChart(reference, where);
     const { url, name, version } = chart;

@@ -57,7 +57,7 @@ export function checkDigest(archive: Buffer, { digest }: IndexEntry, download: D
 }
 
 /**
- * Cuts one chart's entries out of the text, because a public index can be tens of megabytes and
+ * Extracts one chart's entries as text, because a public index can be tens of megabytes and
  * slow to parse. An index that is not indented as Helm writes it is returned whole.
  */
 function extractChartSection(text: string, name: string): string {

@@ -18,8 +18,8 @@ const REQUESTS_MAX = 200;
 const PASSED_HEADERS = ["content-type", "docker-content-digest"];
 
 /**
- * Passes Helm's requests on to an OCI registry. The downloader follows redirects and adds credentials,
- * and links to a token service or a next page are replaced with links to the proxy.
+ * Forwards Helm's requests to an OCI registry through the downloader. In the responses, links to a
+ * token service or a next page are replaced with links to the proxy.
  */
 export class RegistryRelay {
   /**
@@ -130,8 +130,8 @@ export class RegistryRelay {
 }
 
 /**
- * Whether a manifest has a `urls` key, in any case or with escapes, as Go's JSON parser accepts it.
- * Versions of Helm that are built on containerd would download the layers from those URLs.
+ * Whether a manifest has a `urls` list, from which a Helm built on containerd would download the
+ * layers. Like Go's JSON parser, the match ignores case and decodes escapes.
  */
 function hasForeignLayers(manifest: Buffer): boolean {
   const text = String(manifest).replace(/\\u([\da-f]{4})/gi, (_, code: string) =>

@@ -24,7 +24,7 @@ const MANIFEST_TYPES =
   "application/vnd.oci.image.manifest.v1+json, application/vnd.docker.distribution.manifest.v2+json";
 const TAG_PAGES_MAX = 200;
 
-/** The size that the distribution specification asks clients and registries to support. */
+/** The manifest size that the distribution specification asks clients and registries to support. */
 const MANIFEST_MIB_MAX = 4;
 
 interface Layer {
@@ -43,7 +43,7 @@ export class Registry {
   readonly #repository: Download;
   #token: Download["token"];
 
-  /** @param repository Its URL is the registry's origin and the repository's name. */
+  /** @param repository Its `url` has the form `<registry origin>/<repository name>`. */
   constructor(http: Pick<Downloader, "get" | "read">, { url, where }: Download) {
     this.#http = http;
     this.#repository = { url: withApiHost(url), where };

@@ -22,7 +22,8 @@ type Location = Pick<SourceConfig, "url" | "commit" | "tag" | "revision">;
 
 interface RepositoriesOptions {
   /**
-   * The stack's own source. Its SSH key is used for all hosts, and its token only for its own host.
+   * The stack's own source. Its SSH key is used for all hosts. Its token is used only for the same
+   * server, and only if `source.credentials` has no entry for that server.
    */
   readonly source: SourceConfig;
   readonly sourceOptions: SourceOptions;
@@ -39,7 +40,7 @@ export class Repositories {
     this.#options = options;
   }
 
-  /** Reads a tag or a commit. A tag is resolved once and then remembered. */
+  /** Reads a tag or a commit. A tag is resolved once, and its commit is cached on disk. */
   async openTagOrCommit(
     revision: Revision,
     where: string,
