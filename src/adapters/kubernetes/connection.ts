@@ -35,7 +35,7 @@ export interface ConnectOptions {
   /** `lockstep/<version>`. */
   readonly userAgent: string;
   readonly concurrency: number;
-  /** The number of namespaces that the stacks use. With many, watches are cluster-wide and shared. */
+  /** Counts the stacks' namespaces. If there are many, informers share cluster-wide watches. */
   readonly countNamespaces?: () => number;
   /** This process's environment and stderr, for loading credentials. */
   readonly host?: HostProcess;
@@ -49,13 +49,13 @@ export interface ConnectOptions {
  */
 export function connectKubernetes(options: ConnectOptions): {
   readonly cluster: ClusterPort;
-  /** Returns a cluster port that impersonates the service account, or else the agent's own port. */
+  /** Returns a cluster port that impersonates the service account, if one is given. */
   readonly clusterAs: ClusterInspector["clusterAs"];
   readonly lease: LeasePort;
   readonly inspector: ClusterInspector;
-  /** The server and context that the credentials select. @throws {ClusterError} */
+  /** The selected context and server, with credentials in the URL masked. @throws {ClusterError} */
   readonly findServerAndContext: ClusterInspector["findServerAndContext"];
-  /** URL of the API server. @throws {ClusterError} */
+  /** The unmasked URL of the API server. @throws {ClusterError} */
   readonly findServer: () => Promise<string>;
 } {
   const { manager, namespace, holder, userAgent, concurrency, log, clock } = options;
@@ -79,7 +79,7 @@ export function connectKubernetes(options: ConnectOptions): {
   });
   const version = new ServerVersion(client);
   const cluster = new KubernetesCluster({ client, manager, concurrency, log, countNamespaces });
-  const access: Pick<ClusterInspector, "cluster" | "clusterAs" | "findServerAndContext"> = {
+  const connection: Pick<ClusterInspector, "cluster" | "clusterAs" | "findServerAndContext"> = {
     cluster,
     clusterAs: (account) =>
       account === undefined
@@ -95,8 +95,8 @@ export function connectKubernetes(options: ConnectOptions): {
     },
   };
   return {
-    ...access,
-    inspector: createInspector(client, version, access),
+    ...connection,
+    inspector: createInspector(client, version, connection),
     lease: new KubernetesLease({ client: client.forLeases(), manager, namespace, holder, clock }),
     findServer: async () => (await credentials.get()).server,
   };

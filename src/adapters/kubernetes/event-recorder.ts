@@ -8,7 +8,7 @@ import { sha256Hex } from "../digest/digests.ts";
 import { translateApiError } from "./http/api-errors.ts";
 import type { ApiClient, ApiResponse } from "./http/client.ts";
 
-/** Identical events within this time increment the count of one Event. */
+/** An event that repeats within this time of its last occurrence increments the same Event. */
 const SERIES_MS = 10 * 60_000;
 /**
  * Replaces `SERIES_MS` for events with `isSeries`. Such events count as identical even if their
@@ -30,6 +30,7 @@ interface Series {
 export class EventRecorder {
   readonly #client: ApiClient;
   readonly #fieldManager: string;
+  /** The latest write of each series. */
   readonly #series = new LRUCache<string, Promise<Series>>({ max: SERIES_MAX, ttl: SERIES_MS });
 
   constructor(client: ApiClient, fieldManager: string) {
@@ -84,8 +85,8 @@ export class EventRecorder {
   }
 
   /**
-   * Continues a series that an earlier process created. The count is read from the response to a
-   * patch, because the agent has no permission to read Events.
+   * Continues an Event that already exists, as after a restart. The count is read from the response
+   * to a patch, because the agent has no permission to read Events.
    */
   async #resumeSeries(event: ClusterEvent, path: string): Promise<Series> {
     const response = await this.#patch(event, path, { lastTimestamp: now() });

@@ -20,15 +20,15 @@ const SAFETY_MARGIN_MS = 5_000;
 
 /**
  * An annotation with the value `<milliseconds> <holder>`, which says how long after a renewal the
- * holder may still write. A standby replica waits for this time plus `SAFETY_MARGIN_MS`, which is
- * less than the Lease's duration. It can therefore take over within that duration, although it sees
- * each renewal a little late. The value names the holder because an older Lockstep version that
- * acquires the Lease leaves the annotation in place without obeying it.
+ * holder may still write. A standby replica waits for this time plus `SAFETY_MARGIN_MS`. The sum is
+ * less than the Lease's duration, so the standby can take over within that duration even though it
+ * sees each renewal a little late. The value names the holder because an older Lockstep version may
+ * acquire the Lease and leave the annotation in place without obeying it.
  */
 const RENEW_DEADLINE_ANNOTATION = "lockstep.dev/renew-deadline";
 
 const TRIES_MAX = 3;
-/** The time limit of a request. It leaves time for another attempt before the Lease expires. */
+/** The time limit in `#send`. It leaves time for another renewal before the Lease expires. */
 const TIMEOUT_MS = 7_000;
 
 /**
@@ -37,10 +37,7 @@ const TIMEOUT_MS = 7_000;
  */
 const REPLICAS_LEASE = "lockstep.replicas";
 const HEARTBEAT_PREFIX = "lockstep.dev/replica-";
-/**
- * A heartbeat. `group` identifies the replica's set of stacks, `sequence` is a counter, `readable`
- * is the number of stacks whose source it can read, and `webhooks` the number that it has accepted.
- */
+/** A `Heartbeat` as the value of an annotation. */
 const HEARTBEAT = /^group=(\S+) sequence=(\d+) readable=(\d+) webhooks=(\d+)/;
 
 export interface KubernetesLeaseOptions {
@@ -77,14 +74,14 @@ export class KubernetesLease implements LeasePort {
   /** Each Lease as it was last read or written. */
   readonly #lastLeases = new Map<string, JsonObject>();
   /**
-   * The names of Leases that we tried to acquire, and for which `hold` has not yet returned
-   * `isAcquired`. An acquiring write may succeed although its response is lost. Without this set,
-   * the next call would then report a mere renewal.
+   * The names of Leases that we tried to acquire. A name stays until `hold` returns `isAcquired`,
+   * because the write may succeed although its response is lost. Without this set, the next call
+   * would then report only a renewal.
    */
   readonly #unreportedAcquisitions = new Set<string>();
   /**
-   * The names of Leases that vanished or returned to an older version, as after a cluster restore.
-   * The next result of `hold` reports this as `wasReset`.
+   * The names of Leases that were deleted, recreated or set back to an older version, as after a
+   * cluster restore. The next result of `hold` reports this as `wasReset`.
    */
   readonly #unreportedResets = new Set<string>();
 
@@ -155,8 +152,8 @@ export class KubernetesLease implements LeasePort {
   }
 
   /**
-   * Makes one attempt to acquire or renew the Lease. Returns `undefined` after a conflict, so that
-   * the caller retries.
+   * Makes one attempt to acquire or renew the Lease. Returns `undefined` after a 409 or 404, so
+   * that the caller retries.
    */
   async #tryHold(
     name: string,

@@ -10,7 +10,7 @@ const TTL_MS = 60_000;
 interface CacheEntry {
   readonly promise: Promise<Credentials>;
   expiresAtMs: number;
-  /** Set when the load has finished. */
+  /** Set when the load has succeeded. */
   credentials: Credentials | undefined;
 }
 

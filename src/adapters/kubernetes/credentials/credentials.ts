@@ -40,8 +40,8 @@ export interface Credentials {
   /** The default namespace of the context or pod. */
   readonly namespace?: string | undefined;
   /**
-   * The expiry of credentials from an exec plugin. They are cached until then, or until they are
-   * rejected.
+   * The expiry of credentials from an exec plugin, or `Infinity` if it gave none. They are cached
+   * until they expire or are rejected.
    */
   readonly expiresAtMs?: number | undefined;
   readonly tls: TlsMaterial;
@@ -87,7 +87,7 @@ export async function loadCredentials(
       textAt(context.cluster.fields, "proxy-url") ||
       proxyFromEnvironment(new URL(cluster.server), env),
   };
-  // `kubectl proxy` serves plain HTTP, and authenticates on our behalf.
+  // Plain HTTP, as with `kubectl proxy`, uses no certificates, plugins or basic authentication.
   if (cluster.server.startsWith("http:")) return baseCredentials;
   const ca = await readPem(context.cluster, "certificate-authority");
   const configuredCertificate = {
@@ -271,8 +271,8 @@ function defaultKubeconfigFiles({ environment, home }: KubeconfigLocations): rea
 }
 
 /**
- * Keeps the process on the context and API server that a kubeconfig first selected. The file is read
- * again to renew credentials, and `kubectl config use-context` may have rewritten it by then.
+ * Keeps each kubeconfig's context and API server fixed after the first load. The file is read again
+ * to renew credentials, and `kubectl config use-context` may have rewritten it by then.
  */
 export class ContextPins {
   readonly #firstSelectionBySource = new Map<string, Pick<Credentials, "context" | "server">>();

@@ -90,7 +90,7 @@ export async function readPodContext(env: Readonly<NodeJS.ProcessEnv>): Promise<
       "cluster.connect is in-cluster, but this process is not running in a pod (KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not both set): set cluster.connect to kubeconfig, or to embedded for a trial",
     );
   }
-  // These ports belong to a sidecar such as `kubectl proxy`, which authenticates on our behalf.
+  // On these ports, assume a sidecar such as `kubectl proxy`, which authenticates on our behalf.
   const isPlainHttp = ["80", "8080", "8001"].includes(port);
   const server = `${isPlainHttp ? "http" : "https"}://${host.includes(":") ? `[${host}]` : host}:${port}`;
   const advice = "set automountServiceAccountToken: true on the pod";

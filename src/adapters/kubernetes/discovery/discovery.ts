@@ -20,7 +20,7 @@ export interface KindQuery {
   readonly group: string;
   readonly kind: string;
   readonly version?: string | undefined;
-  /** Set for a kind that few clusters serve. Not finding it reloads discovery at most once a minute. */
+  /** Few clusters serve this kind, so a cache miss reloads discovery at most once a minute. */
   readonly isRarelyServed?: boolean;
 }
 
@@ -29,7 +29,7 @@ const AGGREGATED_DISCOVERY_ACCEPT =
 
 const API_SERVICES_PATH = "/apis/apiregistration.k8s.io/v1/apiservices";
 
-/** Lookups of a kind that is not in the cache (misses) reload discovery at most this often. */
+/** Cache misses for the same kind and version reload discovery at most this often. */
 const MISS_RETRY_MS = 1_000;
 const RARE_MISS_RETRY_MS = 60_000;
 const TRACKED_MISSES_MAX = 1_000;
@@ -109,13 +109,12 @@ export class Discovery {
     };
   }
 
-  /** Drops the cache, after a CRD or APIService has changed. */
   invalidate(): void {
     this.#cachedResult = undefined;
     this.#lastReloadAtMsByKind.clear();
   }
 
-  /** Whether a miss of this kind may reload discovery now. If so, it records the time. */
+  /** Returns whether a cache miss may reload discovery now, and if so records the time. */
   #claimReloadForMiss(query: KindQuery): boolean {
     const key = `${kindKey(query)} ${query.version ?? ""}`;
     const now = Date.now();

@@ -63,8 +63,8 @@ export function parseAggregated(body: JsonObject): readonly DiscoveredKind[] | u
 }
 
 /**
- * The groups whose aggregated API server is down. Discovery shows them with a version that is
- * `Stale` and lists no resources.
+ * The groups whose aggregated API server is down. In discovery, such a group has a `Stale` version
+ * without resources.
  */
 export function findUnavailableGroups(body: JsonObject): readonly string[] {
   return listAt(body, "items").flatMap((item) => {
@@ -111,7 +111,7 @@ export function parseGroupList(
   });
 }
 
-/** Whether a resource supports list and patch. A resource that lists no verbs is assumed to. */
+/** Whether a resource supports list and patch. Assumed to be true if it lists no verbs. */
 function isManageable(resource: Json): boolean {
   const verbs = listAt(resource, "verbs");
   return verbs.length === 0 || (verbs.includes("list") && verbs.includes("patch"));

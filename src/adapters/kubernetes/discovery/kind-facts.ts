@@ -47,13 +47,12 @@ export class KindFactsReader {
     const key = keyOf(kind);
     const cachedFacts = this.#facts.get(key);
     if (cachedFacts !== undefined) return cachedFacts;
-    const pending = this.#readCrd(kind);
+    const pending = this.#readUncached(kind);
     this.#facts.set(key, pending);
     pending.catch(() => this.#facts.delete(key));
     return pending;
   }
 
-  /** Drops the cache, after a CRD has changed. */
   invalidate(): void {
     this.#facts.clear();
     this.#forbiddenKeys.clear();
@@ -67,7 +66,7 @@ export class KindFactsReader {
     if (this.#forbiddenKeys.delete(keyOf(kind))) this.#facts.delete(keyOf(kind));
   }
 
-  async #readCrd(kind: DiscoveredKind): Promise<KindFacts> {
+  async #readUncached(kind: DiscoveredKind): Promise<KindFacts> {
     const { hasStatusSubresource } = kind;
     const factsWithoutCrd = {
       hasStatusSubresource,
@@ -81,7 +80,7 @@ export class KindFactsReader {
       path: `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${encodeURIComponent(name)}`,
     });
     if (response.status === 403) this.#forbiddenKeys.add(keyOf(kind));
-    // A 404 means that an aggregated API serves the kind.
+    // A 404 means that the kind has no CRD, as when an aggregated API serves it.
     if (response.status === 404 || response.status === 403) return factsWithoutCrd;
     if (response.status !== 200) {
       throw translateApiError(response, {

@@ -28,7 +28,7 @@ const GIT_VERSION = /^v?1\.(\d{1,4})\.\d{1,4}/;
 export class ServerVersion {
   readonly #client: ApiClient;
   #gitVersion: string | undefined;
-  #readBeforeWrites: Promise<void> | undefined;
+  #readForFirstWrite: Promise<void> | undefined;
 
   constructor(client: ApiClient) {
     this.#client = client;
@@ -41,13 +41,13 @@ export class ServerVersion {
   }
 
   /**
-   * Like `requireSupported`, but requests the version at most once. This check is needed for a
-   * server that was unreachable when the agent started.
+   * Like `requireSupported`, but requests the version at most once. The check at startup is not
+   * enough, because the server may have been unreachable then.
    * @throws {ClusterError} `cluster-too-old`, and no other.
    */
   async beforeWrite(): Promise<void> {
-    this.#readBeforeWrites ??= this.#read();
-    await this.#readBeforeWrites;
+    this.#readForFirstWrite ??= this.#read();
+    await this.#readForFirstWrite;
     this.#throwIfTooOld();
   }
 

@@ -5,11 +5,11 @@ import type { ApiResponse } from "./client.ts";
 
 /** What the failed request was about. */
 export interface ErrorSubject {
-  /** The subject that starts the message: `Deployment.apps/shop/web`, `Pods in shop`. */
+  /** The start of the error message: `Deployment.apps/shop/web`, `Pods in shop`. */
   readonly what: string;
   /**
-   * Whether the object is a Secret. Then only field paths and the error code are kept, because the
-   * response may echo the request.
+   * Whether the object is a Secret. If so, a message that may echo the request is reduced to field
+   * paths, the webhook's name and the error code.
    */
   readonly isSecret: boolean;
 }
@@ -24,7 +24,7 @@ const MESSAGE_LENGTH_MAX = 400;
 const CAUSE_LENGTH_MAX = 160;
 /** Starts a list of strict decoding errors, one per line. */
 const STRICT_ERRORS_HEADER = /^errors:\s*\n/;
-const STRICT_ERRORS_MAX = 10;
+const STRICT_ERROR_LINES_MAX = 10;
 const CAUSES_SHOWN_MAX = 3;
 
 /**
@@ -61,7 +61,6 @@ const TYPED_PATCH_ERROR =
  * Classifies an error response of the API server. It uses the status, reason and causes, and the
  * message text only where those are not enough. `test/fixtures/refusals` has recorded error
  * responses.
- * @param response Has a status of 400 or more.
  */
 export function translateApiError(response: ApiResponse, subject: ErrorSubject): ClusterError {
   const code = codeOf(response);
@@ -111,6 +110,7 @@ function codeOfNotFound(body: JsonObject): ClusterErrorCode {
   const kind = textAt(body, "details", "kind");
   if (kind === "namespaces") return "missing-namespace";
   // "404 page not found" and "the server could not find the requested resource" name no object.
+  // If an object is named, the caller expected it to exist, so this counts as a conflict.
   return textAt(body, "details", "name") === undefined ? "unknown-kind" : "conflict";
 }
 
@@ -128,7 +128,7 @@ function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
   }
   if (/may not be more than \d+ bytes/.test(message)) return "too-large";
   // One immutable field makes the whole error `immutable`, because the other causes may be side
-  // effects of it. If they are real, the dry run before the object is recreated reports them.
+  // effects of it. Independent causes show up again in the dry run that precedes a recreate.
   return causes.some(({ message: causeMessage }) => isImmutableMessage(causeMessage))
     ? "immutable"
     : "invalid";
@@ -236,7 +236,7 @@ function shortenCause(message: string): string {
 /** Joins strict decoding errors, which come one per line. */
 function joinStrictErrors(message: string): string {
   const lines = message
-    .split("\n", STRICT_ERRORS_MAX)
+    .split("\n", STRICT_ERROR_LINES_MAX)
     .map((line) => line.trim())
     .filter((line) => line !== "");
   return lines.slice(1).join("; ");

@@ -74,11 +74,11 @@ const DEFAULT_WAIT_MS = 1_000;
 export const RETRY_AFTER_MS_MAX = 600_000;
 /**
  * The most watches that connect at once. After an API server restart, hundreds of simultaneous TLS
- * handshakes would block the event loop for seconds, and with it fetches and Lease renewals.
+ * handshakes would block the event loop for seconds, which delays fetches and Lease renewals.
  */
 const OPENING_WATCHES_MAX = 8;
 
-/** Sends raw JSON to the API server as one identity, with retries. Only connection failures become errors. */
+/** Sends raw JSON to the API server as one identity, with retries. Callers check the status. */
 export class ApiClient {
   readonly #options: ApiClientOptions;
   readonly #connection: SharedConnection;
@@ -86,8 +86,8 @@ export class ApiClient {
   readonly #impersonatedUser: string | undefined;
   readonly #retriesWritesLikeReads: boolean;
   /**
-   * The 429 and 503 responses whose Retry-After has not passed, by request. A repeat of the request
-   * gets the cached response.
+   * The last 429 or 503 of each request that ran out of retries, by method and path. Until its
+   * Retry-After has passed, a repeat of the request gets this response and is not sent.
    */
   readonly #throttledResponses = new LRUCache<string, ApiResponse>({
     maxSize: 10_000,
@@ -115,8 +115,8 @@ export class ApiClient {
 
   /**
    * A client for Lease requests. It has its own concurrency limit, so a renewal never queues behind
-   * the requests of a sync. Its writes are guarded by resource version, so they can safely use the
-   * longer retry limits of reads.
+   * the requests of a sync. Its writes use the longer retry limits of reads, which is safe because
+   * a Lease's holder is only ever changed with a precondition.
    */
   forLeases(): ApiClient {
     return new ApiClient(this.#options, {
@@ -127,9 +127,9 @@ export class ApiClient {
 
   /**
    * Sends a request. It retries when the server is busy, once with fresh credentials after a 401,
-   * and once when a read hit a connection that the server had just closed.
-   * @throws {ClusterError} `unreachable`, `too-large` (the response), `unauthorized` (no
-   * credentials), or the error of `beforeWrite`.
+   * and once when a GET hit a connection that the server had just closed.
+   * @throws {ClusterError} `unreachable`, `too-large` (the response), `conflict` (`mayWrite`
+   * returned false), or an error from `beforeWrite` or from loading credentials.
    */
   async send(request: ApiRequest): Promise<ApiResponse> {
     if (!isRead(request)) await this.#options.beforeWrite?.();
@@ -171,7 +171,7 @@ export class ApiClient {
     return { ...this.#connection.counts };
   }
 
-  /** Closes this client and those derived from it. */
+  /** Closes the connection for every client that shares it. */
   async close(): Promise<void> {
     this.#connection.closeController.abort();
     this.#options.credentials.close();

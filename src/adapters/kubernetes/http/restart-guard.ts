@@ -1,7 +1,7 @@
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { isConnectionRefused } from "./transport.ts";
 
-/** How long a 403 counts as temporary, from the first response after a refused connection. */
+/** How long a 403 counts as temporary, from the first response after a failure to connect. */
 const STARTUP_MS = 5_000;
 
 /**

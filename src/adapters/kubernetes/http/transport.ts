@@ -122,7 +122,7 @@ export class ApiTransport {
         activeController?.abort(error);
       }
       signal?.addEventListener("abort", cancel);
-      this.#requestPool.dispatch(this.#withOrigin(request), {
+      this.#requestPool.dispatch(this.#withServerUrl(request), {
         onRequestStart(controller) {
           activeController = controller;
           if (failure !== undefined) controller.abort(failure);
@@ -166,7 +166,7 @@ export class ApiTransport {
         headers,
         body,
       } = await this.#watchPool.request({
-        ...this.#withOrigin(request),
+        ...this.#withServerUrl(request),
         signal,
         bodyTimeout: idleMs,
         headersTimeout: REQUEST_TIMEOUT_MS,
@@ -203,7 +203,7 @@ export class ApiTransport {
     await Promise.all([this.#requestPool.destroy(), this.#watchPool.destroy()]);
   }
 
-  #withOrigin({ method, path, headers, body }: HttpRequest): Dispatcher.DispatchOptions {
+  #withServerUrl({ method, path, headers, body }: HttpRequest): Dispatcher.DispatchOptions {
     return { origin: this.#origin, method, path: this.#basePath + path, headers, body };
   }
 }
@@ -257,7 +257,7 @@ function parseRetryAfter(header: string | string[] | undefined): number | undefi
 const NETWORK_CODE =
   /^(?:E(?:CONN(?:REFUSED|RESET|ABORTED)|NOTFOUND|AI_AGAIN|TIMEDOUT|HOSTUNREACH|NETUNREACH|HOSTDOWN|PIPE|PROTO|ADDRNOTAVAIL)|UND_ERR_.*|ERR_INVALID_PROXY|CERT_.*|ERR_TLS_.*|ERR_SSL_.*|ERR_OSSL_.*|DEPTH_ZERO_SELF_SIGNED_CERT|SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_.*|HPE_.*)$/;
 
-/** Translates a connection failure. Returns `undefined` for any other error. */
+/** Returns a `ClusterError` as is, translates a connection failure, else returns `undefined`. */
 function translateConnectionError(error: unknown, server: string): ClusterError | undefined {
   if (error instanceof ClusterError) return error;
   if (!(error instanceof Error)) return undefined;
