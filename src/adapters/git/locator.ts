@@ -19,8 +19,8 @@ import { findRef, type GitRef, HEADS, missingRefError, TAGS } from "./store/refs
 import { isomorphicGitUrl } from "./transport/transport.ts";
 
 /**
- * Resolves a repository named on the command line to its URL, path and ref. Paths are relative to
- * `configFolder`.
+ * Resolves a repository named on the command line to its URL, path and ref. A local location
+ * and the SSH files are relative to `configFolder`.
  *
  * @param folderMode With `working-tree`, a local checkout named without a ref gets no ref, so that
  * its uncommitted files are read. With `committed`, it gets its current branch.
@@ -57,7 +57,7 @@ export async function locateSource(
 
 /**
  * Checks push access by starting a push without sending anything. This does not detect branch
- * protection.
+ * protection, and skips local repositories.
  * @throws {SourceError}
  */
 export async function checkPushAccess(

@@ -16,8 +16,9 @@ export interface RepositorySource extends SourcePort {
 type RepositoryOpener = (config: SourceConfig, options: SourceOptions) => RepositorySource;
 
 /**
- * The settings that must be equal for stacks to share a clone. Only settings that do not affect the
- * clone are cleared here. All others count, so a stack never fetches with another's credentials.
+ * The settings that must be equal for stacks to share a clone. These include the Git credentials,
+ * so a stack never fetches with another's. The `credentials` setting is for charts and remote
+ * bases, and does not affect the clone.
  */
 export function cloneSettingsOf(config: SourceConfig): object {
   return {
@@ -72,8 +73,8 @@ export class SourcePool {
   }
 
   /**
-   * Opens a new shared clone. If the stack's settings have changed, its work folder may still hold
-   * the old clone, which other stacks use. The new clone then goes into a subfolder, so that no
+   * Opens a new shared clone. The stack's work folder may already hold a clone that is in use, for
+   * example from before its settings changed. The new clone then goes into a subfolder, so that no
    * clone has two writers or two sets of credentials.
    */
   #openShared(key: string, config: SourceConfig, options: SourceOptions): SharedRepository {
@@ -90,8 +91,7 @@ export class SourcePool {
   }
 
   /**
-   * Opens the source with another ref or a folder in place of the branch's tip, to plan unmerged
-   * changes. Sends no request.
+   * Like `open`, but a ref or folder in `preview` replaces the configured tip. Sends no request.
    *
    * @throws {SourceError} `unsupported` for an unsupported URL.
    */

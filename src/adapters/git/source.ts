@@ -35,8 +35,11 @@ export function openSource(
     verify &&
     new CommitVerifier({ keysFile: resolve(configFolder, verify.keysFile), workDir, searchPath });
   const location = parseRepositoryUrl(config.url, configFolder);
-  const isCommit = /^[0-9a-f]{40}$/i.test(config.revision ?? "") && config.commit === undefined;
-  const ref = isCommit ? { branch: config.branch, commit: config.revision?.toLowerCase() } : config;
+  const isRevisionCommitId =
+    /^[0-9a-f]{40}$/i.test(config.revision ?? "") && config.commit === undefined;
+  const ref = isRevisionCommitId
+    ? { branch: config.branch, commit: config.revision?.toLowerCase() }
+    : config;
   if (location.kind === "folder") {
     const folder = location.path;
     return new LocalRepository({
@@ -68,12 +71,15 @@ export function resolveSourceOptions(
   return { ...base, workDir, configFolder, seedFolder, remotes };
 }
 
-/** The result of `seedExample`. `not-example` means that the stack has another source. */
+/**
+ * `not-example` means that the stack has another source. `existing` is also returned if there is no
+ * `manifests-example` to create the repository from.
+ */
 type ExampleState = "created" | "existing" | "not-example";
 
 /**
  * Creates the example repository from `manifests-example` beside the configuration, if the stack's
- * `source.url` names a folder directly inside the work folder, and that folder does not exist yet.
+ * `source.url` names a folder directly inside `agent.workDir`, and that folder does not exist yet.
  */
 export async function seedExample(
   config: AgentConfig,

@@ -10,7 +10,7 @@ const OPENSSH =
 const ENCRYPTED = /-----BEGIN ENCRYPTED PRIVATE KEY-----|^Proc-Type: 4,ENCRYPTED/m;
 const PUBLIC = /^(?:ssh-|ecdsa-|sk-)\S+ AAAA|-----BEGIN (?:[A-Z0-9]+ )*PUBLIC KEY-----/m;
 
-/** Reads a private key in OpenSSH's form, or in one of the PEM forms that Node reads (PKCS#8, PKCS#1, SEC1). */
+/** Parses a private key in OpenSSH format or in PEM (PKCS#8, PKCS#1 or SEC1). */
 export function parsePrivateKey(text: string): ParsedKeyFile {
   const [, opensshBase64] = OPENSSH.exec(text) ?? [];
   if (opensshBase64 !== undefined) return parseOpensshKey(Buffer.from(opensshBase64, "base64"));
@@ -71,6 +71,7 @@ function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
   switch (type) {
     case "ssh-ed25519": {
       const x = reader.readBytes();
+      // The private field holds the seed, followed by a copy of the public key.
       const seed = reader.readBytes().subarray(0, x.length);
       return { kty: "OKP", crv: "Ed25519", x: toBase64Url(x), d: toBase64Url(seed) };
     }

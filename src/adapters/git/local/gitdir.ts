@@ -32,8 +32,8 @@ export async function findGitdir(folder: string): Promise<string> {
 }
 
 /**
- * The Git folder of a work tree: `.git`, or the folder that a `.git` file points to. Without either,
- * `folder` itself is returned, as for a bare repository.
+ * The Git folder of a work tree: `.git`, or the folder that a `.git` file points to. Without
+ * either, `folder` itself is returned, as for a bare repository.
  */
 export async function resolveDotGit(folder: string): Promise<string> {
   const dotGitPath = join(folder, ".git");
@@ -51,7 +51,7 @@ async function findCommonDir(gitdir: string): Promise<string> {
   return target === "" ? gitdir : resolve(gitdir, target);
 }
 
-/** Why the repository cannot be read, and what to do. */
+/** Why the repository's format is unsupported, if it is, and what to do. */
 async function findUnsupportedReason(gitdir: string): Promise<string | undefined> {
   const config = await readTextOrEmpty(join(gitdir, "config"));
   if (/^\s*objectformat\s*=\s*sha256\s*$/im.test(config)) {

@@ -64,7 +64,7 @@ async function readPackedRefs(gitdir: string): Promise<ReadonlyMap<string, strin
   return new Map([...rows].map(([, id = "", name = ""]) => [name, id]));
 }
 
-/** Reads a text file. Returns an empty string if it does not exist. */
+/** Reads a text file. Returns an empty string if the path is missing or is a folder. */
 export async function readTextOrEmpty(path: string): Promise<string> {
   try {
     return await readFile(path, "utf8");
@@ -94,13 +94,13 @@ function rethrowUnlessMissing(error: unknown, path: string): void {
 interface RefUpdate {
   readonly gitdir: string;
   readonly ref: string;
-  /** The ref's current value, or `undefined` if the ref must not exist. */
+  /** The value that the ref must have, or `undefined` if it must not exist. */
   readonly expected: string | undefined;
   readonly value: string;
 }
 
 /**
- * Moves a local ref under Git's lock. Returns `lost-race` if the ref is locked or has another value.
+ * Moves a ref under Git's lock. Returns `lost-race` if it is locked or has an unexpected value.
  * @throws {SourceError} `push-refused` if the name conflicts with another branch, as `a` does with
  * `a/b`.
  */
@@ -113,10 +113,10 @@ export async function updateRef(update: RefUpdate): Promise<"updated" | "lost-ra
     if ((await readRef(gitdir, ref)) !== expected) return "lost-race";
     return (await lock.commit()) ? "updated" : "lost-race";
   } catch (error) {
-    const isConflict = ["EISDIR", "ENOTDIR", "ENOTEMPTY", "EEXIST"].includes(
+    const isNameConflict = ["EISDIR", "ENOTDIR", "ENOTEMPTY", "EEXIST"].includes(
       errorCode(error) ?? "",
     );
-    throw isConflict ? refConflictError(ref) : error;
+    throw isNameConflict ? refConflictError(ref) : error;
   } finally {
     lock.release();
   }

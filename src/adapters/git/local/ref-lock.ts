@@ -59,7 +59,7 @@ export class RefLock {
     }
   }
 
-  /** Moves the ref to the value. @returns false if another process has taken the lock over. */
+  /** Moves the ref to the value. @returns false if the lock was broken as abandoned. */
   async commit(): Promise<boolean> {
     try {
       await rename(join(this.#gitdir, this.#valueFileName), this.#refPath);
@@ -70,7 +70,7 @@ export class RefLock {
     }
   }
 
-  /** Must follow every `acquire`, whatever its result. It leaves another holder's lock in place. */
+  /** Removes our value file, and the lock if it is ours. Call this even if `acquire` failed. */
   release(): void {
     this.#removeValueFileAndLock(this.#valueFileName);
   }
@@ -81,7 +81,7 @@ export class RefLock {
     if (this.#readHolder()?.valueFile === valueFile) rmSync(this.#lockPath, { force: true });
   }
 
-  /** Reads the lock file. Returns `undefined` if it is missing or unreadable, or if Git created it. */
+  /** Reads the lock file. Returns `undefined` if it is missing, unreadable or not Lockstep's. */
   #readHolder(): { readonly valueFile: string; readonly lockedAtMs: number } | undefined {
     try {
       const valueFile = readFileSync(this.#lockPath, "utf8");

@@ -33,11 +33,12 @@ interface WatchOptions {
 export class RefWatcher {
   readonly #options: WatchOptions;
   /**
-   * The ref's object id, `undefined` if the ref is missing, or an error code if the repository cannot
-   * be read. It is `null` until the first read.
+   * The ref's object id, `undefined` if the ref is missing, or an error code if the repository
+   * cannot be read. It is `null` until the first read.
    */
   #lastValue: string | undefined | null = null;
   #watchers: FSWatcher[] = [];
+  /** Empty if the watchers must be created again. */
   #watchedGitdir = "";
   #cancelCheck: (() => void) | undefined;
   #isEventCheckScheduled = false;
@@ -82,9 +83,9 @@ export class RefWatcher {
     try {
       // Try the Git folder that is already watched. Finding the folder again takes most of a poll's
       // time, and is not needed while the ref is unchanged.
-      const [watchedGitdir, value] = [this.#watchedGitdir, this.#lastValue];
-      if (watchedGitdir !== "" && value && (await this.#readRef(watchedGitdir)) === value) {
-        return value;
+      const [watchedGitdir, last] = [this.#watchedGitdir, this.#lastValue];
+      if (watchedGitdir !== "" && last && (await this.#readRef(watchedGitdir)) === last) {
+        return last;
       }
       const gitdir = await findGitdir(this.#options.folder);
       this.#watchFolders(gitdir);
@@ -101,7 +102,7 @@ export class RefWatcher {
     return (await findRef(this.#options.ref, async (prefix) => listLocalRefs(gitdir, prefix)))?.oid;
   }
 
-  /** Watches the Git folder for `packed-refs`, and each parent folder of the ref. */
+  /** Watches each parent folder of the ref, and the Git folder, which holds `packed-refs`. */
   #watchFolders(gitdir: string): void {
     const { ref } = this.#options;
     const name = followsBranch(ref) ? HEADS + ref.branch : TAGS + (ref.tag ?? "*");

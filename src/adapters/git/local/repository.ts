@@ -128,7 +128,7 @@ export class LocalRepository implements SourcePort {
 
   /**
    * Runs a read, after verifying the signature of `commit` if one is given. It retries once after a
-   * missing object, because a concurrent `git gc` moves objects between packs.
+   * missing or corrupt object, because a concurrent `git gc` moves objects between packs.
    */
   async #readWithRetry<Result>(
     commit: string | undefined,

@@ -41,27 +41,28 @@ export async function listRemoteRefs(
 const LENGTH_DIGITS = 4;
 
 /**
- * Adds HEAD's target to the ref advertisement if the server omits it. Otherwise isomorphic-git
- * fails on a repository whose default branch does not exist.
+ * Wraps a client so that HEAD points to `branch` if the server advertises no target for it.
+ * Otherwise isomorphic-git fails on a repository whose default branch does not exist.
  */
 export function withHeadSymref(client: HttpClient, branch: string): HttpClient {
   return {
     async request(request) {
       const response = await client.request(request);
       if (request.method !== "GET" || response.body === undefined) return response;
-      return { ...response, body: bodyFrom([addHead(await bytesOf(response.body), branch)]) };
+      return { ...response, body: bodyFrom([addSymref(await bytesOf(response.body), branch)]) };
     },
   };
 }
 
 /**
- * Adds the capability `symref=HEAD:…` to a ref advertisement that lacks it. The advertisement starts
- * with a line that names the service, and a flush packet. The next line holds the first ref and the
- * capabilities.
+ * Adds the capability `symref=HEAD:…` to a ref advertisement that lacks it. The advertisement
+ * starts with a line that names the service, and a flush packet. The next line holds the first ref
+ * and the capabilities.
  *
- * @see https://git-scm.com/docs/protocol-common#_pkt_line_format and https://git-scm.com/docs/protocol-capabilities
+ * @see https://git-scm.com/docs/protocol-common#_pkt_line_format
+ * @see https://git-scm.com/docs/protocol-capabilities
  */
-function addHead(advertisement: Buffer, branch: string): Buffer {
+function addSymref(advertisement: Buffer, branch: string): Buffer {
   const start = pktLineLengthAt(advertisement, 0) + LENGTH_DIGITS;
   const end = start + pktLineLengthAt(advertisement, start);
   const line = advertisement.toString("latin1", start + LENGTH_DIGITS, end);

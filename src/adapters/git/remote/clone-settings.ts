@@ -40,8 +40,8 @@ export function openRemoteClone(
   const { url, ref } = target;
   const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
   const transport = openTransport({ ...source, url }, options, limits, source.url);
-  // Each branch has its own clone. All tags and commits share one, so that switching to another tag
-  // or commit leaves no unused clone behind.
+  // Each branch has its own clone. Tags, commits and `revision` values share one, so that switching
+  // between them leaves no unused clone behind.
   const branchKey = followsBranch(ref) ? ref.branch : "";
   // The Secret references are part of the clone's name. Otherwise a stack without the Secret could
   // read a clone that another stack fetched with it.

@@ -31,7 +31,7 @@ const REMOTE = "origin";
 const PACKS_MAX = 256;
 /** The history depths at which to search for a commit that the server does not serve by its id. */
 const FETCH_DEPTHS: readonly number[] = [50, 500, 5_000];
-/** A fetch of history may download this much more than the size of the clone's largest pack. */
+/** Added to the size of the clone's largest pack, to give the limit for a fetch of history. */
 const HISTORY_MARGIN_BYTES = 4 * 1024 * 1024;
 
 /** One branch, tag or commit of a remote repository, and where its clone lives. */
@@ -62,8 +62,8 @@ export class RemoteClone {
    */
   #mayHaveNewLooseObjects = true;
   /**
-   * The last fetched commit. A tag has no remote-tracking ref, so a fetch of a tag offers this
-   * commit to the server as the base for an incremental download.
+   * The last tip that was found. Unless the source follows a branch, there may be no
+   * remote-tracking ref, so a fetch offers this commit as the base for an incremental download.
    */
   #lastTip: string | undefined;
 
@@ -83,7 +83,7 @@ export class RemoteClone {
       return ref.commit;
     }
     return await this.#exclusively(async () => {
-      const found = await this.#findRef();
+      const found = await this.#findRemoteRef();
       if (found === undefined) return undefined;
       const needsNewClone = this.#mayHaveNewLooseObjects && (await hasTooManyLooseObjects(gitdir));
       this.#mayHaveNewLooseObjects = false;
@@ -105,7 +105,7 @@ export class RemoteClone {
   }
 
   /**
-   * Runs a read. If the clone is damaged, clones again and retries once.
+   * Runs `work`. If the clone is damaged, clones again and retries once.
    *
    * @throws {SourceError} `unreachable` if the new clone is damaged too.
    */
@@ -147,7 +147,7 @@ export class RemoteClone {
   async deepen(): Promise<boolean> {
     return await this.#exclusively(async () => {
       const depth = FETCH_DEPTHS[1] ?? 0;
-      const found = this.#fetchedDepth < depth ? await this.#findRef() : undefined;
+      const found = this.#fetchedDepth < depth ? await this.#findRemoteRef() : undefined;
       if (found === undefined) return false;
       try {
         await this.#deepenTo(found.ref, depth, await this.#historyBytesMax());
@@ -230,7 +230,7 @@ export class RemoteClone {
     });
   }
 
-  async #findRef(): Promise<GitRef | undefined> {
+  async #findRemoteRef(): Promise<GitRef | undefined> {
     return await findRef(this.#options.ref, async (prefix) =>
       listRemoteRefs(this.#remoteForListingRefs(), prefix),
     );
@@ -252,8 +252,8 @@ export class RemoteClone {
     const packCount = await countPacks(gitdir);
     if (packCount === 0 || packCount > PACKS_MAX) return await this.#reclone(remoteRef);
     try {
-      // A fetch with a depth makes the server send the whole snapshot. So set a depth only if the
-      // clone has no earlier commit that could be the base of an incremental download.
+      // A fetch with a depth makes the server send all of the commit's files. So set a depth only
+      // if the clone has no earlier commit to use as the base of an incremental download.
       const fetchLimits =
         remoteRef.startsWith(HEADS) || this.#lastTip !== undefined
           ? { bytesMax: await this.#historyBytesMax() }
@@ -268,9 +268,9 @@ export class RemoteClone {
   }
 
   /**
-   * The download limit for a fetch of history, a little above the size of a new clone. Beyond that
-   * size, a new clone is cheaper. This can happen if a commit merges a branch that began before our
-   * shallow history, because the server then sends all older history.
+   * The download limit for a fetch of history. Beyond it, a new clone is cheaper. A fetch can
+   * exceed the limit if a commit merges a branch that began before our shallow history, because the
+   * server then sends all older history.
    */
   async #historyBytesMax(): Promise<number> {
     const { gitdir, limits } = this.#options;
@@ -278,8 +278,8 @@ export class RemoteClone {
   }
 
   /**
-   * Fetches a commit by its SHA. Not every server allows that, so it then tries a tag that points
-   * to the commit, and the history of our ref.
+   * Fetches a commit by its id. Not every server allows that, so the fallbacks are an annotated tag
+   * that points to the commit, and then the history of our ref.
    */
   async #fetchCommitWithFallbacks(commit: string): Promise<void> {
     const { url, gitdir, limits } = this.#options;
@@ -293,7 +293,7 @@ export class RemoteClone {
     );
     if (tag !== undefined) await this.#fetch({ remoteRef: tag.ref, depth: 1, bytesMax });
     if (await this.#hasCommit(commit)) return;
-    const found = await this.#findRef();
+    const found = await this.#findRemoteRef();
     if (found !== undefined) {
       // If the ref has moved since the last deep fetch, its history must be searched again.
       if ((await this.#localCommitOf(found)) === undefined) this.#fetchedDepth = 0;
@@ -302,7 +302,7 @@ export class RemoteClone {
         if (await this.#hasCommit(commit)) return;
       }
     }
-    // The first attempt may have failed only because of a brief outage.
+    // The first fetch by id may have failed only because of a brief outage.
     await this.#tryFetchById(commit);
     if (await this.#hasCommit(commit)) return;
     const searchedSuffix =

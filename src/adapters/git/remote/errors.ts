@@ -16,22 +16,22 @@ export function translateGitError(
   { url, mask }: { readonly url: string; readonly mask: (text: string) => string },
 ): unknown {
   if (error instanceof SourceError || !(error instanceof Error)) return error;
-  const serverText = mask(error.message).replace(/\s+/g, " ").slice(0, MESSAGE_LENGTH_MAX);
+  const maskedText = mask(error.message).replace(/\s+/g, " ").slice(0, MESSAGE_LENGTH_MAX);
   if (PROTOCOL_ERRORS.some((kind) => error instanceof kind)) {
     return new SourceError(
       "not-found",
-      `${url}: the response is not from a Git server; check source.url: ${serverText}`,
+      `${url}: the response is not from a Git server; check source.url: ${maskedText}`,
     );
   }
   if (error instanceof Errors.RemoteCapabilityError) {
     return new SourceError("unsupported", `${url}: the server does not support shallow clones`);
   }
   if (CORRUPTION_ERRORS.some((kind) => error instanceof kind)) {
-    return new DamagedStoreError(serverText, { cause: error });
+    return new DamagedStoreError(maskedText, { cause: error });
   }
   // isomorphic-git throws a plain `Error` for a fatal message from the server (side band 3).
   if (error.constructor === Error && !("syscall" in error)) {
-    return new SourceError("unreachable", `${url}: the server aborted the transfer: ${serverText}`);
+    return new SourceError("unreachable", `${url}: the server aborted the transfer: ${maskedText}`);
   }
   return error;
 }

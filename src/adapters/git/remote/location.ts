@@ -14,7 +14,8 @@ type RepositoryLocation =
  * Parses `source.url`. Folders are relative to `baseFolder`. Plain HTTP is allowed only on
  * loopback.
  *
- * @throws {SourceError} `unsupported` for other schemes, and for URLs with credentials.
+ * @throws {SourceError} `unsupported` for an invalid URL, a scheme other than HTTP(S) or SSH, or an
+ * HTTP(S) URL with credentials, a query or a fragment.
  */
 export function parseRepositoryUrl(url: string, baseFolder: string): RepositoryLocation {
   const maskedUrl = maskCredentials(url);
@@ -28,7 +29,7 @@ export function parseRepositoryUrl(url: string, baseFolder: string): RepositoryL
   }
   if (scheme === undefined) return { kind: "folder", path: resolve(baseFolder, url) };
   if (scheme === "https" || scheme === "http") {
-    return { kind: "remote", url: validateUrl(url, maskedUrl) };
+    return { kind: "remote", url: parseHttpUrl(url, maskedUrl) };
   }
   throw unsupportedUrlError(
     maskedUrl,
@@ -36,7 +37,7 @@ export function parseRepositoryUrl(url: string, baseFolder: string): RepositoryL
   );
 }
 
-function validateUrl(rawUrl: string, maskedUrl: string): string {
+function parseHttpUrl(rawUrl: string, maskedUrl: string): string {
   if (!URL.canParse(rawUrl)) throw unsupportedUrlError(maskedUrl, "invalid URL");
   const url = new URL(rawUrl);
   // A password that contains a slash parses as a path, so any @ counts as credentials. A real @ in

@@ -33,8 +33,8 @@ interface PushRequest extends Remote {
 
 /**
  * Pushes one commit if the branch is at the expected tip. The server must already have its parent.
- * After a rejection, the tip is read again. That shows, without parsing the server's message,
- * whether another client pushed first or a rule such as branch protection applied.
+ * After a rejection, the tip is read again to find the cause. If it has moved, another client
+ * pushed first. If not, the server refused, for example because of branch protection.
  *
  * @throws {SourceError} `push-refused`, with the server's message.
  */
@@ -119,8 +119,8 @@ async function updateRemoteRef(
 
 /**
  * Splits a side-band response. Band 1 carries the push status. The others carry messages of the
- * server and its hooks. A line may end in the middle of a character, so the bytes are joined before
- * they are decoded.
+ * server and its hooks. A pkt-line may end in the middle of a character, so the bytes are joined
+ * before they are decoded.
  * @see https://git-scm.com/docs/pack-protocol#_packfile_data
  */
 function splitBands(lines: readonly PktLine[]): { pushStatus: Buffer; serverText: string } {

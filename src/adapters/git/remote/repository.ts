@@ -61,8 +61,8 @@ export class RemoteRepository implements SourcePort {
   }
 
   /**
-   * How two commits are related, or `unknown` if the remote no longer has one of them. If the
-   * history is too short, it is deepened once.
+   * How two commits are related. Returns `unknown` if the remote no longer has one of them, or if
+   * the clone's history is still too short after being deepened once.
    */
   async relate(commit: string, other: string): Promise<CommitRelation> {
     if (commit === other) return "same";
@@ -90,8 +90,8 @@ export class RemoteRepository implements SourcePort {
   }
 
   /**
-   * Fetches a commit, verifies its signature, and runs `work`. Every read of a commit must use
-   * this.
+   * Fetches a commit, verifies its signature, and runs `work`. Every read of a commit's files or
+   * message must use this.
    */
   async #readVerified<Result>(commit: string, work: () => Promise<Result>): Promise<Result> {
     return await this.#clone.withRepair(async () => {

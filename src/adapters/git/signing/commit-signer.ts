@@ -24,8 +24,8 @@ const REASON_BY_ERROR_CODE: ReadonlyMap<unknown, string> = new Map([
  * Signs commits with a private SSH key. The file is read for each commit, so a rotated key takes
  * effect at once.
  *
- * This does not run `ssh-keygen`, because OpenSSH may not be installed, and the version in Lockstep's
- * container image (9.2) cannot load PKCS#8 Ed25519 keys.
+ * This does not run `ssh-keygen`, because OpenSSH may not be installed, and the version in
+ * Lockstep's container image (9.2) cannot load PKCS#8 Ed25519 keys.
  */
 export function openCommitSigner(path: string): SignCommit {
   return async (text) => {
@@ -77,8 +77,8 @@ async function readText(path: string): Promise<string> {
   }
 }
 
-function keyError(path: string, what: string, cause?: unknown): SourceError {
-  return new SourceError("no-signature", `the signing key ${path} ${what}`, cause);
+function keyError(path: string, reason: string, cause?: unknown): SourceError {
+  return new SourceError("no-signature", `the signing key ${path} ${reason}`, cause);
 }
 
 export interface Authorship {
@@ -113,7 +113,7 @@ const VERSION = Buffer.of(0, 0, 0, 1);
 const LINE_LENGTH = 70;
 
 interface SshKey {
-  /** The public key, as in `authorized_keys`. */
+  /** The public key in the SSH wire format. */
   readonly publicKey: Buffer;
   readonly sign: (data: Buffer) => Buffer;
 }
@@ -125,8 +125,8 @@ interface SshKey {
  * @see https://cvsweb.openbsd.org/src/usr.bin/ssh/PROTOCOL.sshsig
  */
 function signWithSsh(text: string, key: KeyObject): string | undefined {
-  const ssh = toSshKey(key);
-  if (ssh === undefined) return undefined;
+  const sshKey = toSshKey(key);
+  if (sshKey === undefined) return undefined;
   const digest = createHash(HASH).update(text, "utf8").digest();
   // The empty string is the format's reserved field.
   const header = [sshString(NAMESPACE), sshString(""), sshString(HASH)];
@@ -134,9 +134,9 @@ function signWithSsh(text: string, key: KeyObject): string | undefined {
   const signature = Buffer.concat([
     Buffer.from("SSHSIG"),
     VERSION,
-    sshString(ssh.publicKey),
+    sshString(sshKey.publicKey),
     ...header,
-    sshString(ssh.sign(signedData)),
+    sshString(sshKey.sign(signedData)),
   ]);
   return armor(signature.toString("base64"));
 }

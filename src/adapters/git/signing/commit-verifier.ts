@@ -23,7 +23,7 @@ interface SignedCommit {
   readonly payload: Buffer;
 }
 
-/** Checks commit signatures with ssh-keygen and gpgv. Only the keys file is trusted, never the user's keyrings. */
+/** Checks signatures with ssh-keygen and gpgv. Trusts the keys file, never the user's keyrings. */
 export class CommitVerifier {
   readonly #options: VerifierOptions;
   /** The text of the keys file with which each commit was verified, by commit id. */
@@ -79,7 +79,10 @@ export class CommitVerifier {
   }
 }
 
-/** @see https://git-scm.com/docs/gitformat-signature#_commit_signatures */
+/**
+ * Separates a commit object from its signature. Returns `undefined` if it is unsigned.
+ * @see https://git-scm.com/docs/gitformat-signature#_commit_signatures
+ */
 export function splitSignature(bytes: Uint8Array): SignedCommit | undefined {
   // Latin-1 preserves every byte, whatever the commit's encoding.
   const text = Buffer.from(bytes).toString("latin1");
@@ -180,7 +183,7 @@ const BASE64_LINE = /^[ \t]*[A-Za-z0-9+/]+=*[ \t]*$/gm;
 const SSH_KEY = /(?:^|\s)(?:ssh|ecdsa|sk)-\S+\s+AAAA/;
 
 /**
- * Parses a file that holds any mix of armored OpenPGP public keys, SSH public keys and allowed-signers lines.
+ * Parses any mix of armored OpenPGP public keys, SSH public keys and allowed-signers lines.
  *
  * @throws {SourceError} `cannot-verify` for any other line, or a file without keys.
  */
