@@ -22,6 +22,7 @@ import { findHashInputs } from "./hash-inputs.ts";
 import { type BuildInputs, type Files, REPOSITORY_FOLDER } from "./inputs.ts";
 import { rejectRenderedPointers } from "./lfs.ts";
 
+/** The limit for one stack. */
 const CONCURRENT_BUILDS_MAX = 2;
 /**
  * Limits the concurrent builds of all stacks together, because helm and kustomize share the pod's
@@ -49,7 +50,7 @@ interface Build {
    * each render, such as random passwords.
    */
   readonly hasTemplates: boolean;
-  /** Whether the inputs are the output of an earlier build that had secrets, as in post-rendering. */
+  /** Whether the inputs are an earlier build's output with secrets, as in post-rendering. */
   readonly holdsSecrets?: boolean;
   /** Edits the inputs once they are loaded. */
   readonly editFiles?: ((files: Files) => Promise<Files>) | undefined;
@@ -70,7 +71,7 @@ interface Build {
 export interface ClusterConnection {
   readonly args: readonly string[];
   readonly env: EnvironmentVariables;
-  /** The values of the Secrets that the program has read. */
+  /** The values to mask, from the Secrets that the program has read. */
   readonly secrets: ReadonlySet<string>;
   /** Whether the program has read a Secret that does not belong to the chart's own release. */
   readonly hasForeignSecrets: boolean;
@@ -217,7 +218,7 @@ export class Builder {
   }
 
   /**
-   * Runs the build a second time. If a template reads the clock, it gets a different time, so that
+   * Runs the build a second time. A template that reads the clock sees a different time, so that
    * timestamps are detected as generated values.
    */
   async #runAtDifferentTime(
@@ -230,7 +231,7 @@ export class Builder {
     if (clockUse === "none") return this.#run(build, folder, "UTC");
     if (clockUse === "absolute") {
       await firstRun;
-      // A time zone does not affect this time, so wait until the clock reaches the next second.
+      // A time zone does not shift Unix or UTC times, so wait for the next second.
       await setTimeout(1_001 - (Date.now() % 1_000));
     }
     await writeFile(join(folder, "zone"), shiftedTimeZoneFile());
@@ -264,11 +265,7 @@ export class Builder {
   }
 }
 
-/**
- * Describes the secret values that went into a build, or returns `undefined` if there are none.
- * `unencryptedSecrets` are those that also occur unencrypted in the files. `areSecretsGenerated` means
- * that all come from the release's own Secrets.
- */
+/** Describes the secret values that went into a build. Returns `undefined` if there are none. */
 function describeSecrets(
   loaded: { readonly files: Files; readonly decrypted: Files; readonly secrets: readonly string[] },
   connection: ClusterConnection | undefined,
@@ -344,7 +341,7 @@ const IGNORES_ZONE = /unixEpoch|date_?in_?zone|\.Unix|\.UTC/i;
 /** 400 days, an hour, a minute and a second: every part of a formatted time differs from UTC. */
 const ZONE_OFFSET_SECONDS = 400 * 86_400 + 3_661;
 
-/** How a chart's templates read the time. `local` times follow the time zone; `absolute` ones do not. */
+/** How templates read the clock: `local` times follow the time zone; `absolute` ones do not. */
 function findClockUse(files: Files): "none" | "local" | "absolute" {
   const templatesCallingNow = [...unpackDependencyArchives(files).values()]
     .filter((bytes) => bytes.includes("now") && bytes.includes("{{"))

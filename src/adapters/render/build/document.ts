@@ -11,7 +11,7 @@ export function readMappings(path: string, text: string): readonly JsonObject[] 
   return readMappingDocuments(path, text).map(({ value }) => value);
 }
 
-/** As `readMappings`, with the syntax tree of each mapping. */
+/** Like `readMappings`, but also returns the syntax tree of each mapping. */
 export function readMappingDocuments(
   path: string,
   text: string,
@@ -32,7 +32,7 @@ export function readMappingDocuments(
   });
 }
 
-/** `path:line` of the first line outside a comment that contains `value`. */
+/** The `path:line` where `value` first occurs outside a comment, or else just `path`. */
 export function locateText(path: string, text: string, value: string): string {
   if (value === "") return path;
   for (let offset = text.indexOf(value); offset >= 0; offset = text.indexOf(value, offset + 1)) {

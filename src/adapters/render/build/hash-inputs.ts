@@ -11,8 +11,8 @@ const CALLS_HASH = /\b(?:htpasswd|bcrypt)\b/;
 
 /**
  * Collects the strings that may be the password behind a salted hash (bcrypt) in a chart's output.
- * They are the chart's values and the literals of templates that call a hash function. Files with
- * shallower paths come first, because their values override those of deeper files.
+ * They are the chart's values, the literals of templates that call a hash function, and `secrets`.
+ * Files with shallower paths come first, because their values override those of deeper files.
  *
  * The last argument has the output of the chart's first and second render. Returns `undefined` if
  * the two are equal or have no such hash.

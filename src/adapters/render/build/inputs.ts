@@ -39,19 +39,22 @@ interface LoadedInputs {
    */
   readonly files: Files;
   /**
-   * The files that contain secret values, in plaintext. They replace those in `files` for the
-   * build.
+   * The plaintext of encrypted files, and of generated files if the stack's settings have secret
+   * values. These replace their entries in `files` for the build.
    */
   readonly decrypted: Files;
   readonly secrets: readonly string[];
   /**
-   * The Git LFS pointers among a chart's images and documents, by path in the repository. They are
-   * an error only if a template copies them into the output.
+   * The Git LFS pointers among non-manifest files such as images, by path in the repository. They
+   * are an error only if the build copies them into its output.
    */
   readonly lfsPointers: Files;
 }
 
-/** The files that one build may read, by their path in its scratch folder. Collecting them reads and downloads nothing. */
+/**
+ * The files that one build may read, by their path in its scratch folder. Nothing is read or
+ * downloaded until `load`.
+ */
 export class BuildInputs {
   readonly #where: string;
   readonly #files = new Map<
@@ -79,8 +82,7 @@ export class BuildInputs {
   }
 
   add(path: string, file: TreeFile, handling: InputHandling = "copy"): void {
-    // A chart that is used twice has its folder added again. That must not turn a values file that
-    // is marked for decryption into a plain copy.
+    // A file may be added again, as when a chart is used twice. It must stay marked for decryption.
     if (this.#files.get(path)?.handling === "decrypt") return;
     this.#files.set(path, { file, handling });
     if (this.#files.size > FILES_MAX) throw this.#tooLargeError(`${FILES_MAX} files`);
@@ -105,7 +107,7 @@ export class BuildInputs {
     this.#symlinks.set(path, posix.relative(posix.dirname(path), target) || ".");
   }
 
-  /** The path in the repository of the file that the build sees at `path`. */
+  /** Maps a path in the build to the file's name in messages, usually its repository path. */
   repositoryPathOf(path: string): string | undefined {
     return this.#files.get(path)?.file.path;
   }

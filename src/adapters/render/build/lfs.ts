@@ -8,13 +8,13 @@ export function isLfsPointer(bytes: Buffer): boolean {
   return findLfsPointer("", bytes.toString("latin1", 0, HEAD_BYTES)) !== undefined;
 }
 
-/** @throws {RenderError} for a Git LFS pointer, which a program would take for the file's content. */
+/** @throws {RenderError} for a Git LFS pointer, which a program would mistake for the content. */
 export function rejectLfsPointer(path: string, bytes: Buffer): void {
   const problem = findLfsPointer(path, bytes.toString("latin1", 0, HEAD_BYTES));
   if (problem !== undefined) throw new RenderError(problem);
 }
 
-/** @throws {RenderError} for a pointer that a template copied into the output, as text or in base64. */
+/** @throws {RenderError} if the build copied a pointer into its output, as text or in base64. */
 export function rejectRenderedPointers(
   pointers: ReadonlyMap<string, Buffer>,
   output: string,

@@ -55,8 +55,8 @@ export class CommitFileSystem {
   /** All renders of a commit share one index. */
   static readonly #indexOf = memoize(indexEntries);
   /**
-   * The paths that were looked up, whether they exist or not, and the folders that were listed. A
-   * change to any of them can change the render.
+   * The files and missing paths that were looked up, and the folders that were listed. A change to
+   * any of them can change the render.
    */
   readonly accessedPaths = new Set<string>();
   readonly #blobs: Blobs;
@@ -78,7 +78,7 @@ export class CommitFileSystem {
   /**
    * Resolves a path relative to `folder`. Returns `undefined` if it does not exist.
    *
-   * @throws {RenderError} at `where` if the path leaves the repository or enters a submodule.
+   * @throws {RenderError} if the path leaves the repository, enters a submodule or loops.
    */
   async find(
     folder: string,
@@ -98,7 +98,7 @@ export class CommitFileSystem {
     return { path, file, links };
   }
 
-  /** As `find`, for a path that must exist. */
+  /** Like `find`, for a path that must exist. */
   async get(folder: string, requestedPath: string, where: string): Promise<ResolvedTreePath> {
     const found = await this.find(folder, requestedPath, where);
     if (found === undefined) throw invalidPathError({ where, requestedPath }, "does not exist");

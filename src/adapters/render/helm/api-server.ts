@@ -11,7 +11,7 @@ import { groupOf, versionOfApiVersion } from "../../../core/model/object/object-
 import type { LookupPort } from "../../../ports/renderer.ts";
 import type { ClusterConnection } from "../build/builder.ts";
 
-/** How much of a Secret's value is used to recognize it in the output. */
+/** How many base64 characters of a Secret's value are used to recognize it in the output. */
 const SECRET_LENGTH_MAX = 8 * 1024;
 
 const PLACEHOLDER = Buffer.from("placeholder").toString("base64");
@@ -25,7 +25,10 @@ interface Options {
   readonly args: readonly string[];
   readonly capabilities: Capabilities;
   readonly lookups: LookupPort;
-  /** Whether a value occurs in the chart or its values files, and so need not be masked. */
+  /**
+   * Whether a value occurs in the chart or its values files. Such a value is not masked if it comes
+   * from one of the release's own Secrets.
+   */
   readonly isInChart: (value: string) => boolean;
   /** Whether to serve placeholders instead of the data of Secrets. */
   readonly hidesSecrets: boolean;
@@ -48,15 +51,15 @@ export class HelmApiServer implements ClusterConnection {
    * A random path prefix that keeps out other local processes. A bearer token would not work,
    * because Helm does not send one over plain HTTP.
    */
-  readonly #secretPathPrefix = `/${randomUUID()}`;
+  readonly #randomPathPrefix = `/${randomUUID()}`;
   readonly #server = createServer(({ method, url = "" }, response) => {
     const [path = ""] = url.split("?");
-    const isAllowed = method === "GET" && path.startsWith(`${this.#secretPathPrefix}/`);
+    const isAllowed = method === "GET" && path.startsWith(`${this.#randomPathPrefix}/`);
     function send(status: number, body?: JsonObject): void {
       response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
     }
     if (!isAllowed) return send(403);
-    this.#respond(path.slice(this.#secretPathPrefix.length)).then(
+    this.#respond(path.slice(this.#randomPathPrefix.length)).then(
       (body) => send(body === undefined ? 404 : 200, body),
       (error: Error) => {
         this.error ??= error;
@@ -71,7 +74,7 @@ export class HelmApiServer implements ClusterConnection {
     const address = api.#server.address();
     const port = typeof address === "object" ? address?.port : undefined;
     api.env = {
-      HELM_KUBEAPISERVER: `http://127.0.0.1:${port}${api.#secretPathPrefix}`,
+      HELM_KUBEAPISERVER: `http://127.0.0.1:${port}${api.#randomPathPrefix}`,
       // Helm sends one discovery request for each API version, and would throttle them.
       HELM_BURST_LIMIT: "10000",
       HELM_QPS: "10000",
@@ -116,7 +119,7 @@ export class HelmApiServer implements ClusterConnection {
     return name === "" ? { apiVersion, kind: `${kind}List`, metadata: {}, items } : items[0];
   }
 
-  /** Returns the Secret as Helm may see it, and adds the values that must be masked to `secrets`. */
+  /** Returns the Secret as Helm may see it, and records the values to mask in `secrets`. */
   #serveSecret(secret: JsonObject): JsonObject {
     const entries = dataEntriesOf(secret);
     const { hidesSecrets, lookups, isInChart } = this.#options;

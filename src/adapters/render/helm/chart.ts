@@ -29,7 +29,7 @@ interface ChartLocation {
   readonly buildPath: string;
   /** Whether `folder` is a `templates` folder, or is inside one. */
   readonly isInTemplates?: boolean;
-  /** The folders that led here, to detect cycles. */
+  /** The enclosing charts or folders, to detect cycles. */
   readonly ancestors?: readonly string[];
 }
 
@@ -39,14 +39,17 @@ interface Entry {
   readonly isFolder: boolean;
 }
 
-/** Adds a chart's files, and the dependencies that `helm dependency build` would put into `charts/`. Returns Chart.yaml. */
+/**
+ * Adds a chart's files, and the dependencies that `helm dependency build` would put into `charts/`.
+ * Returns the parsed Chart.yaml.
+ */
 export async function addChart(context: CollectionContext, location: ChartLocation): Promise<Json> {
   const chart = await readChartFile(context.tree, location.folder, "Chart.yaml");
   await addWithDependencies(context, location, chart);
   return chart.value;
 }
 
-/** Adds a chart and its dependencies. Returns the files and folders that came from the repository. */
+/** Adds a chart and its dependencies. Returns the entries that came from the repository. */
 async function addWithDependencies(
   context: CollectionContext,
   location: ChartLocation,
@@ -81,7 +84,7 @@ async function addWithDependencies(
   return [...ownEntries, ...localDependencyEntries];
 }
 
-/** @returns the files and folders of the `file://` dependencies. */
+/** Adds the dependencies that are not vendored. Returns the entries of the `file://` ones. */
 async function addDependencies(
   context: CollectionContext,
   { folder, buildPath: chartPath, ancestors = [] }: ChartLocation,
@@ -123,7 +126,8 @@ async function addFolder(
   const entries: (readonly Entry[])[] = [];
   for (const name of tree.namesIn(location.folder)) {
     const buildPath = posix.join(location.buildPath, name);
-    // An ignored entry may be a submodule or a broken symlink, so look it up only if its type matters.
+    // If the name is ignored both as a file and as a folder, skip the lookup, which would fail for
+    // a submodule or a broken symlink.
     if ([true, false].every((isFolder) => isIgnored({ buildPath, isFolder }))) continue;
     const { path, file } = await tree.get(location.folder, name, posix.join(location.folder, name));
     const entry = { buildPath, isFolder: file === undefined };

@@ -5,7 +5,7 @@ import { sha256Hex } from "../../digest/digests.ts";
 
 const CACHED_FILES_MAX = 1_000;
 
-/** Finds the APIs that CRDs define. Results are cached, because CRD files are often megabytes long. */
+/** Finds the APIs that CRDs define. Results are cached, because CRD files are often huge. */
 export class CrdApis {
   readonly #cache = new LRUCache<string, readonly string[]>({
     maxSize: CACHED_FILES_MAX,

@@ -30,6 +30,7 @@ export interface LocalChart extends ChartVersion {
   readonly file: ChartFile;
 }
 
+/** Reads a file such as Chart.yaml or Chart.lock. If it is missing, `value` is `null`. */
 export async function readChartFile(
   tree: CommitFileSystem,
   folder: string,
@@ -74,7 +75,7 @@ export async function listUnvendoredDependencies(
 /**
  * Finds the chart of a `file://` dependency.
  *
- * @param siblings The charts of the earlier dependencies.
+ * @param siblings The charts of the parent's earlier `file://` dependencies.
  * @throws {RenderError} if Helm would not use it for this dependency.
  */
 export async function findLocalChart(
@@ -102,8 +103,8 @@ export async function findLocalChart(
 }
 
 /**
- * Whether a vendored chart's version satisfies a dependency. Without an alias, Helm also renders a
- * prerelease of a version in the range correctly, so that is accepted too.
+ * Whether a vendored chart's version satisfies a dependency. Without an alias, `1.2.3-rc.1` also
+ * counts as `1.2.3`, because Helm renders such a chart correctly.
  */
 function satisfiesDependency(version: string, { range, hasAlias }: Dependency): boolean {
   const candidates = hasAlias ? [version] : [version, version.replace(/-.*/, "")];

@@ -61,13 +61,13 @@ export function packGitChart(
   return { path: id, id, read: pack };
 }
 
-function checkFolder(names: readonly string[], folder: string): void {
+function checkFolder(names: readonly string[], folderLabel: string): void {
   if (!names.includes("Chart.yaml")) {
-    const what = `${folder} has no Chart.yaml`;
+    const what = `${folderLabel} has no Chart.yaml`;
     throw new RenderError({ where, what, expected: "the folder of a chart" });
   }
   const argoOverrideFile = names.find((each) => each.startsWith(".argocd-source"));
   if (argoOverrideFile === undefined) return;
-  const what = `${folder} has ${argoOverrideFile}, which is not read from another repository`;
+  const what = `${folderLabel} has ${argoOverrideFile}, which is not read from another repository`;
   throw new RenderError({ where, what, expected: "the chart and its values in one repository" });
 }

@@ -12,8 +12,8 @@ const DEFAULT_RULE = "templates/.?*";
 const PATTERN_PART = /\\(.)|\[(\^?)((?:\\.|[^\\\]])+)\]|./gsu;
 
 /**
- * Parses a `.helmignore`. Helm applies only the top chart's, so Lockstep must apply those of `file://`
- * dependencies. The rules differ from Git's: the first match wins, and `!x` ignores all but `x`.
+ * Parses a `.helmignore`. Helm applies only the top chart's file, so Lockstep must apply those of
+ * `file://` dependencies. Unlike in Git, the first match wins, and `!x` ignores all but `x`.
  *
  * @see https://github.com/helm/helm/blob/v4.2.0/pkg/ignore/rules.go
  */
@@ -61,7 +61,7 @@ function compileGlob(glob: string): RegExp | undefined {
   }
 }
 
-/** A regular expression for one character, which may follow a backslash. */
+/** Converts a literal character, `x` or `\x`, to a code point escape for a regular expression. */
 function characterPattern(character: string): string {
   return `\\u{${character.replace(/^\\/, "").codePointAt(0)?.toString(16)}}`;
 }

@@ -6,7 +6,7 @@ const CRD_FILE = /^[^/]+\/(?:charts\/[^/]+\/)*crds\//;
 const SOURCE_HEADER = /^---\n# Source: (.*)\n/m;
 
 /**
- * Splits the output of `helm template` into one file per template, so that messages name the template.
+ * Splits the output of `helm template` into one file per template, for messages to point to.
  *
  * @param pathOf Turns Helm's name of a template into a path of the repository.
  */

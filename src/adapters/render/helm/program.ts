@@ -30,11 +30,11 @@ export function withCapabilityOverrides(
  */
 export function assumeCapabilities(
   apiVersions: readonly string[] = [],
-  constraint = "",
+  chartKubeVersion = "",
 ): Capabilities {
   const allowedVersion = Array.from({ length: 100 }, (_, minor) => minor)
     .toSorted((a, b) => Math.abs(a - ASSUMED_MINOR) - Math.abs(b - ASSUMED_MINOR))
     .flatMap((minor) => [`v1.${minor}.0`, `v1.${minor}.99`])
-    .find((version) => isInRange(version, constraint) ?? true);
+    .find((version) => isInRange(version, chartKubeVersion) ?? true);
   return { kubeVersion: allowedVersion ?? `v1.${ASSUMED_MINOR}.0`, apiVersions };
 }

@@ -22,14 +22,15 @@ import { packGitChart, resolveGitVersion } from "./git-chart.ts";
 import { isInRange } from "./version-range.ts";
 import { chartFileOf, withVersionSuffix } from "./version-suffix.ts";
 
-/** Returns a downloader that may use this repository's host, in addition to `source.allowHosts`. */
+/**
+ * Returns the downloader for a chart repository. For a top-level stack, the repository's host is
+ * allowed in addition to `source.allowHosts`.
+ */
 type DownloadsFrom = (repository: string) => Downloads;
 
 /**
- * Adds the host of a published chart to the allowed hosts. A published chart is one that
- * `helm.chart` names in a Helm repository, OCI registry or other Git repository. The administrator
- * configured that host, but only for this chart, so the result must not be used for downloads that
- * a commit names.
+ * Adds the host of a published chart (`helm.chart`) to the allowed hosts. The administrator
+ * configured that host only for this chart, so do not use the result for URLs from a commit.
  */
 export function withRepositoryHost(remotes: RemoteSettings, repository: string): RemoteSettings {
   const host = checkHostAndPort(repository.split("/")[2] ?? "");
@@ -43,7 +44,10 @@ export interface ChartSources {
   readonly repositories: Repositories;
 }
 
-/** The exact version that Helm would install now, or `tag@digest` for a tag that is not a version. */
+/**
+ * Resolves a range to the version that Helm would install now, a tag that is not a version to
+ * `tag@digest`, and a Git revision to `revision@commit`.
+ */
 export async function resolveVersion(
   chart: PublishedChart,
   { downloadsFrom, repositories }: ChartSources,
@@ -62,8 +66,7 @@ export async function resolveVersion(
     if (!(error instanceof RenderError) || !chart.repository.startsWith("oci:")) throw error;
     const prefixedTag = await findPrefixedTag(chart, downloads);
     if (prefixedTag !== undefined) return prefixedTag;
-    // A name such as `1.2` or `20260101` is also a valid range. No version matched it, so try it as
-    // a tag.
+    // A tag such as `1.2` or `20260101` also parses as a range. No version matched, so try the tag.
     if (!/^v?\d[\d.]*(?:-|$)/.test(chart.version)) throw error;
     return await resolveTag();
   }
@@ -78,8 +81,7 @@ async function findPrefixedTag(
   downloads: Downloads,
 ): Promise<string | undefined> {
   const tags = await downloads.listTags(chart, PUBLISHED_CHART_FOLDER).catch((error: unknown) => {
-    // Ignore the error: Helm has just failed on the same request, and the caller reports that
-    // failure.
+    // Ignore the error: the caller tries the version as a tag, or reports Helm's own error.
     if (!(error instanceof RenderError)) throw error;
     return [];
   });
@@ -101,7 +103,7 @@ async function resolveRange(chart: PublishedChart, downloads: Downloads): Promis
 /**
  * Adds a published chart to a build, unpacked at `buildPath`.
  *
- * @returns a function that reads its Chart.yaml, and may have to download it.
+ * @returns a function that reads Chart.yaml, and downloads the chart if necessary.
  */
 export async function addPublishedChart(
   { inputs, ...sources }: ChartSources & { readonly inputs: BuildInputs },
@@ -129,12 +131,12 @@ export async function addPublishedChart(
   }
   // Helm would not apply the .helmignore of an archive. It does apply that of the unpacked folder,
   // which could hide files of dependencies, so replace it with an empty one.
-  addText(".helmignore", "");
-  if (addedTemplate !== undefined) addText(addedTemplate.path, addedTemplate.text);
+  addChartFile(".helmignore", "");
+  if (addedTemplate !== undefined) addChartFile(addedTemplate.path, addedTemplate.text);
   return async () =>
     readMappings(PUBLISHED_CHART_FOLDER, String(await chartFile.read()))[0] ?? null;
 
-  function addText(path: string, text: string): void {
+  function addChartFile(path: string, text: string): void {
     const file = { path: posix.join(PUBLISHED_CHART_FOLDER, path), id: text };
     inputs.add(posix.join(buildPath, path), { ...file, read: async () => Buffer.from(text) });
   }

@@ -20,10 +20,10 @@ const CHART_SCHEMA_URL = "file:///values.schema.json";
 /** Helm's validator has the meta-schemas built in. */
 const REMOTE_URL = /^https?:\/\/(?!json-schema\.org\/)/;
 
-/** The keywords whose values are examples of data, not schemas. */
+/** The keywords whose values are data, not schemas. */
 const DATA_KEYWORDS: ReadonlySet<string> = new Set(["const", "default", "enum", "examples"]);
 
-/** The keywords whose values map any name, even that of a keyword, to a schema. */
+/** The keywords whose values map names to schemas. A name may look like a keyword. */
 const SCHEMA_MAPS: ReadonlySet<string> = new Set([
   "$defs",
   "definitions",
@@ -69,6 +69,7 @@ async function downloadReferenced(
   const urls: SchemaUrls = { referenced: new Set(), defined: new Set() };
   const downloadedSchemas = new Map<string, JsonObject>();
   collectUrls(root, CHART_SCHEMA_URL, urls);
+  // The loop also visits the URLs that `collectUrls` adds along the way.
   for (const url of urls.referenced) {
     if (urls.defined.has(url)) continue;
     const schema = parseJson(String(await downloads.schema(url, where).read()));
@@ -117,7 +118,7 @@ function rebaseReferences(url: string, root: JsonObject): JsonObject {
 
 /**
  * Moves a top-level `$ref` into `allOf`. Before JSON Schema draft 2019, a `$ref` makes validators
- * ignore the id and definitions beside it.
+ * ignore the keywords beside it. The id and definitions are kept; constraints are dropped.
  */
 function withRefInAllOf(schema: JsonObject): JsonObject {
   const { $ref, ...siblings } = schema;

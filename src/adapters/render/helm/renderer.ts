@@ -61,18 +61,18 @@ async function prepare(
   const inputs = new BuildInputs(where, context.secrets);
   const folder = folderOf(chartPath);
   const chartBuildPath = posix.join(REPOSITORY_FOLDER, folder);
-  const collector = { ...tools, tree, inputs };
+  const chartTools = { ...tools, tree, inputs };
   // For a published chart this is a function, because reading its Chart.yaml may need a download.
   const chartYaml =
     published && context.helm.chart
       ? await addPublishedChart(
-          collector,
+          chartTools,
           { ...context.helm.chart, ...published },
           chartBuildPath,
           context,
         )
-      : await addChart(collector, { folder, buildPath: chartBuildPath });
-  if (published === undefined) await addVersionSuffix(collector, chartBuildPath, folder, context);
+      : await addChart(chartTools, { folder, buildPath: chartBuildPath });
+  if (published === undefined) await addVersionSuffix(chartTools, chartBuildPath, folder, context);
   const values = await addValues(
     { tree, inputs, folder: published?.valuesFolder ?? folder, buildPath: chartBuildPath },
     context.helm,
@@ -124,7 +124,8 @@ async function prepare(
     key: sha256Hex(JSON.stringify([chartKey, capabilities.kubeVersion, capabilities.apiVersions])),
     chartKey,
     // The caller treats a Chart.yaml in `includedPaths` as part of this render, and skips that
-    // chart. Omit our own: another release may link to the same file, and must still be rendered.
+    // chart. Omit this chart's own Chart.yaml: it may be a symlink into another chart, which must
+    // still be rendered.
     includedPaths: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartYamlPath)),
     // If the chart's version contains the commit, the output depends on the whole repository.
     accessedPaths: context.helm.versionSuffix === "commit" ? new Set(["."]) : tree.accessedPaths,

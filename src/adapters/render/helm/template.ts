@@ -63,7 +63,7 @@ export class TemplateRun {
    * The files of the chart and its dependencies. `#connect` sets this only if one of the files
    * contains a word of `CLUSTER_WORDS`.
    */
-  #filesIfChartReadsCluster: Files | undefined;
+  #filesIfMayReadCluster: Files | undefined;
   /**
    * Set once Helm has failed to load a values schema by URL. Schemas are downloaded only after
    * that.
@@ -93,7 +93,7 @@ export class TemplateRun {
           : secondError;
       });
     });
-    if (this.#filesIfChartReadsCluster === undefined) return output;
+    if (this.#filesIfMayReadCluster === undefined) return output;
     const renderedCrdApis = this.#findUnservedApis(
       output.filter(({ isChartCrd }) => isChartCrd === true).map(({ text }) => text),
     );
@@ -149,12 +149,12 @@ export class TemplateRun {
     capabilities: Capabilities,
     hidesSecrets: boolean,
   ): Promise<ClusterConnection | undefined> {
-    const files = this.#filesIfChartReadsCluster ?? unpackDependencyArchives(packedFiles);
+    const files = this.#filesIfMayReadCluster ?? unpackDependencyArchives(packedFiles);
     function isInChart(text: string): boolean {
       return [...files.values()].some((bytes) => bytes.includes(text));
     }
     if (!CLUSTER_WORDS.some(isInChart)) return undefined;
-    this.#filesIfChartReadsCluster = files;
+    this.#filesIfMayReadCluster = files;
     const { lookups } = this.#release;
     if (lookups === undefined) return undefined;
     const args = await this.#serverArgs();
@@ -177,9 +177,10 @@ export class TemplateRun {
     return ["--dry-run=server", ...(helm3Minor === undefined ? [] : ["--validate"])];
   }
 
+  /** The `crds/` files of the chart and of all its dependencies, even disabled ones. */
   #crdTexts(): readonly string[] {
     if (!this.#chart.args.includes("--include-crds")) return [];
-    return [...(this.#filesIfChartReadsCluster ?? [])]
+    return [...(this.#filesIfMayReadCluster ?? [])]
       .filter(([path]) => /\/crds\/.*\.(?:ya?ml|json)$/.test(path))
       .map(([, bytes]) => String(bytes));
   }
@@ -189,9 +190,9 @@ export class TemplateRun {
     return this.#tools.crdApis.definedIn(crdTexts).filter((each) => !servedApis.has(each));
   }
 
-  /** Points out that an error may be caused by the missing cluster. */
+  /** Adds advice to an error if the chart may need a cluster and there is none. */
   #withOfflineAdvice(error: RenderError): RenderError {
-    if (!this.#chart.isOffline || this.#filesIfChartReadsCluster === undefined) return error;
+    if (!this.#chart.isOffline || this.#filesIfMayReadCluster === undefined) return error;
     const advice =
       "there is no cluster here: name the APIs that the chart needs with --api-versions, or run lockstep plan if it needs lookup";
     return new RenderError({ ...error.problem, what: `${error.problem.what} (${advice})` }, error);

@@ -27,7 +27,7 @@ interface Values {
 }
 
 /**
- * Adds the values to the inputs. The files are renamed to numbers, because Helm splits the argument
+ * Adds the values to the inputs. The files get numbered names, because Helm splits the argument
  * of `--values` and `--set-file` at commas, which a file name may contain.
  */
 export async function addValues(context: Context, settings: HelmSettings): Promise<Values> {
@@ -72,6 +72,7 @@ async function findFile(
 ): Promise<TreeFile | undefined> {
   const isInChart = reference.startsWith(CHART_PREFIX);
   const path = reference.slice(isInChart ? CHART_PREFIX.length : 0).replace(/^\//, "");
+  // Only a published chart is added as one file, its archive.
   const archive = isInChart ? inputs.fileAt(buildPath) : undefined;
   if (archive !== undefined) return fileInArchive(archive, path, where, isOptional);
   const baseFolder = reference.startsWith("/") ? "." : folder;

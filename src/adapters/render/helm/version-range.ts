@@ -7,8 +7,8 @@ const NPM_OPERATORS: Readonly<Record<string, string>> = { "=>": ">=", "=<": "<="
 
 /**
  * Whether a version is in a range by Helm's rules, or `undefined` if the range is invalid. Unlike
- * npm, Helm accepts commas and `!=`. Also, if one `||` alternative names any prerelease, that
- * alternative can match every prerelease.
+ * npm, Helm accepts commas and `!=`. Also, an `||` alternative that names a prerelease matches all
+ * prereleases within its bounds.
  */
 export function isInRange(version: string, range: string): boolean | undefined {
   if (range.length > RANGE_LENGTH_MAX) return undefined;
@@ -32,6 +32,6 @@ function meetsCondition(version: semver.SemVer, operator: string, bound: string)
     minor === undefined ? `${start}.x.x` : `${start}.x`,
   );
   const condition = (NPM_OPERATORS[operator] ?? operator) + fullBound;
-  const isMet = semver.satisfies(version, condition, { loose: true, includePrerelease: true });
-  return isMet !== (operator === "!=");
+  const matches = semver.satisfies(version, condition, { loose: true, includePrerelease: true });
+  return matches !== (operator === "!=");
 }

@@ -29,11 +29,12 @@ export async function addVersionSuffix(
 }
 
 /**
- * A Chart.yaml whose version has the start of a hash as its build metadata, and no leading `v`.
+ * Sets a Chart.yaml's version to `1.2.3+<start of hash>`, without a leading `v`.
  * This must match Flux exactly. Many charts put their version into pod labels, so a different
  * version would restart the pods.
  *
- * Source: `mutateChartWithSourceRevision` in helm-controller, and `builder_local.go` in source-controller.
+ * Source: `mutateChartWithSourceRevision` in helm-controller, and `builder_local.go` in
+ * source-controller.
  */
 export function withVersionSuffix(file: TreeFile, hash: string): TreeFile {
   const suffix = hash.replace(/^sha256:/, "").slice(0, SUFFIX_LENGTH);
@@ -42,7 +43,7 @@ export function withVersionSuffix(file: TreeFile, hash: string): TreeFile {
 
 /**
  * Applies `helm.versionCounter`: puts the counter into the build metadata of the chart's version
- * (`1.2.3+4`), after any `helm.versionSuffix`. An earlier counter is replaced.
+ * (`1.2.3+4`), after any `helm.versionSuffix`. Any other metadata is replaced.
  *
  * Source: `VersionMetadata` in helmchart_controller.go of github.com/fluxcd/source-controller.
  */
