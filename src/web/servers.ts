@@ -44,12 +44,9 @@ export async function serveAgent(
 }
 
 interface Probes {
-  /** Returns the loops that have made no progress for longer than all their timeouts. */
+  /** Names the loops that have stopped making progress. */
   readonly findStuck: () => readonly string[];
-  /**
-   * True once the configuration is loaded, the cluster is reachable and every stack has had its
-   * first pass.
-   */
+  /** True once each stack has read its source, has an active revision, or failed to start. */
   readonly isReady: () => boolean;
   readonly metrics: { readonly text: () => Promise<string>; readonly contentType: string };
 }

@@ -3,8 +3,9 @@ import type { PageChild, PageNode, UnchangedNode } from "../html/node.ts";
 const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 const SVG_TAGS: ReadonlySet<string> = new Set(["svg", "use", "symbol", "path", "rect"]);
 
-/** Attributes that the user or the script controls. The server sets only their initial values. */
+/** Attributes that the user controls. The server sets only their initial values. */
 const USER_ATTRIBUTES: ReadonlySet<string> = new Set(["open", "checked"]);
+/** Marks content that the script owns, and prefixes the attributes that it sets. */
 const SCRIPT_ATTRIBUTE = "data-script";
 
 /**
@@ -16,7 +17,8 @@ export function patchMain(main: HTMLElement, node: PageNode): void {
   const focusedId = focused?.closest("[id]")?.id ?? "";
   patchElement(main, node);
   if (focused === null || focused.isConnected) return;
-  // The focused element was removed. Focus the same object's new card, or else the main element.
+  // The focused element was removed. Focus the summary of the card or section that it was in, which
+  // may have been rebuilt, or else the main element.
   const focusTarget = document.getElementById(focusedId)?.querySelector("summary") ?? main;
   focusTarget.focus({ preventScroll: true });
 }
@@ -83,11 +85,11 @@ function findMatch(
   }
   if (cursor === null) return undefined;
   if (typeof child === "string") return cursor instanceof Text ? cursor : undefined;
-  return hasSameTag(cursor, child) ? cursor : undefined;
+  return isReusableFor(cursor, child) ? cursor : undefined;
 }
 
 /** Whether `cursor` is an element without an id that has the same tag as `child`. */
-function hasSameTag(cursor: ChildNode, child: PageNode | UnchangedNode): boolean {
+function isReusableFor(cursor: ChildNode, child: PageNode | UnchangedNode): boolean {
   if ("kept" in child || !(cursor instanceof Element)) return false;
   return cursor.id === "" && cursor.localName === child.tag;
 }
@@ -113,7 +115,8 @@ function placeBefore(target: Element, node: ChildNode, cursor: ChildNode | null)
 
 function buildChild(child: PageChild): ChildNode | undefined {
   if (typeof child === "string") return document.createTextNode(child);
-  // The server assumed a different previous frame. The next full frame repairs the page.
+  // The element to keep is missing, so the server assumed a different previous frame. The next full
+  // frame repairs the page.
   if ("kept" in child) return undefined;
   return buildElement(child);
 }

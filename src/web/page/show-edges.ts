@@ -3,7 +3,7 @@ const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 /**
  * Draws lines to the dependencies (targets) and dependents of the object under the pointer, or else
  * of the focused one.
- * @returns a function that redraws them after objects have moved.
+ * @returns a function that redraws the lines, for use after cards have moved.
  */
 export function startEdgeHighlighting(main: Element): () => void {
   let hoveredCard: Element | null = null;

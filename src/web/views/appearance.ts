@@ -33,8 +33,8 @@ export function phasesOf(group: ObjectGroup): string {
 }
 
 /**
- * How an object is displayed. One with a blocker is shown as held, even if it does not exist in the
- * cluster yet.
+ * How an object is displayed. Unless it is stalled, an object with a blocker is in the group
+ * `held`, even if it does not exist in the cluster yet.
  */
 export function appearanceOf(object: ObjectStatus): Appearance {
   const { blockers, notRun, phase } = object;

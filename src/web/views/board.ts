@@ -23,7 +23,7 @@ const GROUPS: readonly {
   { group: "ready", label: "Ready", icon: "ready" },
 ];
 
-/** The objects of a stack: tiers from left to right, with a filter and a switch for each group. */
+/** A stack's objects in tiers from left to right, with a search box and a checkbox per group. */
 export function renderBoard(context: StackContext): PageNode {
   const { name: stackName, objects } = context.stack.status;
   // In a very large stack, only some objects get a card.

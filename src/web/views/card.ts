@@ -22,14 +22,15 @@ import { appearanceOf } from "./appearance.ts";
 import { commitLink } from "./forge-links.ts";
 import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
 
-/** The most dependency edges of one object to list as text, and the most to draw as lines. */
+/** The most entries in a card's "Depends on" or "Required by" list. */
 const LISTED_EDGES_MAX = 12;
+/** The most lines that are drawn from a card to its targets. */
 const DRAWN_EDGES_MAX = 150;
 const BLOCKERS_MAX = 8;
 
 const DIFF_LINES_MAX = 40;
 
-/** An object's card: its phase, versions and blockers, with its edges in a collapsed section. */
+/** An object's card: its phase, versions and blockers, with details in a collapsed section. */
 export function renderCard(object: ObjectStatus, context: StackContext): PageNode {
   const appearance = appearanceOf(object);
   const { kind, name, namespace } = displayPartsOf(object.id, context);
@@ -87,7 +88,7 @@ function displayPartsOf(
   return { kind, name: parsed.name, namespace: parsed.namespace };
 }
 
-/** The ids of the cards that the script draws lines to, separated by spaces. */
+/** The card ids of the object's targets, separated by spaces. The script draws lines to them. */
 function targetCardIds({ id, blockers }: ObjectStatus, context: StackContext): string | undefined {
   const targets = [...context.targetsOf(id), ...blockers.map(({ to }) => ({ id: to }))];
   const cardIds = new Set(targets.flatMap((each) => context.cardIdOf(each.id) ?? []));
@@ -182,7 +183,7 @@ function definition(term: string, ...content: readonly ElementContent[]): Elemen
   return [element("dt", {}, term), element("dd", {}, content)];
 }
 
-/** A full-width entry of the details list, which shows edges with their gate and origin. */
+/** Lists an object's dependencies or dependents, each with its gate and origin. */
 function edgesDefinition(
   term: string,
   edges: readonly EdgeView[],

@@ -4,11 +4,9 @@ import { elementId } from "../html/elements.ts";
 import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
 
-/**
- * The most children that are listed: as rows with their state if they are not in sync, and by name
- * if they are.
- */
+/** The most out-of-sync children that are listed, each as a row with its state. */
 const ROWS_MAX = 50;
+/** The most in-sync children that are listed, by name only. */
 const NAMES_MAX = 200;
 
 /**

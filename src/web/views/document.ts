@@ -6,7 +6,7 @@ import type { Page } from "./page.ts";
 
 /**
  * Renders a frame (a version of the page) as a whole HTML document. It works without JavaScript;
- * the script only keeps the main element current.
+ * the script adds live updates, the text filter and dependency lines.
  */
 export function renderDocument(frame: Page & { readonly id: string }, nowMs: number): string {
   const { id, title, cluster, main } = frame;

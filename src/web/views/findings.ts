@@ -43,7 +43,7 @@ const ENTRIES_MAX = 200;
 /** The most reverted drifts that are shown expanded. Older ones are collapsed. */
 const REVERTED_MAX = 5;
 
-/** The most restarts that are shown, and the most workloads that each one names. */
+/** The most restart entries that are shown, and the most workloads per entry. */
 const RESTARTS_MAX = 5;
 const WORKLOADS_PER_RESTART_MAX = 5;
 
@@ -208,7 +208,7 @@ function driftTone(drift: DriftStatus): string {
   return drift.action === "reverted" ? "good" : "quiet";
 }
 
-/** Describes how reliable the manager name is. */
+/** Says how certain it is that the named field manager caused the drift. */
 function attributionText(attribution: string): string {
   switch (attribution) {
     case "recorded":

@@ -119,8 +119,8 @@ function renderGroup(
 }
 
 /**
- * The pull requests that Lockstep opened. They are listed because they need a review, even if their
- * stack is in sync.
+ * The open pull requests for drift and promotions. They get their own list, because they need a
+ * review even if their stack is in sync.
  */
 function renderPullRequests(stacks: readonly PageStack[]): PageNode | undefined {
   // Stacks that are promoted together share a pull request.

@@ -14,7 +14,7 @@ import { renderStack, stackState, stateLine } from "./stack.ts";
 export interface Page {
   readonly title: string;
   readonly cluster: string;
-  /** False if the route names a stack that does not exist, or not yet. */
+  /** False if the route names an unknown stack. */
   readonly isFound: boolean;
   /** The main element, which is the part that live updates replace. */
   readonly main: PageNode;
@@ -80,7 +80,7 @@ function renderNavigation(route: Route): PageNode {
   );
 }
 
-/** The page's state in a sentence, for its title and for screen readers: `shop: in sync at 1a2b3c4 (9 objects)`. */
+/** A summary for the page title and screen readers: `shop: in sync at 1a2b3c4 (9 objects)`. */
 function summarizeStacks(stacks: readonly PageStack[]): string {
   const [firstStack] = stacks;
   if (firstStack === undefined) return "No stacks";

@@ -31,7 +31,7 @@ import { objectLink, type StackContext } from "./stack-context.ts";
  * rollout, which is the newest one that succeeded and was not rolled back.
  */
 const EXPANDED_MIN = 5;
-/** The most held objects that an entry lists, and the most version changes that it shows expanded. */
+/** The most held objects that an entry lists. A longer list of version changes is collapsed. */
 const LISTED_MAX = 4;
 
 const STYLES: Readonly<
@@ -115,15 +115,14 @@ function renderFacts({ record, previous }: Entry, stack: PageStack): PageNode {
   const { author, start, trigger } = record;
   const duration = describeDuration(record);
   const comparison = findCommitRange(record, previous);
-  // Show the commit's author and pull request only if the commit caused the rollout, or was already in
-  // sync when the history began (`found`). For a rollback or a change of inputs, naming them would
-  // mislead.
-  const isCausedByCommit = trigger === "commit" || trigger === "found";
-  const pullRequest = isCausedByCommit ? pullRequestNumberOf(record) : undefined;
+  // The commit's author and pull request did not cause a rollback or a change of inputs, so they
+  // are omitted there. `found` means that the stack was already in sync when the history began.
+  const showsCommitDetails = trigger === "commit" || trigger === "found";
+  const pullRequest = showsCommitDetails ? pullRequestNumberOf(record) : undefined;
   return entryDetails(
     element("span", { class: "tag" }, describeOutcome(record)),
     element("span", {}, timeElement(start), " ago"),
-    isCausedByCommit && author !== "" ? element("span", {}, `by ${author}`) : undefined,
+    showsCommitDetails && author !== "" ? element("span", {}, `by ${author}`) : undefined,
     duration === "" ? undefined : element("span", {}, `took ${duration}`),
     comparison &&
       link(

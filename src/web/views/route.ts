@@ -13,7 +13,7 @@ export const HOME: Route = { kind: "home" };
 /** A longer search is cut off. */
 export const QUERY_LENGTH_MAX = 200;
 
-/** The route of a URL; `undefined` if it has none. */
+/** Parses a URL into a route; `undefined` if it names no page. */
 export function parseRoute(path: string, query: URLSearchParams): Route | undefined {
   if (path === "/") return HOME;
   if (path === "/search") {

@@ -85,7 +85,7 @@ function renderResults(
   );
 }
 
-/** A stack with exactly the name that was searched for comes first. */
+/** The stacks that match every word: first those named exactly by a word, then by urgency. */
 function findStacks(stacks: readonly PageStack[], words: readonly string[]): readonly PageStack[] {
   const matches = stacks.filter((stack) => hasWords(stackText(stack), words));
   const groups = groupStacks(matches);
@@ -108,8 +108,8 @@ interface FoundObject {
 }
 
 /**
- * The objects that match every word. A word that is a stack's name counts as matched for that
- * stack's objects.
+ * The objects that match every word, problems first. An object need not match a word that is its
+ * stack's name, unless that is the only word.
  */
 function findObjects(
   stacks: readonly PageStack[],
@@ -153,8 +153,8 @@ function hasWords(text: string, words: readonly string[]): boolean {
 const UNKNOWN_APPEARANCE: Appearance = { label: "Unknown", icon: "dash", group: "held" };
 
 /**
- * `notEnforcing` is set while Lockstep cannot compare the stack with the cluster. Its objects' stored
- * phases may be outdated, so they are shown as unknown.
+ * Like `appearanceOf`, but "Unknown" while Lockstep cannot compare the cluster with Git
+ * (`notEnforcing`), because the stored phase may be outdated.
  */
 function appearanceIn({ notEnforcing }: StackStatus, object: ObjectStatus): Appearance {
   return notEnforcing === undefined ? appearanceOf(object) : UNKNOWN_APPEARANCE;

@@ -18,9 +18,9 @@ export interface StackContext {
   readonly stack: PageStack;
   /** Returns the display name for an object id. */
   readonly name: ObjectNamer;
-  /** The `id` of the object's card; `undefined` when it has none. */
+  /** The HTML id of an object's card; `undefined` if the object has no card. */
   readonly cardIdOf: (id: string) => string | undefined;
-  /** The objects that this one depends on. */
+  /** The objects that the given object depends on. */
   readonly targetsOf: (id: string) => readonly EdgeView[];
   readonly dependentsOf: (id: string) => readonly EdgeView[];
 }
@@ -30,7 +30,7 @@ const CARDS_MAX = 2000;
 
 export function createStackContext(stack: PageStack): StackContext {
   const { status, edges } = stack;
-  // While Lockstep cannot compare the stack with the cluster (`notEnforcing`), no object gets a card.
+  // No object gets a card while Lockstep cannot compare the cluster with Git (`notEnforcing`).
   const cardIds = new Map(
     chooseVisibleObjects(status.notEnforcing === undefined ? status.objects : []).map(
       ({ id }) => [id, elementId("object", status.name, id)] as const,

@@ -73,7 +73,7 @@ function renderName({ status: { name } }: PageStack): PageNode {
   );
 }
 
-/** A titled part of the overview or of the search results. */
+/** A section with a title and a count. */
 export function renderListing(
   { id, title, count }: { readonly id: string; readonly title: string; readonly count: number },
   ...content: readonly ElementContent[]

@@ -30,8 +30,8 @@ const ICONS: Readonly<Record<StateSummary["tone"], IconName>> = {
 };
 
 /**
- * The state in a stack's heading and in the overview. Before the first pass, it shows that the
- * stack is loading, unless it has failed already.
+ * A stack's state as the page shows it. Before its first pass, a stack is shown as loading unless
+ * it has already failed.
  */
 export function stackState({ status, lastPassAt }: PageStack): StateSummary {
   const state = describeState(status);
@@ -129,8 +129,8 @@ function renderFacts(stack: PageStack): PageNode {
       : fact("Helm revision", String(status.helmRevision)),
     mode === "enforce" ? undefined : fact("Mode", mode, ...modeNote(mode, status)),
     fact("Writes since startup", String(writes)),
-    // A child stack runs a pass only when a change affects it, so an old time does not mean that it
-    // is no longer checked.
+    // A child runs a pass only when a change affects it. "Last checked" would wrongly suggest that
+    // it has not been checked since.
     fact(
       parent === undefined ? "Last checked" : "Last pass",
       ...(lastPassAt === "" ? ["not yet"] : [timeElement(lastPassAt), " ago"]),
@@ -184,7 +184,7 @@ function emptyNote(title: string, text: string): PageNode {
 /** The most errors that the page shows. `/status.json` has all of them. */
 const ERRORS_MAX = 50;
 
-/** Lists API and Git errors (`refusals`), validation errors (`problems`), rejected children and cycles. */
+/** Lists API, Git and forge errors, validation errors, rejected children and dependency cycles. */
 function renderErrors(context: StackContext): PageNode | undefined {
   const { name, children, refusals, problems, cycles } = context.stack.status;
   const errors: readonly (readonly [string, ElementContent])[] = [

@@ -59,8 +59,8 @@ interface WebhookResult {
 /**
  * Serves `POST /hooks/git` at `agent.hooks`. Throws `ListenError`.
  *
- * The payload is never trusted. A valid signature only triggers the stacks to query the repository
- * and the forge, so a replayed webhook can cause no more than a rate-limited fetch.
+ * The payload only selects which stacks query their repository and forge. Nothing else in it is
+ * used, so a replayed webhook can cause no more than a rate-limited fetch.
  */
 export async function startWebhookServer(
   listen: ListenAddress,
@@ -179,7 +179,7 @@ function send(request: IncomingMessage, response: ServerResponse, reply: WebResp
   request.resume();
 }
 
-/** Each kind of rejection is logged at most once in this interval. */
+/** Each outcome is logged at most once in this interval. */
 const LOG_INTERVAL_MS = 60_000;
 
 const LOG_MESSAGES: Readonly<Record<Exclude<WebhookOutcome, "rung">, string>> = {

@@ -40,7 +40,7 @@ export function readWebhookSignatures(headers: IncomingHttpHeaders): readonly We
   return signatures;
 }
 
-/** Whether any signature matches the secret. The comparison takes constant time. */
+/** Whether any signature matches `hmac` (of the body) or `secret`, compared in constant time. */
 export function hasValidSignature(
   signatures: readonly WebhookSignature[],
   { secret, hmac }: { readonly secret: string; readonly hmac: Buffer },
