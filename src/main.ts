@@ -95,8 +95,8 @@ const log = createLog({
 });
 
 /**
- * The time from the first signal to a forced exit. Supervisors usually kill after ten seconds or
- * more.
+ * The time from the first signal to a forced exit. Supervisors usually wait at least ten seconds
+ * before they send SIGKILL.
  */
 const SHUTDOWN_TIMEOUT_MS = 4_000;
 
@@ -118,7 +118,7 @@ const previewRepositories = new PreviewRepositories();
 /** The embedded cluster, which is started on first use. */
 let embeddedClusterPromise: Promise<EmbeddedClusterHandle> | undefined;
 
-/** Connects to the cluster that has the stacks' Secrets. Unset for a command that uses no cluster. */
+/** Connects to the cluster to read the stacks' Secrets. Unset for `OFFLINE_COMMANDS`. */
 let connectForSecrets: ((config: AgentConfig) => ReturnType<typeof connectOnce>) | undefined;
 
 function openSourcePool(): SourcePool {
@@ -179,7 +179,8 @@ function useLogFormat(format: "text" | "json"): void {
 }
 
 /**
- * Prints an API, Git or forge error as one sentence, and anything else as an internal error.
+ * Prints an `AgentError` or `EmbeddedError` as one sentence. Logs anything else as an internal
+ * error.
  * @returns the exit code.
  */
 function handleError(error: unknown, command: Parameters<typeof showApiError>[0]): number {
@@ -327,7 +328,7 @@ function homeFolder(): string {
 
 const workingTreeCache = new WorkingTreeCache();
 
-/** Opens a stack's source. `preview` holds the command line's overrides, such as a folder or commit. */
+/** Opens a stack's source. `preview` holds command-line overrides, such as a folder or commit. */
 function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSource): SourcePort {
   const { source } = stack;
   if (stack.parent?.isRemoved === true) return sources.openForRemoval(source, options);
@@ -338,8 +339,8 @@ function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSo
 }
 
 /**
- * Opens a stack from the configuration of an agent that is installed in the cluster. The stack gets no
- * access to Git or to the agent's credentials, and reaches the cluster as the kubeconfig's own user.
+ * Opens a stack whose configuration was read from an agent installed in the cluster. The stack has
+ * no access to Git or the agent's credentials, and uses the cluster without impersonation.
  */
 async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { cluster, openLeasePort } = await connectOnce(request);
@@ -381,7 +382,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       ...openOutputs(request),
       ...digests,
       cryptography: createCryptography(),
-      // Opened last, because the shared clone would never be closed if opening a later port threw.
+      // Opened last, so that an error in opening another port cannot leak the shared clone.
       source: sourceOf(stack, options, preview),
     },
     stacks: request.stacks,
@@ -409,8 +410,8 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
 }
 
 /**
- * Opens the ports for previews of pull requests. They have their own clones and downloads, so that the
- * stack's passes neither wait for them nor read what they fetched.
+ * Opens the ports for pull request previews. Previews have their own clones and downloads, so that
+ * passes neither wait for a preview nor read what it fetched.
  */
 function openPreviewPorts(
   { config, stack, configFolder, stacks }: OpenStackOptions,
@@ -434,8 +435,8 @@ function openPreviewPorts(
     openForge: () =>
       openForge(forge, { ...environment, configFolder, section, token: tokenOf(forge) }),
     reportBranch: NO_REPORT_BRANCH,
-    // Signatures are not verified: often only the merge is signed, and a pull request is untrusted
-    // either way.
+    // Signatures are not verified: often only the merge commit is signed, and a pull request is
+    // untrusted even if it is signed.
     openSource: (each) =>
       previewSourcePool.open({ ...each.source, verify: undefined }, isolatedOptions(each)),
     openRenderers: (each) =>
@@ -541,8 +542,8 @@ async function startEmbedded(
 ): Promise<EmbeddedClusterHandle> {
   const { listen, podStartMs } = config.cluster.embedded;
   // Loaded lazily, because it is large and commands on a real cluster never need it.
-  const { startOrJoinCluster: openEmbedded } = await import("../simulator/src/open-embedded.ts");
-  embeddedClusterPromise ??= openEmbedded({
+  const { startOrJoinCluster } = await import("../simulator/src/open-embedded.ts");
+  embeddedClusterPromise ??= startOrJoinCluster({
     workDir: resolve(configFolder, config.agent.workDir),
     listen,
     podStartMs,

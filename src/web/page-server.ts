@@ -136,10 +136,9 @@ function pageResponse(contentType: string, body: string): WebResponse {
 const WILDCARD_HOSTS: readonly string[] = ["0.0.0.0", "[::]"];
 
 /**
- * Whether a Host header names this server. This prevents DNS rebinding, where another site points
- * its own name at our address and the header carries that name. An IP address cannot be rebound, so
- * any is allowed on a wildcard listener. Ports are not compared, because a port-forward changes
- * them.
+ * Whether a Host header is loopback or the listen address. This prevents DNS rebinding, where
+ * another site points its own name at our address. An IP address cannot be rebound, so a wildcard
+ * listener accepts any IP address. Ports are not compared, because a port-forward changes them.
  */
 export function isAllowedHost(header: string, listen: ListenAddress): boolean {
   const match = /^(\[[0-9a-f:.]+\]|[a-z0-9.-]+)(?::\d{1,5})?$/i.exec(header);

@@ -14,7 +14,7 @@ import { warningLine } from "../output/warnings.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 
-/** The most version changes and held objects that are listed for a rollout. The JSON output has all. */
+/** A rollout's lists of version changes and held objects are each cut to this length. */
 const LISTED_MAX = 5;
 
 const AUTHOR_LENGTH_MAX = 20;
@@ -29,7 +29,7 @@ const TONES: Readonly<Record<ListedRollout["outcome"], Tone>> = {
   superseded: "faint",
 };
 
-/** For each stack, the newest and the last good commit, and then a table of its rollouts. */
+/** Renders each stack's newest and last good rollouts, then a table of its rollouts. */
 export function renderHistory({ stacks }: HistoryDocument, { nowMs, palette }: View): string {
   const sections = stacks.map((stack) => [
     ...listSummary(stack, nowMs),

@@ -22,7 +22,7 @@ import { overflowNotice } from "./findings.ts";
 import { renderStatus, statusAgeText } from "./report.ts";
 import { findingLine } from "./summary.ts";
 
-/** The colour of each group, and the most stacks of it that are listed. */
+/** Each group's colour, and the maximum number of its stacks to list. */
 const GROUPS: Readonly<Record<StackGroup, { readonly tone: Tone; readonly rowsMax: number }>> = {
   failing: { tone: "bad", rowsMax: 50 },
   progressing: { tone: "wait", rowsMax: 10 },
@@ -37,8 +37,8 @@ const GROUPS: Readonly<Record<StackGroup, { readonly tone: Tone; readonly rowsMa
 const NAMES_MAX = 5;
 
 /**
- * Renders up to `DETAILED_STACKS_MAX` stacks in full. For more, it gives the totals and one line for each
- * stack that is not in sync.
+ * Renders the stacks in full or, if there are more than `DETAILED_STACKS_MAX`, as totals and
+ * truncated lists of those that are not in sync.
  *
  * @param selected The stack that the user named. It is always rendered in full.
  */
@@ -105,8 +105,8 @@ function warnOfStaleStatuses(
 }
 
 /**
- * Warns that Flux or Argo CD still manages some stacks. Lockstep only observes those, and the totals
- * may count them as in sync.
+ * Warns about stacks that Flux or Argo CD may still manage. Lockstep only observes those, and the
+ * totals may count them as in sync.
  */
 function warnOfOtherAgents(stacks: readonly StackStatus[]): readonly Line[] {
   const messages = stacks.flatMap(({ otherAgent }) => otherAgent?.message ?? []);

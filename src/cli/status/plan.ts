@@ -28,7 +28,7 @@ import {
  * The verbs for what a sync would do with an object. An unchanged object has none.
  * - `release`: stop managing some of its fields.
  * - `acknowledge`: only remove the annotation that requests a revert.
- * - `leave`: omit a restart that is due, because the object's mode forbids it.
+ * - `leave`: not restart its pods now, although a Secret or ConfigMap changed.
  */
 const VERBS = [
   "take over",
@@ -63,8 +63,8 @@ export function renderPlan(
 }
 
 /**
- * Leaves out the children that have nothing to show, if their parent is listed and so includes them in
- * its counts.
+ * Omits children that have nothing to show, provided that their parent is in `stacks`. The parent's
+ * summary counts them.
  */
 export function withoutUnchangedChildren(stacks: readonly StackStatus[]): readonly StackStatus[] {
   const parents = new Set(stacks.flatMap(({ name, children }) => (children ? [name] : [])));
@@ -73,17 +73,17 @@ export function withoutUnchangedChildren(stacks: readonly StackStatus[]): readon
       !parents.has(parent) ||
       !inSync ||
       orphans.length > 0 ||
-      // `lints` are warnings. Those about permissions do not count, because every child has one if the
-      // agent's roles are derived from the manifests.
+      // Ignore warnings (`lints`) about permissions: every child has one if the agent's roles are
+      // derived from the manifests.
       lints.some(({ where }) => where !== "permissions") ||
       objects.some((each) => verbOf(each) !== undefined),
   );
 }
 
-/** A plan with more lines than this may not fit on a screen, so its counts are also printed at the top. */
+/** A longer plan may not fit on a screen, so its counts are also printed at the top. */
 const SHORT_PLAN_LINES_MAX = 40;
 
-/** In a plan with more objects than this, a new object that is held names only its first blocker. */
+/** With more changed objects than this, only the first blocker of a new object is shown. */
 const DETAILED_OBJECTS_MAX = 20;
 
 interface PlanView extends TextOptions {
@@ -94,8 +94,8 @@ interface PlanView extends TextOptions {
 }
 
 /**
- * Clears the applied revision of deleted objects, so that they show as "create" even in a mode that
- * plans no write.
+ * Clears the applied revision of objects that were deleted from the cluster, so that they show as
+ * "create" even in a mode that plans no write.
  */
 function markDeletedObjectsAsNew(stack: StackStatus): StackStatus {
   const missing = new Set(
@@ -149,8 +149,8 @@ function listPlan(
 }
 
 /**
- * False if an API or Git error prevented planning, so that there are no objects and no commit to
- * show. `refusals` lists such errors, and one with an empty `id` concerns the whole stack.
+ * Whether there is a plan to show. There is none if the stack has no active commit and an API or
+ * Git error (in `refusals`) concerns the whole stack, which an empty `id` indicates.
  */
 function hasPlan({ refusals, revision }: StackStatus): boolean {
   return revision !== "" || !refusals.some(({ id }) => id === "");
@@ -218,10 +218,7 @@ function verbOf(object: ObjectStatus): Verb | undefined {
   return action === "prune" ? "delete" : action;
 }
 
-/**
- * The verb for an object whose action is `keep` (no apply): `release` if Lockstep stops managing some of its
- * fields, or `leave` if its mode forbids a restart that is due.
- */
+/** The verb, if any, for an object whose action is `keep` (no apply). */
 function verbOfKeptObject({ conditions, releases }: ObjectStatus): Verb | undefined {
   if (releases !== undefined) return "release";
   return conditions.some(({ type }) => type === "RestartDue") ? "leave" : undefined;
@@ -275,7 +272,8 @@ function firstBlockerText({ blockers: [first, ...more] }: ObjectStatus, view: Te
 const DIFF_LINES_MAX = 200;
 
 /**
- * The lines of an object's diff. A revert has none, because its values are listed with the drift.
+ * The lines of an object's diff. A revert without blockers has none, because its values are listed
+ * with the drift.
  */
 function listDiff({ action, blockers, diff }: ObjectStatus): readonly Line[] {
   if (diff === undefined || (action === "revert" && blockers.length === 0)) return [];

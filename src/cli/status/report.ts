@@ -75,8 +75,7 @@ function listUnwatchedWarning({ watch }: Pick<StackStatus, "watch">): readonly L
 }
 
 /**
- * The most settled (ready, done or skipped) objects that are listed one by one. With more, each
- * tier shows only their count.
+ * If more objects than this have nothing to report, each tier counts them instead of listing them.
  */
 const LISTED_SETTLED_MAX = 20;
 /** Names are padded to at most this many columns. */
@@ -122,7 +121,7 @@ function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
   });
 }
 
-/** Whether an object is settled, and has no condition or cause to show. */
+/** Whether an object is settled (ready, done or skipped) and has no condition or cause to show. */
 function hasNothingToReport(object: ObjectStatus): boolean {
   return isSettled(object) && object.conditions.length === 0 && object.cause === undefined;
 }

@@ -12,15 +12,15 @@ import { describeState } from "../../core/report/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
 import type { Tone } from "../terminal/palette.ts";
 
-/** The state of a stack in one sentence, with the most severe finding first. */
+/** A stack's name and its most severe state, in one sentence. */
 export function summarizeStack(stack: StackStatus): Line {
   return [{ text: stack.name, tone: "strong" }, ": ", describeState(stack)];
 }
 
 /**
  * Shortens each object's cause to its error code if the stack's list of API errors (`refusals`)
- * already has the full message. A blocker that quotes a missing permission (in `have`, its
- * target's current state) is shortened too.
+ * already has the full message. If there is any API error, it also shortens blockers whose `have`
+ * (the target's current state) names a missing permission.
  */
 export function withoutRepeatedErrors(stack: StackStatus): StackStatus {
   const listedErrors = new Set(stack.refusals.map(({ id, code }) => JSON.stringify([id, code])));
@@ -81,7 +81,7 @@ export function listErrors(
   ];
 }
 
-/** The stack's rollback, window, hot-fixes and revert pull request, and the next step after a stall. */
+/** Notes on incidents, such as a rollback, a closed window, hot-fixes or a stall. */
 export function listIncidents(stack: StackStatus, nowMs?: number): readonly Line[] {
   return listIncidentNotes(stack, nowMs).map((note) =>
     findingLine(note.label, noteText(note), "wait"),
@@ -91,7 +91,7 @@ export function listIncidents(stack: StackStatus, nowMs?: number): readonly Line
 /** The most children that a parent's summary names. */
 const CHILD_NAMES_MAX = 5;
 
-/** A parent's count of its children, and the declarations that it rejects. */
+/** Lists a parent's rejected declarations and warnings, then how many children are in sync. */
 export function childSummaryLines(
   { children, parent }: StackStatus,
   tense: "planned" | "done",

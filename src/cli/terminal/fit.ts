@@ -51,7 +51,10 @@ export function maxTextWidth(texts: readonly string[]): number {
   return texts.reduce((maxWidth, text) => Math.max(maxWidth, textWidth(printable(text))), 0);
 }
 
-/** An upper bound of the columns that printable text takes. `string-width` is exact, but loading it costs each command 60 ms. */
+/**
+ * An upper bound on the width of printable text, in columns. The package `string-width` is exact,
+ * but loading it would cost each command 60 ms.
+ */
 export function textWidth(text: string): number {
   return Array.from(text).reduce((sum, character) => sum + characterWidth(character), 0);
 }

@@ -17,7 +17,6 @@ const COLOURS: Palette = {
   strong: "\u001B[1m",
 };
 
-/** What decides whether a stream gets colours. */
 interface TerminalEnvironment {
   readonly isTerminal: boolean;
   /** The variable `NO_COLOR`. Any non-empty value turns colour off. */

@@ -14,8 +14,8 @@ export interface Frame extends Page {
 export interface FrameSeries {
   readonly frame: () => Frame;
   /**
-   * Renders the page again.
-   * @returns The previous frame, or `undefined` if the page has not changed.
+   * Renders the page again, and makes the result the current frame if it differs.
+   * @returns The replaced frame, or `undefined` if the page has not changed.
    */
   readonly advance: () => Frame | undefined;
 }

@@ -4,14 +4,14 @@ import { openFrameSeries } from "./frames.ts";
 import { DEFAULT_LIMITS, EventHub, type HubLimits } from "./hub.ts";
 
 /**
- * How many hubs without a connected browser (a reader) stay open. A browser connects a moment after it
- * has loaded a page, and needs the hub that rendered that page.
+ * How many hubs stay open without a connected browser. A browser connects just after loading a
+ * page, and must be sent a full frame if the hub that rendered the page has closed.
  */
 const IDLE_HUBS_MAX = 4;
 
 /**
- * Keeps one event hub, which streams page updates to browsers, for each open page. A browser gets
- * only the updates of its own page, and only open pages are rendered.
+ * Keeps one `EventHub` per route in use. A browser gets only the updates of its own page, and only
+ * open pages are rendered.
  */
 export class EventHubPool {
   readonly #view: LiveView;
@@ -29,7 +29,7 @@ export class EventHubPool {
     this.#startedAtMs = now();
   }
 
-  /** Returns the route's hub, and closes those that have been idle the longest. */
+  /** Returns the route's hub. Closes surplus idle hubs, the least recently requested first. */
   open(route: Route): EventHub {
     const key = JSON.stringify(route);
     const hub = this.#hubs.get(key) ?? this.#createHub(route);
@@ -43,7 +43,7 @@ export class EventHubPool {
     return hub;
   }
 
-  /** Whether all routes together have reached the limit of readers. */
+  /** Whether the number of connected browsers, over all routes, has reached its limit. */
   isFull(): boolean {
     const count = [...this.#hubs.values()].reduce((sum, hub) => sum + hub.readerCount, 0);
     return count >= this.#limits.readersMax;

@@ -13,7 +13,7 @@ export const DEFAULT_LIMITS = {
   readersMax: 20,
 } as const;
 
-/** The longest delay between frames of a large page. */
+/** The longest that a change waits to be rendered on a large page. */
 const FRAME_DELAY_MS_MAX = 5_000;
 
 export type HubLimits = { readonly [Key in keyof typeof DEFAULT_LIMITS]: number };
@@ -57,7 +57,7 @@ export class EventHub {
     });
   }
 
-  /** The newest frame. */
+  /** Returns the newest frame, after rendering and sending any pending change. */
   current(): Frame {
     this.#refresh();
     return this.#series.frame();
@@ -109,7 +109,7 @@ export class EventHub {
 
   #refreshSoon(): void {
     const { coalesceMs } = this.#limits;
-    // Rendering a large page may use at most a tenth of the time, so that it does not delay passes.
+    // Wait nine times as long as the last frame took, to leave about 90% of the time for passes.
     const delayMs = Math.min(this.#lastFrameMs * 9, FRAME_DELAY_MS_MAX);
     this.#frameTimer ??= setTimeout(() => this.#refresh(), Math.max(coalesceMs, delayMs)).unref();
   }
@@ -181,8 +181,8 @@ interface EventClient {
 interface ClientOptions {
   readonly body: Writable;
   /**
-   * When the stream ends, in epoch milliseconds. Active clients reconnect, so this drops dead
-   * connections.
+   * When the stream ends, in epoch milliseconds. The limit clears out dead connections, while
+   * active clients reconnect.
    */
   readonly endsAtMs: number;
   /** The frame that the client already has. */

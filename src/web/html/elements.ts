@@ -48,7 +48,7 @@ export function entryElement(
   return element("li", { id, "data-tone": tone }, icon(iconName), text);
 }
 
-/** The line of secondary details below an entry. */
+/** The line of secondary details in an `entryElement`. */
 export function entryDetails(...facts: readonly ElementContent[]): PageNode {
   return element("p", { class: "entry-facts" }, joinWithSpaces(...facts));
 }

@@ -32,7 +32,7 @@ const LIMITS = {
   closeMs: 1000,
 } as const;
 
-/** Listens for requests, with limits on their number, size and time. Throws `ListenError`. */
+/** Listens with limits on connections, header size and request time. Throws `ListenError`. */
 export async function startListener(options: ListenerOptions): Promise<RunningServer> {
   const { requestMs = LIMITS.requestMs, connectionsMax = LIMITS.connections, respond } = options;
   const server = createServer(
@@ -97,12 +97,12 @@ function portOf(address: AddressInfo | string | null): number {
 }
 
 /**
- * Limits the number of connections. Above the limit, the one that has waited longest for a complete
- * request is closed, so idle or slow clients cannot lock others out. If all are being served, the
- * new one is closed.
+ * Limits the number of connections. Above the limit, it closes the one that has been idle or
+ * sending its request the longest, so that such clients cannot lock others out. If all others are
+ * being served, it closes the new one.
  */
 function limitConnections(server: Server, connectionsMax: number): void {
-  /** The sockets that have not sent a complete request yet, oldest first. */
+  /** The sockets that are idle or still receiving a request, longest waiting first. */
   const waitingSockets = new Set<Socket>();
   /** The number of unanswered requests per socket. A client may pipeline several. */
   const unansweredCounts = new WeakMap<Socket, number>();

@@ -11,7 +11,7 @@ export function startFilters(main: Element): () => void {
     const stack = target instanceof Element ? target.closest(".stack") : null;
     if (stack !== null) applyFilter(stack);
   });
-  // The style sheet shows the search boxes only once this is set.
+  // The style sheet hides the search boxes until this attribute is set.
   document.documentElement.toggleAttribute("data-script-ready", true);
   // The browser may have restored the boxes' text after a reload.
   applyAllFilters();

@@ -17,11 +17,9 @@ export interface EventOptions {
   readonly onHeartbeat: (nowMs: number) => void;
 }
 
-/**
- * How long a silence counts as a lost connection. The server sends a heartbeat every ten seconds.
- */
+/** A silence this long counts as a lost connection. Heartbeats come every ten seconds. */
 const SILENCE_MS = 25_000;
-/** An interruption shorter than this is not shown. */
+/** A disconnection is shown only if the last event is at least this old. */
 const RECONNECT_GRACE_MS = 3_000;
 /** The delay before reconnecting after an HTTP error, which `EventSource` does not retry. */
 const RETRY_MS = 5_000;
