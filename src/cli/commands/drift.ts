@@ -30,8 +30,8 @@ export async function showDrift(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  // `installed` is set if the configuration came from the agent in the cluster. Git is then not read,
-  // so show the differences that the agent has stored.
+  // Git is not read if the configuration came from the installed agent, so show the differences
+  // that the agent has stored.
   const { installed } = loaded.config;
   const stacks =
     installed === undefined
@@ -69,7 +69,7 @@ function exitCodeOf(stacks: readonly StackDifferences[]): number {
   return isClean ? EXIT_CODES.success : EXIT_CODES.notInSync;
 }
 
-/** Whether a stored result may be outdated, because no agent is known to keep it current. */
+/** Whether a stored result may be outdated, because no agent is known to enforce the stack. */
 function isStale({ stored }: StackDifferences): boolean {
   if (stored === undefined) return false;
   // The state `watched` means that a running agent holds the stack's Lease.
@@ -80,8 +80,8 @@ function isStale({ stored }: StackDifferences): boolean {
 const PAST_DIFFERENCES_MAX = 10;
 
 /**
- * Lists the current differences, each with how certain its author is and what Lockstep does about
- * it, and then the reverted ones.
+ * Lists the current differences, and then the reverted ones. Each current one says how reliable its
+ * attribution is and what Lockstep does about it.
  */
 export function renderDifferences({ stacks }: DifferencesDocument, view: View): string {
   const sections = stacks.map((stack) => listDifferences(stack, view.nowMs));

@@ -37,8 +37,7 @@ export async function showGraph(
     ...findRejectedDeclarations(loaded),
     ...checkouts.flatMap((each) => (each.ok ? [] : each.problems)),
   ];
-  // Stop if a selected stack fails to render and has no selected parent. If one of its descendants fails,
-  // still print the other graphs.
+  // If only children of selected stacks fail to render, the other graphs are still printed.
   const hasFailedTopmostStack = topmostStacks(stacks).some(
     (each) => !checkouts[stacks.indexOf(each)]?.ok,
   );

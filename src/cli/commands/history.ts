@@ -9,8 +9,8 @@ import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderHistory } from "../status/history.ts";
 
 /**
- * `history`: lists the rollouts of each top-level stack. A parent's rollouts include its children's
- * changes.
+ * `history`: lists the rollouts of the selected stacks. It omits the children of a selected parent,
+ * because the parent's rollouts include their changes.
  */
 export async function showHistory(
   command: CommandOf<"history">,

@@ -19,7 +19,7 @@ import { showApiError, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
 
-/** The maximum number of namespaces to search for an object whose id has no namespace. */
+/** With more candidate namespaces than this, only the kubeconfig's is searched for an object. */
 const NAMESPACES_MAX = 10;
 
 /**

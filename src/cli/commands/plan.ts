@@ -55,11 +55,10 @@ export async function showPlan(
 }
 
 /**
- * Rewords a plan for a user who has no configuration file. Errors suggest flags instead of
- * configuration keys. A folder's revision is shown as "working-tree", because its digest would be
- * mistaken for a commit.
- * @param hasFromOption Whether `--from` was given. A host is then denied only if it would be sent a
- * Secret, so the error suggests `--allow-host`.
+ * Rewords a plan for a user who has no configuration file. A folder's revision is shown as
+ * "working-tree", because its digest would be mistaken for a commit.
+ * @param hasFromOption Whether `--from` was given. If so, the error for a denied host suggests
+ * `--allow-host` instead of a configuration key. Only hosts that would get a Secret are denied.
  */
 export function rewordAdHocPlan(
   plan: StackStatus,

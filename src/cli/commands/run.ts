@@ -48,8 +48,8 @@ export async function runUntilStopped(
 interface AgentOptions {
   readonly progress: ProgressDisplay;
   /**
-   * Whether to exit with an error if no stack can start. False once the configuration file has been
-   * edited: the agent then keeps running until another edit fixes it.
+   * Whether to exit with an error if no stack can start. False once a changed configuration has
+   * been loaded: the agent then keeps running, so that another edit can fix the error.
    */
   readonly exitsIfNoStackStarts: boolean;
 }
@@ -104,8 +104,8 @@ async function openManager(
   const failedStacks = new Set<string>();
   const lastStatuses = new WeakMap<Reconciler, StackStatus>();
   /**
-   * The commands to suggest once the example repository is in sync. `undefined` until a stack uses the
-   * example, and empty once they have been printed.
+   * The commands to suggest once the example is in sync. `undefined` until a stack uses the example
+   * repository, and empty after printing.
    */
   let exampleHint: string | undefined;
 

@@ -122,8 +122,8 @@ async function release(
 }
 
 /**
- * Whether the agent has mode `off` for the object `key`, or for all objects if there is no key.
- * If `requiredRevision` is set, the agent must be at that revision.
+ * Whether the agent's status omits the object `key` or lists it with mode `off`. Without a key, all
+ * listed objects must be `off`. If `requiredRevision` is set, the agent must be at that revision.
  */
 function isIgnoredByAgent(
   { objects, revision }: StackStatus,
@@ -135,7 +135,7 @@ function isIgnoredByAgent(
   return affected.every(({ mode }) => mode === "off");
 }
 
-/** Prints one line for each object, and then the count. */
+/** One line for each object, and then the count. */
 export function renderRelease(document: ReleaseDocument, palette: Palette): string {
   const { dryRun, objects, stack } = document;
   const releasedCount = objects.filter(({ outcome }) => outcome === "released").length;

@@ -37,8 +37,8 @@ import type { LoadedConfig } from "../../context/config.ts";
 import { findDescendantStacks, findStillManagedError } from "./children.ts";
 
 /**
- * A target that has passed the checks for a release. `revision` is the commit that it was checked
- * against. The kind `nothing` is an object that is absent, unmanaged or unreadable.
+ * A target that has passed the checks for a release. If the checks read Git, `revision` is the
+ * commit they read. The kind `nothing` is an object that is absent, unmanaged or unreadable.
  */
 export type ReleaseTarget =
   | {
@@ -124,8 +124,8 @@ async function findStack(name: string, lookup: LookupContext): Promise<Parsed<Re
 }
 
 /**
- * A cluster client that acts as the stack's service account, or as the agent for a stack that is
- * not configured. The stack's `allow` limits are not applied, since its objects may predate them.
+ * A cluster client that acts as the stack's configured service account, or else as the agent. The
+ * stack's `allow` limits are not applied, since its objects may predate them.
  */
 function clusterClientOf(
   name: string | undefined,
@@ -211,8 +211,8 @@ async function findObject(id: ObjectId, lookup: LookupContext): Promise<Parsed<R
 }
 
 /**
- * Resolves an object that is not in the cluster. If neither Git nor a stored status has it, the id
- * is probably mistyped, which is an error.
+ * Resolves an object that is not in the cluster. It is an error if the object is still managed in
+ * Git, or if neither Git nor a stored status has it, which suggests a mistyped id.
  */
 async function resolveAbsentObject(
   id: ObjectId,
@@ -237,7 +237,7 @@ async function resolveAbsentObject(
     knownIds.push(...manifests.map((candidate) => candidate.id));
   }
   const storedKeys = await Promise.all(
-    config.stacks.map(async ({ name }) => listStoredIds(stackToRelease(name, lookup))),
+    config.stacks.map(async ({ name }) => listStoredKeys(stackToRelease(name, lookup))),
   );
   if (storedKeys.flat().includes(objectKey(id))) return { ok: true, value: nothingToRelease };
   const storedIds = storedKeys.flat().flatMap((text) => parseObjectId(text) ?? []);
@@ -281,7 +281,7 @@ function findLiveOwner(live: JsonObject, { loaded, opened }: LookupContext): Liv
   const { applySetIdOf } = opened.stack.setup;
   const applySetId = labelOf(live, CONTROL_KEYS.partOf);
   const stackLabel = labelOf(live, CONTROL_KEYS.stack);
-  if (applySetId === undefined) return findUnlabelledOwner(live, stackLabel, loaded);
+  if (applySetId === undefined) return findOwnerWithoutPartOf(live, stackLabel, loaded);
   const configured = stacks.find(({ name, renamedFrom }) =>
     [name, ...renamedFrom].some((each) => applySetIdOf(each) === applySetId),
   );
@@ -292,7 +292,7 @@ function findLiveOwner(live: JsonObject, { loaded, opened }: LookupContext): Liv
     : { kind: "other-agent", name: stackLabel ?? applySetId };
 }
 
-function findUnlabelledOwner(
+function findOwnerWithoutPartOf(
   live: JsonObject,
   stackLabel: string | undefined,
   { config, stacks }: LoadedConfig,
@@ -380,8 +380,8 @@ function unknownObjectError(id: ObjectId, knownIds: readonly ObjectId[]): Parsed
   return invalid("arguments", what, expected);
 }
 
-/** The object ids in a stack's stored status. @throws {ClusterError} like `readCurrentState`. */
-async function listStoredIds(stack: StackToRelease): Promise<readonly string[]> {
+/** The object keys in a stack's stored status. @throws {ClusterError} like `readCurrentState`. */
+async function listStoredKeys(stack: StackToRelease): Promise<readonly string[]> {
   const status = readStatus(await readStatusJson(stack));
   return [...(status?.objects ?? []), ...(status?.orphans ?? [])].map(({ id }) => id);
 }

@@ -88,8 +88,8 @@ async function rollBack(
     const where = command.to === undefined ? "" : "--to";
     return showValidationErrors(command, [{ where, what: choice.message, expected: "" }], context);
   }
-  const moveProblem = choice.kind === "chosen" ? findMoveProblem(stack, choice) : undefined;
-  if (moveProblem !== undefined) return showValidationErrors(command, [moveProblem], context);
+  const targetProblem = choice.kind === "chosen" ? findTargetProblem(stack, choice) : undefined;
+  if (targetProblem !== undefined) return showValidationErrors(command, [targetProblem], context);
   const { rollback } = choice;
   // Planning needs Git, which is not read if the configuration came from the installed agent.
   const needsPlan = choice.kind === "chosen" && config.installed === undefined;
@@ -129,7 +129,7 @@ async function rereadActiveHooks(
   { children = [], outcome, stacks: [status] }: RollbackDocument,
   readChildren: () => Promise<Pick<RollbackDocument, "children">>,
 ): Promise<Pick<RollbackDocument, "activeHooks" | "children">> {
-  // After the timeout, no further request may delay the exit.
+  // After a timeout or an interrupt, no further request may delay the exit.
   const mayRead = outcome !== "in-progress" && children.some(({ activeHooks }) => activeHooks);
   return { ...describeActiveHooks(status), ...(mayRead && (await readChildren())) };
 }
@@ -140,9 +140,9 @@ function chooseExitCode(
   { to: targetCommit }: StoredRollback,
 ): number {
   if (outcome === "rolled-back") return EXIT_CODES.success;
-  const hasError =
+  const isBlockedByStackError =
     outcome === "failed" && status.revision !== targetCommit && hasStackError(status);
-  return hasError ? EXIT_CODES.requestFailed : EXIT_CODES.notInSync;
+  return isBlockedByStackError ? EXIT_CODES.requestFailed : EXIT_CODES.notInSync;
 }
 
 /**
@@ -166,17 +166,17 @@ function findRollbackProblem(
 }
 
 /** Rejects a rollback to a commit that was rolled out with another namespace or `source.path`. */
-function findMoveProblem({ setup }: Reconciler, choice: ChosenRollback): Problem | undefined {
+function findTargetProblem({ setup }: Reconciler, choice: ChosenRollback): Problem | undefined {
   const { name, parent } = setup.config;
-  const move = explainNamespaceOrPathChange(choice);
-  if (move === undefined) return undefined;
+  const settingChange = explainNamespaceOrPathChange(choice);
+  if (settingChange === undefined) return undefined;
   const advice =
     parent === undefined
       ? "restore that setting in the configuration, and revert in Git"
       : `revert its declaration in Git, or run "lockstep rollback ${parent.name}"`;
   return {
     where: "",
-    what: `stack ${name} cannot be rolled back, because ${move}; ${advice}`,
+    what: `stack ${name} cannot be rolled back, because ${settingChange}; ${advice}`,
     expected: "",
   };
 }

@@ -19,7 +19,7 @@ import type { View } from "../../terminal/palette.ts";
 
 const CHILDREN_SHOWN_MAX = 50;
 
-/** The document for a rollback that has not started yet, without the stored request's internal fields. */
+/** The initial document for a new or already active rollback. It omits the internal fields. */
 export function describeChoice(
   name: string,
   choice: Exclude<RollbackChoice, { kind: "refused" }>,
@@ -61,7 +61,7 @@ export function describeActiveHooks(
   return activeHooks.length === 0 ? {} : { activeHooks };
 }
 
-/** @param shownStacks Statuses that are printed too, and already warn of their leftover hooks. */
+/** A warning for each active hook, unless a status in `shownStacks` already warns of it. */
 function warnOfActiveHooks(
   document: RollbackDocument,
   shownStacks: readonly StackStatus[] = [],

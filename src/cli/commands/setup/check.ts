@@ -81,7 +81,7 @@ export async function checkSetup(
   return Math.max(...checks.map(exitCodeOf));
 }
 
-/** @returns the findings, or the errors in the selection of stacks. */
+/** Runs the checks. @returns their findings, or the errors in the selection of stacks. */
 async function checkAll(
   command: CheckCommand,
   stacksByRef: StacksByRef,
@@ -150,8 +150,8 @@ async function checkStacks(
       const result = await readStackContents(stack, refs, stacksByRef, commandContext);
       if (!result.ok) return failedManifests(result.problems);
       contents.push(...result.value);
-      const newest = result.value.at(-1);
-      const problems = newest ? await findNameProblems(newest, stacksByRef, commandContext) : [];
+      const last = result.value.at(-1);
+      const problems = last ? await findNameProblems(last, stacksByRef, commandContext) : [];
       return problems.length > 0 ? failedManifests(problems) : reviewManifests(result.value);
     });
     checks.push(manifestFinding);
@@ -166,7 +166,10 @@ async function checkStacks(
   return { checks, contents };
 }
 
-/** Reports on the manifests at each `--ref` that the stack's repository has, or else at its branch tip. */
+/**
+ * Checks the manifests at each `--ref` that the stack's repository has. If it has none, checks the
+ * branch tip, or the running commit if the tip does not render.
+ */
 function reviewManifests(contents: readonly CommitContent[]): CheckResult {
   const contentsAtRefs = contents.filter(({ ref }) => ref !== undefined);
   const contentsToCheck = contentsAtRefs.length > 0 ? contentsAtRefs : contents.slice(0, 1);
@@ -274,8 +277,8 @@ async function checkPermissions(
 }
 
 /**
- * The user name of the installed agent's service account. `undefined` stands for the current user,
- * who is checked if this runs in the cluster or if the account cannot be found.
+ * The user name of the installed agent's service account. Returns `undefined`, meaning the current
+ * user, if the command runs in the cluster or the account cannot be found.
  */
 async function findInstalledAccount(
   config: AgentConfig,
@@ -315,8 +318,8 @@ async function reviewPermissions(
   const denied = needed.filter((_, index) => allowed[index] !== true);
   const userLabel = user ?? "the current user";
   if (denied.length === 0) {
-    const isClusterWide = await inspector.isAllowed(EVERY_PERMISSION, user);
-    const suffix = isClusterWide ? ", and cluster-wide rights for any later commit" : "";
+    const hasEveryRight = await inspector.isAllowed(EVERY_PERMISSION, user);
+    const suffix = hasEveryRight ? ", and cluster-wide rights for any later commit" : "";
     return ok(`${userLabel} has all ${needed.length} permissions${suffix}`);
   }
   const isOptional = denied.every((each) => each.isOptional === true);

@@ -26,8 +26,8 @@ export async function withStacksByRef<Result>(
 }
 
 /**
- * The stacks at each Git ref for which `check` and `install` work out permissions. Each ref may declare
- * different child stacks. Results are cached until `close`.
+ * Looks up stacks by Git ref for `check` and `install`, since each ref may declare different child
+ * stacks. Results are cached until `close`.
  */
 export class StacksByRef {
   readonly config: AgentConfig;

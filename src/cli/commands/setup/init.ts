@@ -82,10 +82,10 @@ async function draftFromSource(
     : draftToolStack({ ...command, tool }, commandContext));
   if (!adHocStack.ok) return adHocStack;
   const { located, context, settings, notes = [] } = adHocStack.value;
+  // Paths in a configuration file are relative to its folder.
   const url = isRemoteUrl(located.url)
     ? located.url
     : relative(dirname(command.config), located.url) || ".";
-  // Paths in a configuration file are relative to its folder.
   const [sshKeyFile, knownHostsFile] = [
     command.source.sshKeyFile,
     command.source.knownHostsFile,

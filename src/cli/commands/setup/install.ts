@@ -117,8 +117,8 @@ function render(
 }
 
 /**
- * Instructions for creating the credentials Secret, if it lacks a key. The printed manifests never
- * hold a credential.
+ * Instructions for creating the credentials Secret, unless it is known to have every key. The
+ * printed manifests never hold a credential.
  */
 async function describeCredentials(
   installation: Installation,
