@@ -18,8 +18,8 @@ async function start(): Promise<number> {
   // the time until `main` adds its own.
   if (command.name === "run") process.on("SIGTERM", exitOnSigterm);
   const exitCode = (await import("./main.ts")).main(command, version);
-  // `main` has added its listener by now. Removing ours any earlier would drop a signal that is
-  // still queued.
+  // `main` adds its listener before its first `await`. Removing ours any earlier would drop a
+  // signal that is still queued.
   process.off("SIGTERM", exitOnSigterm);
   return exitCode;
 }

@@ -81,9 +81,9 @@ export function openRenderers(
     );
     const fileCache = new DownloadCache(downloadFolderOf(stack, workDir, chart));
     access.onDenied = options.onDeniedHost;
-    const http = new Downloader(access, { httpsProxy, noProxy, extraCaFile, timeoutMs });
-    const puller = new ChartPuller(HELM, host, access, http);
-    return { access, downloads: new Downloads(access, http, fileCache, puller) };
+    const downloader = new Downloader(access, { httpsProxy, noProxy, extraCaFile, timeoutMs });
+    const puller = new ChartPuller(HELM, host, access, downloader);
+    return { access, downloads: new Downloads(access, downloader, fileCache, puller) };
   }
   const { access, downloads } = openRemotes(stack.remotes);
   const tools = {

@@ -37,15 +37,15 @@ export interface SourceArgumentOptions {
   /** A URL or folder to use instead of a configuration file. */
   readonly source?: SourceArgument;
   /**
-   * Whether the argument is a plain name, which means a stack if there is a configuration file, and
-   * otherwise a folder.
+   * Whether the argument is a plain name. Such a name means a stack if the configuration file
+   * exists, and a folder otherwise.
    */
   readonly mayBeStack?: boolean;
 }
 
 /** What a stack reads instead of its branch tip, as for `plan --ref` or `plan --path`. */
 export interface PreviewSource {
-  /** A branch of the source's repository, or a commit (40 hex digits). */
+  /** A branch or tag of the source's repository, or a commit (40 hex digits). */
   readonly ref?: string;
   /** A local folder that replaces the stack's path. */
   readonly folder?: string;
@@ -55,8 +55,8 @@ export interface PreviewSource {
    */
   readonly adHoc?: "committed" | "working-tree";
   /**
-   * A result of resolving the branch tip earlier in this command: the commit, or the error. It is
-   * reused, so that the command sees one commit even if the branch moves.
+   * The commit to use as the tip, or the error to throw, instead of fetching. With it, a command
+   * sees one commit even if the branch moves.
    */
   readonly tip?: string | SourceError;
   /**
@@ -200,16 +200,16 @@ type SpecificOptions =
         readonly showsContent?: true;
         /** `--from`: the tool, Flux or Argo CD, that `source` was written for. */
         readonly from?: ToolName;
-        /** `--allow-host`: the hosts that may be sent the `secretRef` credentials of the tool's objects. */
+        /** `--allow-host`: the hosts that may receive credentials from a `secretRef`. */
         readonly allowedHosts?: readonly string[];
       })
   | { readonly name: "graph"; readonly format: Output | "mermaid" }
   | {
       readonly name: "validate";
-      /** The local folder to check. `undefined` checks the configured sources. */
+      /** The local file or folder to check. `undefined` checks the configured sources. */
       readonly path: string | undefined;
       /**
-       * Whether a folder was given without `--config` or `--stack`, so that no configuration file
+       * Whether `path` was given without `--config` or `--stack`, so that no configuration file
        * is needed.
        */
       readonly isConfigOptional: boolean;

@@ -211,11 +211,11 @@ const OUTPUT_FORMATS_BY_COMMAND: ReadonlyMap<string, readonly string[]> = new Ma
 ]);
 
 function validateOutput(name: string, values: OptionValues): readonly Problem[] {
-  const validNames = OUTPUT_FORMATS_BY_COMMAND.get(name) ?? ["text", "json"];
+  const formats = OUTPUT_FORMATS_BY_COMMAND.get(name) ?? ["text", "json"];
   const output = stringOption(values, "output") ?? "";
-  if (validNames.includes(output)) return [];
+  if (formats.includes(output)) return [];
   const what = `invalid output format ${JSON.stringify(output)} for ${name}`;
-  return [{ where: "--output", what, expected: `one of ${validNames.join(", ")}` }];
+  return [{ where: "--output", what, expected: `one of ${formats.join(", ")}` }];
 }
 
 function validateLogFormat(values: OptionValues): readonly Problem[] {
@@ -281,11 +281,11 @@ function argumentError(what: string, expected: string): Parsed<never> {
   return invalid("arguments", what, expected);
 }
 
-/** Options and arguments that contradict each other, or that the command would otherwise ignore. */
+/** Finds options and arguments that conflict, are missing or would be ignored. */
 function findConflicts(command: Program, values: OptionValues): readonly Problem[] {
-  const argument = stackArgumentOf(command, values);
-  if (argument !== undefined && argument !== (values["stack"] ?? argument)) {
-    return findExcludedOptions(values, ["stack"], `the stack ${argument}`);
+  const stackArgument = stackArgumentOf(command, values);
+  if (stackArgument !== undefined && stackArgument !== (values["stack"] ?? stackArgument)) {
+    return findExcludedOptions(values, ["stack"], `the stack ${stackArgument}`);
   }
   switch (command.name()) {
     case "plan":
@@ -340,8 +340,8 @@ function findSourceConflicts(command: Program, values: OptionValues): readonly P
       "a URL or folder",
     );
   }
-  const keys = command.name() === "sync" ? ["ref", "path", "tokenEnv"] : ["tokenEnv"];
-  const problems = findExcludedOptions(values, keys, "a configured stack");
+  const urlOnlyKeys = command.name() === "sync" ? ["ref", "path", "tokenEnv"] : ["tokenEnv"];
+  const problems = findExcludedOptions(values, urlOnlyKeys, "a configured stack");
   if (problems.length > 0 || values["ref"] === undefined || values["path"] === undefined) {
     return problems;
   }

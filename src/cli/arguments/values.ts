@@ -27,7 +27,6 @@ export function commandOf(command: Program, values: OptionValues): Command {
         ids: command.args,
         folder: stringOption(values, "folder"),
         isDryRun,
-        // Whether to also adopt changes to RBAC and admission webhooks.
         includesRights: values["includeRights"] === true,
       };
     case "blame":
@@ -80,7 +79,10 @@ export function hasConfigOption(command: Program): boolean {
   return command.getOptionValueSourceWithGlobals("config") !== "default";
 }
 
-/** The positional argument if it can only be a stack's name, and not a URL or folder. */
+/**
+ * The positional argument if it can only be a stack's name, and not a URL or folder. `suspend` and
+ * `resume` are handled separately.
+ */
 export function stackArgumentOf(command: Program, values: OptionValues): string | undefined {
   const name = command.name();
   const isPlanOrSyncOfStack =
@@ -174,11 +176,11 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
     case "cluster":
       return { ...options, name };
     default:
-      return incidentOrRunCommandOf(command, values);
+      return hotfixRollbackOrRunOf(command, values);
   }
 }
 
-function incidentOrRunCommandOf(command: Program, values: OptionValues): Command {
+function hotfixRollbackOrRunOf(command: Program, values: OptionValues): Command {
   const options = optionsOf(values);
   const name = command.name();
   switch (name) {

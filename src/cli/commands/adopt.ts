@@ -39,20 +39,20 @@ type AdoptCommand = CommandOf<"adopt">;
  */
 export async function adoptDrift(
   command: AdoptCommand,
-  selection: LoadedConfig,
+  loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
   // The working tree does not have the files of a child from another repository or ref.
-  const topmost = topmostStacks(selection.stacks);
-  const stacksInWorkTree = selection.stacks.filter((each) =>
+  const topmost = topmostStacks(loaded.stacks);
+  const stacksInWorkTree = loaded.stacks.filter((each) =>
     topmost.some((top) => followSameRef(top, each)),
   );
-  const loaded = { ...selection, stacks: stacksInWorkTree };
+  const inWorkTree = { ...loaded, stacks: stacksInWorkTree };
   const problems = findIdProblems(command.ids);
   if (problems.length > 0) return showValidationErrors(command, problems, context);
-  const workTree = await context.openWorkTree(loaded.stacks, command.folder);
+  const workTree = await context.openWorkTree(inWorkTree.stacks, command.folder);
   if (!workTree.ok) return showValidationErrors(command, workTree.problems, context);
-  const stacks = await withAllStacks(loaded, context, async (opened) => {
+  const stacks = await withAllStacks(inWorkTree, context, async (opened) => {
     const driftsByStack = await Promise.all(
       opened.map(async ({ stack }) => ({ stack, ...(await findAdoptableDrifts(stack)) })),
     );
@@ -69,7 +69,7 @@ export async function adoptDrift(
   };
   const shown = withoutQuietChildren(
     stacks,
-    loaded,
+    inWorkTree,
     (each) => each.edited.length === 0 && exitCodeOf({ ...document, stacks: [each] }) === 0,
   );
   showDocument(command, document, context, (_, view) =>
@@ -92,7 +92,6 @@ async function adoptInStack(
 ): Promise<StackAdoption> {
   const selectedDrifts = drifts.filter(({ id }) => matchesIds(id, ids));
   const privateValues = stack.source.privateValues;
-  // Drift in plain YAML files, drift in Helm or kustomize output, and drift that is not adoptable.
   const {
     plain: plainDrifts,
     built: renderedDrifts,
@@ -121,7 +120,7 @@ async function adoptInStack(
 
 /**
  * Adopts drift in objects that Helm or kustomize renders. It renders the working tree rather than
- * the commit, so that uncommitted changes are kept and are verified with the edits.
+ * the commit, so the edits are made and verified on top of any uncommitted changes.
  */
 async function adoptInRenderedObjects(
   { setup, source: { inputs } }: Reconciler,

@@ -100,8 +100,8 @@ function rankOf(result: BlameResult): number {
 const MANAGER_COLUMNS_MAX = 40;
 
 /**
- * Prints one line for each field and owner, like `git blame`: the manager, the operation, the age
- * of its last write, the field and a remark. Fields that match Git have no remark.
+ * Renders one line for each field and owner, like `git blame`: the manager, the operation, the age
+ * of the manager's last write, the field and any remark.
  */
 export function renderBlame(blame: Blame, { nowMs, palette }: View): string {
   const rows = [
@@ -174,13 +174,7 @@ function rowsOf(field: FieldBlame, nowMs: number): readonly Row[] {
   }));
 }
 
-/**
- * The colour for each `standing`, which classifies a field's owner.
- * - `own`: Lockstep itself.
- * - `left`: the owner of a field that is ignored unless Git sets it.
- * - `released`: the owner of a field that Lockstep no longer manages.
- * - `legacy`: a manager that predates Lockstep.
- */
+/** The colour for each kind of owner. `core/report/documents/blame.ts` defines the kinds. */
 const TONES: Readonly<Record<OwnerBlame["standing"], Tone>> = {
   own: "good",
   allowed: "faint",
@@ -195,9 +189,9 @@ function remarkOf(
   field: FieldBlame,
   gitValueNote: string,
 ): string {
-  const isFromGit = standing === "own" && field.setByGit && !isSetByAgent(field.path);
+  const isAppliedFromGit = standing === "own" && field.setByGit && !isSetByAgent(field.path);
   const parts = [
-    ...(isFromGit ? [] : [why]),
+    ...(isAppliedFromGit ? [] : [why]),
     ...(isSingleManager ? [] : ["the server merged several managers into this entry"]),
     ...(gitValueNote === "" ? [] : [gitValueNote]),
   ];

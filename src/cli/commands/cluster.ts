@@ -6,8 +6,8 @@ import { type Line, paintLines } from "../terminal/line.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 
 /**
- * Runs only the embedded cluster until it is stopped. If another process already runs it, prints
- * how to connect.
+ * Starts the embedded cluster, prints how to connect, and waits until the command is stopped. If
+ * another process already runs the cluster, it only prints.
  */
 export async function runCluster(config: AgentConfig, context: CommandContext): Promise<number> {
   const { isStartedHere, kubeconfig } = await context.openEmbedded(config);

@@ -38,8 +38,8 @@ export async function showConsumers(
   const results = await withEachStack(loaded, context, async ({ stack }) =>
     findConsumers(stack, id),
   );
-  // Only a failure of a top-level stack stops the command. For a failed child, the consumers in the
-  // other stacks are still printed.
+  // A failed stack stops the command unless its parent is selected too. In that case, the consumers
+  // in the other stacks are still printed.
   const topmost = new Set(topmostStacks(loaded.stacks));
   const [topmostFailure] = loaded.stacks.flatMap((stack, index) => {
     const result = results[index];

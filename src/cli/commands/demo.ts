@@ -5,7 +5,7 @@ import { EXIT_CODES } from "../output/exit-code.ts";
 const LOG_LINES_MAX = 100;
 
 /**
- * Runs the demo on its own cluster and repository. It neither reads nor writes the user's.
+ * Runs the demo on its own cluster and repository, without touching those of the user.
  *
  * @returns 0, or 1 if an act (one scene of the demo) fails or the demo is stopped.
  */

@@ -42,8 +42,8 @@ export async function runDisown(
 }
 
 /**
- * Lists, for each stack, the removed owners (`disowned`), the remaining ones (`kept`) and the
- * finalizers.
+ * Lists, for each stack, the removed owners (`disowned`), those of them that still have Wave's
+ * finalizer, and the owners added by Wave that remain (`kept`).
  */
 function renderDisown({ stacks }: DisownDocument, { palette }: View): string {
   return paintSections(stacks.map(linesOf), palette);

@@ -16,18 +16,18 @@ export interface Decrypted {
 }
 
 /**
- * Detects the format of a SOPS file, or returns `undefined` if the file should not be decrypted. It
- * uses the content, because names such as `x.env.enc` are common.
+ * Detects a SOPS file's format from its content, because names such as `x.env.enc` do not end in
+ * the format. Returns `undefined` if the file should not be decrypted.
  */
 export function detectFormat(path: string, bytes: Buffer): SopsFormat | undefined {
   if (!bytes.includes("ENC[AES256_GCM,")) return undefined;
   const text = bytes.toString();
   if (/^sops_mac=ENC\[/m.test(text)) return "dotenv";
   if (/^\[sops\]\s*$/m.test(text)) return "ini";
-  const file = documentsOf(text).find((each) => textAt(each, "sops", "mac") !== undefined);
-  if (!isJsonObject(file) || isDecryptedInCluster(file)) return undefined;
+  const root = documentsOf(text).find((each) => textAt(each, "sops", "mac") !== undefined);
+  if (!isJsonObject(root) || isDecryptedInCluster(root)) return undefined;
   if (!text.trimStart().startsWith("{")) return "yaml";
-  const wrapsBinaryData = Object.keys(file).length === 2 && typeof file["data"] === "string";
+  const wrapsBinaryData = Object.keys(root).length === 2 && typeof root["data"] === "string";
   return wrapsBinaryData && !path.endsWith(".json") ? "binary" : "json";
 }
 
@@ -58,8 +58,8 @@ function wholeFileSecrets(plaintext: Buffer): readonly string[] {
 }
 
 /**
- * The value of a `key=value`, `key: value` or `- value` line, or else the line, with and without
- * quotes.
+ * The value of a `key=value`, `key: value` or `- value` line, both with and without its quotes. Any
+ * other line counts as a value in full.
  */
 function assignedValues(line: string): readonly string[] {
   const value = line.replace(/^(?:[^=:]*(?:=|:(?= |$))|\s*- )/, "").trim();
@@ -88,7 +88,10 @@ function isComment(item: Json): boolean {
   return typeof item === "string" && CIPHERTEXT.test(item) && item.endsWith("type:comment]");
 }
 
-/** Parses YAML documents. Every scalar stays a string, so numbers keep their digits. */
+/**
+ * Parses YAML documents. Every scalar stays a string, so numbers keep their digits. A document that
+ * is not a map, or exceeds the parser's limits, becomes `null`.
+ */
 function documentsOf(text: string): readonly Json[] {
   return parseSyntaxTrees(text).map((document) => {
     if (document.errors.some(({ code }) => code === BEYOND_LIMITS)) return null;

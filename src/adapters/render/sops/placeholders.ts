@@ -7,8 +7,9 @@ import { type Decrypted, detectFormat } from "./format.ts";
 const ENCRYPTED = /ENC\[AES256_GCM,[^[\]\s]*\]/g;
 
 /**
- * Stands in for SOPS where decryption is not allowed, as in pull request previews. Each value
- * becomes a placeholder that changes with its ciphertext, so two commits can still be compared.
+ * Stands in for SOPS where decryption is not allowed or no key is available. Each encrypted string
+ * or number becomes a placeholder derived from its ciphertext, so two commits can still be
+ * compared. Encrypted booleans become `false`.
  */
 export const SOPS_PLACEHOLDERS: {
   decrypt(path: string, encrypted: Buffer): Promise<Decrypted | undefined>;
@@ -56,11 +57,11 @@ function replaceInDocuments(
     if (!identityFields.includes(undefined) && identityFields.some(isEncrypted)) {
       // The object's apiVersion, kind or name is encrypted, so a Secret named after the file stands
       // in for it. The hash distinguishes paths that have the same last 40 characters.
-      const file = path
+      const slug = path
         .toLowerCase()
         .replaceAll(/[^a-z0-9]+/g, "-")
         .slice(-40);
-      const metadata = { name: `encrypted-${file}-${sha256Hex(path).slice(0, 8)}-${index + 1}` };
+      const metadata = { name: `encrypted-${slug}-${sha256Hex(path).slice(0, 8)}-${index + 1}` };
       return `${JSON.stringify({ apiVersion: "v1", kind: "Secret", metadata, data: { content: replace(String(document)) } })}\n`;
     }
     visit(document, {

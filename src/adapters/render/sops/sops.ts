@@ -52,19 +52,22 @@ export class Sops {
     sizeCalculation: ({ bytes }) => bytes.length + 1,
   });
 
-  /** @param settings Its key file must be an absolute path. */
+  /** @param settings `ageKeyFile` must be an absolute path. */
   constructor(settings: DecryptionSettings | undefined, host: Host, options: SopsOptions = {}) {
     this.#options = options;
     this.#settings = settings;
     this.#host = host;
   }
 
-  /** Decrypts a file, or returns `undefined` if it is not encrypted. */
+  /**
+   * Decrypts a file, or returns `undefined` if it needs no decryption. The result has placeholders
+   * if `onMissingKey` applies, or if there is no cluster to read the required keys from.
+   */
   async decrypt(path: string, encrypted: Buffer): Promise<Decrypted | undefined> {
     const format = detectFormat(path, encrypted);
     if (format === undefined) return undefined;
-    const key = createHash("sha256").update(format).update(encrypted).digest("hex");
-    const cached = this.#cache.get(key);
+    const cacheKey = createHash("sha256").update(format).update(encrypted).digest("hex");
+    const cached = this.#cache.get(cacheKey);
     if (cached !== undefined) return cached;
     const { onMissingKey } = this.#options;
     if (this.#settings === undefined && onMissingKey !== undefined) {
@@ -72,9 +75,9 @@ export class Sops {
       return SOPS_PLACEHOLDERS.decrypt(path, encrypted);
     }
     if (this.#settings === undefined) {
-      const lines = encrypted.subarray(0, encrypted.indexOf("ENC[")).toString().split("\n");
+      const linesSoFar = encrypted.subarray(0, encrypted.indexOf("ENC[")).toString().split("\n");
       throw new RenderError({
-        where: `${path}:${lines.length}`,
+        where: `${path}:${linesSoFar.length}`,
         what: "the file is encrypted with SOPS, and the stack has no decryption key",
         expected: "decryption.ageKeyFile in the stack's configuration",
       });
@@ -84,13 +87,13 @@ export class Sops {
     );
     if (bytes === undefined) return SOPS_PLACEHOLDERS.decrypt(path, encrypted);
     const decrypted = { bytes, secrets: [...new Set(findSecrets(format, encrypted, bytes))] };
-    this.#cache.set(key, decrypted);
+    this.#cache.set(cacheKey, decrypted);
     return decrypted;
   }
 
   /**
-   * @returns `undefined` if the file needs the keys in `decryption.secretRef`, and there is no
-   * cluster to read that Secret from.
+   * Runs sops with the keys in `decryption.secretRef`, if any, and the agent's own, if allowed.
+   * @returns `undefined` if the file needs that Secret, and there is no cluster to read it from.
    */
   async #decryptWithAvailableKeys(
     where: string,
