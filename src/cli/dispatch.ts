@@ -37,9 +37,8 @@ type RunnableCommand = Exclude<Command, { readonly text: string }>;
 type ConfigCommand = CommandOf<"run" | "cluster" | "check" | "install">;
 
 /**
- * Where each command that renders manifests looks for child stacks: in Git (`git`), in the state
- * ConfigMaps (`readsState`), or both. `plan` uses both, and is handled in `childSearchOf`. The
- * other commands that are not listed read only the state ConfigMaps.
+ * Where a command looks for child stacks: in Git (`git`), in the state ConfigMaps (`readsState`),
+ * or both. `childSearchOf` has the search for `plan`, and the default.
  */
 const CHILD_SEARCHES: Partial<Record<RunnableCommand["name"], ChildSearch>> = {
   sync: { git: {}, isOnlyForSelection: true },
@@ -73,8 +72,8 @@ export async function runCommand(
     return validateManifests(command, withTextWarnings(command, context));
   }
   if (isConfigCommand(command)) return runOnConfig(command, context);
-  const hasObjectIds = "id" in command || "ids" in command || "target" in command;
-  return hasObjectIds ? runOnObjects(command, context) : runOnStacks(command, context);
+  const acceptsIds = "id" in command || "ids" in command || "target" in command;
+  return acceptsIds ? runOnObjects(command, context) : runOnStacks(command, context);
 }
 
 function isConfigCommand(command: RunnableCommand): command is ConfigCommand {

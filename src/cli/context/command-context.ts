@@ -44,16 +44,16 @@ export interface CommandContext {
   readonly readConfig: (path: string) => Promise<Parsed<string | undefined>>;
   /**
    * Calls `reload` immediately and whenever the file may have changed, one call at a time. If
-   * `reload` returns false, it is called again after a delay. It must not throw.
+   * `reload` returns false, it is called again after a delay. `reload` must not throw.
    * @returns a function that stops watching.
    */
   readonly watchConfig: (path: string, reload: () => Promise<boolean>) => () => void;
-  /** Closes the cluster connection. Opening the next stack reconnects. */
+  /** Closes the cluster connection. The next use reconnects. */
   readonly disconnect: () => Promise<void>;
   /**
    * Creates the example repository if the configuration names it and it does not exist yet.
    *
-   * @returns its path from the working directory, or `undefined` for any other source.
+   * @returns its path relative to the working directory, or `undefined` for any other source.
    */
   readonly seedExample: (config: AgentConfig, stack: StackConfig) => Promise<string | undefined>;
   /** Starts the embedded cluster of the work folder, or joins the one that another process runs. @throws {EmbeddedError} */
@@ -103,7 +103,7 @@ export interface CommandContext {
     stack: StackConfig,
     listeners?: {
       readonly onDeniedHost?: (host: string) => void;
-      /** If set, an encrypted file of a stack without a key gives placeholders instead of an error. */
+      /** If set, a missing decryption key is not an error, and placeholders are rendered. */
       readonly onMissingKey?: (path: string) => void;
     },
   ) => readonly Renderer[];
@@ -112,8 +112,8 @@ export interface CommandContext {
   /** Resolves a local path to use instead of a repository, or returns why it is invalid. */
   readonly openFolder: (folder: string) => Promise<Parsed<LocalPath>>;
   /**
-   * Opens the working tree in the given folder. The default is the source if that is a local
-   * working tree, and otherwise the current folder.
+   * Opens the working tree in the given folder. The default is the first stack source that is a
+   * local checkout, or else the working directory.
    */
   readonly openWorkTree: (
     stacks: readonly StackConfig[],
@@ -134,6 +134,7 @@ export interface CommandContext {
   readonly redirectLog: (print: (line: string) => void) => () => void;
   readonly stdout: (text: string) => void;
   readonly stderr: Screen;
+  /** The palette for stdout. */
   readonly palette: Palette;
   readonly now: () => number;
   /** Aborted on SIGINT or SIGTERM. */
@@ -142,7 +143,7 @@ export interface CommandContext {
 
 /** How to connect to the embedded cluster. */
 export interface RunningEmbedded {
-  /** The path of its kubeconfig, from the working directory. */
+  /** The path of its kubeconfig, relative to the working directory. */
   readonly kubeconfig: string;
   /** Whether this process runs it. */
   readonly isStartedHere: boolean;

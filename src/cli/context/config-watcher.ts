@@ -36,7 +36,7 @@ export class ConfigWatcher {
     return this.#current;
   }
 
-  /** Whether the file is invalid, so that `current` is from an earlier version of it. */
+  /** Whether the file is invalid or unreadable, so that `current` is from an earlier version. */
   get isRejected(): boolean {
     return this.#lastRejection !== "";
   }

@@ -26,8 +26,8 @@ export interface LoadedConfig {
 }
 
 /**
- * The configuration for validating a folder of manifests as one stack, when there is no
- * configuration file.
+ * The configuration when there is no file. It serves to validate a folder of manifests as one
+ * stack, and to look for an installed agent.
  */
 const DEFAULT_CONFIG_TEXT = `cluster: { name: none, connect: embedded }
 stacks: [{ name: folder, source: { url: . } }]
@@ -119,7 +119,7 @@ export function withKubeconfigFlags(
   };
 }
 
-/** Like `selectStacks`, but explains that `--stack` cannot name a child here. */
+/** Like `selectStacks`, but the error for an unknown `--stack` says that it cannot be a child. */
 function selectConfigured(
   configured: readonly StackConfig[],
   options: CommandOptions,

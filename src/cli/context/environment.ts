@@ -1,4 +1,4 @@
-/** What a command takes from the environment besides the variables that the configuration names. */
+/** The environment variables with fixed names. The configuration may name others. */
 export interface Environment {
   readonly kubeconfig: string | undefined;
   readonly searchPath: string;

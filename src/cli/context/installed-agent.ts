@@ -12,7 +12,7 @@ import { invalid } from "../arguments/problems.ts";
 import type { CommandContext } from "./command-context.ts";
 
 /**
- * Matches the ConfigMap of an agent installed by any Lockstep release. Lockstep's chart sets no
+ * Matches the ConfigMap of an agent installed by any Lockstep version. Lockstep's chart sets no
  * `helm.sh/chart` label, so excluding that label avoids downloading the ConfigMaps of other charts.
  */
 const LABEL_SELECTOR = "app.kubernetes.io/name,app.kubernetes.io/instance,!helm.sh/chart";
@@ -43,7 +43,7 @@ interface Search {
  * because anyone who can write a ConfigMap there controls it. So it is marked `installed`, and its
  * connection settings are replaced with the user's own.
  *
- * @param local The default configuration, with the connection of the command line.
+ * @param local A placeholder configuration, with `--context` and `--kubeconfig` applied.
  * @throws {ClusterError}
  */
 export async function loadInstalledConfig(
@@ -76,8 +76,8 @@ export async function loadInstalledConfig(
     return invalid(where, what, listChoices(search.found));
   }
   const parsed = parseInstallation(installation, local);
-  // The open connection uses the default field manager and agent namespace. If the installed agent's
-  // differ, close it, so that the next use reconnects with those.
+  // The open connection uses the default field manager and agent namespace. If the installed agent
+  // has different ones, disconnect, so that the next use reconnects with the agent's.
   const { name, namespace } = parsed.ok ? parsed.value.agent : local.agent;
   if (name !== local.agent.name || namespace !== local.agent.namespace) await context.disconnect();
   return parsed;

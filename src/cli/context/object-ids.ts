@@ -34,7 +34,7 @@ export async function withFullIds(
 
 /**
  * Turns `deploy/web` or `Deployment/shop/web` into a full id. Text that is not an id is returned as
- * it is. So is an id whose kind the cluster does not serve, because Git may define that kind.
+ * it is. A well-formed id may have a kind that the cluster does not serve, as Git may define it.
  *
  * @throws {ClusterError}
  */

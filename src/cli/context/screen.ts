@@ -17,8 +17,8 @@ export function openScreen(
 }
 
 /**
- * A screen for `--log-format json`. It logs each line as an error, because `run` and `sync` write
- * only errors and progress to their screen.
+ * A screen for `--log-format json`. `write` logs each line as an error, because progress and other
+ * messages go directly to `log`.
  */
 export function openLogScreen(log: LogPort): Screen {
   return {

@@ -32,7 +32,7 @@ export async function withAllStacks<Result>(
 
 /**
  * What another stack of the configuration reads while `stack` is previewed. A ref applies to every
- * stack with the same source, because merging it changes them all. A folder applies to one stack only.
+ * stack that follows the same branch or tag, because a merge changes them all. A folder does not.
  */
 export function previewOfOtherStack(
   { name, source }: StackConfig,
@@ -40,14 +40,14 @@ export function previewOfOtherStack(
 ): PreviewSource {
   const stackPreview = preview.byStack?.get(name);
   if (stackPreview !== undefined) return stackPreview;
-  const hasSameSource =
+  const hasSameUrlAndRef =
     source.url === stack.source.url && describeRef(source) === describeRef(stack.source);
-  return hasSameSource && preview.ref !== undefined ? { ref: preview.ref } : {};
+  return hasSameUrlAndRef && preview.ref !== undefined ? { ref: preview.ref } : {};
 }
 
 /**
- * Opens a stack's source. If the preview has a `tip`, `findTip` returns that instead of asking Git, so
- * that a parent and its children stay at the commit that declares them.
+ * Opens a stack's source. If the preview has a `tip`, `findTip` returns that commit or throws that
+ * error without asking Git, so that a parent stays at the commit that declares its children.
  */
 export function openPinned(
   { name }: StackConfig,

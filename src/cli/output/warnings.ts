@@ -9,8 +9,8 @@ export function warningLine(text: string): Line {
 }
 
 /**
- * The context for `plan`, `sync` and `validate`. With text output, the command's own warnings are
- * printed as text, even in a pipe. The agent's log keeps its format.
+ * Makes the context's `log.warn` print plain text, even in a pipe, unless the output or
+ * `--log-format` is JSON. The reconciler's own log keeps its format.
  */
 export function withTextWarnings(
   { output }: CommandOptions,

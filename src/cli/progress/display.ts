@@ -100,14 +100,13 @@ function openLineProgress(screen: Screen, now: () => number): ProgressDisplay {
  */
 interface StatusHistory {
   /**
-   * Records the next status of a stack that this process leads. `previous` is `undefined` for the
-   * first one after this replica becomes the leader.
+   * Records a stack's next status. `previous` is `undefined` for the first one, and after a reset.
    */
   record(status: StackStatus): {
     readonly previous: StackStatus | undefined;
     readonly times: ProgressTimes;
   };
-  /** Records that this process does not lead the stack. */
+  /** Forgets the stack's last status, and sets its start time to now. */
   reset(stack: string): void;
 }
 

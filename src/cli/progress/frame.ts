@@ -99,8 +99,8 @@ function linesOf(tiers: readonly TierRows[]): readonly Line[] {
 }
 
 function tierRow(tier: number, objects: readonly ObjectStatus[]): Line {
-  const readyCount = objects.filter(isSettled).length;
-  const filledColumns = Math.floor((readyCount / objects.length) * BAR_COLUMNS);
+  const settledCount = objects.filter(isSettled).length;
+  const filledColumns = Math.floor((settledCount / objects.length) * BAR_COLUMNS);
   const counts = [
     [objects.filter(({ phase }) => phase === "ApplyingChanges").length, "rolling out"],
     [objects.filter(({ blockers }) => blockers.length > 0).length, "held"],
@@ -113,7 +113,7 @@ function tierRow(tier: number, objects: readonly ObjectStatus[]): Line {
     `  tier ${tier} `,
     { text: "█".repeat(filledColumns), tone: "good" },
     { text: "░".repeat(BAR_COLUMNS - filledColumns), tone: "faint" },
-    ` ${readyCount} of ${objects.length} ready${countSuffixes.join("")}`,
+    ` ${settledCount} of ${objects.length} ready${countSuffixes.join("")}`,
   ];
 }
 

@@ -86,7 +86,7 @@ export function progressLines(
 /** The times that progress is relative to, in epoch milliseconds. */
 export interface ProgressTimes {
   readonly nowMs: number;
-  /** When this display started, or when another agent last led the stack. */
+  /** When this display started, or last saw the stack removed or led by another agent. */
   readonly startedAtMs: number;
 }
 
@@ -115,7 +115,7 @@ export function findNewDrift(
   );
 }
 
-/** Whether the drift was reverted or ignored before this display started. */
+/** Whether the drift is reverted or ignored, and its `seenAt` is missing or before the start. */
 function wasResolvedBeforeStart(
   { action, seenAt = "" }: DriftStatus,
   startedAtMs: number,
@@ -176,8 +176,8 @@ function errorLines({ previous, next }: StatusTransition): readonly string[] {
 }
 
 /**
- * The new notes about rollbacks, windows and hot-fixes. The `next` note, which suggests what to do
- * after a stall, is left to the final status, which also shows the cause.
+ * The new notes about rollbacks, windows, hot-fixes and the like. The advice after a stall (label
+ * `next`) is omitted here. The full status shows it together with the cause.
  */
 function incidentLines({ previous, next }: StatusTransition): readonly string[] {
   return findNew(listIncidentNotes(next), previous && listIncidentNotes(previous), noteText)
@@ -197,12 +197,12 @@ function tierLines(
   // The new statuses (`changed`) and the old ones (`replaced`) of the objects that changed.
   const { changed, replaced } = findChangedObjects(previous, next);
   const previousById = new Map(replaced.map((each) => [each.id, each] as const));
-  return groupByTier(changed).flatMap(([tier, tierObjects]) => {
-    const previousTierObjects = tierObjects.flatMap(({ id }) => previousById.get(id) ?? []);
+  return groupByTier(changed).flatMap(([tier, changedInTier]) => {
+    const replacedInTier = changedInTier.flatMap(({ id }) => previousById.get(id) ?? []);
     const wasSettled =
-      previousTierObjects.length === tierObjects.length && previousTierObjects.every(isSettled);
+      replacedInTier.length === changedInTier.length && replacedInTier.every(isSettled);
     const isNoLongerHeld =
-      previousTierObjects.some(isHeld) &&
+      replacedInTier.some(isHeld) &&
       !withoutReady(next.objects).some((each) => each.tier === tier && isHeld(each));
     const hasBecomeReady =
       previous !== undefined &&
@@ -211,7 +211,7 @@ function tierLines(
     return [
       ...(isNoLongerHeld ? [`tier ${tier} is no longer held`] : []),
       ...mergeSimilar(
-        tierObjects
+        changedInTier
           .filter(({ id }) => !deniedIds.has(id))
           .flatMap((object) => objectChanges(object, previousById.get(object.id), transition)),
         next,
@@ -376,7 +376,7 @@ function orphanKey({ id, action }: OrphanStatus): string {
 
 /**
  * The stack's summary, if it has started to wait for something new: for a rollback, window or
- * hot-fix to end, for `lockstep sync`, or for the next of its `healthChecks`.
+ * hot-fix to end, for `lockstep sync`, or for its first unmet health check.
  */
 function waitLines({ previous, next }: StatusTransition): readonly string[] {
   const [previousKey, nextKey] = [previous, next].map((each) => each && waitKey(each));

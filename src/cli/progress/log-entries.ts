@@ -29,7 +29,7 @@ const OUTCOMES = {
   refused: "failed",
 };
 
-/** Logs what a pass wrote and what changed in the status, with the facts as fields. */
+/** Logs what a pass wrote and what changed in the status, as structured entries. */
 export function logPass(
   log: LogPort,
   pass: StatusChange & { readonly steps: readonly PassStep[]; readonly times: ProgressTimes },
@@ -49,7 +49,7 @@ export function logPass(
   // Objects that only lack a permission are skipped, because `logFindings` logs that permission.
   const deniedIds = findDeniedObjects(next);
   // In a step, `kind` is the outcome and `why` is the action, such as `prune`. The action `answer`
-  // removes the annotation that requested a revert.
+  // removes the annotation that requested a revert or hot-fix.
   for (const { id, why, kind } of steps) {
     if (kind === "refused" && deniedIds.has(id)) continue;
     log[kind === "refused" ? "warn" : "info"](`${why} ${OUTCOMES[kind]}`, {
@@ -91,8 +91,7 @@ export function logRejection(log: LogPort, { previous, next }: StatusChange): vo
 
 function logFindings(log: LogPort, { previous, next }: StatusChange): void {
   const stack = next.name;
-  // `refusals` lists API and Git errors. The reconciler has already logged those without an object
-  // id.
+  // The reconciler has already logged the errors that have no object id.
   const [errors = [], loggedErrors = []] = [next, previous].map((status) =>
     status?.refusals.filter(({ id }) => id !== ""),
   );

@@ -46,9 +46,8 @@ interface DriftTextOptions extends TextOptions {
 }
 
 /**
- * Describes a drift: `Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago:
- * reverted`. If the cluster recorded no time, it gives the time when the agent saw the drift: `seen
- * 2m ago`.
+ * Describes a drift:
+ * `Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted`.
  */
 export function describeDrift(
   drift: DriftStatus,

@@ -31,7 +31,7 @@ const DRIFTS_MAX = 10;
  */
 const FIGHTS_MAX = 10;
 
-/** The most declined changes in the text output. Users decline a change in a pull request. */
+/** The maximum number of declined proposals in the text output. */
 const DECLINED_MAX = 10;
 
 /** The most restarts in the text output, newest first. */
@@ -40,8 +40,8 @@ const RESTARTS_MAX = 5;
 type Tense = "done" | "planned";
 
 /**
- * One line each for the chart from a Helm or OCI repository, the Helm revision, drift, fights,
- * restarts, the pull request, promotion, orphans and manifest warnings (`lints`).
+ * The lines for a stack's chart, Helm revision, drift, fights, restarts, pull request, promotion,
+ * declined proposals, orphans and manifest warnings (`lints`).
  */
 export function listFindings(
   stack: StackStatus,

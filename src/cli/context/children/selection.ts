@@ -22,11 +22,11 @@ export interface ChildSearch {
   /** Whether children are also found from their state in the cluster, which needs no Git. */
   readonly readsState?: boolean;
   /**
-   * Look for children only if `--stack` or `--namespace` may select one. For `sync`, whose running
-   * parents find their own children.
+   * Look for children only if `--stack` or `--namespace` may select one. `sync` sets this, because
+   * running parents find their own children.
    */
   readonly isOnlyForSelection?: boolean;
-  /** Replaces the branch tip of the configured stacks that are selected, or that have a selected child. */
+  /** What the families of the selected stacks read instead of their branch tips. */
   readonly preview?: PreviewSource;
 }
 
@@ -104,8 +104,8 @@ export async function withSelectedStacksOf(
       if (!selected.ok) return showValidationErrors(options, selected.problems, context);
       const selectedRootNames = new Set(selected.value.map(rootNameOf));
       const hasRefOrFolder = (preview.ref ?? preview.folder) !== undefined;
-      // If the preview was applied to a top-level parent with no selected stack in its tree, search
-      // again and preview only the top-level stacks whose trees have one.
+      // The selected children were unknown until now, so the preview may have been applied to an
+      // unrelated parent. If so, search again, previewing only the families of the selected stacks.
       if (
         hasRefOrFolder &&
         previewedStacks.some((each) => declaresChildren(each) && !selectedRootNames.has(each.name))
@@ -136,8 +136,8 @@ function withoutGitIfInstalled({ installed }: AgentConfig, search: ChildSearch):
 }
 
 /**
- * Returns a function that chooses each configured stack's preview. `previewedStacks` get `preview`,
- * a stack with the same source as one of them gets its ref, and the others read their branch tips.
+ * Chooses each configured stack's preview. `previewedStacks` get `preview`. A stack with the same
+ * URL and ref as one of them gets only `preview.ref`, and the others read their branch tips.
  */
 function previewFor(
   previewedStacks: readonly StackConfig[],
@@ -182,7 +182,8 @@ export function topmostStacks(stacks: readonly StackConfig[]): readonly StackCon
 }
 
 /**
- * Omits children with nothing to report, unless the user named them. A parent may have thousands.
+ * Omits children with nothing to report, because a parent may have thousands. A child that is
+ * selected without its parent is kept.
  */
 export function withoutQuietChildren<Result extends { readonly name: string }>(
   results: readonly Result[],

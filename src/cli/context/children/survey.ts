@@ -31,7 +31,7 @@ export interface SurveyOptions extends CommandOptions {
 }
 
 export interface Survey {
-  /** The configuration file entry of the one stack that runs the repository. */
+  /** The `stacks` entry for the top-level stack that syncs the repository. */
   readonly settings: JsonObject;
   readonly config: AgentConfig;
 }
@@ -61,8 +61,8 @@ export async function surveyRepository(
     openRenderers: (config, stack) =>
       context.openRenderers(config, stack, {
         onDeniedHost: (host) => deniedHosts.add(host),
-        // A missing decryption key must not fail the render. The object that names the top-level
-        // stack's key may be in that stack's own folder, and so is found only by rendering it.
+        // A missing decryption key must not fail the render. The top-level stack's key may be named
+        // by an object in that stack's own folder, which must be rendered first.
         onMissingKey: (path) => undecryptedFileByStack.set(stack.name, path),
       }),
   };
