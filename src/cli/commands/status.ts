@@ -19,9 +19,8 @@ const NO_STATUS_HINT =
   "no agent has stored a status yet: start one with lockstep install or lockstep run, or check its pod and log\n";
 
 /**
- * The status of a stack that no agent has synced yet, with any Git error in `refusals`. It checks
- * only that a local repository exists. A remote one is not fetched, because `status` must need only
- * the cluster.
+ * The status of a stack that no agent has synced yet. A local repository is read, and any Git error
+ * goes into `refusals`. A remote one is not fetched, so that `status` needs only cluster access.
  */
 export async function statusBeforeFirstSync(stack: Reconciler): Promise<StackStatus> {
   if (!isRemoteUrl(stack.setup.config.source.url)) await stack.source.fetch();

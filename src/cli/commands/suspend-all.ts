@@ -32,10 +32,10 @@ interface Result {
 }
 
 /**
- * `suspend --all` and `resume --all`: suspends or resumes every top-level stack. Children inherit that.
+ * Suspends or resumes the topmost selected stacks. Their children inherit the suspension.
  * `suspend --all` does not shorten a longer suspension, and `resume --all` ends neither a child's own
  * suspension nor a rollback. The output lists each suspension and rollback that is kept.
- * @throws {ClusterError} after the text output has listed the stacks that were changed.
+ * @throws {ClusterError} after printing the results of the other stacks, unless the output is JSON.
  */
 export async function suspendOrResumeAll(
   command: CommandOf<"suspend" | "resume">,

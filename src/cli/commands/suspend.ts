@@ -36,8 +36,8 @@ export async function suspendOrResumeStack(
       ? undefined
       : { reason: command.reason, until: resolveEndTime(command.until, context.now()) };
   await printKubeContext(loaded.config, context);
-  // Only the named stack is changed. Its children inherit its suspension, and a child's own suspension
-  // remains when the parent is resumed.
+  // The selection includes descendants, but they are not written to: they inherit the suspension,
+  // and keep their own when the parent is resumed.
   const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
   const [outcome] = await withEachStack(topmostSelection, context, async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
@@ -107,10 +107,7 @@ export interface SuspensionResult {
   /** The rollback that was active when `resume` ran. `isEnded` says whether `resume` ended it. */
   readonly rollback?: Pick<RollbackStatus, "to" | "from" | "inheritedFrom"> & {
     readonly isEnded: boolean;
-    /**
-     * Set if ending the rollback returns the stack to a commit whose rollout failed: the cause of that
-     * failure.
-     */
+    /** Why the rolled-back rollout failed, if it did. Set only if `isEnded`. */
     readonly failure?: string | undefined;
     readonly closedWindow?: StackStatus["closedWindow"] | undefined;
   };
@@ -164,7 +161,7 @@ function explainRollback(
       ...(failure === undefined ? [] : [warning]),
     ];
   }
-  // The reason of an inherited suspension, which is printed just before this, names its stack.
+  // "That stack" is named in the reason of the inherited suspension, printed just before this.
   const firstStep = isStillSuspended ? "resume that stack first, then " : "";
   return inheritedFrom === undefined
     ? [

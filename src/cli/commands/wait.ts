@@ -68,21 +68,24 @@ export async function waitForStacks(
     clearTimeout(timer);
     abortController.abort();
   });
-  const hasTimedOut = !context.signal.aborted;
+  // Unless the command was interrupted, an unfinished stack without `isHeld` has timed out.
+  const isUninterrupted = !context.signal.aborted;
   const unfinishedStacks = results
     .filter(({ isRolledOut }) => !isRolledOut)
     .map(({ status }) => status);
-  const children = hasTimedOut
+  const children = isUninterrupted
     ? await readUnfinishedChildren(unfinishedStacks, loaded, context)
     : [];
   // `isHeld`: the wait ended early, because a rollback or a window keeps the commit from rolling out.
   const stacks = [
     ...results.map(({ status, isRolledOut, isHeld }) =>
-      hasTimedOut && !isRolledOut && !isHeld ? { ...status, timedOut: true } : status,
+      isUninterrupted && !isRolledOut && !isHeld ? { ...status, timedOut: true } : status,
     ),
     ...children,
   ];
-  const timeoutSuffix = hasTimedOut ? `; timed out after ${durationText(command.timeoutMs)}` : "";
+  const timeoutSuffix = isUninterrupted
+    ? `; timed out after ${durationText(command.timeoutMs)}`
+    : "";
   showDocument(command, { stacks }, context, (_, view) => {
     // `watch` (whether an agent holds the Lease) is set once the stack's status has been read.
     const stacksWithStatus = unfinishedStacks.filter(({ watch }) => watch !== undefined);
@@ -132,7 +135,7 @@ function describeSuccess(status: StackStatus, nowMs: number): string {
   return `is rolled out (active revision ${revision})${skippedSuffix}${statusAgeText(status, nowMs)}`;
 }
 
-/** @param hasCommit Whether the active revision includes the commit. `undefined` if Git did not respond. */
+/** @param hasCommit Whether the stack has reached the commit; `undefined` if Git did not answer. */
 function describeFailure(status: StackStatus, hasCommit: boolean | undefined): string {
   const unknownPrefix = "is not known to be rolled out";
   if (status.watch === undefined) return `${unknownPrefix}: the cluster did not respond`;

@@ -13,8 +13,8 @@ import type { CommandContext } from "./command-context.ts";
 import { type LoadedConfig, withKubeconfigFlags } from "./config.ts";
 
 /**
- * Builds a configuration without a file, for the cluster that kubectl would use. Clones go to a
- * temporary folder.
+ * Builds a configuration without a file, for the cluster that kubectl would use. Clones go to
+ * `workDir`, by default a temporary folder.
  */
 export async function buildAdHocConfig(
   stack: JsonObject,

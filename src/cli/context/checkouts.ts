@@ -83,9 +83,9 @@ export async function checkOutOffline(
 }
 
 /**
- * Reports a child's missing folder as a validation error, so that the other children are still checked.
- * For a child declared by Flux or Argo CD, any failed download is reported that way too, because such a
- * repository depends on many servers.
+ * Reports a child's missing folder as a validation error, so that other children are still checked.
+ * For a child declared by Flux or Argo CD, every `SourceError` is reported that way, because such
+ * children download from many servers.
  */
 async function withSourceErrorsAsProblems(
   { parent }: StackConfig,
@@ -173,7 +173,7 @@ function checkOutOptionsOf(
   };
 }
 
-/** The mode that the annotation, the kind or the stack gives to a manifest. */
+/** A manifest's effective mode in the stack. */
 export function modeInStack(manifest: Manifest, stack: StackConfig): Mode {
   return modeOf(manifest, modeRulesOf(stack)).mode;
 }

@@ -57,9 +57,9 @@ interface UnrenderedStack {
 }
 
 /**
- * The render errors that prevent printing any roles: those of a top-level stack, or of a child that has
- * already run and would lose its permissions. A child that has never run is skipped instead,
- * because it may need something that another stack has yet to create, such as a Secret.
+ * Finds the render errors that stop `install` from printing roles. An error is fatal in a top-level
+ * stack, and in a child that has already run, which would lose its permissions. A new child is
+ * skipped, because it may need something that another stack has yet to create, such as a Secret.
  * @throws {ClusterError}
  */
 async function findFatalProblems(

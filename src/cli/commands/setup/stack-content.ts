@@ -31,8 +31,8 @@ import type { CommandContext } from "../../context/command-context.ts";
 import type { StacksByRef } from "./commits.ts";
 
 /**
- * Adapts a configuration that is written for the pod to a workstation, which has neither its
- * service account nor its work folder.
+ * Makes the agent's configuration usable on a workstation, which has neither the pod's service
+ * account nor its work folder.
  */
 export async function adaptToWorkstation(
   config: AgentConfig,
@@ -54,16 +54,16 @@ export interface CommitContent extends StackContent {
   readonly ref?: string;
 }
 
-/** The errors of a repository that lacks a ref, or lacks the stack's folder there. */
+/** Error codes for a ref that does not exist, or that lacks the stack or its folder. */
 const ABSENT_CODES: ReadonlySet<string> = new Set(["no-such-branch", "lost-commit", "not-found"]);
 
 /**
  * Renders the commits that a stack's roles must cover. Without `refs`, that is the branch tip. With
- * `refs`, it is also the commit that the stack runs, and each of `refs` that its repository has.
+ * `refs`, it is also the running commit of the top-level stack, and each ref that has the stack.
  *
  * With `refs`, the branch tip may fail to render, because a ref may be a pull request that repairs
- * the tip or adds the stack's folder. The running commit must then render, unless the stack is new
- * or is a child.
+ * the tip or adds the stack's folder. The running commit must then render. For a new stack or a
+ * child, one of `refs` is enough.
  * @throws {AgentError}
  */
 export async function readStackContents(
@@ -96,8 +96,8 @@ export async function readStackContents(
 }
 
 /**
- * Renders each stack at the commit that a rollback would need permissions for: the target of its active
- * rollback, or else its last good commit if its newest rollout has not succeeded. A commit that no
+ * Renders each stack and its descendants at the stack's rollback target. Without an active
+ * rollback, that is the last good commit, or none if the newest rollout succeeded. A commit that no
  * longer renders is left out, because no rollback to it could work.
  * @throws {AgentError}
  */
@@ -127,8 +127,8 @@ export async function readRollbackContents(
 }
 
 /**
- * The name of the child whose repository and ref the stack reads: itself or an ancestor. `undefined` if
- * it reads those of its top-level stack.
+ * The name of the nearest child with its own repository or ref, from this stack upwards.
+ * `undefined` if the stack shares the commit of its top-level stack.
  */
 function findChildWithOwnSource(
   { name, parent }: StackConfig,
@@ -155,7 +155,7 @@ async function readContentIfPresent(
 }
 
 /**
- * Reports a child stack whose name is already taken by another stack's state ConfigMap.
+ * Reports a child whose state ConfigMap or inputs Secret already belongs to another stack.
  * @throws {ClusterError}
  */
 export async function findNameProblems(
@@ -187,7 +187,7 @@ export function requireRefs(refs: readonly string[], contents: readonly CommitCo
   );
 }
 
-/** The stack's last good commit; empty before its first sync. */
+/** The revision in the stack's state ConfigMap; empty before its first sync. */
 export async function readRunningCommit(
   name: string,
   config: AgentConfig,
@@ -239,7 +239,7 @@ export async function readRemovedChildren(
 ): Promise<readonly StackContent[]> {
   if (!stacks.some(declaresChildren)) return [];
   const states = await listChildStates(config, context).catch((error: unknown) => {
-    // The `permissions` check reports that ConfigMaps cannot be listed, so it is not reported here too.
+    // Continue without these children. `lockstep check` reports the missing permission itself.
     if (error instanceof ClusterError && error.code === "forbidden") return new Map<never, never>();
     throw error;
   });
@@ -273,7 +273,8 @@ export async function readAsEmptyStacks(
 }
 
 /**
- * The API resources that the cluster serves, and those that the stacks define or use.
+ * The API resources that the cluster serves or the stacks' CRDs define. For any other kind that the
+ * stacks use, this guesses the resource name and logs a warning.
  * @throws {ClusterError}
  */
 export async function findApiResources(

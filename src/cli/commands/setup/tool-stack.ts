@@ -28,8 +28,8 @@ import type { CommandContext } from "../../context/command-context.ts";
 type Options = CommandOptions & { readonly source: SourceArgument; readonly tool: ToolName };
 
 /**
- * Drafts the stack that runs a repository of Flux or Argo CD. It gets the ref and the render settings
- * of the live object that applies its folder, because that object is often not in Git.
+ * Drafts a stack for a Flux or Argo CD repository. The ref and render settings are copied from the
+ * live object that applies the folder. That object is read from the cluster, as Git often lacks it.
  * @throws {AgentError}
  */
 export async function draftToolStack(
@@ -89,8 +89,8 @@ async function resolveRevision(
   try {
     return (await context.locateSource({ ...source, ref: name }, "committed")).ref ?? ref;
   } catch (error) {
-    // A version range is no branch, tag or commit, so it stays a `revision`. If the error is that
-    // the repository cannot be read, the next request reports it.
+    // Keep a `revision` that does not resolve, such as a version range. If the repository is
+    // unreadable, the next request reports that.
     if (error instanceof SourceError) return ref;
     throw error;
   }
@@ -126,7 +126,7 @@ async function resolveLikeRoot(
   return { ok: true, value: { ...resolved.value, settings } };
 }
 
-/** The objects of Flux or Argo CD to import, and the kubeconfig context that they are from. */
+/** The Flux or Argo CD objects to import, and the kubeconfig context that they were read from. */
 export interface ImportInput {
   readonly objects: readonly JsonObject[];
   readonly context?: string | undefined;

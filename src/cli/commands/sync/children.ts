@@ -15,10 +15,9 @@ import { type LoadedConfig } from "../../context/config.ts";
 import type { ProgressDisplay } from "../../progress/display.ts";
 
 /**
- * Removes the child stacks that `sync` does not start itself, because their running parent starts them
- * from the newest commit of its branch. If the user selected a child, only its descendants are
- * removed from its tree. The other stacks of that tree stay in the configuration, pinned to the
- * commits that were already read.
+ * Removes child stacks from the configuration, because a running parent starts its own children
+ * from its tip. If the user selected a child without its parent, only that child's descendants are
+ * removed from its family. The rest of the family stays, pinned to the commits already read.
  */
 export function withoutChildrenStartedByParents(loaded: LoadedConfig): LoadedConfig {
   const topmost = topmostStacks(loaded.stacks);
@@ -89,7 +88,7 @@ export async function requireNoNewerRevision(
   throw new ClusterError("conflict", message);
 }
 
-/** The statuses that a running agent has stored for the stack's descendants. @throws {ClusterError} */
+/** The stored statuses of the stack's descendants. @throws {ClusterError} */
 export async function readDescendantStatuses(
   stack: StackConfig,
   { config }: LoadedConfig,

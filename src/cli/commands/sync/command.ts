@@ -115,8 +115,8 @@ async function syncWithChildren(
 }
 
 /**
- * Records the user's confirmations and, for a stack that the user named, a request to sync it.
- * @returns a status if the stack must not be synced.
+ * Records the user's confirmations, and a sync request if the user named an `apply.manual` stack.
+ * @returns a status with the error if the stack must not be synced.
  */
 async function recordRequests(
   stack: Reconciler,
@@ -169,8 +169,8 @@ async function isNewAndUnreachable(
 }
 
 /**
- * Requires `--confirm-prune` to select one stack. A commit can be the tip of several stacks, but
- * the user has reviewed the deletions of only one.
+ * With several top-level stacks, `--confirm-prune` requires `--stack`. A commit can be the tip of
+ * several stacks, but the user has reviewed the deletions of only one.
  */
 function findConfirmProblems(
   { confirmedPrune, stack }: CommandOf<"sync">,

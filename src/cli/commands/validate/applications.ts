@@ -21,7 +21,7 @@ export interface Applications {
    * download needs a Secret from the cluster.
    */
   readonly notRendered: readonly string[];
-  /** The stacks with errors whose applications could not be read, and so are not counted. */
+  /** The stacks that may declare uncounted applications, because they failed to render. */
   readonly unread: readonly string[];
   /** Flux or Argo CD objects that were deliberately not turned into stacks. */
   readonly leftOut: readonly { readonly object: string; readonly reason: string }[];
@@ -32,8 +32,8 @@ export interface StackResult {
   readonly problems: readonly Problem[];
   readonly checkout: CheckOutResult;
   /**
-   * Whether the stack failed only for lack of a download that `--offline` forbids or that needs a
-   * Secret.
+   * Whether the stack is a child that failed to render, and needs a download that `--offline`
+   * forbids or that requires a Secret. Its render errors are then not reported.
    */
   readonly needsDownload: boolean;
 }

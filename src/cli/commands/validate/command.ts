@@ -59,16 +59,14 @@ export async function validateManifests(
     if (!loaded.ok) return showValidationErrors(command, loaded.problems, context);
     const search = { git: { isOffline: true, apiVersions }, preview: loaded.value.preview ?? {} };
     const options = { ...command, namespace: undefined };
-    // The renders in `loadToolRepository` have filled the set, including with stacks whose URL
-    // turned out to be this same repository. Those need no download, so clear the set. The renders
-    // below add the other stacks again.
+    // `loadToolRepository` may have added stacks whose URL turned out to be this same repository,
+    // so they need no download. The renders below add back the stacks that do.
     stacksNeedingDownload.clear();
-    const contextWithoutKeys = withoutDecryptionKeys(context);
+    const lenientContext = withMissingKeysAllowed(context);
     return withSelectedStacksOf(
       loaded.value,
-      { options, search, context: contextWithoutKeys },
-      async (selected) =>
-        validateStacks(command, selected, contextWithoutKeys, stacksNeedingDownload),
+      { options, search, context: lenientContext },
+      async (selected) => validateStacks(command, selected, lenientContext, stacksNeedingDownload),
     );
   }
   const folder = path === undefined ? undefined : await context.openFolder(path);
@@ -95,7 +93,7 @@ export async function validateManifests(
  * configuration file the user cannot name a key. `loadToolRepository` has already warned of these
  * files.
  */
-function withoutDecryptionKeys(context: CommandContext): CommandContext {
+function withMissingKeysAllowed(context: CommandContext): CommandContext {
   return {
     ...context,
     openRenderers: (config, stack) =>
@@ -103,7 +101,7 @@ function withoutDecryptionKeys(context: CommandContext): CommandContext {
   };
 }
 
-/** A context in which stacks read the local folder, without opening the repository that it replaces. */
+/** A context in which stacks previewed from `folder` read it, and never open their repository. */
 function withFolder(folder: LocalPath, context: CommandContext): CommandContext {
   return {
     ...context,
@@ -117,7 +115,7 @@ function withFolder(folder: LocalPath, context: CommandContext): CommandContext 
   };
 }
 
-/** @param stacksNeedingDownload The stacks that needed a download, which `--offline` does not allow. */
+/** @param stacksNeedingDownload Filled during rendering, when `--offline` blocks a download. */
 async function validateStacks(
   command: CommandOf<"validate">,
   loaded: LoadedConfig,
@@ -181,9 +179,9 @@ function hasChartSecret({ helm: { chart } }: StackConfig): boolean {
 }
 
 /**
- * Points a message about a child's declaration, folder or chart at the line of the Flux or Argo CD
- * object that declares the child. The child itself records only the file, which may be a whole
- * kustomize build.
+ * If a message is about a child's declaration, folder or chart, sets its location to the line of
+ * the declaring Flux or Argo CD object. `parent.file` has no line, and may name a whole kustomize
+ * build.
  */
 function locateInDeclaration<Message extends Warning>(
   message: Message,

@@ -3,8 +3,8 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 
 /**
- * The context for `validate --offline`: renderers may contact no host, and no child's repository is
- * fetched.
+ * The context for `validate --offline`: renderers may contact no host, and a child's own remote
+ * repository or artifact is not fetched.
  * @param stacksNeedingDownload Receives the name of each stack that attempts such a download.
  */
 export function withoutDownloads(

@@ -18,7 +18,7 @@ export interface DeclaredStacks {
   readonly tree: StackTree;
   /** The ref, folder or commit that each parent and child reads, by stack name. */
   readonly previews: ReadonlyMap<string, PreviewSource>;
-  /** Why a parent's children are unknown, by its name. */
+  /** The errors of each parent that failed to render, by stack name. Its children are unknown. */
   readonly failures: ReadonlyMap<string, SourceError | readonly Problem[]>;
   /** Closes the parents' clones. Until then, their children reuse them. */
   readonly close: () => Promise<void>;
@@ -57,7 +57,7 @@ export async function findDeclaredStacks(
   async function close(): Promise<void> {
     await Promise.all(sources.map(async (each) => each.close()));
   }
-  function previewInheritedBy(stack: StackConfig): PreviewSource {
+  function initialPreviewOf(stack: StackConfig): PreviewSource {
     if (stack.parent === undefined) return previewOf?.(stack) ?? {};
     if (stack.name === childRef?.child) return { ref: childRef.ref };
     return (stack.parent.sharesCommit ? previews.get(stack.parent.name) : undefined) ?? {};
@@ -65,10 +65,10 @@ export async function findDeclaredStacks(
   async function render(
     parent: StackConfig,
   ): Promise<Parsed<{ readonly declarations?: Declarations | undefined }>> {
-    const inheritedPreview = previewInheritedBy(parent);
-    const source = context.openSource(config, parent, inheritedPreview);
+    const initialPreview = initialPreviewOf(parent);
+    const source = context.openSource(config, parent, initialPreview);
     sources.push(source);
-    const preview = { ...inheritedPreview, tip: await source.findTip() };
+    const preview = { ...initialPreview, tip: await source.findTip() };
     previews.set(parent.name, preview);
     return isOffline === true
       ? checkOutOffline(parent, config, context, { preview, apiVersions })
@@ -85,7 +85,7 @@ export async function findDeclaredStacks(
         if (!(error instanceof SourceError)) throw error;
         // Store the error as the tip, so that later reads of this parent fail too. If a later read
         // succeeded, the parent would be shown as if it had no children.
-        previews.set(parent.name, { ...previewInheritedBy(parent), tip: error });
+        previews.set(parent.name, { ...initialPreviewOf(parent), tip: error });
         failures.set(parent.name, error);
       }
       return undefined;
@@ -97,7 +97,7 @@ export async function findDeclaredStacks(
   });
   for (const stack of tree.stacks) {
     if (stack.parent !== undefined && !previews.has(stack.name)) {
-      previews.set(stack.name, previewInheritedBy(stack));
+      previews.set(stack.name, initialPreviewOf(stack));
     }
   }
   return { tree, previews, failures, close };
@@ -105,7 +105,7 @@ export async function findDeclaredStacks(
 
 /**
  * Adds the children that have a state ConfigMap but no declaration in Git, and marks them as removed.
- * If an unreadable file may still declare such a child, it is not removed. It is marked as invalid,
+ * If an error in the parent may hide a child's declaration, the child is marked as invalid instead,
  * because its state ConfigMap lacks the settings needed to render it.
  * @param recorded The children that are known only from their state, each listed after its parent.
  */

@@ -53,11 +53,11 @@ export function findChildrenFromState(
   // The loop appends to `stacks`, so it also visits the children that it finds.
   for (const parent of stacks) {
     for (const state of byParent.get(parent.name) ?? []) {
-      const configured = childConfigFromRecord(state, parent, agentNamespace);
-      // `configured` has only part of the child's declaration. Keep the stored record, so that a write
-      // of the state ConfigMap does not replace it with these partial settings.
+      const partial = childConfigFromRecord(state, parent, agentNamespace);
+      // Keep the stored record, so that a write of the state ConfigMap does not replace it with
+      // these partial settings.
       const record = { parent: state.parent, root: state.root, settings: state.settings };
-      const child = { ...configured, parent: { ...configured.parent, record } };
+      const child = { ...partial, parent: { ...partial.parent, record } };
       stacks.push(child);
       children.push(child);
     }
