@@ -2,7 +2,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
-import { ancestorsOf } from "../../../core/manifests/files/source-tree.ts";
+import { ancestorsOf, isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { isNonManifestFile } from "../../../core/manifests/files/unread-input.ts";
 import { hideSecrets } from "../../../core/manifests/inputs/placeholders.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
@@ -119,6 +119,13 @@ export class BuildInputs {
 
   repositoryPaths(): ReadonlySet<string> {
     return new Set(Array.from(this.#files.values(), ({ file }) => file.path));
+  }
+
+  /** The original paths of the files in one folder of the build, except generated files. */
+  originalPathsIn(folder: string): readonly string[] {
+    return [...this.#files]
+      .filter(([path]) => isWithin(path, folder) && !this.#generatedTextPaths.has(path))
+      .map(([, { file }]) => file.path);
   }
 
   /** Identifies the inputs together with the arguments of the build. */

@@ -68,8 +68,8 @@ interface Collected {
   readonly hasCharts: boolean;
   readonly hasRemotes: boolean;
   /**
-   * The original paths of the build's input files, except single files that were copied into a
-   * kustomization's folder.
+   * The original paths of the build's input files, except those of remote bases, and single files
+   * that were copied into a kustomization's folder.
    */
   readonly includedPaths: ReadonlySet<string>;
 }
@@ -117,9 +117,9 @@ export class Collector {
     }
     // Add the rewritten files last, so that their unchecked originals cannot overwrite them.
     for (const [path, rewritten] of this.#rewrittenTexts) this.#inputs.addText(path, rewritten);
-    const includedPaths = [...this.#inputs.repositoryPaths()].filter(
-      (path) => !this.#copiedSourcePaths.has(path),
-    );
+    const includedPaths = this.#inputs
+      .originalPathsIn(root.mount)
+      .filter((path) => !this.#copiedSourcePaths.has(posix.join(root.mount, path)));
     return {
       hasCharts: this.#hasCharts,
       hasRemotes: this.#hasRemotes,
@@ -371,7 +371,7 @@ export class Collector {
       const localEntry = posix.join(copyFolderOf(entry), posix.basename(entry));
       const buildPath = buildPathOf(folder, localEntry);
       this.#inputs.add(buildPath, file, "decrypt");
-      this.#copiedSourcePaths.add(path);
+      this.#copiedSourcePaths.add(posix.join(mount, path));
       return { localEntry, buildPath };
     }
     for (const [link, target] of links) {

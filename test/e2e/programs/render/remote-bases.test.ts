@@ -4,6 +4,7 @@ import { commitFiles, git, makeRepository } from "../../../support/git/git-repos
 import { type GitServer, startGitServer } from "../../../support/git/git-server.ts";
 import { startSshServer } from "../../../support/git/ssh-server.ts";
 import {
+  chart as chartFiles,
   configMap,
   type Files,
   folderWith,
@@ -56,6 +57,25 @@ test.each(["v1", "refs/tags/v1", "commit"])(
     expect(server.requests).toEqual([]);
   },
 );
+
+test("renders the stack's own chart if a remote base has a chart at the same path", async () => {
+  const pinned = await commitFiles(repository, {
+    files: {
+      "app/kustomization.yaml": "helmCharts: [{ name: db, releaseName: remote }]",
+      "app/charts/db/Chart.yaml": "{ apiVersion: v2, name: db, version: 1.0.0 }",
+      "app/charts/db/values.yaml": "{}",
+      "app/charts/db/templates/map.yaml": configMap("remote-db"),
+    },
+  });
+  const files = {
+    ...chartFiles("app/charts/db", "db"),
+    "app/web/kustomization.yaml": `resources: ["${server.url}/bases.git//app?ref=${pinned}"]`,
+  };
+  expect(await renderOnce(files, options)).toMatchObject({
+    errors: [],
+    objects: [{ metadata: { name: "shop-db" } }, { metadata: { name: "remote-db" } }],
+  });
+});
 
 /** Renders the chart in the folder `name` at a Git ref. Returns the errors or the objects' data. */
 async function renderAt(version: string, name = "charts/db") {
