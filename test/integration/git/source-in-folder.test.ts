@@ -78,6 +78,22 @@ describe("a source in a folder", () => {
     await expect(readFileAt(source, commit, "a.yaml")).rejects.toMatchObject({ code: "not-found" });
   });
 
+  test.each(["", "damaged\n"])(
+    "fails on a branch whose file contains %j, instead of using its older packed commit",
+    async (text) => {
+      const { folder, url } = await fixture.makeRepository();
+      await commitFiles(folder, { files: { a: "1" } });
+      await git(folder, ["pack-refs", "--all"]);
+      const commit = await commitFiles(folder, { files: { a: "2" } });
+      const source = fixture.openSource(url);
+      await writeFile(join(folder, "refs/heads/other"), text);
+      expect(await source.findTip()).toBe(commit);
+      await writeFile(join(folder, "refs/heads/main"), text);
+      await expect(git(folder, ["rev-parse", "--verify", "main"])).rejects.toThrow(/broken ref/);
+      expect(await errorOf(source.findTip())).toMatch(/^not-found: .*refs\/heads\/main is broken/);
+    },
+  );
+
   test("can still read after git gc has packed the objects", async () => {
     const { folder, url } = await fixture.makeRepository();
     const firstCommit = await commitFiles(folder, { files: { "a.yaml": "1" } });

@@ -7,20 +7,30 @@ import { RefLock } from "./ref-lock.ts";
 
 const SYMBOLIC_REF_DEPTH_MAX = 5;
 
+/** The id of a ref whose file is empty or corrupt, as `git ls-remote` lists it. */
+export const BROKEN_REF_ID = "0".repeat(40);
+
 /**
  * The object id that a loose or packed ref points to, or `undefined` if the ref does not exist.
  * Symbolic refs are followed.
  *
+ * @param brokenId The result if the ref's file is empty or corrupt. Without it, that file is
+ * ignored, so that a crash cannot block report commits for good.
  * @see https://git-scm.com/docs/gitrepository-layout
  */
-export async function readRef(gitdir: string, ref: string): Promise<string | undefined> {
+export async function readRef(
+  gitdir: string,
+  ref: string,
+  brokenId?: string,
+): Promise<string | undefined> {
   let name = ref;
   for (let step = 0; step < SYMBOLIC_REF_DEPTH_MAX; step += 1) {
-    const text = await readTextOrEmpty(join(gitdir, name));
+    const text = await readTextIfPresent(join(gitdir, name));
+    if (text === undefined) return (await readPackedRefs(gitdir)).get(name);
     const target = /^ref: (refs\/\S+)/.exec(text)?.[1];
     if (target === undefined || target.split("/").includes("..")) {
-      const id = /^[0-9a-f]{40}(?=\s*$)/.exec(text)?.[0];
-      return id ?? (await readPackedRefs(gitdir)).get(name);
+      const id = /^[0-9a-f]{40}(?!\S)/.exec(text)?.[0];
+      return id ?? brokenId ?? (await readPackedRefs(gitdir)).get(name);
     }
     name = target;
   }
@@ -32,7 +42,7 @@ export async function listLocalRefs(gitdir: string, prefix: string): Promise<rea
   const isNamespace = prefix.endsWith("/");
   const refs = new Map<string, string>();
   for (const name of isNamespace ? await listLooseRefs(gitdir, prefix) : [prefix]) {
-    const oid = await readRef(gitdir, name);
+    const oid = await readRef(gitdir, name, BROKEN_REF_ID);
     if (oid !== undefined) refs.set(name, oid);
   }
   // Read `packed-refs` last, so that no ref is missed: `git pack-refs` writes that file before it
@@ -66,11 +76,15 @@ async function readPackedRefs(gitdir: string): Promise<ReadonlyMap<string, strin
 
 /** Reads a text file. Returns an empty string if the path is missing or is a folder. */
 export async function readTextOrEmpty(path: string): Promise<string> {
+  return (await readTextIfPresent(path)) ?? "";
+}
+
+async function readTextIfPresent(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, "utf8");
   } catch (error) {
     if (errorCode(error) !== "EISDIR") rethrowUnlessMissing(error, path);
-    return "";
+    return undefined;
   }
 }
 

@@ -11,7 +11,7 @@ import { CommitReader } from "../store/commit-reader.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
 import { findRef, missingRefError, peelRef } from "../store/refs.ts";
 import { findGitdir } from "./gitdir.ts";
-import { listLocalRefs } from "./ref-files.ts";
+import { BROKEN_REF_ID, listLocalRefs } from "./ref-files.ts";
 import { RefWatcher } from "./ref-watcher.ts";
 
 interface LocalRepositoryOptions {
@@ -50,6 +50,12 @@ export class LocalRepository implements SourcePort {
       const listRefs = listLocalRefs.bind(undefined, store.gitdir);
       const found = await findRef(ref, listRefs);
       if (found === undefined) throw await missingRefError(folder, ref, listRefs);
+      if (found.oid === BROKEN_REF_ID) {
+        throw new SourceError(
+          "not-found",
+          `${folder}: ${found.ref} is broken; run git fsck for details`,
+        );
+      }
       tip = await this.#readWithRetry(undefined, async () => await peelRef(store, found));
     }
     // Reading the commit checks that it exists, and verifies its signature if that is configured.
