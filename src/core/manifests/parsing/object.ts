@@ -114,18 +114,32 @@ function parseObjectOrList(value: JsonObject, context: ParseContext): ParsedObje
   const items = itemsOf(value);
   if (items === undefined) return substituteAndParse(value, context);
   if (!isJsonList(items)) return listError(context, ["items"], "items is not a list");
-  // Reading a misspelt `items` as an empty list would prune its objects.
-  const unknownKey = Object.keys(value).find((key) => !IDENTITY_KEYS.includes(key));
-  if (unknownKey !== undefined && !Object.hasOwn(value, "items")) {
-    const what = `unknown key ${quoted(unknownKey)} in a List without items`;
-    return listError(context, [unknownKey], what);
-  }
+  const error = Object.hasOwn(value, "items") ? undefined : findMisplacedItems(value, context);
+  if (error !== undefined) return error;
   const parsed = items.map((item, index) => parseItem(item, value, itemContext(context, index)));
   return {
     manifests: parsed.flatMap((each) => each.manifests),
     warnings: parsed.flatMap((each) => each.warnings),
     problems: parsed.flatMap((each) => each.problems),
   };
+}
+
+/** Reading misspelt or wrongly indented `items` as an empty list would prune their objects. */
+function findMisplacedItems(list: JsonObject, context: ParseContext): ParsedObjects | undefined {
+  const metadata = list["metadata"] ?? {};
+  if (!isJsonObject(metadata)) return listError(context, ["metadata"], "metadata is not a map");
+  const [path] = [
+    ...Object.keys(list)
+      .filter((key) => !IDENTITY_KEYS.includes(key))
+      .map((key) => [key]),
+    ...Object.entries(metadata)
+      .filter(
+        ([key, member]) => key === "items" || (isJsonList(member) && member.some(isObjectLike)),
+      )
+      .map(([key]) => ["metadata", key]),
+  ];
+  if (path === undefined) return undefined;
+  return listError(context, path, `unknown key ${quoted(path.join("."))} in a List without items`);
 }
 
 /** The items of a list kind, which is how `kubectl get -o yaml` writes several objects. */

@@ -88,6 +88,21 @@ describe("parseFile, objects", () => {
       ['f.yaml:3:1 unknown key "objects" in a List without items'],
     ],
     [
+      "items indented under metadata are not an empty list",
+      "apiVersion: v1\nkind: List\nmetadata:\n  items:\n  - {apiVersion: v1, kind: P}\n",
+      ['f.yaml:4:3 unknown key "metadata.items" in a List without items'],
+    ],
+    [
+      "objects directly under metadata are not an empty list",
+      "apiVersion: v1\nkind: List\nmetadata:\n- {apiVersion: v1, kind: P}\n",
+      ["f.yaml:3:1 metadata is not a map"],
+    ],
+    [
+      "an empty list with metadata",
+      "{apiVersion: v1, kind: List, metadata: {resourceVersion: '', finalizers: [a]}}",
+      [],
+    ],
+    [
       "a kind that only ends in List",
       "{apiVersion: x.io/v1, kind: AllowList, metadata: {name: a}}",
       ["AllowList.x.io/a at 1:1"],
