@@ -71,6 +71,11 @@ async function blameLive(
   manifest: Manifest | undefined,
 ): Promise<BlameResult> {
   const { rules } = stack.setup;
+  if (manifest === undefined) {
+    // If Git cannot be read, the object may still be in it.
+    const unknown = unknownResultWithGitErrors(stack);
+    if (hasGitErrors(unknown)) return unknown;
+  }
   const isManaged = manifest !== undefined || isMember(live, rules);
   if (!isManaged) return { kind: "unmanaged", id: objectKey(id) };
   const desiredInGit =
@@ -189,4 +194,8 @@ async function findRef(
 export function unknownResultWithGitErrors(stack: Reconciler): UnknownResult {
   const problems = stack.source.desired === undefined ? stack.source.problems : [];
   return { kind: "unknown", problems, error: stack.errors.get("source") };
+}
+
+export function hasGitErrors({ error, problems }: UnknownResult): boolean {
+  return error !== undefined || problems.length > 0;
 }

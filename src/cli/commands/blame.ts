@@ -1,4 +1,4 @@
-import { type BlameResult, blameObject } from "../../agent/operations/blame.ts";
+import { type BlameResult, blameObject, hasGitErrors } from "../../agent/operations/blame.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
 import type {
@@ -89,9 +89,12 @@ const RESULT_ORDER: readonly BlameResult["kind"][] = [
 
 /**
  * The sort rank of a result; the lowest is shown. A stack that has the object in Git ranks before
- * one that has it as an orphan.
+ * one that has it as an orphan. A stack that cannot read Git may manage the object, so it ranks
+ * before those that do not.
  */
 function rankOf(result: BlameResult): number {
+  if (result.kind === "unknown" && hasGitErrors(result))
+    return RESULT_ORDER.indexOf("unmanaged") - 0.5;
   const isOrphan = result.kind === "found" && !result.blame.inGit;
   return RESULT_ORDER.indexOf(result.kind) + (isOrphan ? 0.5 : 0);
 }

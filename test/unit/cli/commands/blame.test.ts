@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { openSyncedStack, runFakeCommand } from "../../../support/cli/fake-command.ts";
 
@@ -27,4 +28,28 @@ test("a deleted object exits with 1, and `drift` reports its author as unknown",
   expect(code).toBe(1);
   expect(stdout).toContain("ConfigMap/shop/sky: an unknown field manager deleted it");
   expect(stdout).toContain("unknown: the cluster does not record who deletes an object");
+});
+
+test.each(["sky", "foreign"])(
+  "if Git cannot be read, blaming %s reports the Git error",
+  async (name) => {
+    const fake = await openSyncedStack(FILES);
+    const metadata = { name: "foreign", namespace: "shop" };
+    fake.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
+    fake.source.error = new SourceError("unreachable", "the Git server is down");
+    expect(await runFakeCommand(fake, `blame ConfigMap/shop/${name}`)).toEqual({
+      code: 3,
+      stdout: "",
+      stderr: expect.stringContaining("the Git server is down"),
+    });
+  },
+);
+
+test("an object that was removed from Git is shown as no longer in Git", async () => {
+  const fake = await openSyncedStack(FILES);
+  fake.source.commit({ "sea.yaml": configMapText("sea", "green") });
+  expect(await runFakeCommand(fake, "blame ConfigMap/shop/sky")).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("no longer in Git"),
+  });
 });
