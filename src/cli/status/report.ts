@@ -112,13 +112,25 @@ function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
   const listRows = isStale ? listStaleObject : listObject;
   return groupByTier(stack.objects).flatMap(([tier, tierObjects]) => {
     const listed = tierObjects.filter(isListed);
-    const unlistedCount = tierObjects.length - listed.length;
-    const countSpans: Line = isStale
-      ? [`: ${unlistedCount} unknown, last seen ready`]
-      : [{ text: `: ${unlistedCount} ready`, tone: "good" }];
-    const head = [`  tier ${tier}`, ...(unlistedCount === 0 ? [] : countSpans)];
+    const unlisted = tierObjects.filter((object) => !isListed(object));
+    const head = [`  tier ${tier}`, ...describeUnlisted(unlisted, isStale)];
     return [head, ...listed.flatMap((object) => listRows(object, view))];
   });
+}
+
+/** Counts the objects that a tier does not list, such as `: 20 ready, 1 skipped`. */
+function describeUnlisted(objects: readonly ObjectStatus[], isStale: boolean): Line {
+  const skippedCount = objects.filter(({ phase }) => phase === "Skipped").length;
+  const counts = [
+    { count: objects.length - skippedCount, word: "ready", tone: TONES.Ready },
+    { count: skippedCount, word: "skipped", tone: TONES.Skipped },
+  ];
+  return counts
+    .filter(({ count }) => count > 0)
+    .map(({ count, word, tone }, index) => {
+      const prefix = `${index === 0 ? ":" : ","} ${count}`;
+      return isStale ? `${prefix} unknown, last seen ${word}` : { text: `${prefix} ${word}`, tone };
+    });
 }
 
 /** Whether an object is settled (ready, done or skipped) and has no condition or cause to show. */

@@ -236,6 +236,18 @@ test("with more than 20 ready objects, each tier counts those without a conditio
   );
 });
 
+test("a tier counts skipped objects apart from ready ones", () => {
+  const off = { phase: "Skipped", action: "skip", mode: "off" } as const;
+  const objects = [
+    ...Array.from({ length: 20 }, (_, index) => objectStatus(`ConfigMap/shop/c${index}`)),
+    objectStatus(ES, off),
+    objectStatus(WEB, { ...off, tier: 1 }),
+  ];
+  expect(render(stackStatus({ objects }))).toContain(
+    "  tier 0: 20 ready, 1 skipped\n  tier 1: 1 skipped\n",
+  );
+});
+
 test("the group of a kind is shown when another group has the same kind", () => {
   const objects = ["Service/shop/web", "Service.serving.knative.dev/shop/web", WEB].map((id) =>
     objectStatus(id),
