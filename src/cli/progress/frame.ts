@@ -1,13 +1,14 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { isSettled, isStackOff } from "../../core/report/documents/status-predicates.ts";
+import { explainCause } from "../../core/report/messages/blockers.ts";
 import {
   createObjectNamer,
   groupByTier,
   type ObjectNamer,
 } from "../../core/report/messages/objects.ts";
 import { explainStandby } from "../../core/report/messages/stack-state.ts";
-import { describeBlocker, describeNotes } from "../status/descriptions.ts";
+import { describeBlocker } from "../status/descriptions.ts";
 import {
   findDeniedObjects,
   findingLine,
@@ -118,8 +119,7 @@ function tierRow(tier: number, objects: readonly ObjectStatus[]): Line {
 }
 
 function detailsOf(object: ObjectStatus, name: ObjectNamer, nowMs: number): readonly Line[] {
-  const [cause] = object.cause === undefined ? [] : describeNotes(object, nowMs);
-  const causeSuffix = cause === undefined ? "" : `: ${cause}`;
+  const causeSuffix = object.cause === undefined ? "" : `: ${explainCause(object.cause)}`;
   return [
     ...(object.phase === "Stalled"
       ? [[`    ${name(object.id)} `, { text: "is stalled", tone: "bad" } as const, causeSuffix]]

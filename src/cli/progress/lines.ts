@@ -15,6 +15,7 @@ import {
   isStackOff,
   withoutReady,
 } from "../../core/report/documents/status-predicates.ts";
+import { explainCause } from "../../core/report/messages/blockers.ts";
 import {
   explainRollback,
   listIncidentNotes,
@@ -31,7 +32,6 @@ import { findNewRequiredActions } from "../../core/report/status/required-action
 import {
   describeBlocker,
   describeDrift,
-  describeNotes,
   driftKey,
   findNew,
   groupOrphans,
@@ -274,7 +274,7 @@ function objectChanges(
       text: describeBlocker(each, transition),
       plural: `are held (${each.reason})`,
     })),
-    ...(hasPhaseChanged ? phaseChanges(object, { name, isApplied, nowMs: transition.nowMs }) : []),
+    ...(hasPhaseChanged ? phaseChanges(object, { name, isApplied }) : []),
     ...findNewRequiredActions(object, before).map(({ type, message }) => ({
       name,
       text: `has the condition ${type}: ${message}`,
@@ -340,22 +340,22 @@ const PHASE_WORDS: Readonly<Record<Phase, string | undefined>> = {
 
 function phaseChanges(
   object: ObjectStatus,
-  view: { readonly name: string; readonly isApplied: boolean; readonly nowMs: number },
+  view: { readonly name: string; readonly isApplied: boolean },
 ): readonly ObjectChange[] {
   const phaseWord =
     object.notRun === true ? describePhase(object).toLowerCase() : PHASE_WORDS[object.phase];
   if (phaseWord === undefined || (view.isApplied && object.phase === "ApplyingChanges")) return [];
   const version = object.phase === "Ready" ? describeVersion(object) : "";
-  const cause = phaseReasonOf(object, view.nowMs);
+  const cause = phaseReasonOf(object);
   const versionSuffix = version === "" ? "" : ` (${version})`;
   const text = `is ${phaseWord}${versionSuffix}${cause === undefined ? "" : `, ${cause}`}`;
   return [{ name: view.name, text, plural: cause === undefined ? `are ${phaseWord}` : undefined }];
 }
 
 /** The cause of a stall, or who skipped the object and until when. */
-function phaseReasonOf(object: ObjectStatus, nowMs: number): string | undefined {
+function phaseReasonOf(object: ObjectStatus): string | undefined {
   if (object.skip !== undefined) return explainSkip(object.skip);
-  return object.cause === undefined ? undefined : describeNotes(object, nowMs)[0];
+  return object.cause === undefined ? undefined : explainCause(object.cause);
 }
 
 function orphanLines({ previous, next, name }: StatusTransition): readonly string[] {

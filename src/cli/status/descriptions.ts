@@ -77,7 +77,7 @@ export function driftAgeSuffix(
  * Describes the fields that Lockstep stops managing (`releases`), the cause of a stall, the
  * object's own mode and its conditions.
  */
-export function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
+function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
   const { cause, conditions, releases = [] } = object;
   const unmanagedNotes = releases.length === 0 ? [] : [explainUnmanagedPaths({ releases })];
   return [

@@ -88,3 +88,11 @@ describe("a small terminal", () => {
     ]);
   });
 });
+
+test("a stall shows its cause, even if Lockstep also stops managing a field", () => {
+  const cause = { pod: "", reason: "FailedCreate", message: "exceeded quota" };
+  const objects = [objectStatus(API, { phase: "Stalled", cause, releases: ["spec.replicas"] })];
+  expect(progressFrame([stackStatus({ objects })], view)).toContain(
+    "    Deployment/shop/api is stalled: FailedCreate: exceeded quota",
+  );
+});

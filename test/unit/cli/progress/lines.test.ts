@@ -317,3 +317,11 @@ test("a new version of the chart and its writes are printed, although the commit
     "shop: StatefulSet/shop/db is applied",
   ]);
 });
+
+test("a stall shows its cause, even if Lockstep also stops managing a field", () => {
+  const cause = { pod: "", reason: "FailedCreate", message: "exceeded quota" };
+  const objects = [objectStatus(API, { phase: "Stalled", cause, releases: ["spec.replicas"] })];
+  expect(lines(undefined, stackStatus({ objects }))).toContain(
+    "shop: Deployment/shop/api is stalled, FailedCreate: exceeded quota",
+  );
+});
