@@ -82,8 +82,12 @@ export async function checkOutOffline(
   );
 }
 
+/** The error of a source that `validate --offline` does not fetch. */
+export class SkippedSourceError extends SourceError {}
+
 /**
- * Reports a child's missing folder as a validation error, so that other children are still checked.
+ * Reports a child's missing folder or skipped source as a validation error, so that other children
+ * are still checked.
  * For a child declared by Flux or Argo CD, every `SourceError` is reported that way, because such
  * children download from many servers.
  */
@@ -94,7 +98,8 @@ async function withSourceErrorsAsProblems(
   return run().catch((error: unknown) => {
     if (parent === undefined || !(error instanceof SourceError)) throw error;
     const isMissing = error.code === "not-found";
-    if (!isMissing && parent.tool === undefined) throw error;
+    const isSkipped = error instanceof SkippedSourceError;
+    if (!isMissing && !isSkipped && parent.tool === undefined) throw error;
     const expected = isMissing ? "a folder in Git" : "";
     const problem = { where: parent.file, what: error.message, expected };
     return { ok: false, problems: [problem], skippedInputs: [] };

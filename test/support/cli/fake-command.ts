@@ -75,10 +75,13 @@ export async function runFakeCommand(
     }),
     openSource(_config, _stack, preview) {
       const commit = preview?.tip ?? preview?.ref;
-      if (typeof commit !== "string") return source;
+      if (commit === undefined) return source;
+      async function findTip(): Promise<string | undefined> {
+        if (commit instanceof SourceError) throw commit;
+        return commit;
+      }
       return new Proxy(source, {
-        get: (target, key) =>
-          key === "findTip" ? async () => commit : Reflect.get(target, key).bind(target),
+        get: (target, key) => (key === "findTip" ? findTip : Reflect.get(target, key).bind(target)),
       });
     },
     // Any name made of letters, digits and underscores is a branch. The default is `main`.

@@ -1,5 +1,5 @@
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
+import { SkippedSourceError } from "../../context/checkouts.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 
 /**
@@ -30,7 +30,10 @@ export function withoutDownloads(
       }
       stacksNeedingDownload.add(name);
       // With an error as its `tip`, the source throws that error instead of fetching.
-      const tip = new SourceError("forbidden", "--offline does not fetch other repositories");
+      const tip = new SkippedSourceError(
+        "forbidden",
+        "--offline does not fetch other repositories",
+      );
       return context.openSource(config, stack, { tip });
     },
   };
