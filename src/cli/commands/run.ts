@@ -101,6 +101,7 @@ async function openManager(
   const initial = watcher.current;
   const { config } = initial;
   const embedded = await startEmbedded(initial, context);
+  /** The stacks, including children, that have reported no status since they failed to start. */
   const failedStacks = new Set<string>();
   const lastStatuses = new WeakMap<Reconciler, StackStatus>();
   /**
@@ -110,6 +111,7 @@ async function openManager(
   let exampleHint: string | undefined;
 
   function onStatus(stack: Reconciler, next: StackStatus, outcome?: PassOutcome): void {
+    failedStacks.delete(next.name);
     const { otherHolder } = stack.elector;
     progress.show(next, otherHolder, outcome?.steps);
     // Also log a rejected commit, because plain progress lines have no log level that a collector
@@ -153,7 +155,8 @@ async function openManager(
     refresh: async () => void (await watcher.reload()),
     onStatus,
     onStartError({ name }, error) {
-      const haveAllStacksFailed = failedStacks.add(name).size === initial.stacks.length;
+      failedStacks.add(name);
+      const haveAllStacksFailed = initial.stacks.every((each) => failedStacks.has(each.name));
       if (haveAllStacksFailed && exitsIfNoStackStarts && watcher.current === initial) throw error;
       const { code, message } = error;
       context.log.error(`the stack cannot start: ${message}`, { stack: name, code });

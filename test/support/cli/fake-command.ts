@@ -47,6 +47,7 @@ export async function openSyncedStack(files: Readonly<Record<string, string>>): 
  *
  * @param commandLine arguments, separated by spaces.
  * @param options `config` adds lines to the stack's configuration. `files` are local files, by path.
+ * `overrides` replace or add parts of the command's context.
  */
 export async function runFakeCommand(
   fake: FakeStack,
@@ -54,7 +55,12 @@ export async function runFakeCommand(
   {
     config = [],
     files = {},
-  }: { readonly config?: readonly string[]; readonly files?: Record<string, string> } = {},
+    overrides = {},
+  }: {
+    readonly config?: readonly string[];
+    readonly files?: Record<string, string>;
+    readonly overrides?: Partial<CommandContext>;
+  } = {},
 ): Promise<LockstepResult> {
   const parsed = parseArguments(commandLine.split(" "), "0.0.0-test");
   if (!parsed.ok || "text" in parsed.value) throw new Error(`not a command: ${commandLine}`);
@@ -123,6 +129,7 @@ export async function runFakeCommand(
     palette: PLAIN_PALETTE,
     now: () => clock.now(),
     signal: new AbortController().signal,
+    ...overrides,
   };
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a command that needs more of the context throws
   const code = await runCommand(parsed.value, context as CommandContext);

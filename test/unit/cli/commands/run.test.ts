@@ -1,7 +1,16 @@
 import { expect, test } from "vitest";
+import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { type ExamplePaths, exampleHintLines } from "../../../../src/cli/commands/run.ts";
 import { paintLine } from "../../../../src/cli/terminal/line.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import type { LeasePort } from "../../../../src/ports/lease-port.ts";
+import type { SchedulePort } from "../../../../src/ports/schedule-port.ts";
+import { fakeLease } from "../../../support/agent/fake-lease.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+import type { LockstepResult } from "../../../support/cli/run-lockstep.ts";
+import { digest } from "../../../support/plan/snapshot-builder.ts";
 
 const DEFAULT_PATHS: ExamplePaths = {
   kubeconfig: ".lockstep/kubeconfig",
@@ -46,4 +55,53 @@ test("paths with special characters are quoted for the shell", () => {
     String.raw`git -C 'it'\''s/$HOME' show lockstep/demo/example:drift-reports/demo/example.md`,
     String.raw`git -C 'it'\''s/$HOME' revert --no-edit HEAD`,
   ]);
+});
+
+/** Runs the stack `shop` and its child `web` for a minute. The named stack fails to open. */
+async function runWithFailingStack(failingName: string): Promise<LockstepResult> {
+  const fake = openFakeStack();
+  const { clock, source, reconciler } = fake;
+  source.commit({ "apps/web/sky.yaml": configMapText("sky", "blue") });
+  const registry = new StackRegistry();
+  const lease: LeasePort = {
+    ...fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }),
+    replicaId: "only",
+    writeHeartbeats: async () => new Map(),
+  };
+  const schedule: SchedulePort = { repeat: () => () => undefined };
+  const { log } = reconciler.setup.ports;
+  const stop = new AbortController();
+  const run = runFakeCommand(fake, "run", {
+    config: ['children: { folders: ["/apps/*"] }'],
+    overrides: {
+      signal: stop.signal,
+      watchConfig: () => () => undefined,
+      serve: async () => async () => undefined,
+      seedExample: async () => undefined,
+      openManagerPorts: async () => ({ clock, digest, lease, log, registry, schedule }),
+      async openStack(_config, config, _preview, stacks) {
+        if (config.name === failingName) throw new SourceError("unsupported", "no such scheme");
+        if (stacks === undefined) throw new Error("`run` passes the other stacks");
+        const managed = { config, stacks, sourceOf: () => source };
+        return { stack: openFakeStack({ reuseFrom: fake, registry, managed }).reconciler, lease };
+      },
+    },
+  });
+  async function stopAfterOneMinute(): Promise<void> {
+    await clock.advance(60_000);
+    stop.abort();
+    await clock.advance(100);
+  }
+  const [result] = await Promise.all([run, stopAfterOneMinute()]);
+  return result;
+}
+
+test("the agent exits if no configured stack can start", async () => {
+  await expect(runWithFailingStack("shop")).rejects.toThrow("no such scheme");
+});
+
+test("a child that cannot start is tried again, and does not stop the agent", async () => {
+  const { code, stderr } = await runWithFailingStack("web");
+  expect(code).toBe(0);
+  expect(stderr.match(/the stack cannot start: no such scheme/g)?.length).toBeGreaterThan(1);
 });
