@@ -180,6 +180,17 @@ async function runOnStacks(
   context: CommandContext,
 ): Promise<number> {
   return withSelectedStacks(command, childSearchOf(command), context, async (loaded) => {
+    // These commands report on the named stack, so they must not change only its children.
+    const { name, stack, namespace = "" } = command;
+    if (
+      ["suspend", "resume", "rollback"].includes(name) &&
+      stack !== undefined &&
+      !loaded.stacks.some((each) => each.name === stack)
+    ) {
+      const what = `the stack ${stack} does not have the namespace ${namespace}`;
+      const expected = "no --namespace, or the name of a child in that namespace";
+      return showValidationErrors(command, [{ where: "--namespace", what, expected }], context);
+    }
     switch (command.name) {
       case "status":
         return showStatus(command, loaded, context);

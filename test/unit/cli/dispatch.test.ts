@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { runFakeManager } from "../../support/agent/fake-manager.ts";
 import { configMapText, openFakeStack } from "../../support/agent/fake-stack.ts";
 import { openSyncedStack, runFakeCommand } from "../../support/cli/fake-command.ts";
 import { runInProcess } from "../../support/cli/run-in-process.ts";
@@ -22,6 +23,24 @@ test.each([
   });
   expect(fake.cluster.writes()).toEqual([]);
 });
+
+test.each(["suspend", "resume", "rollback"])(
+  "`%s` of a parent is refused if -n selects only its children",
+  async (command) => {
+    const agent = runFakeManager();
+    agent.repository("stack").commit({ "apps/web/sky.yaml": FILES["sky.yaml"] });
+    await agent.install({ shop: { repository: "stack", children: { folders: ["/apps/*"] } } });
+    await agent.stop();
+    agent.cluster.requests.length = 0;
+    const config = ['children: { folders: ["/apps/*"] }'];
+    expect(await runFakeCommand(agent.world.ports, `${command} shop -n web`, { config })).toEqual({
+      code: 2,
+      stdout: "",
+      stderr: expect.stringContaining("the stack shop does not have the namespace web"),
+    });
+    expect(agent.cluster.writes()).toEqual([]);
+  },
+);
 
 const NOT_SECRET_OR_CONFIG_MAP =
   "is not a Secret or ConfigMap ID; expected Secret/[namespace/]name or ConfigMap/[namespace/]name";
