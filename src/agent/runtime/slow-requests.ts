@@ -54,7 +54,7 @@ export class SlowRequests {
   }
 
   /** The objects with a request running in the background. */
-  get heldKeys(): readonly ObjectKey[] {
+  get backgroundKeys(): readonly ObjectKey[] {
     return [...this.#backgroundRequests.values()].flat();
   }
 

@@ -94,10 +94,7 @@ export class StackInputs {
     manifests.flatMap(({ digest }) => digest ?? []),
   );
 
-  constructor(
-    setup: InputsSetup,
-    { onChange, sharedSecrets, currentState, mayWrite }: Deps = {},
-  ) {
+  constructor(setup: InputsSetup, { onChange, sharedSecrets, currentState, mayWrite }: Deps = {}) {
     this.#sharedSecrets = sharedSecrets;
     this.#secretValues = new SecretValues([], sharedSecrets);
     this.#setup = setup;

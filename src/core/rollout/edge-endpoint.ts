@@ -38,7 +38,7 @@ export interface EdgeEndpoint {
    * The object has nothing left to run, and need not exist: a Job that completed and was deleted, a
    * Job that a rollback skips, or a hook of any kind that is done or not due.
    */
-  readonly isFinishedJob?: boolean | undefined;
+  readonly hasNothingToRun?: boolean | undefined;
   /** Why a hook has not completed its current run. This overrides its live status. */
   readonly hookVerdict?: Verdict | undefined;
   /**

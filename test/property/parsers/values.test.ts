@@ -261,7 +261,7 @@ for (const [name, parse, sample] of [
   ["a folder", STRING_CHECKS.folder, "./clusters/prod/"],
   ["a kind pattern", STRING_CHECKS.kindPattern, "*.example.org"],
   ["a reference's field", STRING_CHECKS.field, 'spec.refs[].labels["a.b/c"]'],
-  ["a label key", STRING_CHECKS.skipLabel, "example.org/hands-off"],
+  ["a label key", STRING_CHECKS.labelKey, "example.org/hands-off"],
 ] as const) {
   describeParser<unknown>(name, { parse, samples: [sample], worstCases: [[sample, "a", "\0"]] });
 }

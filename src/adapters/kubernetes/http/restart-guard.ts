@@ -1,5 +1,5 @@
 import { ClusterError } from "../../../core/model/base/errors.ts";
-import { isConnectionRefused } from "./transport.ts";
+import { isConnectFailure } from "./transport.ts";
 
 /** How long a 403 counts as temporary, from the first response after a failure to connect. */
 const STARTUP_MS = 5_000;
@@ -19,7 +19,7 @@ export class RestartGuard {
     statusOf: (result: Result) => number,
   ): Promise<Result> {
     const result = await request.catch((error: unknown) => {
-      this.#isDown ||= isConnectionRefused(error);
+      this.#isDown ||= isConnectFailure(error);
       throw error;
     });
     if (this.#isDown) this.#startupEndMs = Date.now() + STARTUP_MS;

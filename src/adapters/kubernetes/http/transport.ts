@@ -270,7 +270,7 @@ function translateConnectionError(error: unknown, server: string): ClusterError 
 }
 
 /** Whether no connection was made. The error code for a stopped server depends on the network. */
-export function isConnectionRefused(error: unknown): boolean {
+export function isConnectFailure(error: unknown): boolean {
   return error instanceof ClusterError && isConnectError(error.cause);
 }
 

@@ -271,7 +271,10 @@ export class PlannerState {
     const nowMs = ports.clock.now();
     const { slowWriteKeys = [] } = options;
     this.#builder.beginPass(observed, nowMs);
-    this.#addResults(this.#queries.takeLateResults(), [...requests.heldKeys, ...slowWriteKeys]);
+    this.#addResults(this.#queries.takeLateResults(), [
+      ...requests.backgroundKeys,
+      ...slowWriteKeys,
+    ]);
     if (desired.revision !== this.#lastRevision || stacks.current !== this.#lastStackSet) {
       this.#lastRevision = desired.revision;
       this.#lastStackSet = stacks.current;

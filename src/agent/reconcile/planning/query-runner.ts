@@ -83,7 +83,7 @@ export class QueryRunner {
       ),
     ];
     const slowKeys: ObjectKey[] = [];
-    const keysWithSlowRequest = new Set(this.#deps.requests.heldKeys);
+    const keysWithSlowRequest = new Set(this.#deps.requests.backgroundKeys);
     const manifestQueries = ofType(queries, "manifest-at");
     const unreachableResults = manifestQueries
       .filter(({ ref }) => keysWithSlowRequest.has(objectKey(ref.id)))

@@ -100,16 +100,16 @@ async function checkAll(
       `Kubernetes ${kubeVersion} at ${server}${context === undefined ? "" : ` (context ${context})`}`,
     );
   });
-  const isClusterReachable = clusterFinding.result === "ok";
+  const isClusterCheckOk = clusterFinding.result === "ok";
   const selected = selectStacksOrParentErrors(
     allStacks,
     command,
-    isClusterReachable ? (await stacksByRef.at(undefined)).failures : undefined,
+    isClusterCheckOk ? (await stacksByRef.at(undefined)).failures : undefined,
   );
-  if (!selected.ok) return isClusterReachable ? selected : { ok: true, value: [clusterFinding] };
+  if (!selected.ok) return isClusterCheckOk ? selected : { ok: true, value: [clusterFinding] };
   const { checks, contents } = await checkStacks(
     selected.value,
-    { command, isClusterReachable },
+    { command, isClusterCheckOk },
     stacksByRef,
     commandContext,
   );
@@ -135,8 +135,8 @@ async function checkStacks(
   stacks: readonly StackConfig[],
   {
     command: { refs },
-    isClusterReachable,
-  }: { readonly command: CheckCommand; readonly isClusterReachable: boolean },
+    isClusterCheckOk,
+  }: { readonly command: CheckCommand; readonly isClusterCheckOk: boolean },
   stacksByRef: StacksByRef,
   commandContext: CommandContext,
 ): Promise<{ readonly checks: readonly Finding[]; readonly contents: readonly CommitContent[] }> {
@@ -145,7 +145,7 @@ async function checkStacks(
   for (const stack of stacks) {
     const repositoryFindings = await checkRepository(stack, stacksByRef.config, commandContext);
     checks.push(...repositoryFindings);
-    if (!isClusterReachable || repositoryFindings[0]?.result === "failed") continue;
+    if (!isClusterCheckOk || repositoryFindings[0]?.result === "failed") continue;
     const manifestFinding = await runCheck({ check: "manifests", stack: stack.name }, async () => {
       const result = await readStackContents(stack, refs, stacksByRef, commandContext);
       if (!result.ok) return failedManifests(result.problems);
@@ -156,7 +156,7 @@ async function checkStacks(
     });
     checks.push(manifestFinding);
   }
-  if (refs.length > 0 && isClusterReachable && checks.every(({ result }) => result !== "failed")) {
+  if (refs.length > 0 && isClusterCheckOk && checks.every(({ result }) => result !== "failed")) {
     const refsFinding = await runCheck({ check: "git" }, async () => {
       requireRefs(refs, contents);
       return ok(`found ${refs.join(", ")}`);

@@ -135,7 +135,7 @@ const health = section({
     container: plainString
       .optional()
       .describe("Container whose image tag is a pod's version. Pods without it are ignored."),
-    podLabel: text(STRING_CHECKS.skipLabel)
+    podLabel: text(STRING_CHECKS.labelKey)
       .optional()
       .describe(
         "Pod label whose value is the resource's name. If omitted, owner references are followed.",
@@ -421,7 +421,7 @@ const stack = section({
   ignore: z.array(ignoreConfig).default([]),
   fights: fights.prefault({}),
   skipLabels: z
-    .array(text(STRING_CHECKS.skipLabel))
+    .array(text(STRING_CHECKS.labelKey))
     .default([])
     .describe("More label keys that act like `lockstep.dev/skip-reconciliation`."),
   secrets: secrets.prefault({}),

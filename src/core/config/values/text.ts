@@ -18,7 +18,7 @@ export const STRING_CHECKS = {
   kindPattern: checkKindPattern,
   field: checkField,
   gate: checkGate,
-  skipLabel: checkSkipLabel,
+  labelKey: checkLabelKey,
   pathPattern: checkPathPattern,
   branchPattern: checkBranchPattern,
   externalHost: checkHostAndPort,
@@ -151,7 +151,7 @@ const LABEL_KEY_PREFIX = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
  * @see
  * https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#syntax-and-character-set
  */
-function checkSkipLabel(text: string): Checked<string> {
+function checkLabelKey(text: string): Checked<string> {
   const parts = text.split("/");
   const [prefix, name] = parts.length === 2 ? parts : [undefined, text];
   const isKey =

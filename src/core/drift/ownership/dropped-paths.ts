@@ -62,7 +62,7 @@ export function isInDroppedSection(
  *
  * @param isExempt Whether a path must never be transferred from its owner.
  */
-export function findPathsOwnedByOthers(
+export function findOwnedAppliedPaths(
   entries: readonly ManagerEntry[],
   applied: JsonObject,
   isExempt: (path: FieldPath) => boolean,

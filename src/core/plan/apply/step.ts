@@ -1,7 +1,7 @@
 import { findCoOwners } from "../../drift/ownership/co-owners.ts";
 import {
   findEmptiedCollections,
-  findPathsOwnedByOthers,
+  findOwnedAppliedPaths,
   findRemovedPaths,
   isInDroppedSection,
 } from "../../drift/ownership/dropped-paths.ts";
@@ -218,7 +218,7 @@ function findForeignOwnedPaths(
     ),
   );
   return unionAll([
-    findPathsOwnedByOthers(entries, lastAppliedBody, isPreserved),
+    findOwnedAppliedPaths(entries, lastAppliedBody, isPreserved),
     ...droppedSectionPaths,
   ]);
 }

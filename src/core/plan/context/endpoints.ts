@@ -46,7 +46,7 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
         ? WAITING_FOR_NEW_TEMPLATE
         : findOperatorLag(item, observed.rollout, context.snapshot),
     isRecreated: item?.isRecreated === true,
-    isFinishedJob: item?.jobOutcome === "complete",
+    hasNothingToRun: item?.jobOutcome === "complete",
     hookVerdict: item?.hook?.verdict,
     ...(plan === undefined ? NOT_PLANNED_YET : describePlannedEndpoint(context, plan)),
     ...(isNeverUpdated || isSyncedByOthers ? { isDrifted: false } : {}),

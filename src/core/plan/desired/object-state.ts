@@ -127,7 +127,7 @@ export interface RestartState {
   /** Sources whose content changed since the pods started. */
   readonly changedSources: readonly ObjectKey[];
   /** The changed sources whose new content is already in the cluster. */
-  readonly observedSources: readonly ObjectId[];
+  readonly changedLiveSources: readonly ObjectId[];
   /**
    * Sources that are recorded as absent, but may since have been created without the label that the
    * watch needs. They are read by name before the pods are replaced.
@@ -161,7 +161,7 @@ export interface RestartState {
 
 const NO_RESTART: RestartState = {
   changedSources: [],
-  observedSources: [],
+  changedLiveSources: [],
   missingSources: [],
   predictedSources: [],
   dueAtMs: undefined,

@@ -66,13 +66,13 @@ export function withoutDependentsAwaitingSuccessor(
 ): Dependents {
   const result = new Map(dependents);
   for (const [orphan, successor] of successors) {
-    const heldKeys = new Set(
+    const backgroundKeys = new Set(
       [...findHeldBehind(context, [successor])].map(({ ref }) => objectKey(ref.id)),
     );
     result.set(
       orphan,
       (dependents.get(orphan) ?? []).filter(
-        ({ id, isInGit }) => isInGit || !heldKeys.has(objectKey(id)),
+        ({ id, isInGit }) => isInGit || !backgroundKeys.has(objectKey(id)),
       ),
     );
   }

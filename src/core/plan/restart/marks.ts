@@ -256,7 +256,7 @@ function describeTiming(
 ): Omit<RestartState, "changedSources" | "lastAppliedWithMarks" | "recordedSources"> {
   const { item, observedSources } = inputs;
   return {
-    observedSources: markDecision.changed.flatMap((source) =>
+    changedLiveSources: markDecision.changed.flatMap((source) =>
       source.state.kind === "present" && source.state.isLive ? [idOf(item, source)] : [],
     ),
     missingSources:

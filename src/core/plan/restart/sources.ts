@@ -205,7 +205,7 @@ export function findSourceQueries(
 ): readonly Query[] {
   // A restart that is only reported may rely on the cache.
   if (mode.mode !== "enforce") return [];
-  return [...(restart.isDue ? restart.observedSources : []), ...restart.missingSources]
+  return [...(restart.isDue ? restart.changedLiveSources : []), ...restart.missingSources]
     .filter((id) => context.snapshot.sources?.read.get(objectKey(id))?.isFresh !== true)
     .map((id) => ({ type: "config-source", ref: { id, apiVersion: "v1" } }));
 }

@@ -69,7 +69,7 @@ function evaluateOwnGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): GateR
  * waits, because it checks the running version. So does a post hook, which would not run again.
  */
 function canSkipWaiting({ edge, endpoint }: ResolvedEdge): boolean {
-  if (endpoint.isFinishedJob === true) return true;
+  if (endpoint.hasNothingToRun === true) return true;
   if (edge.gate.kind === "range" || edge.origin.includes("hook:post")) return false;
   return endpoint.isDowngradeHeld === true && assessPresence(endpoint).kind === "ok";
 }

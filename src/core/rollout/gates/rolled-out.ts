@@ -46,7 +46,7 @@ function assessTermination({ isBeingRecreated, rollout }: EdgeEndpoint): Verdict
 }
 
 function assessAbsence(endpoint: EdgeEndpoint): Verdict {
-  if (endpoint.change === "sent" || endpoint.isFinishedJob === true) return OK;
+  if (endpoint.change === "sent" || endpoint.hasNothingToRun === true) return OK;
   return endpoint.desired === undefined
     ? waiting("TargetNotFound", "it is neither in the cluster nor in Git")
     : waiting("TargetNotApplied", "it is in Git and not in the cluster yet");
@@ -60,7 +60,7 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
   if (endpoint.hookVerdict !== undefined) return endpoint.hookVerdict;
   const presence = assessPresence(endpoint);
   if (presence.kind !== "ok") return presence;
-  if (endpoint.isFinishedJob === true) return OK;
+  if (endpoint.hasNothingToRun === true) return OK;
   if (endpoint.change === "pending") {
     return waiting("TargetNotApplied", "its own change is not applied yet");
   }

@@ -58,7 +58,7 @@ export function checkUpgradeAndRolloutRules(
   const direction = findDirection(write, newVersion, edge.compare, paths);
   const error = isChange ? findBlockingError(resolvedEdge, direction, paths) : undefined;
   if (error !== undefined) return rejectedGate(edge, endpoint, error);
-  if (endpoint.isFinishedJob === true) return OPEN;
+  if (endpoint.hasNothingToRun === true) return OPEN;
   if (direction !== "raises" && !isChange) return OPEN;
   if (edge.externalKind !== "") return checkExternalTarget(resolvedEdge, newVersion, direction);
   if (newVersion === undefined) return rolledOutGate(edge, endpoint, paths);

@@ -20,7 +20,7 @@ function findUnreadableSources(
   { restart }: ObjectState,
   { snapshot }: PlanContext,
 ): readonly Blocker[] {
-  return restart.observedSources.flatMap((id): Blocker[] => {
+  return restart.changedLiveSources.flatMap((id): Blocker[] => {
     const read = snapshot.sources?.read.get(objectKey(id));
     if (read?.isFresh !== true || read.observation.kind !== "unreadable") return [];
     const { reason } = read.observation;

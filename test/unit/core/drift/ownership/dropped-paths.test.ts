@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findPathsOwnedByOthers } from "../../../../../src/core/drift/ownership/dropped-paths.ts";
+import { findOwnedAppliedPaths } from "../../../../../src/core/drift/ownership/dropped-paths.ts";
 import { pathsOf } from "../../../../../src/core/drift/ownership/fields/field-set.ts";
 import { readManagerEntries } from "../../../../../src/core/drift/ownership/fields/manager-entry.ts";
 import { formatPath } from "../../../../../src/core/drift/ownership/fields/path.ts";
@@ -23,7 +23,7 @@ test.each([
   },
   { what: "skips exempt paths", exemptPath: "/data/a", expected: ["/data/b"] },
 ])("$what, excluding scale writes and additions", ({ exemptPath, expected }) => {
-  const found = findPathsOwnedByOthers(
+  const found = findOwnedAppliedPaths(
     readManagerEntries(LIVE).entries,
     DESIRED,
     (path) => formatPath(path) === exemptPath,
