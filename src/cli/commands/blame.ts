@@ -93,8 +93,9 @@ const RESULT_ORDER: readonly BlameResult["kind"][] = [
  * before those that do not.
  */
 function rankOf(result: BlameResult): number {
-  if (result.kind === "unknown" && hasGitErrors(result))
+  if (result.kind === "unknown" && hasGitErrors(result)) {
     return RESULT_ORDER.indexOf("unmanaged") - 0.5;
+  }
   const isOrphan = result.kind === "found" && !result.blame.inGit;
   return RESULT_ORDER.indexOf(result.kind) + (isOrphan ? 0.5 : 0);
 }

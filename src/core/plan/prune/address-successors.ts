@@ -66,13 +66,13 @@ export function withoutDependentsAwaitingSuccessor(
 ): Dependents {
   const result = new Map(dependents);
   for (const [orphan, successor] of successors) {
-    const backgroundKeys = new Set(
+    const heldKeys = new Set(
       [...findHeldBehind(context, [successor])].map(({ ref }) => objectKey(ref.id)),
     );
     result.set(
       orphan,
       (dependents.get(orphan) ?? []).filter(
-        ({ id, isInGit }) => isInGit || !backgroundKeys.has(objectKey(id)),
+        ({ id, isInGit }) => isInGit || !heldKeys.has(objectKey(id)),
       ),
     );
   }

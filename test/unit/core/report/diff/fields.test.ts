@@ -68,7 +68,7 @@ test.each<[string, JsonObject, Json, Json, string]>([
   ["a map key", { "f:hidden/1": {} }, { "hidden/1": "a" }, {}, "(secret)"],
 ])(
   "a secret pasted as %s is masked in the path of its removal",
-  (_, fields, pasted, empty, end) => {
+  (...[, fields, pasted, empty, end]) => {
     const fieldsV1 = { "f:spec": { "f:hosts": fields } };
     const managedFields = [
       { manager: "m", operation: "Update", apiVersion: "v1", fieldsType: "FieldsV1", fieldsV1 },
