@@ -20,6 +20,7 @@ export const ROWS = {
   status: "CPU at 5 status updates a second",
   revert: "Edit to reverted, median",
   commit: "Commit of one file to applied, median",
+  // The baseline for a first sync: the same objects are applied directly, without the agent.
   raw: "Raw applies on 16 connections",
   sync: "Process start to all created",
   "sync-cpu": "CPU per object in that time",
@@ -30,6 +31,7 @@ export const ROWS = {
 
 export type Row = keyof typeof ROWS;
 
+/** The result of one measurement. */
 export interface Figure {
   /** The number that `targets.ts` compares with a performance target. */
   readonly value: number;
@@ -50,14 +52,14 @@ interface ActiveRun extends Run {
 
 const CONFIG_MAPS = "/api/v1/configmaps";
 const SAMPLES = 11;
-/** One minute, so that every sample includes one scheduled poll of the repository. */
+/** One minute, so that the measurement includes one scheduled poll of the repository. */
 const IDLE_MS = 60_000;
 /**
  * The wait before idle use is measured. V8 compacts its heap once within 100 seconds of a first sync,
  * and that work must not count as idle use.
  */
 const SETTLE_MS = 110_000;
-/** One minute of updates, so that every sample includes one scheduled poll of the repository. */
+/** One minute of updates, so that the measurement includes one scheduled poll of the repository. */
 const STATUS_UPDATES = 300;
 const STATUS_INTERVAL_MS = 200;
 
@@ -144,7 +146,7 @@ async function measureFirstSync(
 
 /**
  * Measures the CPU use and the requests of an idle agent. A watch is renewed about every five
- * minutes, which one minute would miss, so the average rate of renewals is added to the count.
+ * minutes. A one-minute measurement would miss that, so the average rate of renewals is added.
  */
 async function measureIdle(
   { cluster, agent, report }: ActiveRun,
@@ -202,7 +204,8 @@ function describeRequests(requests: readonly LoggedRequest[]): string {
  */
 async function measureReverts(activeRun: ActiveRun): Promise<Figure> {
   return measureLatency(activeRun, async (file, sample) => {
-    // Skips ConfigMap 0, which the commits change, and ConfigMap 8, which the Deployment uses.
+    // Each file has ConfigMaps 0 to 8. Skip 0, which `measureCommits` changes, and 8, which the
+    // file's Deployment uses.
     const name = `app-${file}-${1 + (sample % 7)}`;
     const namespace = namespaceOf(activeRun.size, file);
     const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name };
@@ -289,6 +292,7 @@ async function measureRestart(run: Run, cluster: BenchCluster): Promise<Figure> 
   };
 }
 
+/** Compares the start-up time of `lockstep --version` with that of Node alone. */
 export function measureVersion(main: string): string {
   const samples = range(SAMPLES).map(() => [timeNode("-e", "0"), timeNode(main, "--version")]);
   const [bareMs, cliMs] = [0, 1].map((column) => median(samples.map((each) => each[column])));

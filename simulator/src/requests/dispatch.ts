@@ -21,7 +21,8 @@ export function handleCall(call: ObjectCall, context: ClusterContext): CallResul
   const deprecationWarning = deprecationWarningOf(call.resource);
   return withWarnings(deprecationWarning === undefined ? [] : [deprecationWarning], () =>
     // The slow steps of a write, such as defaulting and schema validation, share one time limit.
-    // Other requests limit each step separately, because a list runs defaulting for every object.
+    // In other requests each step has its own limit, so that a long list, which applies defaults to
+    // every object, does not time out.
     WRITE_VERBS.has(call.verb)
       ? withSharedTimeLimit(() => dispatch(call, context))
       : dispatch(call, context),
@@ -49,8 +50,8 @@ function dispatch(call: ObjectCall, context: ClusterContext): CallResult {
 }
 
 /**
- * Whether the path supports the verb. An object's path allows no create, and a path across
- * namespaces allows only list.
+ * Whether the kind supports the verb at this path. List, create and deletecollection need a
+ * collection's path, and the other verbs an object's. Only list works across all namespaces.
  */
 function isVerbAllowed({ verb, resource, namespace, name }: ObjectCall): boolean {
   if (!resource.verbs.includes(verb)) return false;
@@ -84,7 +85,7 @@ function handleSubresource(call: ObjectCall, context: ClusterContext): CallResul
   return SUBRESOURCE_HANDLERS[subresource.name](call, context);
 }
 
-/** Handles a subresource whose body is the object itself. */
+/** Handles `status` and `approval`, whose requests and responses contain the whole object. */
 function handleObjectSubresource(call: ObjectCall, context: ClusterContext): CallResult {
   switch (call.verb) {
     case "get":
@@ -110,8 +111,8 @@ function readLog(call: ObjectCall, context: ClusterContext): CallResult {
 }
 
 /**
- * The warnings of deprecated built-in kinds, keyed by `group/version/kind`. The core group is
- * empty.
+ * The warnings of deprecated built-in kinds, keyed by `group/version/kind`. The name of the core
+ * group is the empty string.
  */
 const DEPRECATION_WARNINGS: ReadonlyMap<string, string> = new Map([
   ["/v1/Endpoints", "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice"],

@@ -22,8 +22,8 @@ const SKIPPED_FOLDERS: ReadonlySet<string> = new Set([".git", "node_modules"]);
 type IgnoreFiles = ReadonlyMap<string, string>;
 
 /**
- * The cached listings and file ids of working trees. The stacks of one command share the cache, so
- * that each file is hashed once.
+ * The cached listings and file hashes (blob ids) of working trees. The stacks of one command share
+ * the cache, so that each file is hashed once.
  */
 export class WorkingTreeCache {
   readonly listings = new Map<string, Promise<readonly TreeEntry[]>>();
@@ -37,7 +37,8 @@ export class WorkingTreeCache {
 
 /**
  * A source that reads a working tree instead of a commit, for `validate` and `plan` of uncommitted
- * changes. Untracked and ignored files are listed too. A file's id is the SHA-256 of its content.
+ * changes. Untracked and ignored files are listed too, except in `node_modules` and in ignored
+ * folders outside the stack's path. A file's id is the SHA-256 of its content.
  */
 export class FolderSource implements SourcePort {
   readonly #root: string;
@@ -112,9 +113,9 @@ export class FolderSource implements SourcePort {
 
   async #list(path: string, ignoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
     const isInsideStack = isWithin(path, this.#stackPath);
-    // Listings are cached across stacks. The listing of an ancestor of the stack's folder depends
-    // on the stack's path, so that path is part of the cache key. Any other listing depends only
-    // on whether `path` is inside the stack's folder.
+    // Stacks share the cache, but each skips the ignored folders outside its own path. So the key
+    // for an ancestor of the stack's folder includes the stack's path. Any other key only needs to
+    // say whether `path` is inside the stack's folder.
     const cacheScope =
       !isInsideStack && isWithin(this.#stackPath, path) ? this.#stackPath : isInsideStack;
     const key = JSON.stringify([this.#root, path, cacheScope]);
@@ -199,7 +200,8 @@ export function checkFileSize(sizeBytes: number, bytesMax: number = FILE_BYTES_M
 }
 
 /**
- * Decodes bytes to text that encodes back to the same bytes, including a byte order mark.
+ * Decodes a file that Lockstep may edit and write back. The text encodes to the same bytes again,
+ * including a byte order mark.
  * @throws {SourceError} `too-large` over 4 MiB, `unsupported` for bytes that are not UTF-8.
  */
 export function decodeEditableText(bytes: Uint8Array): string {
@@ -252,8 +254,8 @@ export function findGitRoot(folder: string): string | undefined {
 const GIT_ID_LENGTH = 40;
 
 /**
- * Overlays a working tree on a repository: the tip is read from `folder`, and commits from
- * `source`.
+ * Combines a working tree with its repository. The working tree (`folder`) serves as the tip, and
+ * real commits are read from the repository (`source`).
  */
 export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePort {
   /** Routes a commit or blob id: a Git object id to the repository, any other to the folder. */
@@ -312,6 +314,7 @@ export function openFolderAsCommit(
     readText: async (blob) => folder.readText(blob),
     relate: async (commit, other) => {
       if (commit === other) return "same";
+      // Any other id counts as an earlier state of the folder.
       return other === (await findTip()) ? "ancestor" : "unknown";
     },
     watch: () => folder.watch(),

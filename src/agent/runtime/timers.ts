@@ -56,7 +56,7 @@ export class Timer {
 
 /**
  * Returns a function that runs the callback at most once per interval. The first call runs it at
- * once. Further calls within the interval are merged into one at its end.
+ * once. Any further calls within the interval cause a single run when the interval ends.
  */
 export function throttle(timer: Timer, intervalMs: number, callback: () => void): () => void {
   let state: "idle" | "cooling-down" | "call-pending" = "idle";

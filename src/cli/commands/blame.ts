@@ -90,7 +90,7 @@ const RESULT_ORDER: readonly BlameResult["kind"][] = [
 /**
  * The sort rank of a result; the lowest is shown. A stack that has the object in Git ranks before
  * one that has it as an orphan. A stack that cannot read Git may manage the object, so it ranks
- * before those that do not.
+ * before one that is known not to manage it.
  */
 function rankOf(result: BlameResult): number {
   if (result.kind === "unknown" && hasGitErrors(result)) {
@@ -101,7 +101,7 @@ function rankOf(result: BlameResult): number {
 }
 
 /** The manager column is padded to at most this width. */
-const MANAGER_COLUMNS_MAX = 40;
+const MANAGER_WIDTH_MAX = 40;
 
 /**
  * Renders one line for each field and owner, like `git blame`: the manager, the operation, the age
@@ -113,18 +113,15 @@ export function renderBlame(blame: Blame, { nowMs, palette }: View): string {
     ...(blame.unowned ?? []).map(rowOfUnowned),
     ...blame.subresources.map((each) => rowOfSubresource(each, nowMs)),
   ];
-  const managerColumns = Math.min(
-    MANAGER_COLUMNS_MAX,
-    maxTextWidth(rows.map((row) => row.manager)),
-  );
-  const ageColumns = maxTextWidth(rows.map((row) => row.age));
+  const managerWidth = Math.min(MANAGER_WIDTH_MAX, maxTextWidth(rows.map((row) => row.manager)));
+  const ageWidth = maxTextWidth(rows.map((row) => row.age));
   const strippedNotice =
     "  managedFields is empty (reset or stripped), so the field owners are unknown";
   const table = rows.map(
     (row): Line => [
       "  ",
-      { text: padText(row.manager, managerColumns), tone: row.tone },
-      `  ${padText(row.age, ageColumns)}  ${row.field}`,
+      { text: padText(row.manager, managerWidth), tone: row.tone },
+      `  ${padText(row.age, ageWidth)}  ${row.field}`,
       ...(row.remark === "" ? [] : [{ text: `  (${row.remark})`, tone: row.tone }]),
     ],
   );

@@ -19,11 +19,14 @@ import { showApiError, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
 
-/** With more candidate namespaces than this, only the kubeconfig's is searched for an object. */
+/**
+ * The most namespaces to search when an id has none. If there are more, only the kubeconfig's
+ * namespace is searched.
+ */
 const NAMESPACES_MAX = 10;
 
 /**
- * `hotfix <id>`: starts, extends or ends the hot-fix of one object. It reads no Git.
+ * `hotfix <id>`: starts, extends or ends the hot-fix of one object. It does not access Git.
  * @returns the exit code.
  * @throws {ClusterError}
  */
@@ -36,6 +39,7 @@ export async function runHotfix(
   const ownerResult = await findOwningStack(command.id, loaded, context);
   if (!ownerResult.ok) return showValidationErrors(command, ownerResult.problems, context);
   const { id, stack: owner } = ownerResult.value;
+  // `--end`, which has no duration, is always allowed.
   if (!owner.allowSkip && command.durationMs !== undefined) {
     const what = `the stack ${owner.name} allows no hot-fixes (allowSkip: false)`;
     const expected = "a commit with the fix, or lockstep rollback";
@@ -61,6 +65,7 @@ async function changeHotfix(
     context.stdout(command.output === "json" ? renderJson({ name, id, result, hotfix }) : text);
     return EXIT_CODES.success;
   }
+  // A request without `end` ends the hot-fix now.
   const end = durationMs === undefined ? undefined : { afterMs: durationMs };
   const change = await requestHotfix(stack, { id, end, reason });
   if (change.kind === "refused") {
@@ -95,22 +100,22 @@ async function changeHotfix(
 }
 
 /**
- * Finds the stack that manages an object, from the object's stack label. If the id has no namespace, it
- * searches the kubeconfig's namespace and the stacks' default namespaces.
+ * Finds the stack that manages an object, from the object's stack label. If the id has no
+ * namespace, it searches the kubeconfig's namespace and the stacks' default namespaces.
  * @throws {ClusterError}
  */
 async function findOwningStack(
-  text: string,
+  idText: string,
   { config, stacks }: LoadedConfig,
   context: CommandContext,
 ): Promise<Parsed<{ readonly id: string; readonly stack: StackConfig }>> {
   const inspector = await context.inspect(config);
-  const parsedId = parseObjectId(text);
+  const parsedId = parseObjectId(idText);
   const kind =
     parsedId && (await inspector.cluster.findKind({ group: parsedId.group, kind: parsedId.kind }));
   if (parsedId === undefined || kind === undefined) {
     return invalid(
-      text,
+      idText,
       "invalid object ID",
       "an ID such as deploy/web or ConfigMap/shop/settings",
     );

@@ -14,7 +14,7 @@ describe("the status page of many stacks", () => {
     await browser.close();
   });
 
-  test("without scripts, the keyboard searches for an object and opens its card", async () => {
+  test("without scripts, a user can find an object and open its card by keyboard", async () => {
     const tab = await openPage(browser, clusterPage(30), { javaScriptEnabled: false });
     const { page } = tab;
     // The second tab stop is the search box.

@@ -38,12 +38,12 @@ async function startProbes(isReady = true, stuckLoops: readonly string[] = []): 
 
 async function startPage(): Promise<number> {
   const shop = stackStatus({ drift: [driftStatus("ConfigMap/shop/<b>")] });
-  const server = await startPageServer(LOOPBACK, optionsOf(pageOf(pageStack(shop))));
+  const server = await startPageServer(LOOPBACK, pageOptionsOf(pageOf(pageStack(shop))));
   openServers.push(server);
   return server.port;
 }
 
-function optionsOf(document: PageDocument): PageOptions {
+function pageOptionsOf(document: PageDocument): PageOptions {
   const assets = new Map([
     ["/assets/page.css", { contentType: "text/css; charset=utf-8", body: "p{}" }],
   ]);
@@ -62,7 +62,7 @@ describe("the probes", () => {
     ["GET", "/", true, 404, "Not found. Available paths: /healthz, /readyz and /metrics.\n"],
     ["POST", "/healthz", true, 405, "Method not allowed. Use GET or HEAD.\n"],
     ["DELETE", "/metrics", true, 405, "Method not allowed. Use GET or HEAD.\n"],
-  ] as const)("%s %s (ready: %s) -> %s", async (...[method, path, isReady, status, body]) => {
+  ] as const)("%s %s (ready: %s) returns %s", async (...[method, path, isReady, status, body]) => {
     const response = await httpRequest(await startProbes(isReady), path, { method });
     expect([response.status, response.body]).toEqual([status, body]);
   });
@@ -85,7 +85,7 @@ describe("the page", () => {
     ["/search?q=%3Cb%3E", "text/html; charset=utf-8", "0 objects match “&lt;b&gt;”"],
     ["/assets/page.css", "text/css; charset=utf-8", "p{}"],
     ["/status.json", "application/json; charset=utf-8", "ConfigMap/shop/<b>"],
-  ])("%s serves the status, read-only and without external resources", async (path, type, text) => {
+  ])("%s is served as %s, with a strict CSP and no CORS header", async (path, type, text) => {
     const response = await httpRequest(await startPage(), path);
     expect([response.status, response.headers["content-type"]]).toEqual([200, type]);
     expect(response.body).toContain(text);
@@ -145,7 +145,7 @@ describe("an address that cannot be listened on", () => {
   test("the error for a port in use names the address and the configuration key", async () => {
     const port = await startProbes();
     await expect(
-      startPageServer({ host: "127.0.0.1", port }, optionsOf(pageOf())),
+      startPageServer({ host: "127.0.0.1", port }, pageOptionsOf(pageOf())),
     ).rejects.toMatchObject({
       name: "ListenError",
       code: "port-in-use",
@@ -157,22 +157,21 @@ describe("an address that cannot be listened on", () => {
     ["192.0.2.1", "no-such-address"],
     ["no-such-host.invalid", "no-such-address"],
   ])("listening on %s fails with %s", async (host, code) => {
-    await expect(startPageServer({ host, port: 0 }, optionsOf(pageOf()))).rejects.toMatchObject({
-      name: "ListenError",
-      code,
-    });
+    await expect(startPageServer({ host, port: 0 }, pageOptionsOf(pageOf()))).rejects.toMatchObject(
+      { name: "ListenError", code },
+    );
   });
 });
 
 // A server allows 100 connections.
 describe("closing connections", () => {
-  test("closing the server ends idle connections and those with a partial request, and frees the port", async () => {
+  test("closing the server ends connections with a partial request, and frees the port", async () => {
     const port = await startProbes();
     const sockets = await Promise.all([sendPartialRequest(port), sendPartialRequest(port)]);
     const [server] = openServers.splice(0);
     await server?.close();
     await Promise.all(sockets.map(waitForClose));
-    await expect(listenOnce(port)).resolves.toBe("free");
+    await expect(checkPortIsFree(port)).resolves.toBe("free");
   });
 
   test("above the connection limit, the oldest connection without a complete request is dropped", async () => {
@@ -204,7 +203,7 @@ describe("closing connections", () => {
     for (const socket of sockets) socket.destroy();
   });
 
-  test("a connection with a second request in flight does not count as idle after the first response", async () => {
+  test("above the connection limit, a connection is kept while its second pipelined request is unanswered", async () => {
     const sendCallbacks: (() => void)[] = [];
     const { port } = await startWithHandler(
       async () =>
@@ -250,7 +249,7 @@ async function waitForClose(socket: Socket): Promise<void> {
   });
 }
 
-async function listenOnce(port: number): Promise<string> {
+async function checkPortIsFree(port: number): Promise<string> {
   return new Promise((resolve, reject) => {
     const server = createServer();
     server.on("error", reject);

@@ -40,7 +40,7 @@ export async function hostRepository(host: (typeof HOSTS)[number]): Promise<Host
   return {
     folder,
     server,
-    source: server === undefined ? { url: folder } : await servedSource(server, root),
+    source: server === undefined ? { url: folder } : await prepareSource(server, root),
     async refusePushes(message) {
       const hook = join(folder, "hooks", "pre-receive");
       if (message === undefined) {
@@ -53,7 +53,8 @@ export async function hostRepository(host: (typeof HOSTS)[number]): Promise<Host
   };
 }
 
-async function servedSource(server: GitServer, root: string): Promise<SourceSettings> {
+/** Writes the token file, and returns the source settings for the repository on the server. */
+async function prepareSource(server: GitServer, root: string): Promise<SourceSettings> {
   const tokenFile = join(root, "token");
   await writeFile(tokenFile, `${GIT_TOKEN}\n`);
   return { url: `${server.url}/shop.git`, caFile: server.caFile, tokenFile, username: "bot" };

@@ -9,7 +9,8 @@ import type {
 
 /**
  * The content of a Secret or ConfigMap that a workload's pods started with, according to the
- * documented rules. `key` is the number of the digest key that the agent hashed it with.
+ * documented rules. Equal `content` numbers mean equal contents. `key` identifies the HMAC key
+ * (digest key) that the agent hashed the content with.
  */
 type Baseline =
   | { readonly kind: "absent" }
@@ -19,7 +20,7 @@ type Baseline =
 export interface ExpectedState {
   /** By workload: how many pod templates it has had. */
   readonly templateCounts: ReadonlyMap<string, number>;
-  /** The baseline against which changes are detected, by workload and source. */
+  /** The baseline against which changes are detected, by workload and Secret or ConfigMap. */
   readonly baselines: ReadonlyMap<string, Baseline>;
   /** The numbers of the digest keys, newest last. */
   readonly keys: readonly number[];
@@ -41,10 +42,12 @@ export function initialExpectedState(scenario: Scenario): ExpectedState {
 }
 
 /**
- * The expected state after a burst, by the documented rules. A workload gets one new pod template
- * if the content of a watched Secret or ConfigMap changes, an optional one is created, or Git
- * changes the template. It gets none for the first observation of a Secret or ConfigMap, a metadata
- * or label change, an identical recreation, a deletion, or a baseline whose digest key was removed.
+ * The expected state after a burst (events with no pass between them), by the documented rules.
+ *
+ * A workload gets one new pod template if the content of a watched Secret or ConfigMap changes, an
+ * optional one is created, or Git changes the template. It gets none if a Secret or ConfigMap is
+ * seen for the first time, changes only its metadata, is deleted, or is recreated unchanged. A
+ * change of content goes undetected if the digest key of its baseline was removed.
  */
 export function expectedStateAfter(
   before: ExpectedState,
@@ -54,7 +57,8 @@ export function expectedStateAfter(
   const keys = digestKeysAfter(before.keys, burst.agentAction);
   const results = [...state.workloads.values()].map((workload) => {
     const events = burst.events.filter(({ name }) => name === workload.name);
-    // `lose` deletes the workload, `use` changes its sources, and `roll` is a manual restart.
+    // `lose` deletes the live workload. `use` is a commit that changes which Secrets and ConfigMaps
+    // it uses. `roll` is `kubectl rollout restart`.
     const isRecreated = events.some(({ what }) => what === "lose");
     const hasTemplateCommit = events.some(({ what }) => what === "image" || what === "use");
     const isRestartedManually = events.some(({ what }) => what === "roll");

@@ -46,7 +46,7 @@ export function nativeModules(): Vite.Plugin {
   };
 }
 
-/** Compiles each module except the test files, and returns their source paths. */
+/** Compiles every module that is not a test file, and returns those modules' source paths. */
 async function compileModules(): Promise<ReadonlySet<string>> {
   const input = ["src", "simulator", "test"]
     .flatMap((folder) =>

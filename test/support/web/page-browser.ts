@@ -7,13 +7,13 @@ import { fakeView } from "../agent/fake-view.ts";
 import { NOW_MS } from "../documents/status-builder.ts";
 import { programPath } from "../real/programs.ts";
 
-/** The page in a browser, with the server behind it. */
+/** The status page in a browser tab, and its server. */
 export interface OpenPage {
   readonly page: Page;
   readonly url: string;
   /** The browser's errors and warnings, in order. */
   readonly consoleErrors: readonly string[];
-  /** Replaces the document that the server shows. */
+  /** Replaces the data from which the server renders the page. */
   show(next: PageDocument): void;
   /** Advances the server's clock, which is otherwise fixed at `NOW_MS`. */
   advanceClock(byMs: number): void;
@@ -38,7 +38,7 @@ export async function launchChromium(): Promise<Browser> {
 }
 
 /**
- * One idle tab per browser, kept for reuse. A new tab starts a renderer process, which costs more
+ * One idle tab per browser, kept for reuse. A new tab starts a renderer process, which takes longer
  * than most tests.
  */
 const idleTabs = new WeakMap<Browser, Page>();
@@ -53,8 +53,8 @@ async function takeIdleTab(browser: Browser): Promise<Page | undefined> {
 }
 
 /**
- * Opens the page, and waits until it is connected to the event stream (without scripts: until it is
- * loaded).
+ * Opens the page and, if JavaScript is enabled, waits until it is connected to the event stream.
+ * `timing` overrides the server's intervals for that stream.
  */
 export async function openPage(
   browser: Browser,
@@ -123,8 +123,8 @@ async function servePage(document: PageDocument, timing: Partial<HubLimits>): Pr
       server = undefined;
     },
     async startServer() {
-      // The ids of page updates include the server's start time, so the new server needs a later
-      // one.
+      // The ids of page updates include the server's start time, so advance the clock to keep them
+      // distinct from the old server's ids.
       nowMs += 1_000;
       await start(port);
     },

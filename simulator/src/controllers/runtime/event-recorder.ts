@@ -26,7 +26,7 @@ export interface EventRecorder {
 /** Events are kept for an hour, as in a real cluster. */
 const EVENT_TTL_MS = 3_600_000;
 const EVENTS_MAX = 1_500;
-/** Expired Events are deleted each time this many have been recorded. */
+/** Old Events are deleted each time this many have been recorded. */
 const EVENTS_PER_CLEANUP = 50;
 
 /** Records, deduplicates and expires Events. The deduplication state does not survive a restart. */
@@ -35,14 +35,14 @@ export function createEventRecorder(api: Api): EventRecorder {
   let recordedCount = 0;
   return {
     record: (involvedObject, event, source) => {
-      const eventKey = [
+      const keyParts = [
         uidOf(involvedObject),
         source.component,
         event.type,
         event.reason,
         event.message,
       ];
-      const location = locationsByEventKey.get(eventKey.join("\n"));
+      const location = locationsByEventKey.get(keyParts.join("\n"));
       const live = location === undefined ? undefined : api.context.store.get(location);
       const now = api.context.now();
       const object =
@@ -58,10 +58,10 @@ export function createEventRecorder(api: Api): EventRecorder {
           ? { kind: "create", object }
           : { kind: "update", object, subresource: "" };
       if (tryWrite(write, source.userAgent, api)) {
-        locationsByEventKey.set(eventKey.join("\n"), locationIn(EVENTS, object));
+        locationsByEventKey.set(keyParts.join("\n"), locationIn(EVENTS, object));
       }
       recordedCount += 1;
-      if (recordedCount % EVENTS_PER_CLEANUP === 0) deleteExpiredEvents(locationsByEventKey, api);
+      if (recordedCount % EVENTS_PER_CLEANUP === 0) deleteOldEvents(locationsByEventKey, api);
     },
   };
 }
@@ -118,7 +118,8 @@ function tryWrite(write: ObjectWrite, userAgent: string, api: Api): boolean {
   }
 }
 
-function deleteExpiredEvents(locationsByEventKey: Map<string, ObjectLocation>, api: Api): void {
+/** Deletes expired Events, and the oldest ones in excess of `EVENTS_MAX`. */
+function deleteOldEvents(locationsByEventKey: Map<string, ObjectLocation>, api: Api): void {
   const events = api.context.store
     .list(EVENTS)
     .items.map((object) => ({ object, timeMs: parseTimestamp(lastTimeOf(object)) ?? 0 }))

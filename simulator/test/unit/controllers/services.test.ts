@@ -26,7 +26,10 @@ function podSpecWithPorts(name: string, ports: readonly JsonObject[]): JsonObjec
   return { containers: [{ name: "c", image: `${name}:1`, ports }] };
 }
 
-/** The Service's Endpoints, as `ready/unready:ports` for each subset, or `none` if missing. */
+/**
+ * The subsets of the Service's Endpoints, or `none` if that object does not exist. `2/0:8080` is a
+ * subset with two ready addresses, no unready ones, and port 8080.
+ */
 function summarizeEndpoints(cluster: ControllerFixture): string {
   const endpoints = cluster
     .list(ENDPOINTS)
@@ -86,6 +89,7 @@ test("a Service's endpoints have its pods' addresses, with named ports resolved 
 test("an unready pod is listed as not ready, unless publishNotReadyAddresses is set", () => {
   const cluster = openControllerFixture();
   cluster.create(service({ ports: [{ port: 80 }] }));
+  // The simulated kubelet crashes a container whose image tag starts with `crash-`.
   cluster.create(pod("web", { containers: [{ name: "c", image: "web:crash-1" }] }));
   cluster.timers.advance(2_000);
   expect([summarizeEndpoints(cluster), summarizeSlices(cluster)]).toEqual(["0/1:80", "n"]);
@@ -116,7 +120,7 @@ test("endpoints of a Service without a selector are left alone", () => {
   expect(summarizeEndpoints(cluster)).toBe("1/0:80");
 });
 
-test("a LoadBalancer Service gets an address after a delay, and keeps it when edited", () => {
+test("a LoadBalancer Service gets an address, and keeps it when edited", () => {
   const cluster = openControllerFixture();
   cluster.create(service({ type: "LoadBalancer" }));
   cluster.timers.advance(3_000);

@@ -3,7 +3,7 @@ import type { DemoEnvironment } from "../../../ports/demo-environment.ts";
 import { patchAs } from "../../kubernetes/foreign-patch.ts";
 import { commitEdit, seedRepository } from "./repository.ts";
 
-/** The example manifests that ship with Lockstep, independent of the working directory. */
+/** The absolute path of the example manifests that ship with Lockstep. */
 export const EXAMPLE_MANIFESTS = fileURLToPath(
   new URL("../../../../manifests-example", import.meta.url),
 );

@@ -4,19 +4,19 @@ import { SshFormatError, SshReader } from "./ssh-wire.ts";
 
 type ParsedKeyFile = ParsedSshKey | { readonly kind: "public" | "not-a-key" };
 
-const OPENSSH =
+const OPENSSH_KEY =
   /-----BEGIN OPENSSH PRIVATE KEY-----\s([A-Za-z0-9+/=\s]*)-----END OPENSSH PRIVATE KEY-----/;
 /** Matches encrypted PKCS#8 and legacy PEM keys. */
-const ENCRYPTED = /-----BEGIN ENCRYPTED PRIVATE KEY-----|^Proc-Type: 4,ENCRYPTED/m;
-const PUBLIC = /^(?:ssh-|ecdsa-|sk-)\S+ AAAA|-----BEGIN (?:[A-Z0-9]+ )*PUBLIC KEY-----/m;
+const ENCRYPTED_KEY = /-----BEGIN ENCRYPTED PRIVATE KEY-----|^Proc-Type: 4,ENCRYPTED/m;
+const PUBLIC_KEY = /^(?:ssh-|ecdsa-|sk-)\S+ AAAA|-----BEGIN (?:[A-Z0-9]+ )*PUBLIC KEY-----/m;
 
 /** Parses a private key in OpenSSH format or in PEM (PKCS#8, PKCS#1 or SEC1). */
 export function parsePrivateKey(text: string): ParsedKeyFile {
-  const [, opensshBase64] = OPENSSH.exec(text) ?? [];
+  const [, opensshBase64] = OPENSSH_KEY.exec(text) ?? [];
   if (opensshBase64 !== undefined) return parseOpensshKey(Buffer.from(opensshBase64, "base64"));
-  if (PUBLIC.test(text)) return { kind: "public" };
+  if (PUBLIC_KEY.test(text)) return { kind: "public" };
   if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) return { kind: "not-a-key" };
-  if (ENCRYPTED.test(text)) return { kind: "encrypted" };
+  if (ENCRYPTED_KEY.test(text)) return { kind: "encrypted" };
   try {
     return { kind: "key", key: createPrivateKey(text) };
   } catch (error) {
@@ -71,7 +71,7 @@ function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
   switch (type) {
     case "ssh-ed25519": {
       const x = reader.readBytes();
-      // The private field holds the seed, followed by a copy of the public key.
+      // OpenSSH stores the private key as the seed, followed by a copy of the public key.
       const seed = reader.readBytes().subarray(0, x.length);
       return { kty: "OKP", crv: "Ed25519", x: toBase64Url(x), d: toBase64Url(seed) };
     }
@@ -98,6 +98,7 @@ function readEcdsa(crv: string, size: number, reader: SshReader): JsonWebKey {
     crv,
     x: toBase64Url(point.subarray(1, 1 + size)),
     y: toBase64Url(point.subarray(1 + size)),
+    // A JWK needs exactly `size` bytes. OpenSSH omits leading zeros, and may add a sign byte.
     d: toBase64Url(Buffer.concat([Buffer.alloc(size), privateScalar]).subarray(-size)),
   };
 }

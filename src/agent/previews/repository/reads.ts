@@ -5,7 +5,7 @@ export class SharedReads<Value> {
   readonly #reads: LRUCache<string, { readonly result: Promise<Value> }>;
   readonly #sizeOf: (value: Value) => number;
 
-  /** @param sizeMax The limit for the sum of `sizeOf` over the kept results. */
+  /** @param sizeMax The maximum total size of the cached results, as measured by `sizeOf`. */
   constructor(sizeMax: number, sizeOf: (value: Value) => number) {
     this.#reads = new LRUCache({ maxSize: sizeMax });
     this.#sizeOf = sizeOf;
@@ -17,8 +17,9 @@ export class SharedReads<Value> {
     const entry = { result: read() };
     this.#reads.set(key, entry, { size: 1 });
     try {
+      // Add 1, because `LRUCache` rejects a size of 0.
       const size = this.#sizeOf(await entry.result) + 1;
-      // `LRUCache` updates an entry's size only if the value is a different object.
+      // Store a copy, because `LRUCache` updates the size only if the value is a different object.
       if (this.#reads.peek(key) === entry) this.#reads.set(key, { ...entry }, { size });
     } catch {
       if (this.#reads.peek(key) === entry) this.#reads.delete(key);

@@ -33,9 +33,9 @@ export function setsKey({ declaration }: ParsedDeclaration, ...path: readonly st
 }
 
 /**
- * The settings of a child: its parent's, with those of its declaration on top. `helm` and
- * `kustomize` describe the parent's own files, and are not inherited. `permissions.ts` decides
- * whether the result is allowed.
+ * The settings of a child: its parent's, with those of its declaration on top. Settings that
+ * describe the parent's own files, such as `helm` and `kustomize`, are not inherited.
+ * `permissions.ts` decides whether the result is allowed.
  */
 export function inherit(parent: StackConfig, declared: ParsedDeclaration): ChildConfig {
   const { declaration } = declared;
@@ -45,7 +45,7 @@ export function inherit(parent: StackConfig, declared: ParsedDeclaration): Child
     return setsKey(declared, key) ? own[key] : inherited[key];
   }
   const namespace = ownOrInherited("namespace");
-  const sharesCommit = hasParentsRepositoryAndRef(parent.source, declared);
+  const sharesCommit = sharesRepositoryAndRef(parent.source, declared);
   const info = buildChildInfo(parent, declared, sharesCommit);
   const source = sharesCommit
     ? parent.source
@@ -57,6 +57,7 @@ export function inherit(parent: StackConfig, declared: ParsedDeclaration): Child
     renamedFrom: [],
     source: {
       ...source,
+      // The values files of a published chart are relative to the declaration.
       path:
         info.isChartOnly === true && sharesCommit ? folderOf(declaration.file) : own.source.path,
       conventions: own.source.conventions ?? source.conventions,
@@ -109,8 +110,8 @@ function buildChildInfo(
   sharesCommit: boolean,
 ): ChildInfo {
   const { file, tool } = declared.declaration;
-  // `secrets` are the values to mask. A child declared by Flux or Argo CD has only those of its own
-  // object, because it inherits no variables. Any other child has its parent's.
+  // `secrets` are the values to mask. A child inherits them along with its parent's variables. A
+  // child declared by a Flux or Argo CD object inherits neither, and masks that object's secrets.
   const { secrets } = declared.declaration.object ?? (tool ? {} : (parent.parent ?? {}));
   const isChartOnly = declared.own.helm.chart !== undefined && !setsKey(declared, "source", "path");
   const tools = ownAndInheritedTools(parent).map(({ name }) => name);
@@ -129,17 +130,18 @@ function buildChildInfo(
 }
 
 function inheritSuspension(
-  { parent }: StackConfig,
+  { parent: parentInfo }: StackConfig,
   { tool }: Declaration,
 ): Pick<ChildInfo, "suspendedInGit"> {
-  const suspendedInGit = tool?.suspension ?? parent?.suspendedInGit;
+  const suspendedInGit = tool?.suspension ?? parentInfo?.suspendedInGit;
   return suspendedInGit === undefined ? {} : { suspendedInGit };
 }
 
 /**
- * The settings that a declaration inherits. In Flux and Argo CD, objects do not inherit from each
- * other, so a child declared by one gets `toolChildDefaultsOf(parent)` and no variables. It keeps
- * `children.from`, because it may apply further Flux or Argo CD objects.
+ * The settings that a declaration inherits. Flux and Argo CD objects do not inherit from each
+ * other. So a child declared by such an object inherits no variables, and takes its `ChildDefaults`
+ * from the nearest ancestor that is not declared that way. It keeps `children.from`, because it may
+ * apply further Flux or Argo CD objects.
  */
 export function inheritableSettingsOf(parent: StackConfig, { tool }: Declaration): StackConfig {
   if (tool === undefined) return parent;
@@ -153,20 +155,21 @@ export function inheritableSettingsOf(parent: StackConfig, { tool }: Declaration
   };
 }
 
-function hasParentsRepositoryAndRef(source: SourceConfig, declared: ParsedDeclaration): boolean {
+function sharesRepositoryAndRef(parentSource: SourceConfig, declared: ParsedDeclaration): boolean {
   const own = declared.own.source;
   const setsRef = ["branch", "tag", "semver", "commit", "revision", "artifact"].some((key) =>
     setsKey(declared, "source", key),
   );
   return (
-    repositoryOrFolderKey(own.url) === repositoryOrFolderKey(source.url) &&
-    (!setsRef || describeRef(own) === describeRef(source))
+    repositoryOrFolderKey(own.url) === repositoryOrFolderKey(parentSource.url) &&
+    (!setsRef || describeRef(own) === describeRef(parentSource))
   );
 }
 
 /**
- * The source of a child in another repository or ref. The parent's token is sent only to the server
- * of the parent's repository.
+ * The source of a child in another repository or ref. With the inherited URL, it keeps all
+ * inherited credentials. Another SSH URL gets the inherited SSH key. Another HTTP(S) URL gets its
+ * host's entry in `source.credentials`, or else the inherited token if the server is the same.
  */
 function buildSeparateSource({ source, remotes }: StackConfig, own: SourceConfig): SourceConfig {
   const { url, branch, tag, semver, commit, revision, artifact, path } = own;
@@ -189,8 +192,8 @@ function buildSeparateSource({ source, remotes }: StackConfig, own: SourceConfig
 }
 
 /**
- * Applies the child's `secretRef` and `certSecretRef`. A `secretRef` replaces all inherited
- * credentials.
+ * Applies the child's `secretRef` and `certSecretRef`. A `secretRef` replaces the inherited token,
+ * GitHub App and SSH key.
  */
 function withSecretRefs(
   source: SourceConfig,
@@ -206,9 +209,14 @@ function withSecretRefs(
  * The decryption keys in a child's `decryption.secretRef` add to the inherited ones. If the parent
  * does not decrypt, the child gets only that Secret's keys, and not the agent's.
  */
-function mergeDecryption(parent: StackConfig, own: StackConfig): Pick<StackConfig, "decryption"> {
+function mergeDecryption(
+  inherited: StackConfig,
+  own: StackConfig,
+): Pick<StackConfig, "decryption"> {
   if (own.decryption?.secretRef === undefined) return {};
-  return { decryption: { ...(parent.decryption ?? { hasOnlySecret: true }), ...own.decryption } };
+  return {
+    decryption: { ...(inherited.decryption ?? { hasOnlySecret: true }), ...own.decryption },
+  };
 }
 
 function serverOf(url: string): (RemoteHost & { readonly scheme: string }) | undefined {
@@ -249,25 +257,26 @@ function mergeVariables(parent: StackConfig, own: StackConfig): StackConfig["sub
 }
 
 /**
- * Combines `allow` lists. An empty list allows everything, so the child's list replaces the
- * parent's only if it has entries. `permissions.ts` rejects entries that the parent does not allow.
+ * Combines `allow` lists. The child's `namespaces` and `kinds` replace the inherited ones unless
+ * they are empty, which would lift the limit. `permissions.ts` rejects entries that the parent does
+ * not allow. Argo CD `projects` accumulate, and a write must satisfy all of them.
  */
 function narrowAllow(
-  parent: StackConfig["allow"],
+  inherited: StackConfig["allow"],
   own: StackConfig["allow"],
 ): StackConfig["allow"] {
-  if (parent === undefined || own === undefined) return own ?? parent;
-  const projects = uniqueBy([...(parent.projects ?? []), ...(own.projects ?? [])], (each) =>
+  if (inherited === undefined || own === undefined) return own ?? inherited;
+  const projects = uniqueBy([...(inherited.projects ?? []), ...(own.projects ?? [])], (each) =>
     JSON.stringify(each),
   );
   return {
-    namespaces: own.namespaces.length > 0 ? own.namespaces : parent.namespaces,
-    kinds: own.kinds.length > 0 ? own.kinds : parent.kinds,
+    namespaces: own.namespaces.length > 0 ? own.namespaces : inherited.namespaces,
+    kinds: own.kinds.length > 0 ? own.kinds : inherited.kinds,
     ...(projects.length > 0 && { projects }),
   };
 }
 
-/** Caps the child's `mode` at its parent's, and each per-kind entry of `modes` at the child's `mode`. */
+/** Caps the child's `mode` at its parent's. The result also caps the inherited per-kind `modes`. */
 function limitModes(parent: StackConfig, declaredMode: Mode): Pick<StackConfig, "mode" | "modes"> {
   const mode = weakerOf(parent.mode, declaredMode);
   return {
@@ -277,8 +286,9 @@ function limitModes(parent: StackConfig, declaredMode: Mode): Pick<StackConfig, 
 }
 
 /**
- * Turns off field values and pull requests for a child with another source. Reports go to the top-level
- * stack's repository, whose readers may have no access to the child's.
+ * Omits field values from the drift reports of a child in another repository or ref, and turns off
+ * its pull requests. Both go to the top-level stack's repository, whose readers may have no access
+ * to the child's repository.
  */
 function withoutValuesOrPullRequests(reports: StackConfig["reports"]): StackConfig["reports"] {
   return { ...reports, values: false, pullRequest: undefined };
@@ -302,8 +312,8 @@ function mergeApply(
 }
 
 /**
- * Adds a child's windows to its ancestors', so a child can only narrow them. The windows of an Argo CD
- * Application come from its project, and are not passed on to the Applications that it applies.
+ * A child must satisfy its ancestors' deployment windows as well as its own. The windows of an Argo
+ * CD Application come from its project, and are not passed on to the Applications that it applies.
  */
 function mergeWindows(
   parent: StackConfig,

@@ -11,7 +11,7 @@ const SECURITY_GROUPS: ReadonlySet<string> = new Set([
 const SECURITY_FIELDS: ReadonlySet<string> = new Set(["image", "securityContext"]);
 
 /** Top-level fields that never contain a pod spec. */
-const NON_POD_ROOTS: ReadonlySet<string> = new Set([
+const FIELDS_WITHOUT_POD_SPEC: ReadonlySet<string> = new Set([
   "metadata",
   "data",
   "binaryData",
@@ -22,10 +22,10 @@ const NON_POD_ROOTS: ReadonlySet<string> = new Set([
 const DEPTH_MAX = 32;
 
 /**
- * Whether reverts of this drift continue after a fight has used up its budget, even with
- * `onBudget: stop`. That applies to RBAC, admission, network policies of any vendor, and the fields
- * `image` and `securityContext`. A value that contains one of those fields, such as a container,
- * counts too.
+ * Whether the drift affects RBAC, admission, a network policy of any vendor, or the field `image`
+ * or `securityContext`. A value that contains one of those fields, such as a container, counts too.
+ * `fights.onBudget: stop` does not apply to such drift, so it is still reverted after a fight
+ * exceeds its limit of reverts (`fights.budget`).
  */
 export function affectsSecurity({
   id,
@@ -35,8 +35,8 @@ export function affectsSecurity({
 }: Pick<Drift, "id" | "path" | "desired" | "live">): boolean {
   if (SECURITY_GROUPS.has(id.group) || id.kind.endsWith("NetworkPolicy")) return true;
   const segments = escapedSegments(path);
-  const [root] = segments;
-  if (root === undefined || NON_POD_ROOTS.has(root)) return false;
+  const [topLevelField] = segments;
+  if (topLevelField === undefined || FIELDS_WITHOUT_POD_SPEC.has(topLevelField)) return false;
   return (
     segments.some((each) => SECURITY_FIELDS.has(each)) ||
     [desired, live].some((each) => containsSecurityField(each, 0))

@@ -8,8 +8,10 @@ import { findUnmanagedPaths, type UnmanagedPaths } from "./detection.ts";
 import { replaceUnmanaged, type UnmanagedValue } from "./replacement.ts";
 
 /**
- * Warns about fields that a manifest sets at unmanaged paths, ignore rules that have no effect, and
- * autoscaled fields that `ownership.strict` reverts.
+ * Warns about:
+ * - a field that the manifest sets although a controller manages it or an ignore rule covers it;
+ * - an ignore rule that has no effect;
+ * - an autoscaled field that `ownership.strict` reverts.
  */
 export function warnOfUnmanagedPaths(
   { id, location }: Manifest,
@@ -18,6 +20,8 @@ export function warnOfUnmanagedPaths(
 ): readonly Warning[] {
   const where = formatLocation(location);
   const object = objectKey(id);
+  // No warning is needed for an empty placeholder, which the API server may require, or for a
+  // `driftOnly` rule, under which changes in Git are still applied.
   const createOnlyMessages = unmanagedValues
     .filter(
       ({ unmanagedPath }) => (unmanagedPath.isPlaceholder ?? unmanagedPath.isDriftOnly) !== true,
@@ -55,16 +59,16 @@ export function warnOfAutoscalerListErrors(
 }
 
 /**
- * Warns about manifests that set replicas although an autoscaler in Git controls them. It needs no
- * cluster.
+ * Warns about manifests that set a field that a controller manages, as far as Git alone shows it:
+ * replicas and other fields under an autoscaler in Git, and CA bundles that cert-manager injects.
  */
 export function warnOfAutoscaledReplicas(
   manifests: readonly Manifest[],
-  configured: readonly AutoscalerEntry[] | undefined,
+  configuredAutoscalers: readonly AutoscalerEntry[] | undefined,
 ): readonly Warning[] {
   const autoscalers = indexAutoscalers(
     manifests.map(({ body }) => body),
-    configured,
+    configuredAutoscalers,
   );
   const inputs = {
     autoscalers,

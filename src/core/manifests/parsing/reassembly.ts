@@ -16,8 +16,8 @@ interface Edit {
 }
 
 /**
- * Updates `base` by assembling only the edited files. `base` must have been assembled with the same
- * options.
+ * Updates `base` by assembling only the edited files: filling in namespaces, expanding hooks and
+ * checking for conflicts. `base` must have been assembled with the same options.
  * @returns `undefined` if the edit has errors or may affect other files. The caller must then
  * assemble all files.
  */
@@ -26,7 +26,8 @@ export function reassemble(
   edit: Edit,
   options: AssembleOptions,
 ): AssembledManifests | undefined {
-  // A hook may share its id with an object in another file, so any edit may affect the hook.
+  // `twins` is set on an object that shares its id with a hook. The two may be in different files,
+  // so one file cannot be assembled alone.
   if (base.manifests.some(({ twins }) => twins !== undefined)) return undefined;
   const scopeOf = combineScopes(base.definedScopes, options.scopeOf);
   const before = assembleInIsolation(edit.before, { ...options, scopeOf });
@@ -34,7 +35,7 @@ export function reassemble(
   if (
     before === undefined ||
     after === undefined ||
-    structureKeyOf(before) !== structureKeyOf(after)
+    serializeStructure(before) !== serializeStructure(after)
   ) {
     return undefined;
   }
@@ -47,9 +48,10 @@ export function reassemble(
 }
 
 /**
- * Assembles some files without the others. Returns `undefined` if they have errors, CRDs, or hooks
- * that were renamed or share an id. A CRD sets the scope of other objects and may have copies, and
- * a hook's new name depends on all other names.
+ * Assembles some files without the others. Returns `undefined` if they have errors, or contain:
+ * - a CRD, which sets the scope of other objects, and which a chart may repeat in another file;
+ * - a renamed hook (`keyInGit` is set), whose new name must differ from all other names;
+ * - a hook that shares its id with another object (`twins` is set).
  */
 function assembleInIsolation(
   parsedManifests: readonly ParsedManifest[],
@@ -64,12 +66,12 @@ function assembleInIsolation(
 }
 
 /** Everything in an assembly except the objects' content and locations, as a string to compare. */
-function structureKeyOf({ manifests, warnings, skipped }: AssembledManifests): string {
+function serializeStructure({ manifests, warnings, skipped }: AssembledManifests): string {
   return JSON.stringify([manifests.map(({ id, hook }) => [id, hook]), warnings, [...skipped]]);
 }
 
 /**
- * Returns `next`, with each unchanged manifest replaced by the same object from `base`, so that
+ * Returns `next`, with each unchanged manifest replaced by its instance from `base`, so that
  * comparisons by reference see no change.
  */
 export function reuseUnchanged(

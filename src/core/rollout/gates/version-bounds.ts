@@ -17,12 +17,18 @@ export type VersionBound =
   | { readonly kind: "version"; readonly version: Version }
   /** The object does not exist, which ranks below every version. */
   | { readonly kind: "absent" }
-  /** A rollout hides the object's highest version. This ranks above every version. */
+  /**
+   * The highest version is unknown, because a rollout may be in progress and the status reports
+   * only the lowest. This ranks above every version.
+   */
   | { readonly kind: "unbounded" }
   /** The object exists but its version is unknown, for the reason in `detail`. */
   | ({ readonly kind: "unknown" } & UnknownVersion);
 
-/** The lowest version of a target. `unknown` counts as below every version. */
+/**
+ * The lowest version that a target runs or is about to run. If it is `unknown`, upgrades of the
+ * dependent are held, unless the edge has `unknownVersion: allow`.
+ */
 export function minVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): VersionBound {
   if (endpoint.observation === "unreadable") {
     return { kind: "unknown", detail: "it could not be read" };
@@ -55,15 +61,17 @@ export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
 }
 
 /**
- * The valid versions among those that an object is known to run or declare. It may also run others.
+ * The versions that an object is known to run or declare, without invalid ones. The list may be
+ * incomplete.
  */
 export function knownVersions(endpoint: EdgeEndpoint, options: VersionOptions): readonly Version[] {
   return parseVersions(versionStringsOf(endpoint, options));
 }
 
 /**
- * The highest version that an object certainly runs or is about to run. A status may be outdated,
- * so without visible pods only the spec and a planned write count.
+ * The highest version that an object certainly runs or is about to run. If the running version
+ * comes from the status instead of from pods, it may be outdated, so only the spec and a planned
+ * write count.
  */
 export function highestCertainVersion(
   endpoint: EdgeEndpoint,
@@ -77,7 +85,7 @@ export function highestCertainVersion(
   return highestOf(parseVersions(versionStrings));
 }
 
-/** The running versions, the live spec's version, and any version written since the read. */
+/** The running versions, the live spec's version, and the version of a planned write. */
 function versionStringsOf(endpoint: EdgeEndpoint, options: VersionOptions): readonly string[] {
   const observedVersions =
     endpoint.rollout === undefined
@@ -123,13 +131,13 @@ function boundOf(
     : { kind: "version", version };
 }
 
-/** The version in Git, or in the live spec of an unmanaged object. */
+/** The version in Git, or in the live spec if the stack does not manage or update the object. */
 export function desiredVersionOf(endpoint: EdgeEndpoint, paths: VersionPaths): string | undefined {
   const body = endpoint.desired ?? endpoint.rollout?.object;
   return body === undefined ? undefined : declaredVersion(body, paths);
 }
 
-/** The version of a write that was planned after the read, if there is one. */
+/** The version of a write that this pass has already planned, if there is one. */
 export function plannedVersionOf(endpoint: EdgeEndpoint, paths: VersionPaths): string | undefined {
   const body = endpoint.planned ?? (endpoint.change === "sent" ? endpoint.desired : undefined);
   return body === undefined ? undefined : declaredVersion(body, paths);

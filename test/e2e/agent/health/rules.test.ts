@@ -18,14 +18,10 @@ import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.
 import { movableClock } from "../../../support/time/movable-clock.ts";
 import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
 
-describeReal("health rules of the config", () => {
+describeReal("configured health rules", () => {
   test("a health rule's `failed` expression stalls the object and holds its dependents until it recovers", async () => {
     const clock = movableClock();
-    const {
-      stack,
-      database,
-      object: manifestWith,
-    } = await openDatabase(
+    const { stack, database, manifestWith } = await openDatabaseStack(
       [`ready: status.phase == "Ready"`, `failed: status.phase == "Broken"`],
       clock,
     );
@@ -60,7 +56,7 @@ describeReal("health rules of the config", () => {
 
   test("an object without a health rule or a status holds its dependents, and its health is unknown after a minute", async () => {
     const clock = movableClock();
-    const { stack, database, object: manifestWith } = await openDatabase([], clock);
+    const { stack, database, manifestWith } = await openDatabaseStack([], clock);
     const app = withMetadata(configMapManifest("app", { a: "1" }), {
       annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db` },
     });
@@ -68,10 +64,12 @@ describeReal("health rules of the config", () => {
     await stack.commit(manifestFiles(manifestWith({}), app));
     await passUntil(stack, "the database exists", ({ writes }) => writes === 1);
     await runPasses(stack, 3);
+    // The required state is "ready", and the current state is "it has no status yet".
     const expectedBlocker = "Database/db NotReady wants ready has it has no status yet";
     expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([expectedBlocker]);
     expect(stack.object(id)?.phase).toBe("ApplyingChanges");
 
+    // After a minute the object counts as Ready, but the gate stays closed.
     clock.move(61_000);
     await runPasses(stack, 2);
     expect(stack.object(id)?.phase).toBe("Ready");
@@ -85,11 +83,7 @@ describeReal("health rules of the config", () => {
   });
 
   test("gates read the versions from the paths that a health rule configures", async () => {
-    const {
-      stack,
-      database,
-      object: manifestWith,
-    } = await openDatabase([
+    const { stack, database, manifestWith } = await openDatabaseStack([
       `ready: status.phase == "Ready"`,
       "version: { declared: spec.image.tag, running: status.image }",
     ]);
@@ -124,13 +118,13 @@ describeReal("health rules of the config", () => {
  * Opens a stack with its own custom kind, for which the test acts as the controller. `ruleLines`
  * are the YAML lines of the kind's health rule, if it has one.
  */
-async function openDatabase(
+async function openDatabaseStack(
   ruleLines: readonly string[],
   clock: ClockPort = SYSTEM_CLOCK,
 ): Promise<{
   readonly stack: TestStack;
   readonly database: ObjectAddress;
-  readonly object: (spec: JsonObject) => JsonObject;
+  readonly manifestWith: (spec: JsonObject) => JsonObject;
 }> {
   const group = `h${randomBytes(4).toString("hex")}.test.lockstep.dev`;
   const crd = databaseCrd(group);
@@ -156,7 +150,7 @@ async function openDatabase(
   return {
     stack,
     database: { apiVersion, kind: "Database", namespace: stack.namespace, name: "db" },
-    object: (spec) => ({ apiVersion, kind: "Database", metadata: { name: "db" }, spec }),
+    manifestWith: (spec) => ({ apiVersion, kind: "Database", metadata: { name: "db" }, spec }),
   };
 }
 

@@ -9,7 +9,10 @@ import { sampleRows } from "../../../support/runner/soak.ts";
 import { configMap, folderWith, runTool } from "../../../support/stack/render-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-/** Objects that the API server fills with defaults, or stores in another form. */
+/**
+ * Objects that the API server fills with defaults, or stores in another form. None of these
+ * differences may be reported as drift.
+ */
 const CHART = {
   "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
   "templates/all.yaml": `apiVersion: networking.k8s.io/v1
@@ -63,7 +66,7 @@ spec:
 };
 
 /** The Helm program (`helm` is Helm 4), and a node port that no other test uses. */
-const RELEASES = [
+const HELM_VERSIONS = [
   { helm: "helm", port: 30_004 },
   { helm: "helm3", port: 30_003 },
 ] as const;
@@ -76,8 +79,8 @@ function chartAt(version: string) {
 }
 
 describeReal("taking over a Helm release", () => {
-  test.each(sampleRows(RELEASES, ({ helm }) => helm === "helm3"))(
-    "from $helm reports only manual edits as drift, and Helm can still adopt the objects afterwards",
+  test.each(sampleRows(HELM_VERSIONS, ({ helm }) => helm === "helm3"))(
+    "installed by $helm reports only manual edits as drift, and helm install still accepts the objects afterwards",
     async ({ helm, port }) => {
       const stack = await openTestStack();
       const { name, namespace } = stack;
@@ -119,7 +122,7 @@ describeReal("taking over a Helm release", () => {
     },
   );
 
-  test("keeps the build counter (+3) that Flux appended to the chart's version, also after the chart is upgraded", async () => {
+  test("with versionCounter keeps the suffix +3 that Flux appended to the chart's version, also after the chart is upgraded", async () => {
     const config = ["helm: { releaseName: shop, versionCounter: true }"];
     const namespace = await freshNamespace();
     async function liveVersion() {

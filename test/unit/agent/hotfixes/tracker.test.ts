@@ -77,7 +77,7 @@ async function openShop(config: readonly string[] = []) {
 }
 
 /** Like `openShop`, with a one-hour hot-fix that has set `x` of the ConfigMap `a` to `fix`. */
-async function openHotfixed(config: readonly string[] = []) {
+async function openShopWithHotfix(config: readonly string[] = []) {
   const shop = await openShop(config);
   shop.edit("kubectl-edit", withHotfixAnnotation("1h INC-43", { x: "fix" }));
   await shop.wait();
@@ -85,8 +85,8 @@ async function openHotfixed(config: readonly string[] = []) {
 }
 
 describe("a hot-fix", () => {
-  test("keeps a person's edits across a restart until it expires, and the stack is not in sync", async () => {
-    const shop = await openHotfixed();
+  test("keeps a person's edits live and the stack out of sync until it expires, also across an agent restart", async () => {
+    const shop = await openShopWithHotfix();
     shop.edit("kubectl-patch", { data: { w: null, z: "added" } });
     await shop.restart();
     await shop.wait(HOUR_MS - MINUTE_MS);
@@ -114,7 +114,7 @@ describe("a hot-fix", () => {
   });
 
   test("sends no requests while nothing changes", async () => {
-    const shop = await openHotfixed();
+    const shop = await openShopWithHotfix();
     const { requests } = shop.fake().cluster;
     requests.length = 0;
     shop.fake().reconciler.queue.requestPass();
@@ -123,7 +123,7 @@ describe("a hot-fix", () => {
   });
 
   test("still reverts a controller's edit of the object, and any edit of another object", async () => {
-    const shop = await openHotfixed();
+    const shop = await openShopWithHotfix();
     shop.edit("tuner", { data: { w: "tuned", z: "tuned" } });
     shop.edit("kubectl-edit", { data: { x: "edited" } }, "ConfigMap/shop/b");
     await shop.wait();
@@ -132,14 +132,14 @@ describe("a hot-fix", () => {
   });
 
   test("keeps the edits of the field managers that reports.people lists", async () => {
-    const shop = await openHotfixed(["reports: { people: [tuner] }"]);
+    const shop = await openShopWithHotfix(["reports: { people: [tuner] }"]);
     shop.edit("tuner", { data: { w: "tuned" } });
     await shop.wait();
     expect(shop.data()).toEqual({ x: "fix", w: "tuned" });
   });
 
-  test("survives commits, until one changes the same field", async () => {
-    const shop = await openHotfixed();
+  test("keeps an edit through later commits, until one changes the edited field", async () => {
+    const shop = await openShopWithHotfix();
     await shop.commit(filesWith({ x: "git", w: "git" }, { x: "new" }));
     await shop.commit(filesWith({ x: "git", w: "new" }));
     expect(shop.data()).toEqual({ x: "fix", w: "new" });
@@ -150,7 +150,7 @@ describe("a hot-fix", () => {
   });
 
   test("delays the prune of its object", async () => {
-    const shop = await openHotfixed();
+    const shop = await openShopWithHotfix();
     await shop.commit({ "b.yaml": manifest("b", { x: "git" }) });
     expect(shop.data()).toEqual({ x: "fix", w: "git" });
     expect(shop.status().inSync).toBe(false);
@@ -158,7 +158,7 @@ describe("a hot-fix", () => {
     expect(shop.data()).toBeUndefined();
   });
 
-  test("delays the prune of an object that was annotated and left Git while the agent was down", async () => {
+  test("delays the prune of an object that was annotated and removed from Git while the agent was down", async () => {
     const shop = await openShop();
     const { source } = shop.fake();
     await shop.restart(() => {
@@ -171,7 +171,7 @@ describe("a hot-fix", () => {
   });
 
   test("keeps its edit if the last applied commit no longer exists", async () => {
-    const shop = await openHotfixed();
+    const shop = await openShopWithHotfix();
     const { source } = shop.fake();
     await shop.restart(() => {
       const { tip } = source;
@@ -182,7 +182,7 @@ describe("a hot-fix", () => {
   });
 
   test("ends when allowSkip is turned off", async () => {
-    const shop = await openHotfixed();
+    const shop = await openShopWithHotfix();
     await shop.restart(undefined, ["allowSkip: false"]);
     expect(shop.data()).toEqual({ x: "git", w: "git" });
   });
@@ -208,7 +208,7 @@ describe("the hot-fix annotation", () => {
   });
 
   test("with the value `end` ends a hot-fix, and reapplying the original annotation starts no new one", async () => {
-    const shop = await openHotfixed();
+    const shop = await openShopWithHotfix();
     shop.edit("kubectl-annotate", withHotfixAnnotation("end"));
     await shop.wait();
     expect(shop.status().endedHotfixes).toMatchObject([{ why: "ended" }]);
@@ -220,7 +220,8 @@ describe("the hot-fix annotation", () => {
     expect(shop.fake().warnings).toContainEqual(expect.stringContaining("starts no hot-fix"));
   });
 
-  // Without a condition `type`, the hot-fix starts. The fake clock starts early on 1970-01-01.
+  // `type` is the type of the expected condition, or `undefined` if the hot-fix starts. The fake
+  // clock starts at 1970-01-01T00:16:40Z.
   test.each([
     { text: "7d", config: [], type: undefined },
     { text: "1970-01-02T00:00:00Z INC-43", config: [], type: undefined },
@@ -294,7 +295,7 @@ describe("a hot-fix request in the state ConfigMap", () => {
 });
 
 describe("the pull request of a hot-fix", () => {
-  test("opens at once, follows edits, and replaces an earlier proposal in the drift pull request", async () => {
+  test("opens at once, is updated after further edits, and replaces an earlier proposal in the drift pull request", async () => {
     const shop = await openShop([PULL_REQUEST_CONFIG]);
     shop.edit("kubectl-edit", { data: { x: "fix" } });
     await shop.wait();
@@ -310,8 +311,8 @@ describe("the pull request of a hot-fix", () => {
     expect(pullRequestState.proposals).toEqual([]);
   });
 
-  test("reverts the edits when a user closes it, and they are not proposed again", async () => {
-    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
+  test("ends the hot-fix when a user closes it, and the reverted edits are not proposed again", async () => {
+    const shop = await openShopWithHotfix([PULL_REQUEST_CONFIG]);
     await shop.restart(() => shop.setPullRequestState("closed"));
     expect(shop.data()).toEqual({ x: "git", w: "git" });
     expect(shop.status().endedHotfixes).toMatchObject([
@@ -320,8 +321,8 @@ describe("the pull request of a hot-fix", () => {
     expect(shop.fake().reconciler.pullRequests.pullRequestState.proposals).toEqual([]);
   });
 
-  test("is closed when the hot-fix expires, or later when the forge recovers", async () => {
-    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
+  test("is closed once the forge recovers, if the hot-fix expired during an outage", async () => {
+    const shop = await openShopWithHotfix([PULL_REQUEST_CONFIG]);
     await shop.wait(HOUR_MS - MINUTE_MS);
     shop.pulls.error = new ForgeError("unreachable", "the forge is down");
     await shop.wait(MINUTE_MS);
@@ -335,8 +336,8 @@ describe("the pull request of a hot-fix", () => {
     expect(shop.status().endedHotfixes).toMatchObject([{ why: "expired" }]);
   });
 
-  test("that is merged while the agent is down keeps the fix past the expiry, until its commit is applied", async () => {
-    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
+  test("keeps the fix live past the expiry until its commit is applied, if it is merged while the agent is down", async () => {
+    const shop = await openShopWithHotfix([PULL_REQUEST_CONFIG]);
     await shop.restart(async () => {
       shop.setPullRequestState("merged");
       await shop.wait(2 * HOUR_MS);
@@ -348,8 +349,8 @@ describe("the pull request of a hot-fix", () => {
     expect(shop.status()).toMatchObject({ inSync: true, endedHotfixes: [{ why: "merged" }] });
   });
 
-  test("that is merged and never applied keeps the fix for 7 days", async () => {
-    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
+  test("keeps the fix live for 7 days if it is merged but its commit is never applied", async () => {
+    const shop = await openShopWithHotfix([PULL_REQUEST_CONFIG]);
     shop.setPullRequestState("merged");
     await shop.wait(7 * DAY_MS - MINUTE_MS);
     expect(shop.data()).toMatchObject({ x: "fix" });
@@ -358,7 +359,7 @@ describe("the pull request of a hot-fix", () => {
   });
 
   test("is closed when the edit is undone, and a later edit opens another", async () => {
-    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
+    const shop = await openShopWithHotfix([PULL_REQUEST_CONFIG]);
     shop.edit("kubectl-edit", { data: { x: "git" } });
     await shop.wait();
     shop.edit("kubectl-edit", { data: { x: "second" } });
@@ -368,8 +369,8 @@ describe("the pull request of a hot-fix", () => {
     expect(shop.data()).toMatchObject({ x: "second" });
   });
 
-  test("stays as it is until new edits have been checked against an unwatched Secret", async () => {
-    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
+  test("is not updated while new edits may contain a value from an unwatched Secret that cannot be read", async () => {
+    const shop = await openShopWithHotfix([PULL_REQUEST_CONFIG]);
     const { cluster } = shop.fake();
     const value = "from-an-operator";
     const metadata = { name: "cache", namespace: "shop" };
@@ -395,7 +396,7 @@ describe("the pull request of a hot-fix", () => {
   });
 
   test("leaves out a credential, which stays live after the merge until the expiry", async () => {
-    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
+    const shop = await openShopWithHotfix([PULL_REQUEST_CONFIG]);
     shop.edit("kubectl-edit", { data: { password: "hunter2-hunter2" } });
     await shop.wait();
     const [branch] = shop.pulls.branches.values();

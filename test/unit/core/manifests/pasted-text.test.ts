@@ -9,9 +9,10 @@ test.each([
   ["a: 1\nb\u200B: 1\n", "f:2:1 not valid YAML: an invisible character (U+200B)"],
   ["// note\na: 1\n", "f:1:1 not valid YAML: a // comment"],
   ["a: 1\ra: 2\r", "f:2:1 duplicate key"],
+  // Valid: a byte order mark, and the same characters inside a value or comment.
   ["\uFEFFa: 1\n", ""],
   ["a: |\n  ```\n  // note\n  \u00A0b\nc: d\u00A0e # \u00A0\n", ""],
-])("the configuration %j gives %j", (text, expected) => {
+])("parsing the configuration %j reports the errors %j", (text, expected) => {
   const result = parseLocatedYaml(text, "f");
   expect(result.ok ? "" : result.problems.map(({ where, what }) => `${where} ${what}`).join()).toBe(
     expected,
@@ -26,7 +27,7 @@ test.each([
   ["  name:\u00A0a\n  namespace: b", "a non-breaking space"],
   ["  name:\u00A0a", "a non-breaking space"],
   ["\u00A0\u00A0name: a", "a non-breaking space"],
-])("the metadata %j gives %j", (metadata, cause) => {
+])("the metadata %j is rejected with an error that includes %j", (metadata, cause) => {
   const text = `apiVersion: v1\nkind: ConfigMap\nmetadata:\n${metadata}\n`;
   expect(parseFile({ path: "f", text })).toMatchObject({
     problems: [{ what: expect.stringContaining(cause) as unknown }],

@@ -55,11 +55,13 @@ describe("forge errors", () => {
     );
   });
 
-  test("after reports.author changes, only a commit that we recorded as ours is overwritten", async () => {
+  test("after reports.author changes, Lockstep overwrites its last pushed commit, but not a user's", async () => {
     const fake = await openProposalStack();
     await publishObserved(fake, proposedDrift("x"));
+    // Let a pass store the id of the pushed commit in the state ConfigMap.
     await fake.clock.advance(2_000);
     await pass(fake);
+    // Simulate the new `reports.author`: the commit's committer no longer matches it.
     const { branchTip } = fake.forge;
     if (branchTip !== undefined) fake.forge.branchTip = { ...branchTip, isOurs: false };
     const restarted = await restartAgent(fake);
@@ -79,7 +81,7 @@ describe("forge errors", () => {
     );
   });
 
-  test("a merged pull request leaves the status, even if another author then pushes to its branch", async () => {
+  test("a merged pull request is removed from the status, even if another author then pushes to its branch", async () => {
     const fake = await openProposalStack();
     await publishObserved(fake, proposedDrift("x"));
     const { branchTip } = fake.forge;

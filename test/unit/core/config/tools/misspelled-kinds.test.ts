@@ -3,8 +3,8 @@ import { checkKindSpelling } from "../../../../../src/core/config/children/missp
 import { toolsNamed } from "../../../../../src/core/config/children/tools.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 
-function suggestionsFor(kind, from = ["flux", "argocd"]) {
-  return checkKindSpelling(manifest(`${kind}/shop/web`), toolsNamed(from)).map(
+function suggestionsFor(kind, childrenFrom = ["flux", "argocd"]) {
+  return checkKindSpelling(manifest(`${kind}/shop/web`), toolsNamed(childrenFrom)).map(
     (each) => each.expected,
   );
 }
@@ -19,7 +19,7 @@ test.each([
   ["Application.argoproj", "Application"],
   ["ApplicationSet.argoproject.io", "ApplicationSet"],
 ])(
-  "%s is reported as a misspelled %s only if the stack reads that tool's objects",
+  "%s is reported as a misspelled %s only if children.from lists Flux or Argo CD",
   (kind, intendedKind) => {
     expect(suggestionsFor(kind)).toEqual([expect.stringContaining(`kind: ${intendedKind} in`)]);
     expect(suggestionsFor(kind, ["lockstep"])).toEqual([]);
