@@ -25,7 +25,8 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /** One stack's result for the object that `blame` names. */
 export type BlameResult =
-  | { readonly kind: "found"; readonly blame: Blame }
+  /** With `isGitUnreadable`, the object may be in Git although `blame.inGit` is false. */
+  | { readonly kind: "found"; readonly blame: Blame; readonly isGitUnreadable: boolean }
   /** The object is in Git, but not in the cluster. */
   | { readonly kind: "missing"; readonly id: string; readonly stack: string }
   /** The object exists, but this stack does not manage it. */
@@ -71,13 +72,10 @@ async function blameLive(
   manifest: Manifest | undefined,
 ): Promise<BlameResult> {
   const { rules } = stack.setup;
-  if (manifest === undefined) {
-    // If Git cannot be read, the object may still be in it.
-    const unknown = unknownResultWithGitErrors(stack);
-    if (hasGitErrors(unknown)) return unknown;
-  }
+  const unknown = unknownResultWithGitErrors(stack);
+  const isGitUnreadable = manifest === undefined && hasGitErrors(unknown);
   const isManaged = manifest !== undefined || isMember(live, rules);
-  if (!isManaged) return { kind: "unmanaged", id: objectKey(id) };
+  if (!isManaged) return isGitUnreadable ? unknown : { kind: "unmanaged", id: objectKey(id) };
   const desiredInGit =
     manifest === undefined ? undefined : await readDesired(stack, live, manifest);
   const input = {
@@ -93,7 +91,7 @@ async function blameLive(
   if (fields.some((each) => !each.setByGit || each.desired !== undefined)) {
     await collectSecretValues(stack);
   }
-  return { kind: "found", blame: describeBlame(input) };
+  return { kind: "found", blame: describeBlame(input), isGitUnreadable };
 }
 
 /**

@@ -46,7 +46,12 @@ export async function showBlame(
     .join(", ")}`;
   switch (result?.kind) {
     case "found":
-      showDocument(command, result.blame, context, renderBlame);
+      if (result.isGitUnreadable && command.output === "json") {
+        context.log.warn("Git cannot be read, so the object may be in Git although inGit is false");
+      }
+      showDocument(command, result.blame, context, (blame, view) =>
+        renderBlame(blame, view, result.isGitUnreadable),
+      );
       return EXIT_CODES.success;
     case "missing":
       showIdError(
@@ -107,7 +112,11 @@ const MANAGER_WIDTH_MAX = 40;
  * Renders one line for each field and owner, like `git blame`: the manager, the operation, the age
  * of the manager's last write, the field and any remark.
  */
-export function renderBlame(blame: Blame, { nowMs, palette }: View): string {
+export function renderBlame(
+  blame: Blame,
+  { nowMs, palette }: View,
+  isGitUnreadable = false,
+): string {
   const rows = [
     ...blame.fields.flatMap((field) => rowsOf(field, nowMs)),
     ...(blame.unowned ?? []).map(rowOfUnowned),
@@ -126,16 +135,17 @@ export function renderBlame(blame: Blame, { nowMs, palette }: View): string {
     ],
   );
   return paintLines(
-    [headerLine(blame), ...(blame.isStripped ? [[strippedNotice]] : []), ...table],
+    [headerLine(blame, isGitUnreadable), ...(blame.isStripped ? [[strippedNotice]] : []), ...table],
     palette,
   );
 }
 
-function headerLine(blame: Blame): Line {
+function headerLine(blame: Blame, isGitUnreadable: boolean): Line {
   const { id, stack, inGit, mode, appliedRevision } = blame;
   const applied =
     appliedRevision === "" ? "never applied" : `applied at ${shortCommit(appliedRevision)}`;
-  const gitSuffix = inGit ? "" : ", no longer in Git";
+  const notInGitText = isGitUnreadable ? ", Git cannot be read" : ", no longer in Git";
+  const gitSuffix = inGit ? "" : notInGitText;
   const modeSuffix = mode === "enforce" ? "" : `, mode ${mode}`;
   return [
     { text: id, tone: "strong" },

@@ -30,20 +30,21 @@ test("a deleted object exits with 1, and `drift` reports its author as unknown",
   expect(stdout).toContain("unknown: the cluster does not record who deletes an object");
 });
 
-test.each(["sky", "foreign"])(
-  "if Git cannot be read, blaming %s reports the Git error",
-  async (name) => {
-    const fake = await openSyncedStack(FILES);
-    const metadata = { name: "foreign", namespace: "shop" };
-    fake.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
-    fake.source.error = new SourceError("unreachable", "the Git server is down");
-    expect(await runFakeCommand(fake, `blame ConfigMap/shop/${name}`)).toEqual({
-      code: 3,
-      stdout: "",
-      stderr: expect.stringContaining("the Git server is down"),
-    });
-  },
-);
+test("if Git cannot be read, blame shows a member's owners, and the Git error for another object", async () => {
+  const fake = await openSyncedStack(FILES);
+  const metadata = { name: "foreign", namespace: "shop" };
+  fake.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
+  fake.source.error = new SourceError("unreachable", "the Git server is down");
+  expect(await runFakeCommand(fake, "blame ConfigMap/shop/sky")).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^ConfigMap\/shop\/sky in stack .*, Git cannot be read\n/),
+  });
+  expect(await runFakeCommand(fake, "blame ConfigMap/shop/foreign")).toEqual({
+    code: 3,
+    stdout: "",
+    stderr: expect.stringContaining("the Git server is down"),
+  });
+});
 
 test("an object that was removed from Git is shown as no longer in Git", async () => {
   const fake = await openSyncedStack(FILES);
