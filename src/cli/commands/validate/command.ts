@@ -224,7 +224,13 @@ function listWarnings(results: readonly StackResult[], loaded: LoadedConfig): re
         : locateInDeclaration({ where: stack.parent.file, what }, stack, loaded),
     ),
   ]);
-  return [...manifestWarnings, ...mergeRepeatedWarnings(declarationWarnings)].map(
+  // The summary of applications already lists the Flux and Argo CD children that were not rendered.
+  const skipWarnings = results.flatMap(({ stack: { name, parent }, needsDownload }) =>
+    needsDownload && parent !== undefined && parent.tool === undefined
+      ? { where: parent.file, what: `stack ${name} was not rendered, because it needs a download` }
+      : [],
+  );
+  return [...manifestWarnings, ...mergeRepeatedWarnings(declarationWarnings), ...skipWarnings].map(
     ({ where, what }) => `${where}: ${what}`,
   );
 }

@@ -8,7 +8,7 @@ metadata: { name: db }
 spec: { source: { url: https://git.example/team/db } }
 `;
 
-test("--offline skips a child whose Stack document names another repository", async () => {
+test("--offline skips, with a warning, a child whose Stack document names another repository", async () => {
   const fake = openFakeStack();
   fake.source.commit({ "db.yaml": REMOTE_CHILD, "sky.yaml": configMapText("sky", "blue") });
   const config = [
@@ -16,7 +16,7 @@ test("--offline skips a child whose Stack document names another repository", as
   ];
   expect(await runFakeCommand(fake, "validate --offline", { config })).toEqual({
     code: 0,
-    stdout: "1 object in 2 stacks, no errors\n",
+    stdout: expect.stringMatching(/^warning: db.yaml: stack db was not rendered.*\n.*no errors\n$/),
     stderr: "",
   });
 });
