@@ -306,16 +306,20 @@ function chooseEntries(queue: ReportQueue, previous: DriftReport | undefined): C
     isUnreported(entry, previousEntries),
   );
   const carriedOverEntries = presentEntries.length === 0 ? [...previousEntries.values()] : [];
-  // The most important entries come last, because truncation keeps the end. Open drift is last
-  // of all, because a report without it says that the cluster matches Git.
+  // The most important entries come last, because truncation keeps the end.
   const all = [
     ...byIdentity([
       ...carriedOverEntries,
       ...newlyEndedEntries,
       ...presentEntries.toSorted(compareOldest),
     ]).values(),
-  ].toSorted((a, b) => Number(a.state === "open") - Number(b.state === "open"));
-  const newestFirst = all.slice(-REPORT_ENTRIES_MAX).toReversed();
+  ];
+  // One open entry is always kept, because a report without any says that the cluster matches Git.
+  const newestOpen = all.findLast(({ state }) => state === "open");
+  const newestFirst = all
+    .toSorted((a, b) => Number(a === newestOpen) - Number(b === newestOpen))
+    .slice(-REPORT_ENTRIES_MAX)
+    .toReversed();
   const entries = takeFitting(newestFirst, ENTRIES_BYTES_MAX, renderReportItem);
   return {
     entries: entries.toSorted(compareDrift),

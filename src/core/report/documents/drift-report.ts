@@ -47,7 +47,7 @@ export const driftReportSchema = z.object({
   entries: z.array(entry),
   /**
    * The number of entries left out. A report holds at most 1,000 entries and 2 MiB of them, and
-   * keeps the open ones first, then the newest.
+   * keeps the newest.
    */
   dropped: z.int(),
   /**

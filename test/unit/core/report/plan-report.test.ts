@@ -176,6 +176,13 @@ describe("the report branch is unreachable", () => {
     expect([line.includes("a=1 open"), line.includes("1 dropped")]).toEqual([true, true]);
   });
 
+  test("a revert is reported beside 1,000 open drifts", () => {
+    const reportBranch = new ReportHistory();
+    const open = Array.from({ length: 1000 }, (_, index) => `d${index}=1 observed`);
+    reportBranch.passAt(0, open);
+    expect(reportBranch.passAt(100_000, [...open, "z=1"])).toContain("z=1 reverted");
+  });
+
   test("more than 1,000 open drifts do not cause repeated commits", () => {
     const reportBranch = new ReportHistory();
     const many = Array.from({ length: 1500 }, (_, index) => `d${index}=1 observed`);
