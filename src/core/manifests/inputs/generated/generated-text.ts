@@ -40,7 +40,7 @@ const TIME_OF_DAY = /\d\d?:\d\d(?:\W|Z|[AP]M|$)/;
 const FIXED_SUFFIX = /[@&;,"'< ].{3,}$/s;
 
 /** Chooses how much of a line's common prefix in the two renders is fixed text. */
-type PrefixRule = (commonPrefix: string, line: string) => string;
+type PrefixRule = (commonPrefix: string, lines: readonly string[]) => string;
 
 /** Compares a string from two renders of a chart. The parts that differ are the generated ones. */
 export function findTextPattern(first: string, second: string): TextPattern {
@@ -53,8 +53,10 @@ export function findLetterKeyPattern(first: string, second: string): TextPattern
 }
 
 /** Fixed text must end with a key, because any other common prefix may be coincidence. */
-function upToLastKey(commonPrefix: string, line: string): string {
-  const beforeTime = commonPrefix.slice(0, TIME_OF_DAY.exec(line)?.index);
+function upToLastKey(commonPrefix: string, lines: readonly string[]): string {
+  // In one render alone, a random value may look like the minutes of a time.
+  const [timeIndex, otherTimeIndex] = lines.map((line) => TIME_OF_DAY.exec(line)?.index);
+  const beforeTime = timeIndex === otherTimeIndex ? commonPrefix.slice(0, timeIndex) : commonPrefix;
   const [upToAnyKey = ""] = UP_TO_ANY_KEY.exec(beforeTime) ?? [];
   const upToLetterKey = upToLastLetterKey(commonPrefix);
   return upToAnyKey.length > upToLetterKey.length ? upToAnyKey : upToLetterKey;
@@ -94,7 +96,10 @@ function compareLines(line: string, other: string, findPrefix: PrefixRule): Line
   while (suffixLength < suffixMax && line.at(-suffixLength - 1) === other.at(-suffixLength - 1)) {
     suffixLength += 1;
   }
-  const before = findPrefix(line.slice(0, prefixLength).replace(/-----BEGIN .*/s, ""), line);
+  const before = findPrefix(line.slice(0, prefixLength).replace(/-----BEGIN .*/s, ""), [
+    line,
+    other,
+  ]);
   const [after = ""] =
     FIXED_SUFFIX.exec(line.slice(line.length - suffixLength).replace(/^.*-----/s, "")) ?? [];
   const [value = "", otherValue = ""] = [line, other].map((each) =>

@@ -99,6 +99,12 @@ test.each<[string, Json, Json, Json, Json]>([
   expect(valueToApply(firstRender, secondRender, live)).toEqual(result);
 });
 
+test("a password that starts like the minutes of a time does not change the fixed text", () => {
+  const body = { x: "pg://app01:47Zabc@database" };
+  const fields = findGeneratedFields(body, { x: "pg://app01:qwerty@database" });
+  expect(withoutGeneratedValues(body, fields)).toEqual({ x: "pg://app01:@database" });
+});
+
 test.each(["hex", "base64", "latin1"] as const)(
   "random %s values count as wholly generated, even if two renders share characters by chance",
   (encoding) => {

@@ -1,0 +1,16 @@
+import { expect, test } from "vitest";
+import { haveSameContent } from "../../../../src/agent/source/revision-content.ts";
+import { findGeneratedFields } from "../../../../src/core/manifests/inputs/generated/generated-fields.ts";
+
+/** A checkout of one chart object, whose digest does not cover the keys of its generated values. */
+function checkoutOf(text: string, password: string) {
+  const [body, secondBody] = [password, "other"].map((each) => ({ x: text.replaceAll("%", each) }));
+  const rendering = { generated: findGeneratedFields(body, secondBody) };
+  return { desired: { manifests: [{ body, rendering, digest: "same" }] } };
+}
+
+test("commits differ if a line with a generated value is added, but not if only the value differs", () => {
+  const before = checkoutOf("KEY_01=%\n", "AAA");
+  expect(haveSameContent(before, checkoutOf("KEY_01=%\n", "BBB"))).toBe(true);
+  expect(haveSameContent(before, checkoutOf("KEY_01=%\nKEY_02=%\n", "BBB"))).toBe(false);
+});
