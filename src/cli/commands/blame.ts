@@ -131,7 +131,10 @@ export function renderBlame(
       "  ",
       { text: padText(row.manager, managerWidth), tone: row.tone },
       `  ${padText(row.age, ageWidth)}  ${row.field}`,
-      ...(row.remark === "" ? [] : [{ text: `  (${row.remark})`, tone: row.tone }]),
+      // Remarks compare the field with Git.
+      ...(row.remark === "" || isGitUnreadable
+        ? []
+        : [{ text: `  (${row.remark})`, tone: row.tone }]),
     ],
   );
   return paintLines(

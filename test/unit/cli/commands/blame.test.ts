@@ -35,10 +35,10 @@ test("if Git cannot be read, blame shows a member's owners, and the Git error fo
   const metadata = { name: "foreign", namespace: "shop" };
   fake.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
   fake.source.error = new SourceError("unreachable", "the Git server is down");
-  expect(await runFakeCommand(fake, "blame ConfigMap/shop/sky")).toMatchObject({
-    code: 0,
-    stdout: expect.stringMatching(/^ConfigMap\/shop\/sky in stack .*, Git cannot be read\n/),
-  });
+  const { code, stdout } = await runFakeCommand(fake, "blame ConfigMap/shop/sky");
+  expect(code).toBe(0);
+  expect(stdout).toMatch(/^ConfigMap\/shop\/sky in stack .*, Git cannot be read\n/);
+  expect(stdout).not.toContain("Git does not set");
   expect(await runFakeCommand(fake, "blame ConfigMap/shop/foreign")).toEqual({
     code: 3,
     stdout: "",
