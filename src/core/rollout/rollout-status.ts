@@ -38,7 +38,7 @@ export interface RolloutStatus {
   /** The live object, with status. */
   readonly object: JsonObject;
   /**
-   * The pods that match `podSelectionOf(object)`, whoever owns them. `findLivePods` picks the
+   * The pods that match `podSelectionOf(object)`, with any owner. `findLivePods` picks the
    * object's own.
    */
   readonly pods: readonly JsonObject[];

@@ -55,7 +55,7 @@ export function isBuilt({ location, rendering }: Manifest): boolean {
 
 /**
  * Why the field at `pointer` is computed: it overlaps a substituted variable (`rendered`), or a
- * value that a chart generates anew in each render (`generated`).
+ * value that a chart generates again in each render (`generated`).
  */
 export function findComputedFieldReason(
   { body, rendering }: Manifest,

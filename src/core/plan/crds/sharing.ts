@@ -28,7 +28,7 @@ type ExistingObject = OwnedObject & { readonly live: JsonObject };
 
 /**
  * Decides what happens to an existing CRD of a chart. Helm never updates one from `crds/`. By
- * default, Lockstep does if nobody else installed or changed it, or if the update only adds to it.
+ * default, Lockstep does if no other tool installed or changed it, or if the update only adds to it.
  *
  * @returns `undefined` if the object is managed like any other.
  */

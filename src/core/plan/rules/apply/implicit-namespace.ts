@@ -3,7 +3,7 @@ import { findStatusQueries } from "../../context/endpoints.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
-/** Does not write the Namespace of `createNamespace` if it already exists, whoever owns it. */
+/** Does not write the Namespace of `createNamespace` if it already exists, with any owner. */
 export function checkImplicitNamespace({ item, context }: ObjectSubject): ApplyCheck {
   const { manifest, live } = item;
   if (manifest.isImplicit !== true || live === undefined || isTerminating(live)) return PASS;
