@@ -7,7 +7,7 @@ import type { GateOverride, GateResult } from "../../rollout/gates/result.ts";
 import { checkSkew } from "../../rollout/gates/skew.ts";
 import { waveEdge } from "../../rollout/graph/annotations/waves.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
-import { type Edge, edgeKey } from "../../rollout/graph/model/edge.ts";
+import { type Edge, edgeKey, unmergeEdge } from "../../rollout/graph/model/edge.ts";
 import { findStatusQueries, resolveEndpoint } from "../context/endpoints.ts";
 import { findGitLockstepEdgesTo, findLockstepEdgesTo } from "../context/live-edges.ts";
 import { type PlanContext } from "../context/plan-context.ts";
@@ -190,7 +190,7 @@ function findEarlierWaveEdges(
   );
   const awaitedKeys = new Set(
     directEdges
-      .flatMap((edge) => [edge, ...(edge.extraEdges ?? [])])
+      .flatMap(unmergeEdge)
       .filter(({ gate }) => gate.kind === "rolled-out" || gate.kind === "lockstep")
       .map(({ target }) => objectKey(target)),
   );

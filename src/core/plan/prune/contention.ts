@@ -10,7 +10,7 @@ import {
 import { podTemplateOrPodOf } from "../../model/object/kind-family.ts";
 import { matchesLabelSelector } from "../../model/object/label-index.ts";
 import { idOf } from "../../model/object/live-object.ts";
-import { kindKey, objectKey } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import { findPodRevisions } from "../../rollout/pods/revisions.ts";
 import { conditionOf, conditionStatus } from "../../rollout/status-fields.ts";
@@ -38,9 +38,9 @@ export function needsResourceOf(
   if (message.includes("didn't have free ports")) {
     return hostPortsOf(rollout.object).some((port) => orphanPorts.includes(port));
   }
-  const orphanUsedKeys = findUsedKeys(orphan);
-  const possiblyExclusiveClaims = findUsedKeys(rollout.object)
-    .filter((key) => key.startsWith("PersistentVolumeClaim/") && orphanUsedKeys.includes(key))
+  const orphanClaimKeys = claimKeysOf(orphan);
+  const possiblyExclusiveClaims = claimKeysOf(rollout.object)
+    .filter((key) => orphanClaimKeys.includes(key))
     .map((key) => findLive(key, snapshot))
     .filter(
       (claim) =>
@@ -84,8 +84,8 @@ export function findContentionRecheckMs(
   orphan: JsonObject,
   { snapshot }: PlanContext,
 ): number | undefined {
-  const hasUnobservedClaim = findUsedKeys(orphan).some(
-    (key) => key.startsWith("PersistentVolumeClaim/") && findLive(key, snapshot) === undefined,
+  const hasUnobservedClaim = claimKeysOf(orphan).some(
+    (key) => findLive(key, snapshot) === undefined,
   );
   return hasUnobservedClaim ? snapshot.nowMs + RECHECK_MS : undefined;
 }
@@ -95,6 +95,10 @@ const RECHECK_MS = 30_000;
 const NOT_CREATED_REASONS: ReadonlySet<unknown> = new Set(["ContainerCreating", "PodInitializing"]);
 
 const SHARED_ACCESS_MODES: ReadonlySet<unknown> = new Set(["ReadWriteMany", "ReadOnlyMany"]);
+
+function claimKeysOf(workload: JsonObject): readonly ObjectKey[] {
+  return findUsedKeys(workload).filter((key) => key.startsWith("PersistentVolumeClaim/"));
+}
 
 function hostPortsOf(workload: JsonObject): readonly number[] {
   const spec = objectAt(podTemplateOrPodOf(workload), "spec");

@@ -2,7 +2,7 @@ import { groupBy } from "../../../model/base/group-by.ts";
 import { isBuiltInKind, ROLLING_KINDS } from "../../../model/object/kind-family.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 import { declaredVersion } from "../../../rollout/graph/declared-version.ts";
-import type { Edge } from "../../../rollout/graph/model/edge.ts";
+import { type Edge, unmergeEdge } from "../../../rollout/graph/model/edge.ts";
 import { mayRunOlderSpec } from "../../../rollout/pods/revisions.ts";
 import { reasonInfo } from "../../../rollout/reasons.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
@@ -82,7 +82,7 @@ const REVERSED_GATES: ReadonlySet<string> = new Set(["rolled-out", "lockstep"]);
 function indexReversibleEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
   return groupBy(
     edges
-      .flatMap((edge) => [edge, ...(edge.extraEdges ?? [])])
+      .flatMap(unmergeEdge)
       .filter(({ gate, origin }) => REVERSED_GATES.has(gate.kind) && !origin.startsWith("hook:")),
     ({ target }) => objectKey(target),
   );

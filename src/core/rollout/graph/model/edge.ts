@@ -153,10 +153,15 @@ export function mergeEdges(edges: readonly Edge[]): readonly Edge[] {
   return [...merged.values()];
 }
 
+/** The edge and its `extraEdges`: every gate that the dependent waits for. */
+export function unmergeEdge(edge: Edge): readonly Edge[] {
+  return [edge, ...(edge.extraEdges ?? [])];
+}
+
 function mergePair(a: Edge, b: Edge): Edge {
   const winner = stricterOf(a, b);
   const extraEdges = [a, b]
-    .flatMap((edge) => [edge, ...(edge.extraEdges ?? [])])
+    .flatMap(unmergeEdge)
     .filter(({ informational, gate }) => !informational && !covers(winner.gate, gate));
   return extraEdges.length === 0 ? winner : { ...winner, extraEdges };
 }
