@@ -1,3 +1,4 @@
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { AccessPolicy, mayOverlap } from "../../core/config/access/policy.ts";
 import {
   type AgentConfig,
@@ -256,6 +257,7 @@ function compileRules(
     skipsCrds:
       stack.helm.skipCrds === true || Object.values(stack.helm.crds ?? {}).includes("skip"),
     takesOverCrds: stack.takesOverCrds,
+    profile: profileOf(stack),
     ...compileToolRules(stack),
     fights: stack.fights,
     restarts: compileRestarts(stack.secrets),

@@ -1,3 +1,4 @@
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import {
   type DataObject,
@@ -199,7 +200,8 @@ function collectVariables(
   add(substitute.vars, parent?.secrets);
   const isIncomplete = sources.some(({ sourceState }) => sourceState.state === "unknown");
   // Without a single variable, Flux leaves even `${NAME:=default}` and `$$` as they are.
-  const skipsWithoutVariables = parent?.tool?.name === "flux" && substitute.always !== true;
+  const skipsWithoutVariables =
+    !profileOf({ parent }).substitutesWithoutVariables && substitute.always !== true;
   if (skipsWithoutVariables && byName.size === 0 && !isIncomplete) return undefined;
   const entries = [...byName];
   const multilineNames = entries.flatMap(([name, { value }]) =>

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { PROFILES } from "../../../src/core/catalogue/profiles/profiles.ts";
 import type { Manifest } from "../../../src/core/manifests/manifest.ts";
 import { Memos } from "../../../src/core/model/base/memoize.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
@@ -45,6 +46,7 @@ const RULES: StackRules = {
   skipLabels: [],
   isPreflighted: false,
   proposesPermissions: false,
+  profile: PROFILES.Lockstep,
   progressDeadlineMs: 600_000,
   unknownVersion: "hold",
   allow: [],

@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import type { AutoscalerEntry, NeverRecreateEntry } from "../../catalogue/schema/integration.ts";
 import type { TransferredAddition } from "../../drift/attribution.ts";
 import { type FightRules, NO_FIGHTS, type ObjectFights } from "../../drift/fights/fight.ts";
@@ -71,6 +72,8 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly skipsCrds?: boolean | undefined;
   /** `helm.takeOverCrds`: a chart's CRD is applied even if it narrows the CRD that someone else installed. */
   readonly takesOverCrds?: boolean | undefined;
+  /** Whose rules the stack follows where Lockstep, Flux and Argo CD differ. */
+  readonly profile: Profile;
   /** The rules for coexisting with Flux or Argo CD. Set for a stack with `flux` or `argocd` in `children.from`,
    * and for all its descendants. */
   readonly tools?: ToolRules;

@@ -1,0 +1,80 @@
+/**
+ * The rules in which Lockstep, Flux and Argo CD differ. A child that stands for a tool's object
+ * follows that tool's row. Code tests a column, never the name of a row.
+ */
+export interface Profile {
+  readonly name: "Lockstep" | "Kustomization" | "HelmRelease" | "Application";
+  /**
+   * How plain files are read. `kubectl` takes `off` and `yes` as booleans. `kustomize` keeps them as
+   * strings, and takes unquoted dates as timestamps.
+   */
+  readonly yaml: "kubectl" | "kustomize";
+  /** Whose hook annotations count. If an object has both, Argo CD's win. */
+  readonly hooks: readonly ("helm" | "argo")[];
+  /** Whether Helm's install and upgrade hooks run only for that operation, or on every sync. */
+  readonly helmHooksRun: "by-operation" | "every-sync";
+  /** What happens if a revision defines an object more than once. */
+  readonly repeatedObjects: "error" | "last-wins";
+  /** Whose mark lets an object be recreated, besides `lockstep.dev/recreate: allowed`. */
+  readonly forceMark: "flux" | "argocd" | undefined;
+  /** Whether `${NAME:=default}` and `$$` are expanded even if no variable is defined. */
+  readonly substitutesWithoutVariables: boolean;
+}
+
+export const PROFILES = {
+  Lockstep: {
+    name: "Lockstep",
+    yaml: "kubectl",
+    hooks: ["argo", "helm"],
+    helmHooksRun: "by-operation",
+    repeatedObjects: "error",
+    forceMark: undefined,
+    substitutesWithoutVariables: true,
+  },
+  // Source: internal/controller in github.com/fluxcd/kustomize-controller.
+  Kustomization: {
+    name: "Kustomization",
+    yaml: "kustomize",
+    hooks: [],
+    helmHooksRun: "by-operation",
+    repeatedObjects: "error",
+    forceMark: "flux",
+    substitutesWithoutVariables: false,
+  },
+  // Source: internal/action in github.com/fluxcd/helm-controller, and pkg/release in github.com/helm/helm.
+  HelmRelease: {
+    name: "HelmRelease",
+    yaml: "kubectl",
+    hooks: ["helm"],
+    helmHooksRun: "by-operation",
+    repeatedObjects: "error",
+    forceMark: undefined,
+    substitutesWithoutVariables: false,
+  },
+  // Source: controller/state.go and gitops-engine/pkg/sync in github.com/argoproj/argo-cd.
+  Application: {
+    name: "Application",
+    yaml: "kubectl",
+    hooks: ["argo", "helm"],
+    helmHooksRun: "every-sync",
+    repeatedObjects: "last-wins",
+    forceMark: "argocd",
+    substitutesWithoutVariables: true,
+  },
+} as const satisfies Record<Profile["name"], Profile>;
+
+const PROFILES_BY_KIND: ReadonlyMap<string, Profile> = new Map<string, Profile>([
+  ["Kustomization", PROFILES.Kustomization],
+  ["HelmRelease", PROFILES.HelmRelease],
+  ["Application", PROFILES.Application],
+  ["ApplicationSet", PROFILES.Application],
+]);
+
+/** The part of a stack's configuration that selects its profile. */
+interface ProfiledStack {
+  readonly parent?: { readonly tool?: { readonly id: { readonly kind: string } } } | undefined;
+}
+
+export function profileOf({ parent }: ProfiledStack): Profile {
+  return PROFILES_BY_KIND.get(parent?.tool?.id.kind ?? "") ?? PROFILES.Lockstep;
+}
