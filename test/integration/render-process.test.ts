@@ -25,11 +25,12 @@ const PATCH = "apiVersion: builtin\nkind: PatchTransformer\npath: https://files.
 async function openScriptedStack(
   script: string,
   timeoutMs = 60_000,
+  variables = {},
 ): Promise<RenderStack & { bin: string; starts: () => Promise<number> }> {
   const text = `#!/bin/sh\nPATH=/usr/bin:/bin\necho >> "$(dirname "$0")/starts"\n${script}\n`;
   const bin = await folderWith({ kustomize: text, helm: text, starts: "" });
   const stack = await openRenderStack({
-    variables: { PATH: bin, GIT_TOKEN: "private" },
+    variables: { PATH: bin, GIT_TOKEN: "private", ...variables },
     timeoutMs,
   });
   return { ...stack, bin, starts: async () => (await readFile(join(bin, "starts"))).length };
@@ -110,6 +111,40 @@ test.each([
   },
 );
 
+/** Holds 40 MiB in a grandchild of the agent, until the command after the pipe ends. */
+const HOLD_MEMORY = "dd if=/dev/zero bs=40M count=1 2>/dev/null |";
+
+test.runIf(process.platform === "linux").each<[string, Files, string]>([
+  ["a kustomization", APP, "app/kustomization.yaml: kustomize"],
+  ["a chart", chart("app", "words"), "app/Chart.yaml: helm"],
+])("%s that exceeds the memory budget is stopped and not retried", async (_, files, subject) => {
+  const variables = { LOCKSTEP_RENDER_MEMORY_MIB: "20" };
+  const { render } = await openScriptedStack(`${HOLD_MEMORY} sleep 100`, 60_000, variables);
+  expect(await render(files)).toMatchObject({
+    errors: [`${subject} needs more than the 20 MiB of memory that renders may use`],
+    retryAtMs: undefined,
+  });
+});
+
+test.runIf(process.platform === "linux")(
+  "renders that fit the memory budget only one at a time all succeed",
+  async () => {
+    const variables = { LOCKSTEP_RENDER_MEMORY_MIB: "60" };
+    // The first two runs last until a third has started, which needs one of them to be displaced.
+    const script = `starts="$(dirname "$0")/starts"
+      ${HOLD_MEMORY} until [ "$(wc -l < "$starts")" -gt 2 ]; do sleep 0.05; done
+      cat "$2/a.yaml"`;
+    const { render } = await openScriptedStack(script, 60_000, variables);
+    const { errors, objects } = await render({
+      "app/one/kustomization.yaml": "resources: [a.yaml]",
+      "app/one/a.yaml": configMapText("one", "1"),
+      "app/two/kustomization.yaml": "resources: [a.yaml]",
+      "app/two/a.yaml": configMapText("two", "2"),
+    });
+    expect([errors, objects.length]).toEqual([[], 2]);
+  },
+);
+
 test("the exit handler kills a running program", async () => {
   const { render, starts } = await openScriptedStack("sleep 100");
   const rendering = render(APP);
@@ -124,9 +159,12 @@ test("a hanging program keeps the last good revision active, and is retried with
   const goodCommit = fake.source.commit({ "old.yaml": configMapText("old", "1") });
   await fetchAndPass(fake);
   fake.source.commit(APP);
-  // The status lists failed operations under `refusals`.
-  const refusals = [
-    { code: "timed-out", message: "app/kustomization.yaml: kustomize timed out after 0.2s" },
+  const problems = [
+    {
+      where: "app/kustomization.yaml",
+      what: "kustomize timed out after 0.2s",
+      expected: expect.stringContaining("a long loop in a template"),
+    },
   ];
   await fetchAndPass(fake);
   // The backoff is 5 s after the first failure, and 10 s after the second.
@@ -138,15 +176,14 @@ test("a hanging program keeps the last good revision active, and is retried with
   expect((await fetchAndPass(fake)).status).toMatchObject({
     revision: goodCommit,
     inSync: false,
-    refusals,
+    problems,
+    refusals: [],
   });
-  await fake.reconciler.source.fetch();
-  expect(fake.reconciler.errors.has("source")).toBe(true);
   await fake.clock.advance(1);
   expect((await fetchAndPass(fake)).status).toMatchObject({
     revision: goodCommit,
     inSync: false,
-    refusals: [],
+    problems: [{ what: expect.stringContaining("kustomize is not installed") }],
   });
   expect(fake.cluster.writes().join()).not.toContain("delete");
 });

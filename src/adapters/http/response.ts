@@ -26,17 +26,22 @@ export class HttpResponse {
     );
   }
 
-  /** Reads the body to its end. Stops and returns `undefined` once it exceeds `bytesMax`. */
-  async readChunks(bytesMax: number): Promise<Buffer[] | undefined> {
+  /** Passes on the body as it arrives. Stops and returns `false` once it exceeds `bytesMax`. */
+  async stream(bytesMax: number, onChunk: (chunk: Buffer) => void): Promise<boolean> {
     const body: AsyncIterable<Buffer> = this.#body;
-    const chunks: Buffer[] = [];
     let sizeBytes = 0;
     for await (const chunk of body) {
       sizeBytes += chunk.length;
-      if (sizeBytes > bytesMax) return undefined;
-      chunks.push(chunk);
+      if (sizeBytes > bytesMax) return false;
+      onChunk(chunk);
     }
-    return chunks;
+    return true;
+  }
+
+  /** Reads the body to its end. Stops and returns `undefined` once it exceeds `bytesMax`. */
+  async readChunks(bytesMax: number): Promise<Buffer[] | undefined> {
+    const chunks: Buffer[] = [];
+    return (await this.stream(bytesMax, (chunk) => chunks.push(chunk))) ? chunks : undefined;
   }
 
   /** Like `readChunks`, as one buffer. */

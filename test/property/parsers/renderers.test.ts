@@ -23,7 +23,7 @@ import {
 } from "../../../src/adapters/render/kustomize/canonical.ts";
 import { parseRemoteBase } from "../../../src/adapters/render/kustomize/references.ts";
 import { parseChallenge } from "../../../src/adapters/render/remote/downloader.ts";
-import { filterIndex } from "../../../src/adapters/render/remote/index-filter.ts";
+import { IndexReader } from "../../../src/adapters/render/remote/index-reader.ts";
 import { detectFormat, findSecrets } from "../../../src/adapters/render/sops/format.ts";
 import { SOPS_PLACEHOLDERS } from "../../../src/adapters/render/sops/placeholders.ts";
 import { readHelmRecord } from "../../../src/agent/source/release/helm-records.ts";
@@ -171,7 +171,11 @@ test("an archive that is compressed twice is rejected, because the size limit co
 const DOWNLOAD = { url: new URL("https://charts.example/index.yaml"), where: "helm.chart" };
 
 describeParser("the index of a Helm repository", {
-  parse: (text) => filterIndex(Buffer.from(text), "web", DOWNLOAD),
+  parse(text) {
+    const reader = new IndexReader("web", DOWNLOAD);
+    reader.write(Buffer.from(text));
+    return reader.end();
+  },
   errors,
   samples: [
     "apiVersion: v1\nentries:\n  web:\n  - version: 1.0.0\n    urls: [web.tgz]\n    digest: sha256:a\n  db: []\n",

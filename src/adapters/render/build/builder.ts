@@ -89,6 +89,7 @@ interface LoadedBuild extends Build {
   readonly files: Files;
   readonly decrypted: Files;
   readonly connection?: ClusterConnection | undefined;
+  readonly signal?: AbortSignal;
 }
 
 /** Runs a program on a copy of its inputs, without the agent's environment. */
@@ -113,7 +114,10 @@ export class Builder {
     if (cachedVersion !== undefined) return cachedVersion;
     const { timeoutMs } = this.#host;
     const args = ["version", "--short"];
-    const result = await runProgram({ path, args, cwd: "/", env: {}, timeoutMs, where });
+    const result = await runProgram(
+      { path, args, cwd: "/", env: {}, timeoutMs, where, purpose: "build" },
+      this.#host,
+    );
     if (!result.ok) return "";
     const version = String(result.output).trim();
     this.#versionByProgram.set(path, version);
@@ -129,7 +133,7 @@ export class Builder {
       );
       if (connection?.error !== undefined) throw connection.error;
       const secretUsage = describeSecrets(loaded, connection);
-      const texts: string[] = [];
+      const outputs: Buffer[] = [];
       for (const result of results) {
         if (!result.ok) {
           const mayShowMessage =
@@ -138,8 +142,9 @@ export class Builder {
               (await this.#failsTheSameWithoutSecrets(build, loaded.files, result.stderr)));
           throw buildError(build, result.stderr, mayShowMessage);
         }
-        texts.push(result.output.toString());
+        outputs.push(result.output);
       }
+      const texts = decodeDistinct(outputs);
       const [text = "", secondText = text] = texts;
       rejectRenderedPointers(lfsPointers, text);
       return {
@@ -206,12 +211,16 @@ export class Builder {
       async (folder) => {
         await build.inputs.write(folder, files);
         await mkdir(join(folder, "home"));
-        const firstRun = this.#run(build, folder, "UTC");
+        const failure = new AbortController();
+        const stoppable = { ...build, signal: failure.signal };
+        const firstRun = this.#run(stoppable, folder, "UTC");
         const runs = build.hasTemplates
-          ? [firstRun, this.#runAtDifferentTime(build, folder, files, firstRun)]
+          ? [firstRun, this.#runAtDifferentTime(stoppable, folder, files, firstRun)]
           : [firstRun];
-        // Both runs must end before their folder is removed.
-        await Promise.allSettled(runs);
+        // A run that hits a limit stops the other. Both must end before their folder is removed.
+        await Promise.all(
+          runs.map(async (run) => run.catch((error: unknown) => failure.abort(error))),
+        );
         return Promise.all(runs);
       },
     );
@@ -242,7 +251,7 @@ export class Builder {
   }
 
   async #run(build: LoadedBuild, cwd: string, zone: string): Promise<ProgramResult> {
-    const { program, args, where, connection } = build;
+    const { program, args, where, connection, signal } = build;
     const home = join(cwd, "home");
     const env = {
       PATH: home,
@@ -253,16 +262,27 @@ export class Builder {
       HTTPS_PROXY: UNREACHABLE_PROXY,
       ...connection?.env,
     };
-    const result = await runProgram({
-      path: program,
-      args: [...args, ...(connection?.args ?? [])],
-      cwd,
-      env,
-      where,
-      timeoutMs: this.#host.timeoutMs,
-    });
+    const result = await runProgram(
+      {
+        path: program,
+        args: [...args, ...(connection?.args ?? [])],
+        cwd,
+        env,
+        where,
+        timeoutMs: this.#host.timeoutMs,
+        purpose: "build",
+        signal,
+      },
+      this.#host,
+    );
     return result.ok ? result : { ok: false, stderr: normalizeStderr(result.stderr, cwd) };
   }
+}
+
+/** Equal outputs are decoded once, because they can be large. */
+function decodeDistinct(outputs: readonly Buffer[]): readonly string[] {
+  const [first] = outputs;
+  return outputs.filter((each, index) => index === 0 || first?.equals(each) !== true).map(String);
 }
 
 /** Describes the secret values that went into a build. Returns `undefined` if there are none. */

@@ -6,6 +6,7 @@ import type { Release } from "../../../ports/renderer.ts";
 import { unpackDependencyArchives } from "../build/archive.ts";
 import { type Builder, type ClusterConnection, RemoteSchemaError } from "../build/builder.ts";
 import type { BuildInputs, Files } from "../build/inputs.ts";
+import { LimitError } from "../process/limit-error.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import { HelmApiServer } from "./api-server.ts";
 import type { CrdApis } from "./crds.ts";
@@ -84,11 +85,13 @@ export class TemplateRun {
   async render(): Promise<readonly RenderedFile[]> {
     let addedApis: readonly string[] = [];
     const output = await this.#runWithSchemaRetry(addedApis).catch(async (error: unknown) => {
-      if (!(error instanceof RenderError) || error.isTransient) throw error;
+      if (!(error instanceof RenderError) || error.isTransient || error instanceof LimitError) {
+        throw error;
+      }
       addedApis = this.#findUnservedApis(this.#crdTexts());
       if (addedApis.length === 0) throw this.#withOfflineAdvice(error);
       return this.#runWithSchemaRetry(addedApis).catch((secondError: unknown) => {
-        throw secondError instanceof RenderError
+        throw secondError instanceof RenderError && !(secondError instanceof LimitError)
           ? this.#withOfflineAdvice(secondError)
           : secondError;
       });

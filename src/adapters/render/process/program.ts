@@ -3,11 +3,25 @@ import { basename, delimiter, isAbsolute, join } from "node:path";
 import { kill as sendSignal } from "node:process";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { Slots } from "../../../core/model/base/slots.ts";
+import { createSystemClock } from "../../clock/system-clock.ts";
 import { findExecutable } from "../../files/executable.ts";
 import { onAbortRenders } from "./exit-handlers.ts";
+import { memoryError, outputError, slowBuildError } from "./limit-error.ts";
+import { BUDGET_VARIABLE, type MemoryBudget, memoryBudgetFor } from "./memory-budget.ts";
+import { readTreeBytes } from "./memory-use.ts";
 
 const OUTPUT_MIB_MAX = 64;
 const STDERR_LENGTH_MAX = 64 * 1024;
+/** From this share of the memory budget, a Go program collects its garbage instead of growing. */
+const GO_HEAP_SHARE = 0.7;
+/**
+ * Limits the downloads and decryptions of all stacks together, so that memory does not grow with
+ * the number of stacks. One that waits for a slow server gives up its slot.
+ */
+const FETCH_SLOTS = new Slots({ count: 3, slowMs: 2_000, slowMax: 32 }, (...timer) =>
+  createSystemClock().after(...timer),
+);
 
 export type EnvironmentVariables = Readonly<Record<string, string | undefined>>;
 
@@ -25,6 +39,10 @@ interface Invocation {
   readonly timeoutMs: number;
   /** The file that errors point to. */
   readonly where: string;
+  /** A `build` only computes. A `fetch` may wait for a server, such as a registry or a key service. */
+  readonly purpose: "build" | "fetch";
+  /** Stops the program. Its reason is thrown. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export type ProgramResult =
@@ -50,10 +68,34 @@ export async function findProgram(
   throw new RenderError({ where, what, expected }, { isTransient: true });
 }
 
-/** Runs a program without a shell. If it exceeds the time or output limit, it is killed with its children. */
-export async function runProgram(invocation: Invocation): Promise<ProgramResult> {
-  const { path, args, cwd, env, timeoutMs, where } = invocation;
+/**
+ * Runs a program without a shell. If it exceeds the limit on time, memory or output, it is killed
+ * with its children. It may be started twice, if other programs need its memory.
+ */
+export async function runProgram(invocation: Invocation, host: Host): Promise<ProgramResult> {
+  const budget = memoryBudgetFor(host.variables[BUDGET_VARIABLE]);
+  async function run(): Promise<ProgramResult> {
+    try {
+      return await runOnce(invocation, budget, false);
+    } catch (error) {
+      if (!(error instanceof DisplacedError)) throw error;
+      return budget.inTurn(async () => runOnce(invocation, budget, true));
+    }
+  }
+  return invocation.purpose === "fetch" ? FETCH_SLOTS.run(run) : run();
+}
+
+class DisplacedError extends Error {}
+
+async function runOnce(
+  invocation: Invocation,
+  budget: MemoryBudget,
+  hasTurn: boolean,
+): Promise<ProgramResult> {
+  const { path, args, cwd, timeoutMs, where, signal } = invocation;
+  signal?.throwIfAborted();
   const name = basename(path);
+  const env = { ...invocation.env, GOMEMLIMIT: String(Math.floor(budget.bytes * GO_HEAP_SHARE)) };
   const child = spawn(path, args, { cwd, env, stdio: ["ignore", "pipe", "pipe"], detached: true });
   const output: Buffer[] = [];
   let outputBytes = 0;
@@ -68,6 +110,10 @@ export async function runProgram(invocation: Invocation): Promise<ProgramResult>
     child.stdout.destroy();
     child.stderr.destroy();
   }
+  function stop(error: Error): void {
+    failure ??= error;
+    kill();
+  }
   function recordCrash(reason: string): void {
     const expected = `a working ${name} with enough memory`;
     failure ??= new RenderError(
@@ -75,20 +121,19 @@ export async function runProgram(invocation: Invocation): Promise<ProgramResult>
       { isTransient: true },
     );
   }
-  const timer = setTimeout(() => {
-    failure ??= new SourceError(
-      "timed-out",
-      `${where}: ${name} timed out after ${timeoutMs / 1000}s`,
-    );
-    kill();
-  }, timeoutMs);
+  const timer = setTimeout(() => stop(timeoutError(invocation)), timeoutMs);
+  const unwatch = budget.watch({
+    hasTurn,
+    readBytes: () => (child.pid === undefined ? 0 : readTreeBytes(child.pid)),
+    stop: (shortage) =>
+      stop(
+        shortage.kind === "displaced" ? new DisplacedError() : memoryError(invocation, shortage),
+      ),
+  });
   child.stdout.on("data", (chunk: Buffer) => {
     output.push(chunk);
     outputBytes += chunk.length;
-    if (outputBytes <= OUTPUT_MIB_MAX * 2 ** 20) return;
-    const what = `${name} printed more than ${OUTPUT_MIB_MAX} MiB`;
-    failure ??= new RenderError({ where, what, expected: "several smaller builds" });
-    kill();
+    if (outputBytes > OUTPUT_MIB_MAX * 2 ** 20) stop(outputError(invocation, OUTPUT_MIB_MAX));
   });
   child.stderr.setEncoding("utf8").on("data", (chunk: string) => {
     // Keep the end, because programs print their warnings first and the error last.
@@ -96,12 +141,23 @@ export async function runProgram(invocation: Invocation): Promise<ProgramResult>
   });
   child.on("error", (error) => recordCrash(`could not be started: ${error.message}`));
   const unregister = onAbortRenders(kill);
+  signal?.addEventListener("abort", kill);
   await new Promise((resolve) => child.on("close", resolve));
+  signal?.removeEventListener("abort", kill);
+  unwatch();
   unregister();
   clearTimeout(timer);
+  signal?.throwIfAborted();
   if (child.signalCode !== null) recordCrash(`was killed by ${child.signalCode}`);
   if (failure !== undefined) throw failure;
   return child.exitCode === 0 ? { ok: true, output: Buffer.concat(output) } : { ok: false, stderr };
+}
+
+function timeoutError(invocation: Invocation): Error {
+  const { path, where, timeoutMs, purpose } = invocation;
+  if (purpose === "build") return slowBuildError(invocation, timeoutMs);
+  const what = `${basename(path)} timed out after ${timeoutMs / 1000}s`;
+  return new SourceError("timed-out", `${where}: ${what}`);
 }
 
 /** What programs need from the machine that runs them. */

@@ -5,13 +5,14 @@ import { withScratchFolder } from "../process/scratch.ts";
 import { type RemoteAccess, withApiHost } from "./access.ts";
 import { PROXIED_HOST, type Relay, withProxy } from "./chart-proxy.ts";
 import {
-  bodyOf,
+  checkStatus,
   type Download,
   type Downloader,
   downloadError,
   resolveLink,
 } from "./downloader.ts";
-import { checkDigest, filterIndex, type IndexEntry } from "./index-filter.ts";
+import { checkDigest, filterIndex } from "./index-filter.ts";
+import { type IndexEntry, IndexReader } from "./index-reader.ts";
 import { RegistryRelay } from "./registry-relay.ts";
 
 /**
@@ -103,8 +104,13 @@ export class ChartPuller {
   async #chooseIndexEntry(chart: RemoteChart): Promise<{ entry: IndexEntry; via: readonly URL[] }> {
     const { name, version, where } = chart;
     const download = { url: new URL("index.yaml", chart.url), where };
-    const response = await this.#http.get(download);
-    const index = filterIndex(bodyOf(response, where), name, download);
+    const reader = new IndexReader(name, download);
+    const response = await this.#http.get({ ...download, onChunk: (chunk) => reader.write(chunk) });
+    checkStatus(response, where);
+    const originalEntries = reader.end();
+    const unlisted = `it does not list ${name} ${version}`;
+    if (originalEntries.length === 0) throw downloadError(download, unlisted);
+    const index = filterIndex(originalEntries, name);
     const pullResult = await this.#runHelmPull(
       chart,
       [`--repo=http://${PROXIED_HOST}`, "--", name],
@@ -115,10 +121,7 @@ export class ChartPuller {
     const entry = pullResult.ok ? index.entries.get(String(pullResult.file)) : undefined;
     if (entry !== undefined) return { entry, via: [...response.via, response.url] };
     const isUnlisted = pullResult.ok || pullResult.message.includes("not found");
-    throw downloadError(
-      download,
-      isUnlisted ? `it does not list ${name} ${version}` : pullResult.message,
-    );
+    throw downloadError(download, isUnlisted ? unlisted : pullResult.message);
   }
 
   /**
@@ -155,14 +158,18 @@ export class ChartPuller {
       const cwd = join(home, "pulled");
       await mkdir(cwd);
       const result = await withProxy(relay, async (proxy) =>
-        runProgram({
-          path,
-          args: ["pull", `--version=${version}`, ...args],
-          cwd,
-          env: { PATH: home, HOME: home, TMPDIR: home, HTTP_PROXY: proxy, HTTPS_PROXY: proxy },
-          timeoutMs: Math.max(timeoutMs * TIMEOUT_FACTOR, TIMEOUT_MS_MIN),
-          where,
-        }),
+        runProgram(
+          {
+            path,
+            args: ["pull", `--version=${version}`, ...args],
+            cwd,
+            env: { PATH: home, HOME: home, TMPDIR: home, HTTP_PROXY: proxy, HTTPS_PROXY: proxy },
+            timeoutMs: Math.max(timeoutMs * TIMEOUT_FACTOR, TIMEOUT_MS_MIN),
+            where,
+            purpose: "fetch",
+          },
+          this.#programHost,
+        ),
       );
       if (!result.ok) return { ok: false, message: describeFailure(result.stderr) };
       const [name] = await readdir(cwd);

@@ -37,6 +37,8 @@ export interface Download {
    */
   readonly tokenRequestedBy?: URL | undefined;
   readonly signal?: AbortSignal;
+  /** Receives the body of a response with status 200 as it arrives. `body` is then empty. */
+  readonly onChunk?: (chunk: Buffer) => void;
 }
 
 export interface DownloadResponse {
@@ -133,10 +135,14 @@ export class Downloader {
     try {
       const headers = { accept, authorization };
       const response = await client.send({ url, method, headers, signal });
-      const body = await response.read(BODY_MIB_MAX * 2 ** 20);
-      if (body === undefined) {
+      const chunks: Buffer[] = [];
+      const onChunk = response.status === 200 ? download.onChunk : undefined;
+      if (
+        !(await response.stream(BODY_MIB_MAX * 2 ** 20, onChunk ?? ((each) => chunks.push(each))))
+      ) {
         throw downloadError({ url, where }, `larger than ${BODY_MIB_MAX} MiB`);
       }
+      const body = Buffer.concat(chunks);
       const { status, headers: responseHeaders } = response;
       const secretDescription =
         secrets?.credentialsSecret && describeSecretUse(secrets.credentialsSecret);
@@ -193,8 +199,14 @@ export function parseChallenge(challenge: string): Map<string, string> {
 }
 
 export function bodyOf(response: DownloadResponse, where: string): Buffer {
-  const { url, status, body } = response;
-  if (status === 200) return body;
+  checkStatus(response, where);
+  return response.body;
+}
+
+/** Throws unless the status is 200. */
+export function checkStatus(response: DownloadResponse, where: string): void {
+  const { url, status } = response;
+  if (status === 200) return;
   if (status === 429 || status >= 500) {
     throw new SourceError("unreachable", `${where}: ${describeFailure(url, `HTTP ${status}`)}`);
   }

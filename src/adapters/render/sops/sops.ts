@@ -139,7 +139,18 @@ export class Sops {
       const args = [`--config=${devNull}`, "--decrypt", ...types, "input"];
       const isolatedEnv = { SOPS_AGE_KEY: ageKeys, HOME: cwd, PATH: cwd, ...UNREACHABLE_SERVICES };
       const isIsolated = this.#settings?.hasOnlySecret === true;
-      return runProgram({ path, args, cwd, env: isIsolated ? isolatedEnv : env, timeoutMs, where });
+      return runProgram(
+        {
+          path,
+          args,
+          cwd,
+          env: isIsolated ? isolatedEnv : env,
+          timeoutMs,
+          where,
+          purpose: "fetch",
+        },
+        this.#host,
+      );
     });
     if (result.ok) return result.output;
     throw decryptionError(where, explainFailure(result.stderr));
