@@ -83,7 +83,7 @@ export class DraftCommit {
     if (problems.length > 0 || variables?.ok === false) return undefined;
     const cache = openSourceCache();
     const parsedFiles = await Promise.all(
-      files.map(async (file) => parseRendered(file, cache, variables?.value)),
+      files.map(async (file) => parseRendered(file, cache, variables?.value, this.#options)),
     );
     return parsedFiles.every((each) => each.ok)
       ? parsedFiles.flatMap(({ value }) => value.manifests)

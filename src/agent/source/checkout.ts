@@ -1,3 +1,4 @@
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
@@ -269,6 +270,7 @@ export function checkOutSettingsOf(
   "source" | "cache" | "renderers" | "helm" | "capabilities" | "now" | "ownObjects" | "findScopes"
 > {
   return {
+    profile: profileOf(config),
     kustomize: config.kustomize,
     commonMetadata: config.commonMetadata,
     createNamespace: config.createNamespace,

@@ -1,3 +1,4 @@
+import { HOOK_WEIGHT, PROFILES, type Profile } from "../catalogue/profiles/profiles.ts";
 import { type JsonObject, textAt } from "../model/object/json.ts";
 import { annotationOf, idOf } from "../model/object/live-object.ts";
 import { kindKey, type ObjectKey } from "../model/object/object-id.ts";
@@ -6,6 +7,7 @@ export type HookOperation = "install" | "upgrade";
 
 /** An object's Helm or Argo CD hook settings for one phase. */
 export interface Hook {
+  /** Whose rules it runs by. Argo CD runs Helm's hooks as its own. */
   readonly tool: "helm" | "argo";
   readonly phase: "pre" | "sync" | "post";
   readonly operations: readonly HookOperation[];
@@ -23,7 +25,8 @@ export interface Hook {
 
 const ARGO_HOOK = "argocd.argoproj.io/hook";
 const HELM_HOOK = "helm.sh/hook";
-const SYNC_WAVE = "argocd.argoproj.io/sync-wave";
+const HOOK_KEYS = { argo: ARGO_HOOK, helm: HELM_HOOK } as const;
+const OPERATIONS = ["install", "upgrade"] as const;
 
 export const PHASE_RANK = { pre: 0, sync: 1, post: 2 } as const;
 
@@ -45,17 +48,53 @@ const PHASES = [
 const NON_SYNC_EVENT =
   /^(?:test(?:-success|-failure)?|(?:pre|post)-?(?:delete|rollback)|syncfail)$/;
 
+/** The events that Argo CD knows in each annotation. Source: gitops-engine/pkg/sync/hook. */
+const EXACT_EVENTS = {
+  argo: /^(?:PreSync|Sync|PostSync|SyncFail|Skip)$/,
+  helm: /^(?:pre|post)-(?:install|upgrade)$/,
+} as const;
+
+/** The hook annotation that counts for an object. */
+interface HookAnnotation {
+  readonly tool: Hook["tool"];
+  /** In lower case, without Helm 2's `crd-install`, which marks an ordinary object. */
+  readonly events: readonly string[];
+  /** The `events` that may take effect. */
+  readonly activeEvents: readonly string[];
+}
+
+function readHookAnnotation(body: JsonObject, profile: Profile): HookAnnotation | undefined {
+  const annotations = profile.hooks
+    .filter((tool) => (annotationOf(body, HOOK_KEYS[tool]) ?? "") !== "")
+    .map((tool) => {
+      const names = annotationListOf(body, HOOK_KEYS[tool]);
+      const activeNames = names.filter(
+        (name) => profile.hookNames === "lenient" || EXACT_EVENTS[tool].test(name),
+      );
+      return { tool, events: toEvents(names), activeEvents: toEvents(activeNames) };
+    });
+  const activeAnnotation =
+    profile.hookNames === "exact"
+      ? annotations.find(({ activeEvents }) => activeEvents.length > 0)
+      : undefined;
+  return activeAnnotation ?? annotations[0];
+}
+
+function toEvents(names: readonly string[]): readonly string[] {
+  return names.map((name) => name.toLowerCase()).filter((event) => event !== "crd-install");
+}
+
 /** One entry for each phase in which the object is a hook, earliest first. */
-export function readHooks(body: JsonObject): readonly Hook[] {
-  const events = hookEventsOf(body);
-  if (events.length === 0) return [];
-  const deletePolicies = [ARGO_HOOK, HELM_HOOK]
-    .flatMap((key) => annotationListOf(body, `${key}-delete-policy`))
-    .map((word) => word.replaceAll("-", ""));
+export function readHooks(body: JsonObject, profile: Profile = PROFILES.Lockstep): readonly Hook[] {
+  const annotation = readHookAnnotation(body, profile);
+  if (annotation === undefined) return [];
+  const runsOnEverySync = profile.helmHooksRun === "every-sync";
+  const deletePolicies = profile.hooks
+    .flatMap((tool) => annotationListOf(body, `${HOOK_KEYS[tool]}-delete-policy`))
+    .map((word) => word.toLowerCase().replaceAll("-", ""));
   const common = {
-    tool: hookAnnotationKeyOf(body) === ARGO_HOOK ? "argo" : "helm",
-    weight:
-      integerAnnotationOf(body, SYNC_WAVE) ?? integerAnnotationOf(body, `${HELM_HOOK}-weight`) ?? 0,
+    tool: runsOnEverySync ? "argo" : annotation.tool,
+    weight: firstIntegerOf(body, [...profile.waveKeys, HOOK_WEIGHT]),
     isTask: TASK_KINDS.has(kindKey(idOf(body))),
     deleteWhen: {
       complete: deletePolicies.includes("hooksucceeded"),
@@ -63,65 +102,64 @@ export function readHooks(body: JsonObject): readonly Hook[] {
     },
   } as const;
   return PHASES.flatMap((entry) => {
-    const operations = (["install", "upgrade"] as const).filter((operation) =>
-      entry[operation].some((event) => events.includes(event)),
+    const operations = OPERATIONS.filter((operation) =>
+      entry[operation].some((event) => annotation.activeEvents.includes(event)),
     );
-    return operations.length === 0 ? [] : [{ ...common, phase: entry.phase, operations }];
+    return operations.length === 0
+      ? []
+      : [{ ...common, phase: entry.phase, operations: runsOnEverySync ? OPERATIONS : operations }];
   });
 }
 
-export function isHookTask(body: JsonObject): boolean {
-  return readHooks(body).some(({ isTask }) => isTask);
+export function isHookTask(body: JsonObject, profile: Profile): boolean {
+  return readHooks(body, profile).some(({ isTask }) => isTask);
 }
 
-export function waveOf(body: JsonObject): number {
-  return integerAnnotationOf(body, SYNC_WAVE) ?? 0;
+export function waveOf(body: JsonObject, { waveKeys }: Profile = PROFILES.Lockstep): number {
+  return firstIntegerOf(body, waveKeys);
 }
 
-/** Whether the object has Argo CD's `Skip` hook, so it is neither applied nor pruned. */
-export function isSkipHook(body: JsonObject): boolean {
-  return hookEventsOf(body).includes("skip");
+/**
+ * Whether the object is neither applied nor pruned: it has Argo CD's `Skip` hook, or only hooks
+ * that Argo CD ignores.
+ */
+export function isSkipHook(body: JsonObject, profile: Profile): boolean {
+  const events = hookEventsOf(body, profile);
+  return profile.hookNames === "exact"
+    ? events.length > 0 && readHooks(body, profile).length === 0
+    : events.includes("skip");
 }
 
 /** Why a test, delete, rollback or failure hook is left out; `undefined` for any other object. */
-export function explainExcludedHook(body: JsonObject): string | undefined {
-  const hasNonSyncEvent = hookEventsOf(body).some((event) => NON_SYNC_EVENT.test(event));
-  return hasNonSyncEvent && readHooks(body).length === 0 ? describeUnappliedHook(body) : undefined;
+export function explainExcludedHook(body: JsonObject, profile: Profile): string | undefined {
+  const hasNonSyncEvent = hookEventsOf(body, profile).some((event) => NON_SYNC_EVENT.test(event));
+  return hasNonSyncEvent && readHooks(body, profile).length === 0
+    ? describeUnappliedHook(body, profile)
+    : undefined;
 }
 
-export function describeUnappliedHook(body: JsonObject): string {
-  const key = hookAnnotationKeyOf(body);
+export function describeUnappliedHook(body: JsonObject, profile: Profile): string {
+  const { tool = "helm", events = [] } = readHookAnnotation(body, profile) ?? {};
+  const key = HOOK_KEYS[tool];
   const name = textAt(body, "metadata", "name") ?? textAt(body, "metadata", "generateName");
   const { kind } = idOf(body);
   // Charts often give test Pods random names, which would change the stored status on every render.
-  const isTestPod = kind === "Pod" && hookEventsOf(body).some((event) => event.startsWith("test"));
+  const isTestPod = kind === "Pod" && events.some((event) => event.startsWith("test"));
   const subject = isTestPod ? "A test Pod" : `${kind} ${name}`;
   return `${subject} is not applied: "${key}: ${annotationOf(body, key)}" is not part of a sync`;
 }
 
-/**
- * The events in the object's hook annotation, except Helm 2's `crd-install`, which marks an
- * ordinary object.
- */
-export function hookEventsOf(body: JsonObject): readonly string[] {
-  return annotationListOf(body, hookAnnotationKeyOf(body)).filter(
-    (event) => event !== "crd-install",
-  );
-}
-
-function hookAnnotationKeyOf(body: JsonObject): string {
-  return (annotationOf(body, ARGO_HOOK) ?? "") === "" ? HELM_HOOK : ARGO_HOOK;
+/** The events in the object's hook annotation. Empty for an ordinary object. */
+export function hookEventsOf(body: JsonObject, profile: Profile): readonly string[] {
+  return readHookAnnotation(body, profile)?.events ?? [];
 }
 
 function annotationListOf(body: JsonObject, key: string): readonly string[] {
-  return (
-    annotationOf(body, key)
-      ?.toLowerCase()
-      .match(/[^\s,]+/g) ?? []
-  );
+  return annotationOf(body, key)?.match(/[^\s,]+/g) ?? [];
 }
 
-function integerAnnotationOf(body: JsonObject, key: string): number | undefined {
-  const text = annotationOf(body, key)?.trim() ?? "";
-  return /^[+-]?\d{1,15}$/.test(text) ? Number(text) : undefined;
+/** The value of the first of these annotations that is an integer, or else 0. */
+function firstIntegerOf(body: JsonObject, keys: readonly string[]): number {
+  const texts = keys.map((key) => annotationOf(body, key)?.trim() ?? "");
+  return Number(texts.find((text) => /^[+-]?\d{1,15}$/.test(text)) ?? 0);
 }

@@ -1,3 +1,4 @@
+import type { Profile } from "../catalogue/profiles/profiles.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject, PathSegment } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
@@ -19,6 +20,10 @@ export interface SourceFile {
    * value wins.
    */
   readonly allowsRepeatedKeys?: boolean;
+  /** Whose rules the file is read by. By default, Lockstep's. */
+  readonly profile?: Profile | undefined;
+  /** Whether Flux's objects in the file declare child stacks. */
+  readonly declaresFluxChildren?: boolean | undefined;
 }
 
 /** Where a manifest begins. Lines and columns start at 1. */

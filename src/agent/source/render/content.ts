@@ -1,3 +1,4 @@
+import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { scanUnreadDeclaration } from "../../../core/config/children/declarations.ts";
 import { skipsSubfolders } from "../../../core/config/tools/argocd/own-application.ts";
@@ -43,6 +44,7 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
   /** The stack's folder or its only file; `.` for the repository's root. */
   readonly path: string;
   readonly reportsPath: string;
+  readonly profile?: Profile | undefined;
   readonly conventions?: ToolName | undefined;
   /** Flux's ignore rules from `source.ignore`. */
   readonly sourceIgnore?: string | undefined;
@@ -292,7 +294,7 @@ async function parseSelection(
     pendingSlots.delete(path);
     const hasSkipMarker = !isBuilt && text.includes(SKIP_MARKER);
     if (hasSkipMarker && conventions === "argocd") continue;
-    const parsed = await parseRendered(output, cache, variables);
+    const parsed = await parseRendered(output, cache, variables, options);
     if (!parsed.ok && slot !== undefined && !isBuilt && containsOnlyDeclarations(text, options)) {
       brokenDeclarations.push({ path, text, problems: parsed.problems });
       continue;

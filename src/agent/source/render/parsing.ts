@@ -1,4 +1,6 @@
 import { setImmediate } from "node:timers/promises";
+import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
+import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { withRenderingInfo } from "../../../core/manifests/inputs/rendering.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile } from "../../../core/manifests/manifest.ts";
@@ -10,15 +12,23 @@ import type { SourceCache } from "./source-cache.ts";
 /** The longest text that is parsed without yielding. It takes a few hundredths of a second. */
 const UNINTERRUPTED_LENGTH_MAX = 64 * 1024;
 
+/** The settings of a stack that decide how its files are read. */
+export interface ReadingOptions {
+  readonly profile?: Profile | undefined;
+  readonly children?: StackConfig["children"];
+}
+
 /** Parses a renderer's output. The result stays cached as long as the output does. */
 export async function parseRendered(
-  file: RenderedFile,
+  output: RenderedFile,
   cache: SourceCache,
   stackVariables: Variables | undefined,
+  { profile, children }: ReadingOptions = {},
 ): Promise<ParsedFile> {
-  const variables = mayUseVariables(file.text) ? stackVariables : undefined;
-  const cached = cache.parsed.get(file);
+  const variables = mayUseVariables(output.text) ? stackVariables : undefined;
+  const cached = cache.parsed.get(output);
   if (cached !== undefined && cached.variables === variables) return cached.result;
+  const file = { ...output, profile, declaresFluxChildren: children?.from.includes("flux") };
   // `secondText` is the output of a second render. Its differences reveal generated values, such as
   // passwords.
   const { secondText } = file;
@@ -30,7 +40,7 @@ export async function parseRendered(
   const parsed = withRenderingInfo(file, firstParse, secondParse);
   const filtered = file.skipsNonCrds === true ? withOnlyCrds(parsed) : parsed;
   const result = file.isBuilt === true ? withoutEmptyOutput(filtered) : filtered;
-  cache.parsed.set(file, { variables, result });
+  cache.parsed.set(output, { variables, result });
   return result;
 }
 

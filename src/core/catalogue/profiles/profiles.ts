@@ -9,10 +9,19 @@ export interface Profile {
    * strings, and takes unquoted dates as timestamps.
    */
   readonly yaml: "kubectl" | "kustomize";
+  /** The same for Flux's own objects, if they declare children. Flux would have read those files. */
+  readonly fluxObjectYaml: "kubectl" | "kustomize";
   /** Whose hook annotations count. If an object has both, Argo CD's win. */
   readonly hooks: readonly ("helm" | "argo")[];
   /** Whether Helm's install and upgrade hooks run only for that operation, or on every sync. */
   readonly helmHooksRun: "by-operation" | "every-sync";
+  /**
+   * `lenient`: case does not matter, and an unknown hook is an error. `exact`: a name in another
+   * case is unknown, and an object that has only unknown hooks is skipped.
+   */
+  readonly hookNames: "lenient" | "exact";
+  /** The annotations that give an ordinary object its wave. The first one that it has counts. */
+  readonly waveKeys: readonly string[];
   /** What happens if a revision defines an object more than once. */
   readonly repeatedObjects: "error" | "last-wins";
   /** Whose mark lets an object be recreated, besides `lockstep.dev/recreate: allowed`. */
@@ -21,12 +30,18 @@ export interface Profile {
   readonly substitutesWithoutVariables: boolean;
 }
 
+const SYNC_WAVE = "argocd.argoproj.io/sync-wave";
+export const HOOK_WEIGHT = "helm.sh/hook-weight";
+
 export const PROFILES = {
   Lockstep: {
     name: "Lockstep",
     yaml: "kubectl",
+    fluxObjectYaml: "kustomize",
     hooks: ["argo", "helm"],
     helmHooksRun: "by-operation",
+    hookNames: "lenient",
+    waveKeys: [SYNC_WAVE],
     repeatedObjects: "error",
     forceMark: undefined,
     substitutesWithoutVariables: true,
@@ -35,8 +50,11 @@ export const PROFILES = {
   Kustomization: {
     name: "Kustomization",
     yaml: "kustomize",
+    fluxObjectYaml: "kustomize",
     hooks: [],
     helmHooksRun: "by-operation",
+    hookNames: "lenient",
+    waveKeys: [],
     repeatedObjects: "error",
     forceMark: "flux",
     substitutesWithoutVariables: false,
@@ -45,8 +63,11 @@ export const PROFILES = {
   HelmRelease: {
     name: "HelmRelease",
     yaml: "kubectl",
+    fluxObjectYaml: "kubectl",
     hooks: ["helm"],
     helmHooksRun: "by-operation",
+    hookNames: "lenient",
+    waveKeys: [],
     repeatedObjects: "error",
     forceMark: undefined,
     substitutesWithoutVariables: false,
@@ -55,8 +76,11 @@ export const PROFILES = {
   Application: {
     name: "Application",
     yaml: "kubectl",
+    fluxObjectYaml: "kubectl",
     hooks: ["argo", "helm"],
     helmHooksRun: "every-sync",
+    hookNames: "exact",
+    waveKeys: [SYNC_WAVE, HOOK_WEIGHT],
     repeatedObjects: "last-wins",
     forceMark: "argocd",
     substitutesWithoutVariables: true,

@@ -1,5 +1,7 @@
 import { maskedExcerpt } from "../../model/base/masking.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { PROFILES, type Profile } from "../profiles/profiles.ts";
+import { FLUX_FORCE_KEY, hasForceMark, SYNC_OPTIONS_KEY } from "./force-marks.ts";
 import {
   describeMark,
   explainUnsupported,
@@ -30,17 +32,35 @@ const HARMLESS_KEY =
 const HARMLESS_VALUE =
   /^(?:|enabled|override|false|0|f|(?:Prune|Delete|ServerSideApply|SkipDryRunOnMissingResource|ApplyOutOfSyncOnly|ClientSideApplyMigration|Validate)=true|(?:Replace|Force)=false)$/i;
 
-/** Apart from its protections, this is the only key that Flux also reads from labels. */
-const FLUX_FORCE_KEY = "kustomize.toolkit.fluxcd.io/force";
+const FORCE_VALUE = /^(?:enabled|disabled)$/i;
 
 /** Warns of a manifest's labels and annotations for other tools that Lockstep does not follow. */
-export function findMarkWarnings(body: JsonObject): readonly MarkWarning[] {
+export function findMarkWarnings(
+  body: JsonObject,
+  profile: Profile = PROFILES.Lockstep,
+): readonly MarkWarning[] {
+  const isForced = hasForceMark(body, profile);
   return (["annotations", "labels"] as const).flatMap((field) =>
     Object.entries(objectAt(body, "metadata", field) ?? {}).flatMap(([key, value]) => {
-      const what = typeof value === "string" ? findWarning({ field, key }, value) : undefined;
+      if (typeof value !== "string") return [];
+      if (key === FLUX_FORCE_KEY && profile.forceMark === "flux" && FORCE_VALUE.test(value))
+        return [];
+      const isForcedOptions =
+        key === SYNC_OPTIONS_KEY && profile.forceMark === "argocd" && isForced;
+      const what = findWarning(
+        { field, key },
+        isForcedOptions ? withoutForceOptions(value) : value,
+      );
       return what === undefined ? [] : [{ path: ["metadata", field, key], what }];
     }),
   );
+}
+
+function withoutForceOptions(options: string): string {
+  return options
+    .split(",")
+    .filter((each) => !/^(?:Force|Replace)=true$/.test(each.trim()))
+    .join(",");
 }
 
 function findWarning(

@@ -1,3 +1,4 @@
+import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { quoted } from "../../model/base/text.ts";
 import { objectAt, textAt } from "../../model/object/json.ts";
@@ -30,12 +31,12 @@ interface Expansion {
  * Sets `hook` on the manifests that are hooks. A Job or Pod gets one manifest for each of its
  * phases. `generateName` becomes a stable name, so each run replaces the previous one.
  */
-export function expandHooks(inputManifests: readonly Manifest[]): Expansion {
+export function expandHooks(inputManifests: readonly Manifest[], profile: Profile): Expansion {
   const usedKeys = new Set(inputManifests.map(({ id }) => objectKey(id)));
-  const skipped = inputManifests.filter(({ body }) => isSkipHook(body));
+  const skipped = inputManifests.filter(({ body }) => isSkipHook(body, profile));
   const expanded = inputManifests
-    .filter(({ body }) => !isSkipHook(body))
-    .flatMap((each) => expand(each, usedKeys));
+    .filter(({ body }) => !isSkipHook(body, profile))
+    .flatMap((each) => expand(each, usedKeys, profile));
   const { manifests, warnings } = resolveTwins(expanded, (each, hook) =>
     withUniqueName(each, hook, usedKeys),
   );
@@ -45,16 +46,20 @@ export function expandHooks(inputManifests: readonly Manifest[]): Expansion {
     warnings: [
       ...skipped.map((each) => ({
         where: formatLocation(each.location),
-        what: describeUnappliedHook(each.body),
+        what: describeUnappliedHook(each.body, profile),
       })),
       ...warnings,
     ],
-    problems: findProblems(manifests),
+    problems: findProblems(manifests, profile),
   };
 }
 
-function expand(manifest: Manifest, usedKeys: Set<ObjectKey>): readonly Manifest[] {
-  const hooks = readHooks(manifest.body);
+function expand(
+  manifest: Manifest,
+  usedKeys: Set<ObjectKey>,
+  profile: Profile,
+): readonly Manifest[] {
+  const hooks = readHooks(manifest.body, profile);
   const [first] = hooks;
   if (first === undefined) return [manifest];
   const operations = [...new Set(hooks.flatMap((hook) => hook.operations))];
@@ -83,7 +88,7 @@ function withUniqueName(manifest: Manifest, hook: Hook, usedKeys: Set<ObjectKey>
   return { ...manifest, id, body, hook: { ...hook, keyInGit: objectKey(manifest.id) } };
 }
 
-function findProblems(manifests: readonly Manifest[]): readonly Problem[] {
+function findProblems(manifests: readonly Manifest[], profile: Profile): readonly Problem[] {
   const firstOverLimit = manifests.filter(({ hook }) => hook !== undefined)[HOOKS_MAX];
   if (firstOverLimit !== undefined) {
     return [
@@ -95,10 +100,10 @@ function findProblems(manifests: readonly Manifest[]): readonly Problem[] {
     ];
   }
   return manifests
-    .filter(({ hook, body }) => hook === undefined && hookEventsOf(body).length > 0)
+    .filter(({ hook, body }) => hook === undefined && hookEventsOf(body, profile).length > 0)
     .map((each) => ({
       where: formatLocation(each.location),
-      what: `${objectKey(each.id)}: unknown hook ${quoted(hookEventsOf(each.body).join(","))}`,
+      what: `${objectKey(each.id)}: unknown hook ${quoted(hookEventsOf(each.body, profile).join(","))}`,
       expected: "a hook of Helm or Argo CD, such as pre-upgrade or PreSync",
     }));
 }

@@ -1,3 +1,4 @@
+import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
@@ -16,8 +17,12 @@ import type { Manifest } from "../manifest.ts";
  * Sorts objects into stages by phase and weight. A dependency moves to the stage of its earliest
  * dependent, so that hook order cannot create a cycle.
  */
-export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly Edge[]): HookOrder {
-  const positions = rankPositions(manifests);
+export function orderHooks(
+  manifests: readonly Manifest[],
+  graphEdges: readonly Edge[],
+  profile?: Profile,
+): HookOrder {
+  const positions = rankPositions(manifests, profile);
   const hookKeys = new Set(
     positions.filter(({ hook }) => hook !== undefined).map(({ key }) => key),
   );
@@ -56,14 +61,17 @@ export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly 
   };
 }
 
-function rankPositions(manifests: readonly Manifest[]): readonly RolloutPosition[] {
+function rankPositions(
+  manifests: readonly Manifest[],
+  profile: Profile | undefined,
+): readonly RolloutPosition[] {
   const ranked = manifests
     .map((manifest) => {
       const { id, body, hook } = manifest;
       return {
         position: { key: objectKey(id), id, hook },
         phase: PHASE_RANK[hook?.phase ?? "sync"],
-        weight: hook?.weight ?? waveOf(body),
+        weight: hook?.weight ?? waveOf(body, profile),
         ...findTwinRank(manifest),
         // Within a stage, Jobs and Pods come last, and objects are sorted by name.
         tieBreaker: `${hook?.isTask === true ? 1 : 0} ${id.name} ${objectKey(id)}`,

@@ -1,3 +1,4 @@
+import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
@@ -26,8 +27,12 @@ export function isDisposableKind(id: ObjectId): boolean {
  * - `disposable`: it served one rollout, so it is pruned without counting towards the prune limit.
  * - `ordinary`: it is pruned like a main object.
  */
-export function retentionOf(object: JsonObject): "kept" | "disposable" | "ordinary" {
-  const hooks = readHooks(object);
+export function retentionOf(
+  object: JsonObject,
+  profile: Profile,
+): "kept" | "disposable" | "ordinary" {
+  // Argo CD never prunes a hook, so an install hook that it runs on every sync may still hold data.
+  const hooks = readHooks(object, { ...profile, helmHooksRun: "by-operation" });
   const [hook] = hooks;
   if (hook === undefined) return "ordinary";
   if (hook.isTask) return "disposable";

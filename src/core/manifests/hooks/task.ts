@@ -1,3 +1,4 @@
+import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import { parseTime } from "../../model/base/time.ts";
 import {
   type JsonObject,
@@ -64,12 +65,14 @@ export function taskStatusOf(task: JsonObject): "running" | "complete" | "failed
 }
 
 /** Whether the object is a hook Job or Pod that has not finished, and is not being deleted. */
-export function isActiveHook(object: JsonObject): boolean {
-  return isHookTask(object) && taskStatusOf(object) === "running" && !isTerminating(object);
+export function isActiveHook(object: JsonObject, profile: Profile): boolean {
+  return (
+    isHookTask(object, profile) && taskStatusOf(object) === "running" && !isTerminating(object)
+  );
 }
 
-export function isFinishedTask(object: JsonObject): boolean {
-  return isHookTask(object) && taskStatusOf(object) !== "running";
+export function isFinishedTask(object: JsonObject, profile: Profile): boolean {
+  return isHookTask(object, profile) && taskStatusOf(object) !== "running";
 }
 
 /**

@@ -1,3 +1,4 @@
+import { PROFILES, type Profile } from "../../catalogue/profiles/profiles.ts";
 import type { StringMap } from "../files/overlay.ts";
 import { hookEventsOf } from "../hook-annotations.ts";
 import type { ParsedManifest } from "../manifest.ts";
@@ -14,6 +15,7 @@ export interface CommonMetadata {
 interface Settings {
   readonly commonMetadata?: CommonMetadata | undefined;
   readonly helm: HelmOptions;
+  readonly profile?: Profile | undefined;
   /** The secret values in the settings. */
   readonly secrets?: readonly string[] | undefined;
 }
@@ -27,7 +29,10 @@ export class CommonMetadataCache {
     { readonly settingsKey: string; readonly objects: Objects }
   >();
 
-  addTo(objects: Objects, { commonMetadata, helm, secrets = [] }: Settings): Objects {
+  addTo(
+    objects: Objects,
+    { commonMetadata, helm, secrets = [], profile = PROFILES.Lockstep }: Settings,
+  ): Objects {
     if (commonMetadata === undefined) return objects;
     const skipsHooks = helm.postRenderStrategy === "nohooks";
     const isSensitive = [commonMetadata.labels, commonMetadata.annotations]
@@ -37,7 +42,7 @@ export class CommonMetadataCache {
     const cached = this.#results.get(objects);
     if (cached?.settingsKey === settingsKey) return cached.objects;
     const result = objects.map((each) =>
-      isExempt(each, skipsHooks) ? each : withMetadata(each, commonMetadata, isSensitive),
+      isExempt(each, skipsHooks, profile) ? each : withMetadata(each, commonMetadata, isSensitive),
     );
     this.#results.set(objects, { settingsKey, objects: result });
     return result;
@@ -48,9 +53,13 @@ export class CommonMetadataCache {
  * Whether a chart's object gets no `commonMetadata`. Flux adds it in a post-renderer, which never
  * sees `crds/`. With `postRenderStrategy: nohooks`, it does not see hooks either.
  */
-function isExempt({ body, rendering }: ParsedManifest, skipsHooks: boolean): boolean {
+function isExempt(
+  { body, rendering }: ParsedManifest,
+  skipsHooks: boolean,
+  profile: Profile,
+): boolean {
   if (rendering?.isInRelease !== true) return false;
-  return rendering.isChartCrd === true || (skipsHooks && hookEventsOf(body).length > 0);
+  return rendering.isChartCrd === true || (skipsHooks && hookEventsOf(body, profile).length > 0);
 }
 
 /**

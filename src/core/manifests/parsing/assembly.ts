@@ -1,3 +1,4 @@
+import { PROFILES, type Profile } from "../../catalogue/profiles/profiles.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { compareUtf16, pathText, quoted } from "../../model/base/text.ts";
@@ -25,6 +26,7 @@ import {
   type Warning,
 } from "../manifest.ts";
 import { withoutCrdCopies } from "./crd-copies.ts";
+import { withoutOverridden } from "./repeated-objects.ts";
 
 /** The most objects in one revision. */
 export const OBJECTS_MAX = 100_000;
@@ -41,6 +43,8 @@ export interface AssembleOptions {
   readonly scopeOf: ScopeOf;
   /** The objects that no manifest may define: the stack's state ConfigMap. */
   readonly ownObjects: ReadonlySet<ObjectKey>;
+  /** Whose rules the stack follows. By default, Lockstep's. */
+  readonly profile?: Profile | undefined;
 }
 
 type Scopes = ReadonlyMap<string, ReturnType<ScopeOf>>;
@@ -51,6 +55,8 @@ export interface AssembledManifests {
   readonly definedScopes: Scopes;
   /** Objects with Argo CD's `Skip` hook, which are neither applied nor pruned. */
   readonly skipped: ReadonlySet<ObjectKey>;
+  /** Set if a later definition of an object replaced an earlier one. */
+  readonly hasRepeatedObjects?: true;
   readonly manifests: readonly Manifest[];
   readonly warnings: readonly Warning[];
 }
@@ -84,9 +90,13 @@ export function assembleManifests(
   const namespaceResults = parsed
     .toSorted((a, b) => compareLocations(a.location, b.location))
     .map((manifest) => withNamespace(manifest, scopeOf, options.defaultNamespace));
-  const { manifests, skipped, ...hookIssues } = expandHooks(
-    withoutCrdCopies(namespaceResults.map(({ manifest }) => manifest)),
-  );
+  const { profile = PROFILES.Lockstep } = options;
+  const definitions = withoutCrdCopies(namespaceResults.map(({ manifest }) => manifest));
+  const winners =
+    profile.repeatedObjects === "last-wins"
+      ? withoutOverridden(definitions)
+      : { manifests: definitions, warnings: [] };
+  const { manifests, skipped, ...hookIssues } = expandHooks(winners.manifests, profile);
   const problems = [
     ...hookIssues.problems,
     ...findDuplicates(manifests),
@@ -101,7 +111,8 @@ export function assembleManifests(
       manifests: sortedByKey(manifests),
       skipped,
       definedScopes,
-      warnings: [...namespaceResults, hookIssues].flatMap(({ warnings }) => warnings),
+      ...(winners.warnings.length > 0 && { hasRepeatedObjects: true }),
+      warnings: [...namespaceResults, winners, hookIssues].flatMap(({ warnings }) => warnings),
     },
   };
 }

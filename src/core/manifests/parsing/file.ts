@@ -1,5 +1,6 @@
+import { PROFILES } from "../../catalogue/profiles/profiles.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { isJsonList, type Json } from "../../model/object/json.ts";
+import { isJsonList, type Json, textAt } from "../../model/object/json.ts";
 import { explainUnreadDocument, findLfsPointer, isCompleteObject } from "../files/unread-input.ts";
 import type { Variables } from "../inputs/variables/substitution.ts";
 import type { ParsedFile, SkippedInput, SourceFile, Warning } from "../manifest.ts";
@@ -62,7 +63,7 @@ function* readDocuments(
   const results: DocumentResult[] = [];
   let errorCount = 0;
   let objectCount = 0;
-  for (const document of parseManifestYaml(file.text)) {
+  for (const document of documentsOf(file)) {
     const result = readDocument(document, file, looksLikeManifest, variables);
     results.push(result);
     errorCount += result.problems.length;
@@ -74,6 +75,27 @@ function* readDocuments(
     yield;
   }
   return mergeResults(results, file.path);
+}
+
+function* documentsOf(file: SourceFile): Generator<YamlDocument> {
+  const { text, profile: { yaml, fluxObjectYaml } = PROFILES.Lockstep } = file;
+  const readsFluxObjectsAgain =
+    file.declaresFluxChildren === true && file.isBuilt !== true && fluxObjectYaml !== yaml;
+  const otherReading = parseManifestYaml(text, fluxObjectYaml);
+  for (const document of parseManifestYaml(text, yaml)) {
+    const isFluxObject =
+      textAt(document.value, "apiVersion")?.includes(".toolkit.fluxcd.io/") === true;
+    yield readsFluxObjectsAgain && isFluxObject ? advanceTo(document, otherReading) : document;
+  }
+}
+
+/** The same document in another reading of its text. */
+function advanceTo(document: YamlDocument, reading: Iterator<YamlDocument>): YamlDocument {
+  const { line } = document.positionOf([]);
+  for (let step = reading.next(); step.done !== true; step = reading.next()) {
+    if (step.value.value !== null && step.value.positionOf([]).line === line) return step.value;
+  }
+  return document;
 }
 
 function mergeResults(results: readonly DocumentResult[], path: string): ParsedFile {
@@ -146,6 +168,7 @@ function readDocument(
   if (!isObjectLike(value)) return readNonObject(document, file);
   const objects = parseObject(value, {
     file: file.path,
+    profile: file.profile ?? PROFILES.Lockstep,
     isBuilt: file.isBuilt,
     positionOf: document.positionOf,
     variables,

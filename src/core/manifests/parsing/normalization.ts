@@ -1,3 +1,4 @@
+import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import { findMarkWarnings } from "../../catalogue/protections/warnings.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import { base64Of } from "../../model/base/encoding.ts";
@@ -93,7 +94,7 @@ const STRIPPED_PREFIXES: readonly {
  * keys. A Secret's `stringData` is merged into `data`, because the server would keep keys that a
  * later commit removes from `stringData`. Messages never quote a value.
  */
-export function stripManifest(body: JsonObject): StrippedManifest {
+export function stripManifest(body: JsonObject, profile?: Profile): StrippedManifest {
   const serverPaths = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
   const strippedKeys = findStrippedKeys(body);
   const stripped = withoutKeys(serverPaths.reduce(withoutPath, body), strippedKeys);
@@ -106,7 +107,7 @@ export function stripManifest(body: JsonObject): StrippedManifest {
       what: `${field.at(-1) === "labels" ? "label" : "annotation"} ${quoted(key)} ${why} and is ignored`,
     })),
     ...findIneffectiveKeys(stripped),
-    ...findMarkWarnings(stripped),
+    ...findMarkWarnings(stripped, profile),
   ];
   if (!isSecret(stripped) || stripped["stringData"] === undefined) {
     return { body: stripped, warnings, problems: [] };

@@ -1,3 +1,4 @@
+import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import { didYouMean, type Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
 import { escapeInvisibleCharacters, pathText, quoted, truncate } from "../../model/base/text.ts";
@@ -35,6 +36,7 @@ export interface ParsedObjects {
 /** The file that a value comes from, and how to locate its fields. */
 interface ParseContext {
   readonly file: string;
+  readonly profile: Profile;
   readonly isBuilt?: boolean | undefined;
   /** The object's kind and name, for locations in rendered output. */
   readonly object?: string;
@@ -168,7 +170,10 @@ function itemContext(context: ParseContext, index: number): ParseContext {
 }
 
 function substituteAndParse(written: JsonObject, context: ParseContext): ParsedObjects {
-  if (context.variables === undefined || explainExcludedHook(written) !== undefined) {
+  if (
+    context.variables === undefined ||
+    explainExcludedHook(written, context.profile) !== undefined
+  ) {
     return toManifest(written, context);
   }
   const { value, errors, warnings, isChanged, usesSecret, ...affectedFields } = substitute(
@@ -200,14 +205,14 @@ function substituteAndParse(written: JsonObject, context: ParseContext): ParsedO
 }
 
 function toManifest(value: JsonObject, context: ParseContext): ParsedObjects {
-  const exclusion = explainExcludedHook(value);
+  const exclusion = explainExcludedHook(value, context.profile);
   if (exclusion !== undefined) {
     // The location of rendered output omits the object's name here, because a test Pod's random
     // name would change the stored status on every render.
     const where = context.isBuilt === true ? context.file : whereOf(context, []);
     return { ...NO_OBJECTS, warnings: [{ where, what: exclusion }] };
   }
-  if (isLocalConfig(value)) {
+  if (isLocalConfig(value, context.profile)) {
     const what = "skipped an object annotated with config.kubernetes.io/local-config";
     return { ...NO_OBJECTS, warnings: [{ where: whereOf(context, []), what }] };
   }
@@ -220,8 +225,8 @@ function toManifest(value: JsonObject, context: ParseContext): ParsedObjects {
       problems: [{ where: whereOf(context, ciphertextPath), what, expected }],
     };
   }
-  const stripped = stripManifest(value);
-  const problems = [...findIdentityProblems(value), ...stripped.problems].map(
+  const stripped = stripManifest(value, context.profile);
+  const problems = [...findIdentityProblems(value, context.profile), ...stripped.problems].map(
     ({ path, what, expected }) => ({ where: whereOf(context, path), what, expected }),
   );
   if (problems.length > 0) return { ...NO_OBJECTS, problems };
@@ -240,9 +245,9 @@ function toManifest(value: JsonObject, context: ParseContext): ParsedObjects {
  * @see
  * https://github.com/kubernetes-sigs/kustomize/blob/master/cmd/config/docs/api-conventions/functions-spec.md
  */
-function isLocalConfig(value: JsonObject): boolean {
+function isLocalConfig(value: JsonObject, { yaml }: Profile): boolean {
   const annotation = valueAt(value, "metadata", "annotations", "config.kubernetes.io/local-config");
-  return annotation === "true";
+  return yaml === "kustomize" ? (annotation ?? "false") !== "false" : annotation === "true";
 }
 
 function listError(
@@ -356,7 +361,7 @@ const IDENTITY_FIELDS: readonly IdentityField[] = [
  *
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#path-segment-names
  */
-function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
+function findIdentityProblems(body: JsonObject, profile: Profile): readonly PathProblem[] {
   const metadata = body["metadata"] ?? {};
   if (!isJsonObject(metadata)) {
     return [{ path: ["metadata"], what: "metadata is not a map", expected: "a map with a name" }];
@@ -365,7 +370,7 @@ function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
   const problems = IDENTITY_FIELDS.flatMap((field) => fieldProblems(field, body));
   if (!hasGenerateName) return problems;
   // Only a hook may use `generateName`.
-  if (hookEventsOf(body).length > 0) {
+  if (hookEventsOf(body, profile).length > 0) {
     const name = metadata["name"] ?? metadata["generateName"] ?? null;
     return IDENTITY_FIELDS.flatMap((field) =>
       fieldProblems(field, { ...body, metadata: { ...metadata, name } }),

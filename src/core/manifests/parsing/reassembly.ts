@@ -29,6 +29,8 @@ export function reassemble(
   // `twins` is set on an object that shares its id with a hook. The two may be in different files,
   // so one file cannot be assembled alone.
   if (base.manifests.some(({ twins }) => twins !== undefined)) return undefined;
+  // The edited file may hold the definition that another file overrides.
+  if (base.hasRepeatedObjects === true) return undefined;
   const scopeOf = combineScopes(base.definedScopes, options.scopeOf);
   const before = assembleInIsolation(edit.before, { ...options, scopeOf });
   const after = before && assembleInIsolation(edit.after, { ...options, scopeOf });

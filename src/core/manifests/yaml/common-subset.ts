@@ -1,10 +1,10 @@
 // Most manifests use a small part of YAML, which can be read line by line at a fraction of the full parser's cost.
 // This reader reports no errors: anything unusual or wrong goes to the full parser.
 
-import type { Json, PathSegment } from "../../model/object/json.ts";
+import { type Json, objectAt, type PathSegment, valueAt } from "../../model/object/json.ts";
 import type { TextPosition, YamlDocument } from "./document.ts";
 import { parseYaml } from "./parser.ts";
-import { keyText, parseScalar } from "./scalars.ts";
+import { keyText, resolveScalar, type YamlDialect } from "./scalars.ts";
 
 /**
  * Larger or deeper documents go to the full parser. That parser has higher limits, so this reader
@@ -25,17 +25,21 @@ const LINE_END = /^(?: *$| +#)/;
 const UNSUPPORTED = new Error("outside the common subset of YAML");
 
 /** The same as `parseYaml`, except that empty documents may be left out. */
-export function* parseManifestYaml(text: string): Generator<YamlDocument> {
+export function* parseManifestYaml(
+  text: string,
+  dialect: YamlDialect = "kubectl",
+): Generator<YamlDocument> {
   const marker = /(?<=^|\n)--- *(?:\n|$)/g;
   let markerStart = 0;
   let start = 0;
   let linesBefore = 0;
   while (start < text.length) {
     const end = marker.exec(text)?.index ?? text.length;
-    const result = readDocument(text.slice(start, end), linesBefore);
+    const result = readDocument(text.slice(start, end), linesBefore, dialect);
     if (result === undefined) {
       // Leading line breaks keep the full parser's line numbers correct.
-      yield* parseYaml("\n".repeat(Math.max(linesBefore - 1, 0)) + text.slice(markerStart));
+      const rest = "\n".repeat(Math.max(linesBefore - 1, 0)) + text.slice(markerStart);
+      yield* parseYaml(rest, undefined, undefined, dialect);
       return;
     }
     if (result.document !== undefined) yield result.document;
@@ -50,6 +54,7 @@ export function* parseManifestYaml(text: string): Generator<YamlDocument> {
 function readDocument(
   text: string,
   linesBefore: number,
+  dialect: YamlDialect,
 ): { readonly document?: YamlDocument; readonly lineCount: number } | undefined {
   if (text.length > DOCUMENT_LENGTH_MAX || UNSUPPORTED_TEXT.test(text)) return undefined;
   const lines = text.split("\n");
@@ -60,11 +65,12 @@ function readDocument(
   try {
     // JSON.parse builds compact objects, whose strings do not keep the file's text in memory.
     // oxlint-disable-next-line typescript/no-unsafe-assignment -- parsed JSON is Json
-    value = JSON.parse(new BlockReader(lines).readMap(0, 0));
+    value = JSON.parse(new BlockReader(lines, dialect).readMap(0, 0));
   } catch (error) {
     if (error === UNSUPPORTED) return undefined;
     throw error;
   }
+  if (dialect === "kustomize" && mayHaveTypedAnnotation(value)) return undefined;
   const start = { line: firstContentLine + 1, column: 1 };
   let fullyParsed: YamlDocument | undefined;
   function positionOf(steps: readonly PathSegment[]): TextPosition {
@@ -75,17 +81,28 @@ function readDocument(
   return { document: { value, isBroken: false, problems: [], positionOf }, lineCount };
 }
 
+/** kustomize keeps the text of an annotation such as `1.10`, which this reader has not kept. */
+function mayHaveTypedAnnotation(value: Json): boolean {
+  const annotations = Object.values(objectAt(value, "metadata", "annotations") ?? {});
+  return (
+    valueAt(value, "items") !== undefined ||
+    annotations.some((each) => typeof each !== "string" || /^\d{4}-\d\d-\d\dT/.test(each))
+  );
+}
+
 /** Translates indented maps and lists to JSON text. */
 class BlockReader {
   readonly #lines: string[];
+  readonly #dialect: YamlDialect;
   #lineIndex = 0;
 
-  constructor(lines: string[]) {
+  constructor(lines: string[], dialect: YamlDialect) {
     this.#lines = lines;
+    this.#dialect = dialect;
   }
 
   readMap(indent: number, depth: number): string {
-    const members = new MapMembers();
+    const members = new MapMembers(this.#dialect);
     while (this.#skipToNextIndent() >= indent) {
       const rest = members.readKey(this.#line.slice(indent));
       this.#lineIndex += 1;
@@ -145,7 +162,7 @@ class BlockReader {
       return JSON.stringify(this.#readLiteralBlock(parentIndent) + (text === "|" ? "\n" : ""));
     }
     if (PLAIN_START.test(text)) return this.#readPlainScalar(text, parentIndent);
-    const [json, rest] = readFlow(text, 0);
+    const [json, rest] = readFlow(text, 0, this.#dialect);
     if (!LINE_END.test(rest)) throw UNSUPPORTED;
     return json;
   }
@@ -158,7 +175,7 @@ class BlockReader {
       plain += ` ${this.#line.trim()}`;
     }
     if (/: |:$| #/.test(plain)) throw UNSUPPORTED;
-    return plainJson(plain);
+    return plainJson(plain, this.#dialect, false);
   }
 
   /** The text of a `|` block, without the line feeds at its end. */
@@ -181,7 +198,12 @@ class BlockReader {
 /** The members of one map, as JSON text. */
 class MapMembers {
   readonly #keys = new Set<string>();
+  readonly #dialect: YamlDialect;
   #json = "";
+
+  constructor(dialect: YamlDialect) {
+    this.#dialect = dialect;
+  }
 
   get json(): string {
     return `{${this.#json}}`;
@@ -191,7 +213,9 @@ class MapMembers {
   readKey(text: string): string {
     const [matchedText, token] = KEY.exec(text) ?? [];
     if (matchedText === undefined || token === undefined) throw UNSUPPORTED;
-    const key = /^["']/.test(token) ? token.slice(1, -1) : keyText(parseScalar(token));
+    const key = /^["']/.test(token)
+      ? token.slice(1, -1)
+      : keyText(resolveScalar(this.#dialect, token, false));
     if (key === undefined || this.#keys.has(key)) throw UNSUPPORTED;
     this.#json += `${this.#keys.size === 0 ? "" : ","}${JSON.stringify(key)}:`;
     this.#keys.add(key);
@@ -204,25 +228,29 @@ class MapMembers {
 }
 
 /** Reads a quoted scalar, a plain scalar without spaces, or a one-line collection in brackets. */
-function readFlow(text: string, depth: number): [json: string, rest: string] {
-  if (text.startsWith("{") || text.startsWith("[")) return readBrackets(text, depth + 1);
+function readFlow(text: string, depth: number, dialect: YamlDialect): [json: string, rest: string] {
+  if (text.startsWith("{") || text.startsWith("[")) return readBrackets(text, depth + 1, dialect);
   const token = (QUOTED.exec(text) ?? PLAIN_IN_FLOW.exec(text))?.[0];
   if (token === undefined) throw UNSUPPORTED;
   const rest = text.slice(token.length);
   if (token.startsWith("'")) {
     return [JSON.stringify(token.slice(1, -1).replaceAll("''", "'")), rest];
   }
-  return [token.startsWith('"') ? token : plainJson(token), rest];
+  return [token.startsWith('"') ? token : plainJson(token, dialect, true), rest];
 }
 
-function readBrackets(text: string, depth: number): [json: string, rest: string] {
+function readBrackets(
+  text: string,
+  depth: number,
+  dialect: YamlDialect,
+): [json: string, rest: string] {
   if (depth > DEPTH_MAX) throw UNSUPPORTED;
-  const members = text.startsWith("{") ? new MapMembers() : undefined;
+  const members = text.startsWith("{") ? new MapMembers(dialect) : undefined;
   const close = members === undefined ? "]" : "}";
   const items: string[] = [];
   let rest = text.slice(1).trimStart();
   while (!rest.startsWith(close)) {
-    const [json, after] = readFlow(members?.readKey(rest) ?? rest, depth);
+    const [json, after] = readFlow(members?.readKey(rest) ?? rest, depth, dialect);
     if (members === undefined) items.push(json);
     else members.addValue(json);
     rest = after.trimStart();
@@ -232,8 +260,8 @@ function readBrackets(text: string, depth: number): [json: string, rest: string]
   return [members?.json ?? `[${items.join(",")}]`, rest.slice(1)];
 }
 
-function plainJson(text: string): string {
-  const scalar = parseScalar(text);
+function plainJson(text: string, dialect: YamlDialect, isInBrackets: boolean): string {
+  const scalar = resolveScalar(dialect, text, isInBrackets);
   if (scalar.kind === "refused") throw UNSUPPORTED;
   return scalar.kind === "null" ? "null" : JSON.stringify(scalar.value);
 }

@@ -24,6 +24,7 @@ import {
   parseTaggedScalar,
   STANDARD_TAG,
   UNKNOWN_TAG,
+  type YamlDialect,
 } from "./scalars.ts";
 
 /** An error or warning at an offset in the text. */
@@ -59,6 +60,8 @@ interface AnchorEntry {
 }
 
 interface WalkState {
+  readonly dialect: YamlDialect;
+  isInBrackets: boolean;
   readonly problems: ContentProblem[];
   readonly anchors: Map<string, AnchorEntry>;
   valueCount: number;
@@ -80,11 +83,14 @@ interface WalkState {
 export function convertYaml(
   root: unknown,
   aliasedLengthMax: number = Number.POSITIVE_INFINITY,
+  dialect: YamlDialect = "kubectl",
 ): {
   readonly value: Json;
   readonly problems: readonly ContentProblem[];
 } {
   const walk: WalkState = {
+    dialect,
+    isInBrackets: false,
     problems: [],
     anchors: new Map(),
     valueCount: 0,
@@ -122,13 +128,30 @@ function convertNode(
   path: Path | undefined,
   walk: WalkState,
 ): Json {
-  if (isScalar(node)) return jsonOf(parseTaggedScalar(node), { node, path, walk });
+  if (isScalar(node)) {
+    // kustomize keeps the text of every annotation, even if it looks like a number or a boolean.
+    if (walk.dialect === "kustomize" && isAnnotation(path)) return String(node.value);
+    return jsonOf(parseTaggedScalar(node, walk.dialect, walk.isInBrackets), { node, path, walk });
+  }
   const kind = isMap(node) ? "map" : "seq";
   if (node.tag !== undefined && node.tag !== "!" && node.tag !== STANDARD_TAG + kind) {
     report(walk, node, withPathPrefix(path, UNKNOWN_TAG));
   }
-  if (isMap(node)) return mapValue(node, path, walk);
-  return node.items.map((item, index) => valueOf(item, { parent: path, step: index }, walk));
+  const wasInBrackets = walk.isInBrackets;
+  walk.isInBrackets ||= node.flow === true;
+  const value = isMap(node)
+    ? mapValue(node, path, walk)
+    : node.items.map((item, index) => valueOf(item, { parent: path, step: index }, walk));
+  walk.isInBrackets = wasInBrackets;
+  return value;
+}
+
+/** Whether the path is an annotation of the document's object, or of an item of a `List`. */
+function isAnnotation(path: Path | undefined): boolean {
+  const metadata = path?.parent?.parent;
+  if (path?.parent?.step !== "annotations" || metadata?.step !== "metadata") return false;
+  const list = metadata.parent?.parent;
+  return metadata.parent === undefined || (list?.step === "items" && list.parent === undefined);
 }
 
 function aliasValue(alias: Alias, path: Path | undefined, walk: WalkState): Json {
@@ -251,7 +274,7 @@ function addMerged(
 /** Converts a key to a string. If that is impossible, reports an error and returns `undefined`. */
 function keyOf(key: unknown, path: Path | undefined, walk: WalkState): string | undefined {
   if (isScalar(key)) {
-    const scalar = parseTaggedScalar(key);
+    const scalar = parseTaggedScalar(key, walk.dialect);
     const text = keyText(scalar);
     const length = text?.length ?? 0;
     walk.length += length;

@@ -14,6 +14,7 @@ import { convertYaml } from "./conversion.ts";
 import { isJsonStream, isTolerated, lexAsKubectl, NEXT_JSON_OBJECT } from "./dialect.ts";
 import { locateNode, type TextPosition, type YamlDocument, type YamlProblem } from "./document.ts";
 import { explainPastedLine, findUnusualSpaces } from "./pasted-text.ts";
+import type { YamlDialect } from "./scalars.ts";
 
 /** The deepest nesting of maps and lists. */
 const DEPTH_MAX = 256;
@@ -39,6 +40,7 @@ export function* parseYaml(
   text: string,
   lexemesMax = Number.POSITIVE_INFINITY,
   aliasedLengthMax: number = DOCUMENT_BYTES_MAX,
+  dialect: YamlDialect = "kubectl",
 ): Generator<YamlDocument> {
   const lines = new LineCounter();
   const composer = new Composer({
@@ -49,7 +51,7 @@ export function* parseYaml(
     uniqueKeys: false,
     logLevel: "silent",
   });
-  const context = { text, lines, aliasedLengthMax };
+  const context = { text, lines, aliasedLengthMax, dialect };
   const isJson = isJsonStream(text);
   let documentCount = 0;
   for (const token of tokensOf(text, { lines, lexemesMax })) {
@@ -121,6 +123,7 @@ interface ParseContext {
   readonly text: string;
   readonly lines: LineCounter;
   readonly aliasedLengthMax: number;
+  readonly dialect: YamlDialect;
   /** The document follows another YAML document, so it must start with `---`. */
   readonly needsStartMarker: boolean;
 }
@@ -144,7 +147,11 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
     const expected = `valid YAML or JSON up to the end of the quote or bracket that opens on line ${line}`;
     return brokenDocument({ ...first, expected });
   }
-  const { value, problems } = convertYaml(document.contents, context.aliasedLengthMax);
+  const { value, problems } = convertYaml(
+    document.contents,
+    context.aliasedLengthMax,
+    context.dialect,
+  );
   const hasRequiredMarker = !context.needsStartMarker || document.directives.docStart === true;
   if (!hasRequiredMarker && value !== null) return brokenDocument(droppedDocumentError(start));
   return {

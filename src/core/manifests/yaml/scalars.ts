@@ -1,4 +1,5 @@
 import { Scalar } from "yaml";
+import { normalizeTimestamp } from "./timestamps.ts";
 
 /** An unquoted scalar as kubectl reads it. */
 export type PlainScalar =
@@ -50,6 +51,27 @@ export function parseScalar(text: string): PlainScalar {
   return /^[-+.0-9]/.test(text) ? numberOrText(text) : { kind: "text", value: text };
 }
 
+/** The program whose reading of YAML applies. */
+export type YamlDialect = "kubectl" | "kustomize";
+
+/**
+ * Parses an unquoted scalar as the dialect's program does. For kustomize, only `true` and `false`
+ * are booleans, and dates are timestamps. Inside brackets, it puts quotes around an empty value and
+ * around one with a colon.
+ */
+export function resolveScalar(
+  dialect: YamlDialect,
+  text: string,
+  isInBrackets: boolean,
+): PlainScalar {
+  if (dialect === "kubectl") return parseScalar(text);
+  if (isInBrackets && (text === "" || text.includes(":"))) return { kind: "text", value: text };
+  const scalar = parseScalar(text);
+  if (scalar.kind === "text") return { kind: "text", value: normalizeTimestamp(text) ?? text };
+  const isBooleanWord = scalar.kind === "boolean" && String(scalar.value) !== text.toLowerCase();
+  return isBooleanWord ? { kind: "text", value: text } : scalar;
+}
+
 function numberOrText(text: string): PlainScalar {
   // kubectl drops every underscore of a number. If the text starts with a point, it does so only
   // if each underscore is between two digits.
@@ -94,12 +116,18 @@ function floatScalar(float: number): PlainScalar {
 
 export const STANDARD_TAG = "tag:yaml.org,2002:";
 
-/** Resolves a scalar as kubectl does: by its tag, then its quotes, then its text. */
-export function parseTaggedScalar(scalar: Scalar): PlainScalar {
+/** Resolves a scalar by its tag, then its quotes, then its text. */
+export function parseTaggedScalar(
+  scalar: Scalar,
+  dialect: YamlDialect = "kubectl",
+  isInBrackets = false,
+): PlainScalar {
   const text = typeof scalar.value === "string" ? scalar.value : "";
   switch (scalar.tag) {
     case undefined:
-      return scalar.type === Scalar.PLAIN ? parseScalar(text) : { kind: "text", value: text };
+      return scalar.type === Scalar.PLAIN
+        ? resolveScalar(dialect, text, isInBrackets)
+        : { kind: "text", value: text };
     case "!":
     case `${STANDARD_TAG}str`:
       return { kind: "text", value: text };

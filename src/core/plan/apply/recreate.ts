@@ -1,3 +1,4 @@
+import { hasForceMark } from "../../catalogue/protections/force-marks.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { isJsonEqual, objectAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
@@ -24,12 +25,13 @@ export function mayRecreate(item: ObjectState, write: CandidateWrite, rules: Sta
     write.kind === "change" &&
     item.live !== undefined &&
     (rules.isForced === true ||
+      hasForceMark(item.manifest.body, rules.profile) ||
       annotationOf(item.manifest.body, CONTROL_KEYS.recreate) === "allowed") &&
     findProtection(item, rules) === undefined
   );
 }
 
-/** Why the object must not be recreated, even with the annotation or `apply.force`. */
+/** Why the object must not be recreated, even with the annotation, a force mark or `apply.force`. */
 function findProtection(
   { manifest, live, isMember, isProtectedInRollback }: ObjectState,
   rules: StackRules,

@@ -35,7 +35,9 @@ export function decideHook(item: ObjectState, hook: Hook, context: PlanContext):
   return {
     ...plan,
     ...(item.hook?.isNotRun === true && plan.phase === "Done" && { isNotRun: true }),
-    ...(item.isMember && item.live && isActiveHook(item.live) && { isActiveHook: true }),
+    ...(item.isMember &&
+      item.live &&
+      isActiveHook(item.live, context.snapshot.rules.profile) && { isActiveHook: true }),
     blockers: plan.blockers.slice(0, BLOCKERS_MAX),
     conditions: isDoneOrReady ? plan.conditions : [{ type: "Hook", message }, ...conditions],
     requeueAtMs:

@@ -68,13 +68,19 @@ function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPl
   }
   if (keepReason === undefined) return undefined;
   const action = keepReason.keptAs === "observed" ? "hold" : "keep";
-  return { ...plan, action, ...keepReason, isActiveHook: isActiveHook(object) };
+  return {
+    ...plan,
+    action,
+    ...keepReason,
+    isActiveHook: isActiveHook(object, context.snapshot.rules.profile),
+  };
 }
 
 function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
   const { key, ref, object } = orphan;
   const plan = { ref, blockingStacks: [], ...carryOverHistory(orphan, inputs.context) };
-  const isOverdueHook = isHookTask(object) && isOverdue(object, inputs.context.snapshot);
+  const { snapshot } = inputs.context;
+  const isOverdueHook = isHookTask(object, snapshot.rules.profile) && isOverdue(object, snapshot);
   const {
     holds: [hold],
     untilMs,

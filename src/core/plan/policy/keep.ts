@@ -18,7 +18,8 @@ export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReas
   const { desired, rules, otherStacks } = snapshot;
   const key = objectKey(idOf(object));
   if (desired.skipped?.has(key) === true) {
-    return { reason: "Git marks it with argocd.argoproj.io/hook: Skip" };
+    const alternative = rules.profile.hookNames === "exact" ? ", or with an unknown hook" : "";
+    return { reason: `Git marks it with argocd.argoproj.io/hook: Skip${alternative}` };
   }
   const movingTo = otherStacks.all().find(({ keys }) => keys?.has(key) === true)?.name;
   if (movingTo !== undefined) return { reason: `it is moving to stack ${movingTo}`, movingTo };
@@ -72,7 +73,7 @@ function explainKeptByRules(object: JsonObject, rules: Snapshot["rules"]): strin
   if (kind === "Namespace" && rules.tools !== undefined && findOtherGitOpsTool(object, {})) {
     return "it may hold objects of Flux or Argo CD, or Helm's records; delete it by hand";
   }
-  return retentionOf(object) === "kept"
+  return retentionOf(object, rules.profile) === "kept"
     ? "it is a Helm hook that may hold data; delete it by hand"
     : undefined;
 }

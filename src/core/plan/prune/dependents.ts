@@ -190,7 +190,12 @@ function selectLive(key: ObjectKey, { snapshot }: PlanContext): LiveObject | und
   const object = withoutForeignOrderAnnotations(live, snapshot.rules);
   const metadata = { ...objectAt(object, "metadata"), resourceVersion: null, managedFields: null };
   const body = { ...object, metadata, status: null };
-  return { id: idOf(object), body, where: key, isFinished: isFinishedTask(object) };
+  return {
+    id: idOf(object),
+    body,
+    where: key,
+    isFinished: isFinishedTask(object, snapshot.rules.profile),
+  };
 }
 
 /**

@@ -96,7 +96,7 @@ function countPrunes(prunable: readonly CountedOrphan[], snapshot: Snapshot): nu
   const toDelete = prunable.filter(
     ({ object }) =>
       !isTerminating(object) &&
-      retentionOf(object) !== "disposable" &&
+      retentionOf(object, snapshot.rules.profile) !== "disposable" &&
       findMissingConfirmation(object, snapshot) === undefined,
   );
   return withoutReplaced(toDelete, snapshot).length;

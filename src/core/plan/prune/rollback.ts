@@ -34,7 +34,8 @@ export function keepRollbackData(
     if (keepReasons.has(key)) continue;
     // A generated password exists only in its Secret, and may be read without any visible reference. So any
     // Secret may be a password.
-    const mayBePassword = kindKey(ref.id) === "Secret" && retentionOf(object) !== "disposable";
+    const mayBePassword =
+      kindKey(ref.id) === "Secret" && retentionOf(object, snapshot.rules.profile) !== "disposable";
     if (keptDependent !== undefined) {
       keepReasons.set(key, `stack ${keptDependent} needs it, and a rollback keeps that`);
     } else if (predatesRollback === true) {
@@ -65,7 +66,10 @@ export function keepRollbackData(
  * deleting it interrupts nothing. For such a hook, `findActiveTask` returns queries or `undefined`.
  */
 function isRunningHook({ key, object }: Orphan, context: PlanContext): boolean {
-  return isActiveHook(object) && findActiveTask(key, context)?.queries.length === 0;
+  return (
+    isActiveHook(object, context.snapshot.rules.profile) &&
+    findActiveTask(key, context)?.queries.length === 0
+  );
 }
 
 function selectKeptByRollback(key: ObjectKey, { states }: PlanContext): true | undefined {

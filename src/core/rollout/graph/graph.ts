@@ -42,7 +42,7 @@ export function buildGraph(input: GraphInput): Graph {
  */
 function findAllEdges(
   set: ObjectSet,
-  { manifests, associations }: GraphInput,
+  { manifests, associations, profile }: GraphInput,
 ): ReturnType<typeof findEdges> & Pick<Graph, "hooks"> {
   const associationIndex = indexAssociations(associations);
   const hookKeys = manifests
@@ -53,12 +53,13 @@ function findAllEdges(
   const { hookPrerequisites } = orderHooks(
     manifests,
     findEdges({ ...set, exemptFromWaves: new Set(keys) }, associationIndex).edges,
+    profile,
   );
   const edgesWithWaves = findEdges(
     { ...set, exemptFromWaves: new Set([...hookKeys, ...hookPrerequisites]) },
     associationIndex,
   );
-  const hookOrder = orderHooks(manifests, orderOf(keys, edgesWithWaves.edges).edges);
+  const hookOrder = orderHooks(manifests, orderOf(keys, edgesWithWaves.edges).edges, profile);
   return {
     ...edgesWithWaves,
     hooks: hookOrder,

@@ -1,3 +1,4 @@
+import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import { formatLocation, type Manifest, type ScopeOf } from "../../manifests/manifest.ts";
 import type { PodTemplatePaths } from "../references/pod-references.ts";
 import type { Association } from "./associations/association-index.ts";
@@ -21,6 +22,8 @@ export interface GraphInput {
    * manifests and CRDs.
    */
   readonly scopeOf?: ScopeOf;
+  /** Whose rules the stack follows. By default, Lockstep's. */
+  readonly profile?: Profile | undefined;
   /** Some manifests could not be read, so an object's absence proves nothing. */
   readonly isPartial?: boolean;
 }
@@ -30,11 +33,12 @@ export function indexManifests({
   scopeOf,
   isPartial,
   templates,
+  profile,
 }: GraphInput): ObjectSet {
   const objects = manifests.map(({ id, body, location }) => ({
     id,
     body,
     where: formatLocation(location),
   }));
-  return indexObjects(objects, scopeOf, { isPartial: isPartial === true, templates });
+  return indexObjects(objects, scopeOf, { isPartial: isPartial === true, templates, profile });
 }

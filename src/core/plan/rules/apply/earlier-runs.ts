@@ -45,7 +45,7 @@ export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
 function findActiveOrphans(context: PlanContext): readonly Queried<ObjectId>[] {
   const { snapshot } = context;
   return [...context.select(selectOrphan)]
-    .filter(([, object]) => isHookTask(object))
+    .filter(([, object]) => isHookTask(object, snapshot.rules.profile))
     .filter(
       ([, object]) =>
         !isOverdue(object, snapshot) || findKeepReason(object, snapshot) === undefined,

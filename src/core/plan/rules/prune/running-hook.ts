@@ -6,7 +6,9 @@ import type { PruneCheck, PruneSubject } from "./subject.ts";
 
 /** Holds the prune of a running hook. After the progress deadline, `OVERDUE_HOOK_RULES` apply. */
 export function checkRunningHook({ orphan, context }: PruneSubject): PruneCheck {
-  const task = isHookTask(orphan.object) ? findActiveTask(orphan.key, context) : undefined;
+  const task = isHookTask(orphan.object, context.snapshot.rules.profile)
+    ? findActiveTask(orphan.key, context)
+    : undefined;
   if (task === undefined) return PASS;
   const deadlineMs = findDeadlineMs(orphan.object, context.snapshot.rules.progressDeadlineMs);
   return holdWith(

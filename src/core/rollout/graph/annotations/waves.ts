@@ -1,6 +1,7 @@
 import type { Warning } from "../../../manifests/manifest.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import type { Problem } from "../../../model/base/problem.ts";
+import { valueAt } from "../../../model/object/json.ts";
 import {
   kindKey,
   type ObjectId,
@@ -40,7 +41,7 @@ interface WaveEdges extends ObjectSetEdges {
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
  */
 export function findWaveEdges(fullSet: ObjectSet): WaveEdges {
-  const parsedObjects = fullSet.objects.map((object) => ({ object, ...readWave(object) }));
+  const parsedObjects = fullSet.objects.map((object) => ({ object, ...readWave(object, fullSet) }));
   const problems = parsedObjects.flatMap(({ object, problems: objectProblems }) =>
     objectProblems.map((problem) => ({ object, problem })),
   );
@@ -75,15 +76,24 @@ export function findWaveEdges(fullSet: ObjectSet): WaveEdges {
   };
 }
 
-function readWave(object: GraphObject): {
+function readWave(
+  object: GraphObject,
+  { waveKeys }: ObjectSet,
+): {
   readonly wave: number | undefined;
   readonly problems: readonly Problem[];
 } {
-  const { text, problems } = readAnnotation(object, WAVE_KEY);
+  const key = waveKeys.find(
+    (each) => valueAt(object.body, "metadata", "annotations", each) !== undefined,
+  );
+  if (key === undefined) return { wave: undefined, problems: [] };
+  const { text, problems } = readAnnotation(object, key);
   if (text === undefined) return { wave: undefined, problems };
   if (/^[+-]?\d{1,9}$/.test(text)) return { wave: Number(text), problems };
+  // Helm and Argo CD take an invalid weight as 0.
+  if (key !== WAVE_KEY) return { wave: undefined, problems };
   const error = { what: `has the value "${text}"`, expected: "an integer of at most 9 digits" };
-  return { wave: undefined, problems: [annotationProblem(object, WAVE_KEY, error)] };
+  return { wave: undefined, problems: [annotationProblem(object, key, error)] };
 }
 
 function withPrerequisitesFirst(set: ObjectSet, declaredWaves: Waves): Waves {

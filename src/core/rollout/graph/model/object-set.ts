@@ -1,3 +1,4 @@
+import { PROFILES, type Profile } from "../../../catalogue/profiles/profiles.ts";
 import type { ScopeOf, Warning } from "../../../manifests/manifest.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import type { Problem } from "../../../model/base/problem.ts";
@@ -65,6 +66,7 @@ export interface ObjectSet {
   /** Whether objects of the revision are missing, because their files cannot be read. */
   readonly isPartial: boolean;
   readonly templates: PodTemplatePaths;
+  readonly waveKeys: Profile["waveKeys"];
 }
 
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
@@ -76,7 +78,12 @@ export function indexObjects(
   {
     isPartial = false,
     templates = NO_TEMPLATES,
-  }: { readonly isPartial?: boolean; readonly templates?: PodTemplatePaths | undefined } = {},
+    profile = PROFILES.Lockstep,
+  }: {
+    readonly isPartial?: boolean;
+    readonly templates?: PodTemplatePaths | undefined;
+    readonly profile?: Profile | undefined;
+  } = {},
 ): ObjectSet {
   const keyed = objects
     .map((object) => ({ key: objectKey(object.id), object }))
@@ -92,6 +99,7 @@ export function indexObjects(
     scopeOf: (kind) => scopeOf(kind) ?? scopes.get(kindKey(kind)),
     isPartial,
     templates,
+    waveKeys: profile.waveKeys,
   };
 }
 
