@@ -4,7 +4,7 @@ import type { Capabilities } from "../core/manifests/render/rendered-file.ts";
 import type { ClusterErrorCode } from "../core/model/base/errors.ts";
 import type { JsonObject } from "../core/model/object/json.ts";
 import type { ObjectId, ObjectKey, ObjectRef } from "../core/model/object/object-id.ts";
-import type { Observation } from "../core/model/object/observation.ts";
+import type { Observation, Presence } from "../core/model/object/observation.ts";
 import type { KindFacts } from "../core/rollout/rollout-status.ts";
 
 /** A kind that the API server serves at one version. */
@@ -169,8 +169,8 @@ export interface ClusterPort {
   readCapabilities(
     isFresh: boolean,
   ): Promise<Capabilities & { readonly unavailableGroups: readonly string[] }>;
-  /** One fresh GET by name. A forbidden object is `unreadable`, and any other API error is thrown. */
-  read(ref: ObjectRef): Promise<Observation>;
+  /** One fresh GET by name. A denial is thrown like any other failure; `readOrElse` tolerates it. */
+  read(ref: ObjectRef): Promise<Presence>;
   /**
    * Fresh reads by name, with bounded concurrency. An API error becomes `unreadable`. For many
    * objects of one kind and namespace, a LIST first finds out which of them exist.

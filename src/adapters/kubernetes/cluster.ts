@@ -9,7 +9,7 @@ import {
   objectKey,
   versionOfApiVersion,
 } from "../../core/model/object/object-id.ts";
-import type { Observation } from "../../core/model/object/observation.ts";
+import type { Observation, Presence } from "../../core/model/object/observation.ts";
 import type {
   ApplyRequest,
   ApplyResult,
@@ -137,8 +137,7 @@ export class KubernetesCluster implements ClusterPort {
     return this.#discovery.capabilities(bypassesCache);
   }
 
-  /** Reads an object. A forbidden object is `unreadable`. Other failures throw. */
-  async read(ref: ObjectRef): Promise<Observation> {
+  async read(ref: ObjectRef): Promise<Presence> {
     const kind = await this.#discovery.find(kindQueryOf(ref));
     if (kind === undefined) return { kind: "not-served" };
     const response = await this.#client.send({ method: "GET", path: pathOf(kind, ref) });
@@ -150,8 +149,7 @@ export class KubernetesCluster implements ClusterPort {
     }
     // An object whose namespace does not exist also gets a 404.
     if (response.status === 404) return { kind: "absent" };
-    if (apiError.code !== "forbidden") throw apiError;
-    return { kind: "unreadable", reason: apiError.message };
+    throw apiError;
   }
 
   async readMany(

@@ -7,7 +7,8 @@ import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts"
 import type { ReleasedObject } from "../../core/report/documents/release-document.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
-import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";
+import { CONFLICTS_MAX } from "../runtime/errors.ts";
+import { readLive } from "../runtime/reads.ts";
 
 interface ReleaseOptions {
   readonly cluster: ClusterPort;
@@ -42,7 +43,7 @@ type Outcome = Omit<ReleasedObject, "id">;
 
 async function releaseOnce(ref: ObjectRef, options: ReleaseOptions): Promise<Outcome> {
   const { cluster, clock, managers, isDryRun } = options;
-  const live = liveOrThrow(await cluster.read(ref));
+  const live = await readLive(cluster, ref);
   if (live === undefined) return { outcome: "gone", message: "not found in the cluster" };
   const time = `${new Date(clock.now()).toISOString().slice(0, 19)}Z`;
   if (!options.belongsToStack(live)) return { outcome: "not-ours", message: describeOwner(live) };

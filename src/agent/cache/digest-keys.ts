@@ -3,6 +3,7 @@ import { isJsonEqual, type Json, type JsonObject } from "../../core/model/object
 import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import type { ConfigSourceView } from "../../core/rollout/restart/source-view.ts";
 import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
+import { readOrElse } from "../runtime/reads.ts";
 import { namedSelection } from "../runtime/selections.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
@@ -14,7 +15,7 @@ const SECRET_NAME = "lockstep-digest-keys";
 /** How long to wait after the Secret could not be created. */
 const RETRY_MS = 60_000;
 
-type KeysResult = Pick<ConfigSourceView, "keys" | "reason">;
+type KeysResult = Pick<ConfigSourceView, "keys" | "reason" | "isForbidden">;
 
 /**
  * The secret keys for hashing the content of Secrets and ConfigMaps. A workload is restarted when
@@ -24,7 +25,7 @@ export class DigestKeys {
   readonly selection: ObjectSelection;
   readonly #ports: StackPorts;
   readonly #secretRef: ObjectRef;
-  #failure: { readonly reason: string; readonly retryAtMs: number } | undefined;
+  #failure: { readonly error: ClusterError; readonly retryAtMs: number } | undefined;
   #temporarySecret: JsonObject | undefined;
   #cachedKeys: { readonly data: Json | undefined; readonly result: KeysResult } | undefined;
 
@@ -47,7 +48,8 @@ export class DigestKeys {
     const secret = state?.objects.get(objectKey(this.#secretRef.id));
     if (secret !== undefined) return this.#loadKeys(secret);
     if (state?.kind !== "synced") {
-      return { keys: undefined, reason: state?.reason || "the digest keys have not been read yet" };
+      const reason = state?.reason || "the digest keys have not been read yet";
+      return { keys: undefined, reason, isForbidden: state?.code === "forbidden" };
     }
     if (!mayCreate) {
       this.#temporarySecret ??= { data: contentKeys.generate() };
@@ -58,17 +60,19 @@ export class DigestKeys {
         return this.#loadKeys(await this.#create());
       } catch (error) {
         if (!(error instanceof ClusterError)) throw error;
-        this.#failure = { reason: error.message, retryAtMs: clock.now() + RETRY_MS };
+        this.#failure = { error, retryAtMs: clock.now() + RETRY_MS };
       }
     }
-    return { keys: undefined, reason: this.#failure.reason };
+    const { message, code } = this.#failure.error;
+    return { keys: undefined, reason: message, isForbidden: code === "forbidden" };
   }
 
   async #create(): Promise<JsonObject> {
     const { agentCluster: cluster, contentKeys } = this.#ports;
     const ref = this.#secretRef;
-    const observed = await cluster.read(ref);
-    if (observed.kind === "present") return observed.object;
+    // The watch has shown that the Secret is missing, and a create cannot overwrite it.
+    const observed = await readOrElse(cluster, ref, { denied: () => undefined });
+    if (observed?.kind === "present") return observed.object;
     const { name, namespace } = ref.id;
     const body = {
       apiVersion: "v1",

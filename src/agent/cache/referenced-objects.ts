@@ -10,6 +10,7 @@ import {
 } from "../../core/rollout/restart/source-view.ts";
 import { explainWatchLimit } from "../../core/rollout/restart/warnings.ts";
 import type { ObjectSelection } from "../../ports/cluster-port.ts";
+import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { isNewer, kindAndNamespaceOf, namedSelection } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { SLOW_REASON } from "../runtime/slow-requests.ts";
@@ -139,7 +140,7 @@ export class ReferencedObjects {
     }
   }
 
-  view(digestKeys: Pick<ConfigSourceView, "keys" | "reason">): ConfigSourceView {
+  view(digestKeys: Pick<ConfigSourceView, "keys" | "reason" | "isForbidden">): ConfigSourceView {
     // The error of each list, or "" if it is synced.
     const listErrors = new Map(
       [...this.#listSelections].map(([key, selection]) => {
@@ -150,8 +151,13 @@ export class ReferencedObjects {
         ];
       }),
     );
+    const forbiddenLists = [...this.#listSelections].flatMap(([key, selection]) => {
+      const state = this.#watches.stateOf(selection);
+      return state !== undefined && isForbidden(state) ? key : [];
+    });
     return {
       ...digestKeys,
+      forbiddenLists: new Set(forbiddenLists),
       watched: this.#watchedObjects,
       lists: listErrors,
       read: this.#reads,

@@ -54,10 +54,11 @@ export class ResponseCache {
     const states = watches.map((each) => each.state());
     const unsyncedState = states.find(({ kind }) => kind === "unreadable" || kind === "syncing");
     if (unsyncedState !== undefined) {
-      const { reason, isPolicyDenial } = unsyncedState;
+      const { reason, code, isPolicyDenial } = unsyncedState;
       return {
         kind: "unreadable",
         reason: reason || "its kind has not been listed yet",
+        ...(code === "forbidden" && { isForbidden: true }),
         ...(isPolicyDenial && { isPolicyDenial }),
       };
     }

@@ -1,5 +1,4 @@
 import { uniqueBy } from "../../core/model/base/collections.ts";
-import { isDenial } from "../../core/model/base/denial.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { Plan, PlannedDrift } from "../../core/plan/model/plan.ts";
@@ -49,10 +48,8 @@ export class UnwatchedSecrets {
       .filter((id) => id.kind === "Secret" && !snapshot.members.has(objectKey(id)))
       .filter((id) => snapshot.sources?.watched.has(objectKey(id)) !== true)
       // If listing Secrets is forbidden, assume that reading them is too.
-      .filter((id) => {
-        const reason = snapshot.sources?.lists.get(listKey(id));
-        return reason !== undefined && !isDenial({ reason });
-      });
+      .filter((id) => snapshot.sources?.lists.has(listKey(id)) === true)
+      .filter((id) => snapshot.sources?.forbiddenLists?.has(listKey(id)) !== true);
     if (ids.length === 0) return NO_READS;
     const edits = plan.active
       .flatMap(({ drifts }) => drifts)
@@ -64,7 +61,9 @@ export class UnwatchedSecrets {
       ...(await this.#ports.cluster.readMany(refs.slice(0, READS_MAX))).values(),
     ];
     // A denied read counts as complete, because a retry would fail too.
-    const isComplete = observations.every((each) => each.kind !== "unreadable" || isDenial(each));
+    const isComplete = observations.every(
+      (each) => each.kind !== "unreadable" || each.isForbidden === true,
+    );
     if (isComplete) this.#editDigests = new Set(edits.map((each) => this.#digestOf(each)));
     return {
       secrets: observations.flatMap((each) => (each.kind === "present" ? [each.object] : [])),

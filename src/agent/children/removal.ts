@@ -1,5 +1,4 @@
 import { dequal } from "dequal";
-import { isDenial } from "../../core/model/base/denial.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
@@ -10,6 +9,7 @@ import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { findMoves, updateKeptSecrets } from "../../core/plan/prune/removal.ts";
 import { releaseObject } from "../apply/release.ts";
+import { readOrElse } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
@@ -175,14 +175,10 @@ async function deleteState(
   if (live === undefined) return;
   // Delete the inputs Secret first, so that it is not left for another stack that later gets this
   // name.
-  const inputsSecret = await ports.agentCluster.read({
-    id: inputsSecretId(stateId),
-    apiVersion: "v1",
-  });
-  if (inputsSecret.kind === "unreadable" && !isDenial(inputsSecret)) {
-    throw new ClusterError("unreachable", `cannot read the inputs Secret: ${inputsSecret.reason}`);
-  }
-  if (inputsSecret.kind === "present" && isInputsSecret(inputsSecret.object)) {
+  const inputsRef = { id: inputsSecretId(stateId), apiVersion: "v1" };
+  // A stack that may not read the Secret has not stored one.
+  const inputsSecret = await readOrElse(ports.agentCluster, inputsRef, { denied: () => undefined });
+  if (inputsSecret?.kind === "present" && isInputsSecret(inputsSecret.object)) {
     await remove(inputsSecret.object);
   }
   await remove(live);

@@ -22,6 +22,7 @@ import type { ErrorStatus } from "../../core/report/documents/status-document.ts
 import { type BlameInput, describeBlame } from "../../core/report/status/blame.ts";
 import { listAutoscalers } from "../cache/autoscalers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+import { readOrUnreadable } from "../runtime/reads.ts";
 
 /** One stack's result for the object that `blame` names. */
 export type BlameResult =
@@ -55,7 +56,7 @@ export async function blameObject(stack: Reconciler, requestedId: ObjectId): Pro
   const ref = await findRef(stack, requestedId, manifest);
   if (ref === undefined) return unknownResultWithGitErrors(stack);
   const id = objectKey(ref.id);
-  const observation = await stack.setup.ports.cluster.read(ref);
+  const observation = await readOrUnreadable(stack.setup.ports.cluster, ref);
   if (observation.kind === "present") return blameLive(stack, ref.id, observation.object, manifest);
   if (observation.kind === "unreadable") {
     return { kind: "unreadable", id, reason: observation.reason };

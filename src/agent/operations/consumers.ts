@@ -3,6 +3,7 @@ import { modeOf } from "../../core/plan/model/mode.ts";
 import type { StackConsumers } from "../../core/report/documents/consumers.ts";
 import { describeConsumers } from "../../core/rollout/restart/consumers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+import { readOrUnreadable } from "../runtime/reads.ts";
 import { type UnknownResult, unknownResultWithGitErrors } from "./blame.ts";
 
 /** The consumers of a Secret or ConfigMap in one stack, or the reason why Git cannot be read. */
@@ -30,7 +31,7 @@ export async function findConsumers(
     ...requestedId,
     namespace: requestedId.namespace === "" ? config.namespace : requestedId.namespace,
   };
-  const observation = await ports.cluster.read({ id, apiVersion: "v1" });
+  const observation = await readOrUnreadable(ports.cluster, { id, apiVersion: "v1" });
   return {
     kind: "known",
     consumers: {

@@ -14,6 +14,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { inheritSuspension, withSuspension } from "../../core/report/status/suspension.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+import { readOrUnreadable } from "../runtime/reads.ts";
 
 /**
  * Reads the stored status, and adds `watch`: whether an agent is keeping the status current.
@@ -24,7 +25,10 @@ export async function readStatusWithLiveness(stack: Reconciler): Promise<StackSt
   const status = await stack.state.readStatus();
   if (status === undefined) return undefined;
   const { config, ports, rules, stateId } = stack.setup;
-  const lease = await ports.agentCluster.read(leaseRef({ ...stateId, name: leaseNameOf(config) }));
+  const lease = await readOrUnreadable(
+    ports.agentCluster,
+    leaseRef({ ...stateId, name: leaseNameOf(config) }),
+  );
   const stateConfigMap = stack.state.current?.live;
   const { manager } = rules;
   const watch = assessAgentLiveness({ lease, stateConfigMap, manager, nowMs: ports.clock.now() });
@@ -75,7 +79,7 @@ export async function readChildStatuses(
     const leaseName = leaseNameOf(config);
     const lease =
       leases.get(leaseName) ??
-      (await ports.agentCluster.read(leaseRef({ ...stateId, name: leaseName })));
+      (await readOrUnreadable(ports.agentCluster, leaseRef({ ...stateId, name: leaseName })));
     leases.set(leaseName, lease);
     const content = readStoredState(live);
     const suspension = activeSuspension(content, nowMs);

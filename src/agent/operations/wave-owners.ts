@@ -10,7 +10,8 @@ import {
   waveOwnerRemovalPatch,
 } from "../../core/rollout/restart/wave-owners.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
-import { liveOrThrow, retryConflicts } from "../runtime/errors.ts";
+import { retryConflicts } from "../runtime/errors.ts";
+import { readLive, readOrElse } from "../runtime/reads.ts";
 
 /**
  * Removes the ownerReferences that Wave (a controller that restarts workloads on configuration
@@ -38,7 +39,7 @@ async function removeWaveOwnersOnce(
   const { cluster } = setup.ports;
   const ref = { id, apiVersion: "v1" };
   const baseResult = { name: setup.config.name, id: objectKey(id), dryRun: isDryRun };
-  const secretOrConfigMap = liveOrThrow(await cluster.read(ref));
+  const secretOrConfigMap = await readLive(cluster, ref);
   if (secretOrConfigMap === undefined) return { ...baseResult, source: "absent", ...NO_OWNERS };
   const owners = findWaveOwners(secretOrConfigMap);
   const stackOwners: { readonly key: string; readonly uid: string; readonly live: JsonObject }[] =
@@ -80,8 +81,10 @@ async function readOwnerIfMember(
   namespace: string,
 ): Promise<JsonObject | undefined> {
   const id = { group: "apps", kind, namespace, name };
-  const observation = await ports.cluster.read({ id, apiVersion: "apps/v1" });
-  if (observation.kind !== "present") return undefined;
+  const ref = { id, apiVersion: "apps/v1" };
+  // An owner that the stack may not read is not its member, so the reference is kept.
+  const observation = await readOrElse(ports.cluster, ref, { denied: () => undefined });
+  if (observation?.kind !== "present") return undefined;
   return uidOf(observation.object) === uid && isMember(observation.object, rules)
     ? observation.object
     : undefined;

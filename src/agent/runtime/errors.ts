@@ -1,7 +1,5 @@
 import { withMissingRule } from "../../core/model/base/denial.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import type { JsonObject } from "../../core/model/object/json.ts";
-import type { Observation } from "../../core/model/object/observation.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import {
   describeMissingPermissions,
@@ -105,15 +103,4 @@ export async function retryConflicts<Result>(attempt: () => Promise<Result>): Pr
       if (!isConflict || attemptCount === CONFLICTS_MAX) throw error;
     }
   }
-}
-
-/**
- * Returns the object that a read found, or `undefined` if it is absent.
- * @throws {ClusterError} if it is unreadable.
- */
-export function liveOrThrow(observation: Observation, prefix = ""): JsonObject | undefined {
-  if (observation.kind === "unreadable") {
-    throw new ClusterError("forbidden", prefix + observation.reason);
-  }
-  return observation.kind === "present" ? observation.object : undefined;
 }

@@ -10,7 +10,8 @@ import type { Digest } from "../../core/model/base/digest.ts";
 import { takeFitting } from "../../core/model/base/encoding.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { canonicalText, type JsonObject, textAt } from "../../core/model/object/json.ts";
-import { objectKey } from "../../core/model/object/object-id.ts";
+import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
+import { type Observation } from "../../core/model/object/observation.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
 import { CHILD_LABELS } from "../../core/plan/inventory/child-record.ts";
 import {
@@ -21,6 +22,7 @@ import {
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { type StoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
 import { releaseSchema, type StoredRelease } from "./release/release.ts";
@@ -114,37 +116,51 @@ export class InputHistory {
 
   /** Reads the history. Without access to the Secret, it returns only what this process applied. */
   async read(): Promise<readonly Inputs[]> {
-    const { config, stateId, earlierStateIds, ports } = this.#setup;
-    const id = inputsSecretId(stateId);
-    const observation = await ports.agentCluster.read({ id, apiVersion: "v1" });
+    const id = inputsSecretId(this.#setup.stateId);
+    const observation = await this.#readSecret(id);
     this.#secret = observation.kind === "present" ? observation.object : undefined;
-    this.#accessError = undefined;
     if (observation.kind === "unreadable") {
       this.#accessError = new ClusterError(
         "forbidden",
         `${observation.reason}; a stack with charts, variables or SOPS needs get, create and patch on this Secret`,
       );
-    } else if (this.#secret === undefined) {
-      const { formerName } = config.parent ?? {};
-      const ids =
-        formerName === undefined
-          ? earlierStateIds
-          : [stateConfigMapId(formerName, stateId.namespace)];
-      const refs = ids.map((each) => ({ id: inputsSecretId(each), apiVersion: "v1" }));
-      const reads = refs.map(async (ref) => ports.agentCluster.read(ref));
-      for (const earlierSecret of await Promise.all(reads)) {
-        if (earlierSecret.kind === "present" && isInputsSecret(earlierSecret.object)) {
-          this.#load(earlierSecret.object);
-        }
-      }
-    } else if (isInputsSecret(this.#secret)) this.#load(this.#secret);
-    else {
+    } else if (this.#secret === undefined) this.#accessError = await this.#loadEarlierNames();
+    else if (isInputsSecret(this.#secret)) {
+      this.#accessError = undefined;
+      this.#load(this.#secret);
+    } else {
       this.#accessError = new ClusterError(
         "not-ours",
         `${objectKey(id)} was not created by Lockstep; rename it or the stack`,
       );
     }
     return this.#entries;
+  }
+
+  async #readSecret(id: ObjectId): Promise<Observation> {
+    return readOrUnreadable(this.#setup.ports.agentCluster, { id, apiVersion: "v1" });
+  }
+
+  /**
+   * Loads the history of a renamed stack.
+   * @returns a denial. A new history must not replace one that may exist, with its key and release.
+   */
+  async #loadEarlierNames(): Promise<ClusterError | undefined> {
+    const { config, stateId, earlierStateIds } = this.#setup;
+    const { formerName } = config.parent ?? {};
+    const ids =
+      formerName === undefined
+        ? earlierStateIds
+        : [stateConfigMapId(formerName, stateId.namespace)];
+    const secrets = await Promise.all(ids.map(async (id) => this.#readSecret(inputsSecretId(id))));
+    for (const secret of secrets) {
+      if (secret.kind === "unreadable") {
+        const message = `${secret.reason}; it may hold the inputs of the stack under its earlier name`;
+        return new ClusterError("forbidden", message);
+      }
+      if (secret.kind === "present" && isInputsSecret(secret.object)) this.#load(secret.object);
+    }
+    return undefined;
   }
 
   /** Returns a digest function that uses the stack's key. */

@@ -7,6 +7,7 @@ import {
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import type { ObjectRef } from "../../core/model/object/object-id.ts";
 import type { ClusterPort, ResourceWatch } from "../../ports/cluster-port.ts";
+import { readOrUnreadable } from "../runtime/reads.ts";
 import { namedSelection } from "../runtime/selections.ts";
 import {
   type InputSettings,
@@ -110,7 +111,7 @@ export class InputSources {
   }
 
   async #readSource(id: DataObjectId): Promise<SourceState> {
-    const observation = await this.#cluster.read(refOf(id));
+    const observation = await readOrUnreadable(this.#cluster, refOf(id));
     if (observation.kind === "present") {
       return { state: "present", data: dataOf(observation.object, id.kind) };
     }

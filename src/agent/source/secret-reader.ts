@@ -21,12 +21,12 @@ export function openSecretReader(
     const observation = await cluster.read({ id, apiVersion: "v1" }).catch((error: unknown) => {
       if (!(error instanceof ClusterError)) throw error;
       const message = `${describeSecretUse(use)} cannot be read: ${error.message}`;
-      throw new SourceError("unreachable", message, error);
+      throw new SourceError(
+        error.code === "forbidden" ? "forbidden" : "unreachable",
+        message,
+        error,
+      );
     });
-    if (observation.kind === "unreadable") {
-      const message = `${describeSecretUse(use)} cannot be read: ${observation.reason}`;
-      throw new SourceError("forbidden", message);
-    }
     if (observation.kind !== "present") {
       throw new SourceError("not-found", `${describeSecretUse(use)} does not exist; will retry`);
     }

@@ -1,6 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { findStateConflict } from "../../core/config/children/names.ts";
-import { isDenial } from "../../core/model/base/denial.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
@@ -9,6 +8,7 @@ import type { ObjectId } from "../../core/model/object/object-id.ts";
 import { CHILD_LABELS } from "../../core/plan/inventory/child-record.ts";
 import { inputsSecretId } from "../../core/plan/inventory/inputs-secret.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
+import { readOrElse } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
 interface NamedStack {
@@ -57,8 +57,7 @@ export async function findNameConflict(
 
 /** Reads the inputs Secret. A denied read is no conflict, because the stack cannot use that Secret either. */
 async function readInputsSecret({ cluster, stateId }: NamedStack): Promise<JsonObject | undefined> {
-  const inputs = await cluster.read({ id: inputsSecretId(stateId), apiVersion: "v1" });
-  if (inputs.kind !== "unreadable") return inputs.kind === "present" ? inputs.object : undefined;
-  if (isDenial(inputs)) return undefined;
-  throw new ClusterError("unreachable", `cannot read the inputs Secret: ${inputs.reason}`);
+  const ref = { id: inputsSecretId(stateId), apiVersion: "v1" };
+  const inputs = await readOrElse(cluster, ref, { denied: () => undefined });
+  return inputs?.kind === "present" ? inputs.object : undefined;
 }

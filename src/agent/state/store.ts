@@ -19,6 +19,8 @@ import {
 import {
   activeSuspension,
   EMPTY_STORED_STATE,
+  findDamage,
+  hasInventory,
   isForeignApplySet,
   isSameStoredState,
   isStateConfigMapOf,
@@ -33,7 +35,8 @@ import {
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ClusterPort, WatchState } from "../../ports/cluster-port.ts";
-import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";
+import { CONFLICTS_MAX } from "../runtime/errors.ts";
+import { readOrElse } from "../runtime/reads.ts";
 import { hasCaughtUp, isNewer, memberLabelSelector } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { checkNameOfChild } from "./child-name.ts";
@@ -209,8 +212,12 @@ export class StateStore {
   onWatchUpdate(live: JsonObject): void {
     const cached = this.#current;
     if (cached === undefined || (cached.live !== undefined && !isNewer(live, cached.live))) return;
-    if (isForeignApplySet(live, this.#setup.rules.applySetId)) this.invalidate();
-    else this.#current = { live, content: readStoredState(live) };
+    const isUsable =
+      !isForeignApplySet(live, this.#setup.rules.applySetId) &&
+      hasInventory(live) &&
+      findDamage(live) === undefined;
+    if (isUsable) this.#current = { live, content: readStoredState(live) };
+    else this.invalidate();
   }
 
   /**
@@ -282,24 +289,32 @@ export class StateStore {
         `${objectKey(this.ref.id)}: this ConfigMap is the ApplySet parent of another tool; rename the stack`,
       );
     }
-    const content = readStoredState(live);
+    const content = readIntactState(live);
     // Merge the inventories of earlier names even though this ConfigMap exists: the stack may have
     // run under its new name before `renamedFrom` was set.
     const earlierStates = this.#hasEarlierNames ? await this.#readEarlierStates() : [];
-    const scope = earlierStates
-      .map((each) => readStoredState(each).scope)
-      .reduce(unionScopes, content.scope);
-    return { live, content: { ...content, scope } };
+    const scopes = earlierStates.map((each) => readStoredState(each).scope);
+    if (![live, ...earlierStates].every(hasInventory)) scopes.push(await this.#searchScope([]));
+    return { live, content: { ...content, scope: scopes.reduce(unionScopes, content.scope) } };
   }
 
-  /**
-   * Rebuilds a missing ConfigMap's content by searching the cluster for kinds that have members.
-   */
+  /** Rebuilds a missing ConfigMap's content. */
   async #rebuildContent(): Promise<StoredState> {
+    const earlierStates = await this.#readEarlierStates();
+    const scope = await this.#searchScope(earlierStates);
+    const [earlierState] = earlierStates;
+    const content =
+      earlierState === undefined
+        ? await this.#inheritFromFormerName()
+        : readIntactState(earlierState);
+    return { ...content, scope };
+  }
+
+  /** Rebuilds the inventory by searching the cluster for kinds that have members. */
+  async #searchScope(earlierStates: readonly JsonObject[]): Promise<ApplySetScope> {
     const searchResult = await this.#setup.ports.cluster.findKindsOf(
       memberLabelSelector(...this.applySetIds),
     );
-    const earlierStates = (await this.#readEarlierStates()).map(readStoredState);
     const unavailableKinds = searchResult.unavailableKinds.filter(
       (kind) => parseKind(kind).kind !== ANY_KIND,
     );
@@ -307,13 +322,13 @@ export class StateStore {
     // list are then assumed to have no members.
     const isNew = searchResult.kinds.length + unavailableKinds.length + earlierStates.length === 0;
     // After a rename, the earlier inventory already records which forbidden kinds have members.
-    const forbiddenKinds = earlierStates.length === 0 ? searchResult.forbiddenKinds : [];
+    const forbiddenKinds = earlierStates.some(hasInventory) ? [] : searchResult.forbiddenKinds;
     const kinds = isNew
       ? []
       : [...searchResult.kinds, ...forbiddenKinds, ...searchResult.unavailableKinds];
-    const scopes = [{ kinds, namespaces: [] }, ...earlierStates.map(({ scope }) => scope)];
-    const content = earlierStates[0] ?? (await this.#inheritFromFormerName());
-    return { ...content, scope: scopes.reduce(unionScopes) };
+    return earlierStates
+      .map((each) => readStoredState(each).scope)
+      .reduce(unionScopes, { kinds, namespaces: [] });
   }
 
   /**
@@ -327,21 +342,26 @@ export class StateStore {
     if (former?.source.url !== url || former.source.path !== path) return EMPTY_STORED_STATE;
     const id = stateConfigMapId(former.name, agentNamespace);
     const live = await readStateObject(ports.agentCluster, id);
-    const { rollouts, reportedRollouts, rollback, failure } = readStoredState(live ?? {});
+    const { rollouts, reportedRollouts, rollback, failure } = readIntactState(live ?? {});
     return { ...EMPTY_STORED_STATE, rollouts, reportedRollouts, rollback, failure };
   }
 
   async #readEarlierStates(): Promise<readonly JsonObject[]> {
     const { earlierStateIds, ports, rules } = this.#setup;
-    const observations = await Promise.all(
-      earlierStateIds.map(async (id) => ports.agentCluster.read({ id, apiVersion: "v1" })),
+    const states = await Promise.all(
+      earlierStateIds.map(async (id) => readStateObject(ports.agentCluster, id)),
     );
-    return observations.flatMap((each) =>
-      each.kind === "present" && isStateConfigMapOf(each.object, rules.earlierApplySetIds)
-        ? [each.object]
-        : [],
+    return states.flatMap((live) =>
+      live !== undefined && isStateConfigMapOf(live, rules.earlierApplySetIds) ? [live] : [],
     );
   }
+}
+
+/** Parses a state that the stack will act on. @throws {ClusterError} if it is damaged. */
+function readIntactState(live: JsonObject): StoredState {
+  const damage = findDamage(live);
+  if (damage === undefined) return readStoredState(live);
+  throw new ClusterError("damaged-state", `${objectKey(idOf(live))}: ${damage}`);
 }
 
 /** A fresh read of any stack's state ConfigMap. @throws {ClusterError} */
@@ -349,8 +369,12 @@ export async function readStateObject(
   cluster: ClusterPort,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
-  const prefix = `${objectKey(id)}: cannot read the state ConfigMap: `;
-  return liveOrThrow(await cluster.read({ id, apiVersion: "v1" }), prefix);
+  function denied({ message }: ClusterError): never {
+    const prefix = `${objectKey(id)}: cannot read the state ConfigMap: `;
+    throw new ClusterError("forbidden", prefix + message);
+  }
+  const state = await readOrElse(cluster, { id, apiVersion: "v1" }, { denied });
+  return state.kind === "present" ? state.object : undefined;
 }
 
 /** @throws {ClusterError} */

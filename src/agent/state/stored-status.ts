@@ -13,6 +13,7 @@ import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { withSuspension } from "../../core/report/status/suspension.ts";
+import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { readStateObject } from "./store.ts";
 
@@ -29,7 +30,7 @@ export async function readStoredStatus(
   const stack = name === config.name ? config : (stacks.current.get(name) ?? { name });
   const [stateConfigMap, lease] = await Promise.all([
     readStateObject(ports.agentCluster, id),
-    ports.agentCluster.read(leaseRef({ ...id, name: leaseNameOf(stack) })),
+    readOrUnreadable(ports.agentCluster, leaseRef({ ...id, name: leaseNameOf(stack) })),
   ]);
   const storedState = stateConfigMap && readStoredState(stateConfigMap);
   const livenessInputs = {

@@ -1,9 +1,8 @@
 import { requestHotfix, waitForHotfix } from "../../agent/operations/hotfix.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
-import { liveOrThrow } from "../../agent/runtime/errors.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
-import { isDenial } from "../../core/model/base/denial.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import { formatTime } from "../../core/model/base/time.ts";
 import { labelOf } from "../../core/model/object/live-object.ts";
@@ -137,9 +136,13 @@ async function findOwningStack(
   );
   const isAnyReadable = [...observations.values()].some((each) => each.kind !== "unreadable");
   const matches = [...observations].flatMap(([id, observation]) => {
-    // The user may have access to only some of the namespaces.
-    if (isAnyReadable && observation.kind === "unreadable" && isDenial(observation)) return [];
-    const live = liveOrThrow(observation, `${id}: `);
+    if (observation.kind === "unreadable") {
+      const { reason, isForbidden = false } = observation;
+      // The user may have access to only some of the namespaces.
+      if (isAnyReadable && isForbidden) return [];
+      throw new ClusterError(isForbidden ? "forbidden" : "unreachable", `${id}: ${reason}`);
+    }
+    const live = observation.kind === "present" ? observation.object : undefined;
     const stack = live && stacks.find(({ name }) => name === labelOf(live, CONTROL_KEYS.stack));
     return live === undefined ? [] : [{ id, stack }];
   });

@@ -7,6 +7,7 @@ import {
   objectKey,
 } from "../../../src/core/model/object/object-id.ts";
 import type { Observation } from "../../../src/core/model/object/observation.ts";
+import { type Presence } from "../../../src/core/model/object/observation.ts";
 import type {
   ApplyRequest,
   ApplyResult,
@@ -80,7 +81,7 @@ export class SimPort implements ClusterPort {
     });
   }
 
-  async read(ref: ObjectRef): Promise<Observation> {
+  async read(ref: ObjectRef): Promise<Presence> {
     const key = objectKey(ref.id);
     await this.#request("read", key);
     this.#hooks.onRead(key);

@@ -8,6 +8,7 @@ import {
   objectKey,
 } from "../../../src/core/model/object/object-id.ts";
 import type { Observation } from "../../../src/core/model/object/observation.ts";
+import { type Presence, unreadable } from "../../../src/core/model/object/observation.ts";
 import type {
   ApplyRequest,
   ApplyResult,
@@ -105,7 +106,7 @@ export class FakeCluster implements ClusterPort {
     return Promise.resolve(findFakeKind(kind, this.unservedKinds));
   }
 
-  async read(ref: ObjectRef): Promise<Observation> {
+  async read(ref: ObjectRef): Promise<Presence> {
     await this.#recordRequest(`read ${withoutElasticGroups(objectKey(ref.id))}`);
     if (this.unservedKinds.has(kindKey(ref.id))) return { kind: "not-served" };
     const object = this.objects.get(objectKey(ref.id));
@@ -114,21 +115,12 @@ export class FakeCluster implements ClusterPort {
 
   async readMany(
     refs: readonly ObjectRef[],
-    read = async (ref: ObjectRef) => this.#readOrUnreadable(ref),
+    read = async (ref: ObjectRef): Promise<Observation> => this.read(ref).catch(unreadable),
   ): Promise<ReadonlyMap<ObjectKey, Observation>> {
     const observations = await Promise.all(
       refs.map(async (ref) => [objectKey(ref.id), await read(ref)] as const),
     );
     return new Map(observations);
-  }
-
-  async #readOrUnreadable(ref: ObjectRef): Promise<Observation> {
-    try {
-      return await this.read(ref);
-    } catch (error) {
-      if (!(error instanceof ClusterError)) throw error;
-      return { kind: "unreadable", reason: error.message };
-    }
   }
 
   async list(selection: ObjectSelection): Promise<readonly JsonObject[]> {

@@ -2,7 +2,7 @@ import pLimit from "p-limit";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
-import type { Observation } from "../../../core/model/object/observation.ts";
+import { type Observation, unreadable } from "../../../core/model/object/observation.ts";
 
 export interface BulkReader {
   readonly concurrency: number;
@@ -32,7 +32,7 @@ export async function readMany(
   const namespaceReads = new Map<string, Promise<Observation>>();
   async function read(ref: ObjectRef, names: Promise<ExistingNames>): Promise<Observation> {
     if ((await names)?.has(ref.id.name) === false) return { kind: "absent" };
-    return limit(async () => readOrUnreadable(ref, reader));
+    return limit(async () => reader.read(ref).catch(unreadable));
   }
   async function listNamesIfCheaper(group: readonly ObjectRef[]): Promise<ExistingNames> {
     const [sample] = group;
@@ -72,14 +72,5 @@ async function findNames(sample: ObjectRef, reader: BulkReader): Promise<Existin
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return undefined;
-  }
-}
-
-async function readOrUnreadable(ref: ObjectRef, reader: BulkReader): Promise<Observation> {
-  try {
-    return await reader.read(ref);
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    return { kind: "unreadable", reason: error.message };
   }
 }

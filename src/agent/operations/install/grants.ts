@@ -3,6 +3,7 @@ import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { type JsonObject, listAt, objectAt, textsAt } from "../../../core/model/object/json.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
+import { readOrElse } from "../../runtime/reads.ts";
 
 /**
  * Whether a user already has every permission in a role, and so can write or bind it without
@@ -26,8 +27,10 @@ export async function hasAllPermissionsOfRole(
       : { group: RBAC_GROUP, kind: "ClusterRole", namespace: "", name };
   let role = manifests.find((each) => objectKey(each.id) === objectKey(id))?.body;
   if (role === undefined) {
-    const observation = await inspector.cluster.read({ id, apiVersion: `${RBAC_GROUP}/v1` });
-    if (observation.kind !== "present") return false;
+    const ref = { id, apiVersion: `${RBAC_GROUP}/v1` };
+    // Nobody is known to hold the permissions of a role that cannot be read.
+    const observation = await readOrElse(inspector.cluster, ref, { denied: () => undefined });
+    if (observation?.kind !== "present") return false;
     role = observation.object;
   }
   if (verb === "escalate" && objectAt(role, "aggregationRule") !== undefined) return false;

@@ -1,5 +1,4 @@
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { ClusterError } from "../../../core/model/base/errors.ts";
 import type { Mode } from "../../../core/model/base/mode.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { idOf } from "../../../core/model/object/live-object.ts";
@@ -10,6 +9,7 @@ import {
   parseKind,
   parseObjectId,
 } from "../../../core/model/object/object-id.ts";
+import { unreadable } from "../../../core/model/object/observation.ts";
 import { ANY_KIND, applySetId } from "../../../core/plan/inventory/apply-set.ts";
 import { isMember } from "../../../core/plan/inventory/membership.ts";
 import {
@@ -20,6 +20,7 @@ import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import { modeInManifest } from "../../../core/plan/model/mode.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
+import { readOrUnreadable } from "../../runtime/reads.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";
 
 interface Orphan extends ObjectId {
@@ -31,6 +32,8 @@ interface Orphan extends ObjectId {
 export interface StackOrphans {
   readonly orphans: readonly Orphan[];
   readonly recordedKinds?: readonly string[];
+  /** Why `orphans` may be incomplete: the reads and lists that failed. */
+  readonly readFailures?: readonly string[];
 }
 
 interface Options {
@@ -54,7 +57,7 @@ export async function findOrphans(
     stateConfigMapId(name, agent.namespace),
   );
   const observations = await Promise.all(
-    stateIds.map(async (id) => cluster.read({ id, apiVersion: "v1" })),
+    stateIds.map(async (id) => readOrUnreadable(cluster, { id, apiVersion: "v1" })),
   );
   const states = observations.flatMap((each) =>
     each.kind === "present" ? [readStoredState(each.object)] : [],
@@ -73,7 +76,10 @@ export async function findOrphans(
       ? recordedKinds
       : (await cluster.findKindsOf(labelSelector)).kinds;
   const lists = await Promise.all(
-    kinds.map(async (kind) => listKind(kind, labelSelector, cluster)),
+    kinds.map(async (kind) => listKind(kind, labelSelector, cluster).catch(unreadable)),
+  );
+  const readFailures = [...observations, ...lists].flatMap((each) =>
+    each.kind === "unreadable" ? each.reason : [],
   );
   // Ignore members in unrelated namespaces: their labels could be forged to widen the generated
   // roles.
@@ -92,7 +98,7 @@ export async function findOrphans(
     renamedFrom,
   };
   const listedMembers = lists
-    .flat()
+    .flatMap((each) => (each.kind === "listed" ? each.objects : []))
     .filter(
       (live) => trustedNamespaces.has(idOf(live).namespace) && isMember(live, membershipRules),
     )
@@ -101,26 +107,19 @@ export async function findOrphans(
     [...statusObjects, ...listedMembers].map((each) => [objectKey(each), each]),
   );
   for (const { id } of manifests) orphansByKey.delete(objectKey(id));
-  return { orphans: [...orphansByKey.values()], recordedKinds };
+  return { orphans: [...orphansByKey.values()], recordedKinds, readFailures };
 }
 
-/**
- * Lists the members of one kind. Returns none if the list fails, which can happen when
- * `lockstep check` runs in the agent's pod, with the agent's limited permissions.
- */
+/** Lists the members of one kind. @throws {ClusterError} */
 async function listKind(
   kindName: string,
   labelSelector: string,
   cluster: ClusterPort,
-): Promise<readonly JsonObject[]> {
+): Promise<{ readonly kind: "listed"; readonly objects: readonly JsonObject[] }> {
   const { group, kind } = parseKind(kindName);
-  try {
-    const servedKind = kind === ANY_KIND ? undefined : await cluster.findKind({ group, kind });
-    if (servedKind === undefined) return [];
-    const apiVersion = apiVersionOf(servedKind);
-    return await cluster.list({ apiVersion, kind, namespace: "", name: "", labelSelector });
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    return [];
-  }
+  const servedKind = kind === ANY_KIND ? undefined : await cluster.findKind({ group, kind });
+  if (servedKind === undefined) return { kind: "listed", objects: [] };
+  const apiVersion = apiVersionOf(servedKind);
+  const selection = { apiVersion, kind, namespace: "", name: "", labelSelector };
+  return { kind: "listed", objects: await cluster.list(selection) };
 }

@@ -14,7 +14,8 @@ import {
 import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
 import type { LeasePort } from "../../../ports/lease-port.ts";
 import { failedRelease } from "../../apply/release.ts";
-import { liveOrThrow, retryConflicts } from "../../runtime/errors.ts";
+import { retryConflicts } from "../../runtime/errors.ts";
+import { readLive, readOrElse } from "../../runtime/reads.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 
 /** A stack to release objects from. It may no longer be in the configuration. */
@@ -90,7 +91,7 @@ async function readConfigMap(
   { ports }: StackToRelease,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
-  return liveOrThrow(await ports.agentCluster.read({ id, apiVersion: "v1" }), `${objectKey(id)}: `);
+  return readLive(ports.agentCluster, { id, apiVersion: "v1" });
 }
 
 /** The stored status as JSON, or an empty string if there is none. @throws {ClusterError} */
@@ -152,8 +153,9 @@ async function readInputsSecret(
   { ports }: StackToRelease,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
-  const observation = await ports.agentCluster.read({ id, apiVersion: "v1" });
-  return observation.kind === "present" && isInputsSecret(observation.object)
+  const ref = { id, apiVersion: "v1" };
+  const observation = await readOrElse(ports.agentCluster, ref, { denied: () => undefined });
+  return observation?.kind === "present" && isInputsSecret(observation.object)
     ? observation.object
     : undefined;
 }

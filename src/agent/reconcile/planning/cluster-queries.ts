@@ -6,6 +6,7 @@ import {
   versionOfApiVersion,
 } from "../../../core/model/object/object-id.ts";
 import type { Observation } from "../../../core/model/object/observation.ts";
+import { unreadable } from "../../../core/model/object/observation.ts";
 import type { Query } from "../../../core/plan/model/plan.ts";
 import type {
   DryRunCreateResult,
@@ -88,7 +89,7 @@ export async function queryCluster(
     case "object":
       return { type, object, value: await read(ref, cluster) };
     case "object-via-list":
-      return { type: "object", object, value: await listByName(ref, cluster).catch(asUnreadable) };
+      return { type: "object", object, value: await listByName(ref, cluster).catch(unreadable) };
     case "rollout":
       return { type: "object", object, ...(await readWithRolloutStatus(ref, ports, scope)) };
     case "config-source": {
@@ -118,21 +119,12 @@ export async function queryCluster(
 }
 
 async function read(ref: ObjectRef, cluster: ClusterPort): Promise<Observation> {
-  return cluster.read(ref).catch(asUnreadable);
+  return cluster.read(ref).catch(unreadable);
 }
 
 async function listByName(ref: ObjectRef, cluster: ClusterPort): Promise<Observation> {
   const [object] = await cluster.list(namedSelection(ref));
   return object === undefined ? { kind: "absent" } : { kind: "present", object };
-}
-
-function asUnreadable(error: unknown): Observation {
-  if (!(error instanceof ClusterError)) throw error;
-  return {
-    kind: "unreadable",
-    reason: error.message,
-    ...(error.isPolicyDenial && { isPolicyDenial: true }),
-  };
 }
 
 /** Reads an object with everything that its health depends on. */
@@ -167,7 +159,7 @@ export async function readWithRolloutStatus(
       },
     };
   } catch (error) {
-    return { value: asUnreadable(error) };
+    return { value: unreadable(error) };
   }
 }
 

@@ -10,7 +10,11 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../../core/model/object/object-id.ts";
-import type { Observation } from "../../../core/model/object/observation.ts";
+import {
+  type Observation,
+  type Presence,
+  unreadable,
+} from "../../../core/model/object/observation.ts";
 import type { ErrorStatus } from "../../../core/report/documents/status-document.ts";
 import type {
   ClusterPort,
@@ -141,7 +145,7 @@ export class ScopedCluster implements ClusterPort {
 
   async list(selection: ObjectSelection): Promise<readonly JsonObject[]> {
     const reason = this.#findReadDenial(idOfSelection(selection));
-    if (reason !== undefined) throw new ClusterError("forbidden", reason, { isPolicyDenial: true });
+    if (reason !== undefined) throw policyDenial(reason);
     if (!isClusterWide(selection)) return this.#cluster.list(selection);
     const { lists, denials } = await this.#listParts(selection, []);
     const knownNamespaces = this.#knownNamespaces();
@@ -187,23 +191,22 @@ export class ScopedCluster implements ClusterPort {
     return this.#cluster.findKindsOf(labelSelector, group, this.#namespacesToSearch());
   }
 
-  async read(ref: ObjectRef): Promise<Observation> {
+  async read(ref: ObjectRef): Promise<Presence> {
     const reason = this.#findReadDenial(ref.id);
-    return reason === undefined
-      ? this.#cluster.read(ref)
-      : { kind: "unreadable", reason, isPolicyDenial: true };
+    if (reason !== undefined) throw policyDenial(reason);
+    return this.#cluster.read(ref);
   }
 
   async readMany(
     refs: readonly ObjectRef[],
-    read?: ClusterPort["read"],
+    read?: (ref: ObjectRef) => Promise<Observation>,
   ): Promise<ReadonlyMap<ObjectKey, Observation>> {
     const denied = new Map<ObjectKey, Observation>();
     const allowedRefs: ObjectRef[] = [];
     for (const ref of refs) {
       const reason = this.#findReadDenial(ref.id);
       if (reason === undefined) allowedRefs.push(ref);
-      else denied.set(objectKey(ref.id), { kind: "unreadable", reason, isPolicyDenial: true });
+      else denied.set(objectKey(ref.id), unreadable(policyDenial(reason)));
     }
     const observations = await this.#cluster.readMany(allowedRefs, read);
     return denied.size === 0 ? observations : new Map([...observations, ...denied]);
@@ -366,6 +369,10 @@ function idOfSelection({ apiVersion, kind, namespace, name }: ObjectSelection): 
 
 function describeDenial(id: ObjectId, reason: string): string {
   return `${objectKey(id)}: denied by the configuration: ${reason}`;
+}
+
+function policyDenial(reason: string): ClusterError {
+  return new ClusterError("forbidden", reason, { isPolicyDenial: true });
 }
 
 function deniedWatch(selection: ObjectSelection, reason: string): ResourceWatch {

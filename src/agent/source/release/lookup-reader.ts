@@ -15,6 +15,7 @@ import { versionOfApiVersion } from "../../../core/model/object/object-id.ts";
 import { isInputsSecret } from "../../../core/plan/inventory/inputs-secret.ts";
 import type { ServedKind } from "../../../ports/cluster-port.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
+import { readOrUnreadable } from "../../runtime/reads.ts";
 
 /** The size limit of one response, as JSON. */
 const RESPONSE_MIB_MAX = 64;
@@ -97,7 +98,7 @@ export class LookupReader {
         this.#describeMissingRule(servedKind, id)
       );
     }
-    const observation = await this.#cluster.read({ id, apiVersion });
+    const observation = await readOrUnreadable(this.#cluster, { id, apiVersion });
     if (observation.kind === "unreadable") return this.#describeMissingRule(servedKind, id);
     if (observation.kind !== "present") return [];
     return this.#mayReturn(observation.object)

@@ -7,6 +7,7 @@ import {
   requireStackInCluster,
   type StackIdentity,
 } from "../../../agent/operations/stack-identity.ts";
+import { readOrUnreadable } from "../../../agent/runtime/reads.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import {
   isOwnEntry,
@@ -144,13 +145,13 @@ function clusterClientOf(
  * known yet, and may be the only one with access.
  */
 async function readAsAnyStack(ref: ObjectRef, lookup: LookupContext): Promise<Observation> {
-  const agentObservation = await clusterClientOf(undefined, lookup).read(ref);
+  const agentObservation = await readOrUnreadable(clusterClientOf(undefined, lookup), ref);
   if (agentObservation.kind !== "unreadable") return agentObservation;
   for (const { name, serviceAccount } of lookup.loaded.config.stacks) {
     const observed =
       serviceAccount === undefined
         ? agentObservation
-        : await clusterClientOf(name, lookup).read(ref);
+        : await readOrUnreadable(clusterClientOf(name, lookup), ref);
     if (observed.kind !== "unreadable") return observed;
   }
   return agentObservation;

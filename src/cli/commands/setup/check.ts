@@ -1,6 +1,7 @@
 import { stringify } from "yaml";
 import { hasAllPermissionsOfRole } from "../../../agent/operations/install/grants.ts";
 import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
+import { readOrElse } from "../../../agent/runtime/reads.ts";
 import { type AgentConfig, forgeOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
@@ -291,7 +292,9 @@ async function findInstalledAccount(
     namespace: config.agent.namespace,
     name: installName(config),
   };
-  return (await cluster.read({ id, apiVersion: "v1" })).kind === "present" ? userOf(id) : undefined;
+  // A user who may not read the account has their own permissions checked.
+  const account = await readOrElse(cluster, { id, apiVersion: "v1" }, { denied: () => undefined });
+  return account?.kind === "present" ? userOf(id) : undefined;
 }
 
 function userOf(account: { readonly namespace: string; readonly name: string }): string {

@@ -1,5 +1,6 @@
 import { dirname, resolve } from "node:path";
 import { stringify } from "yaml";
+import { readOrElse } from "../../../agent/runtime/reads.ts";
 import {
   credentialsName,
   helmValuesOf,
@@ -89,11 +90,10 @@ async function findMissingNamespaces(
 ): Promise<readonly string[]> {
   const missing: string[] = [];
   for (const name of names) {
-    const observed = await cluster.read({
-      apiVersion: "v1",
-      id: { group: "", kind: "Namespace", namespace: "", name },
-    });
-    if (observed.kind === "absent") missing.push(name);
+    const ref = { apiVersion: "v1", id: { group: "", kind: "Namespace", namespace: "", name } };
+    // A namespace that cannot be read may exist.
+    const observed = await readOrElse(cluster, ref, { denied: () => undefined });
+    if (observed?.kind === "absent") missing.push(name);
   }
   return missing;
 }
@@ -128,12 +128,11 @@ async function describeCredentials(
   const { credentials, namespace } = installation;
   if (credentials.length === 0) return [];
   const name = credentialsName(installation);
-  const observed = await cluster.read({
-    apiVersion: "v1",
-    id: { group: "", kind: "Secret", namespace, name },
-  });
+  const ref = { apiVersion: "v1", id: { group: "", kind: "Secret", namespace, name } };
+  // Without permission, the instruction is a create, which cannot overwrite an existing Secret.
+  const observed = await readOrElse(cluster, ref, { denied: () => undefined });
   const keys =
-    observed.kind === "present" ? Object.keys(objectAt(observed.object, "data") ?? {}) : [];
+    observed?.kind === "present" ? Object.keys(objectAt(observed.object, "data") ?? {}) : [];
   if (credentials.every(({ key }) => keys.includes(key))) return [];
   const fromFlags = credentials.map(({ kind, key, from }) =>
     kind === "env"
@@ -141,7 +140,7 @@ async function describeCredentials(
       : shellQuote(`--from-file=${key}=${resolve(dirname(command.config), from)}`),
   );
   const replaceSuffix =
-    observed.kind === "present" ? " --dry-run=client -o yaml | kubectl replace -f -" : "";
+    observed?.kind === "present" ? " --dry-run=client -o yaml | kubectl replace -f -" : "";
   return [
     "The agent needs its credentials in a Secret:",
     `  kubectl -n ${namespace} create secret generic ${name} ${fromFlags.join(" ")}${replaceSuffix}`,

@@ -1,4 +1,5 @@
-import { permissionsOf } from "../../../agent/operations/install/permissions.ts";
+import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
+import { readOrElse } from "../../../agent/runtime/reads.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import {
   type Installation,
@@ -88,6 +89,13 @@ function describeStackWithoutRoles({ stack, problems: [first] }: UnrenderedStack
   return `The roles do not cover stack ${stack.name}, so run install again once it renders${cause}`;
 }
 
+function describeReadFailures(contents: readonly StackContent[]): readonly string[] {
+  const [first] = contents.flatMap(({ readFailures = [] }) => readFailures);
+  return first === undefined
+    ? []
+    : [`The roles may lack the rights to prune what has left Git, because a read failed: ${first}`];
+}
+
 /** The roles that the stacks need now, at each of `refs`, and for a rollback. @throws {AgentError} */
 export async function deriveRoles(
   refs: readonly string[],
@@ -132,7 +140,7 @@ export async function deriveRoles(
   );
   const rules = rulesByNamespace(permissions);
   const namespaces = [...rules.keys()].filter(Boolean);
-  const notes = unrendered.map(describeStackWithoutRoles);
+  const notes = [...unrendered.map(describeStackWithoutRoles), ...describeReadFailures(contents)];
   if (permissions.some(({ verb }) => verb === "escalate" || verb === "bind")) {
     notes.push(
       "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
@@ -148,9 +156,9 @@ export async function deriveRoles(
 
 async function isInstalledClusterWide(config: AgentConfig, cluster: ClusterPort): Promise<boolean> {
   const name = roleName({ name: installName(config), namespace: config.agent.namespace });
-  const role = await cluster.read({
-    id: { group: RBAC_GROUP, kind: "ClusterRole", namespace: "", name },
-    apiVersion: `${RBAC_GROUP}/v1`,
-  });
-  return role.kind === "present" && grantsEverything(listAt(role.object, "rules"));
+  const id = { group: RBAC_GROUP, kind: "ClusterRole", namespace: "", name };
+  const ref = { id, apiVersion: `${RBAC_GROUP}/v1` };
+  // A user who may not read the ClusterRole could not apply an empty one either.
+  const role = await readOrElse(cluster, ref, { denied: () => undefined });
+  return role?.kind === "present" && grantsEverything(listAt(role.object, "rules"));
 }

@@ -3,7 +3,7 @@ import type {
   ResourceNamesByKind,
   StackContent,
 } from "../../../agent/operations/install/permissions.ts";
-import { liveOrThrow } from "../../../agent/runtime/errors.ts";
+import { readLive, readOrUnreadable } from "../../../agent/runtime/reads.ts";
 import { findNameConflict } from "../../../agent/state/child-name.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
@@ -167,12 +167,12 @@ export async function findNameProblems(
   const { cluster } = await context.inspect(stacksByRef.config);
   const { byName } = (await stacksByRef.at(ref)).tree;
   const stateId = stateConfigMapId(stack.name, stacksByRef.config.agent.namespace);
-  const state = await cluster.read({ id: stateId, apiVersion: "v1" });
+  const state = await readOrUnreadable(cluster, { id: stateId, apiVersion: "v1" });
   // The `permissions` check reports an unreadable state ConfigMap, so it is not reported here too.
   if (state.kind === "unreadable") return [];
   const conflict = await findNameConflict(
     { config: stack, stateId, cluster, findStack: (name) => byName.get(name) },
-    liveOrThrow(state),
+    state.kind === "present" ? state.object : undefined,
   );
   return conflict === undefined ? [] : [conflict];
 }
@@ -203,7 +203,7 @@ async function readState(
 ): Promise<StoredState | undefined> {
   const { cluster } = await context.inspect(config);
   const id = stateConfigMapId(name, config.agent.namespace);
-  const state = liveOrThrow(await cluster.read({ id, apiVersion: "v1" }));
+  const state = await readLive(cluster, { id, apiVersion: "v1" });
   return state && readStoredState(state);
 }
 
@@ -239,9 +239,9 @@ export async function readRemovedChildren(
 ): Promise<readonly StackContent[]> {
   if (!stacks.some(declaresChildren)) return [];
   const states = await listChildStates(config, context).catch((error: unknown) => {
-    // Continue without these children. `lockstep check` reports the missing permission itself.
-    if (error instanceof ClusterError && error.code === "forbidden") return new Map<never, never>();
-    throw error;
+    if (!(error instanceof ClusterError) || error.code !== "forbidden") throw error;
+    context.log.warn(`removed child stacks are not covered: ${error.message}`);
+    return new Map<never, never>();
   });
   return readAsEmptyStacks(
     findChildrenFromState(stacks, states, config.agent.namespace),

@@ -10,6 +10,7 @@ import {
   withTimeout,
 } from "../../../agent/operations/sync.ts";
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
+import { readOrUnreadable } from "../../../agent/runtime/reads.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { durationText } from "../../../core/model/base/text.ts";
@@ -161,7 +162,7 @@ async function isNewAndUnreachable(
   { setup, source, errors }: Reconciler,
   timeoutMs: number,
 ): Promise<boolean> {
-  const read = setup.ports.agentCluster.read({ id: setup.stateId, apiVersion: "v1" });
+  const read = readOrUnreadable(setup.ports.agentCluster, { id: setup.stateId, apiVersion: "v1" });
   const state = await withTimeout(read, timeoutMs, setup);
   if (state.kind !== "absent") return false;
   await source.fetch();

@@ -23,15 +23,7 @@ export interface Denial {
   readonly rule?: string | undefined;
 }
 
-/** Whether a read failed because RBAC or the stack's access policy forbids it. A retry cannot fix that. */
-export function isDenial(failure: {
-  readonly reason: string;
-  readonly isPolicyDenial?: boolean;
-}): boolean {
-  return failure.isPolicyDenial === true || RBAC_DENIAL.test(failure.reason);
-}
-
-/** The RBAC denial that a message quotes, if any. */
+/** The RBAC denial that a message quotes, if any. It is for advice only: decisions use error codes. */
 export function parseDenial(message: string): Denial | undefined {
   const [, rbacResource, writer] = ESCALATION.exec(message) ?? [];
   if (writer !== undefined) {

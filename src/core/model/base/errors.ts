@@ -36,6 +36,8 @@ const CLUSTER_RETRY = {
   "no-such-stack": "after-change",
   /** A name that the stack needs, such as for its state or a hook, is already in use. */
   "not-ours": "after-change",
+  /** A key of the state ConfigMap cannot be parsed, and ignoring it could do harm. */
+  "damaged-state": "after-change",
   forbidden: "after-change",
   /** Unknown field, wrong type, duplicate key, failed validation, denied by admission. */
   invalid: "after-change",

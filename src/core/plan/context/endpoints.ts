@@ -1,4 +1,3 @@
-import { isDenial } from "../../model/base/denial.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import {
@@ -98,7 +97,7 @@ function resolveRolloutStatus(context: PlanContext, key: ObjectKey): ObservedEnd
   const otherStackStatus = findOtherStackStatus(context.snapshot, key);
   if (otherStackStatus !== undefined) return { observation: "present", rollout: otherStackStatus };
   const observed = context.snapshot.observations.get(key);
-  if (observed?.kind === "unreadable" && isDenial(observed)) {
+  if (observed?.kind === "unreadable" && observed.isForbidden === true) {
     return { observation: "unreadable", rollout: undefined, missingPermission: observed.reason };
   }
   const observation =

@@ -1,4 +1,3 @@
-import { isDenial } from "../../model/base/denial.ts";
 import { type Blocker, requirementOf } from "../../rollout/verdict.ts";
 import type { UnlistedKind } from "../model/snapshot.ts";
 
@@ -24,7 +23,7 @@ export function unlistedKindBlocker(failure: UnlistedKind, version: string | und
     reason: "Unreadable",
     ...requirement,
     have: `its objects cannot be listed (${reason}), so a dependent may still run a version above ${requirement.want}${help}`,
-    ...(isDenial(failure) && { denied: true }),
+    ...(isForbidden && { denied: true }),
   };
 }
 

@@ -1,7 +1,6 @@
 import { TASK_KINDS } from "../../manifests/hook-annotations.ts";
 import { type HookState, parseHookState } from "../../manifests/hooks/state.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
-import { isDenial } from "../../model/base/denial.ts";
 import { claimNameOf, claimTemplatesOf, ordinalsOf } from "../../model/object/claim-templates.ts";
 import { textAt } from "../../model/object/json.ts";
 import {
@@ -187,7 +186,9 @@ function findPresence(
     case "not-served":
       return !hasBeenApplied(key, snapshot) || isCrdGone(id, snapshot) ? "gone" : "present";
     case "unreadable":
-      return isGeneratedClaim === true && isDenial(observation) ? "present" : "unreadable";
+      return isGeneratedClaim === true && observation.isForbidden === true
+        ? "present"
+        : "unreadable";
   }
 }
 

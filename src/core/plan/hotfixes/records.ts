@@ -1,9 +1,9 @@
-import { z } from "zod";
+import type { z } from "zod";
 import { maskCredentials } from "../../model/base/masking.ts";
 import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import { parseJson } from "../../model/object/json.ts";
-import { endedHotfixSchema } from "../../report/documents/incident-status.ts";
+import { hotfixRecordSchema, storedHotfixesSchema } from "../inventory/stored-hotfixes.ts";
 import type { AnnotatedRequest, HotfixRequest } from "../model/hotfix.ts";
 import { HOTFIX_MS_MAX, isNewRequest } from "../policy/hotfix-request.ts";
 
@@ -12,27 +12,7 @@ export const HOTFIXES_MAX = 50;
 const REQUESTS_MAX = 200;
 const REASON_LENGTH_MAX = 200;
 
-const recordSchema = z.object({
-  id: z.string(),
-  reason: z.string(),
-  sinceMs: z.number(),
-  untilMs: z.number(),
-  /** The number of live edits when the object was last checked. */
-  edits: z.int().default(0),
-  note: z.string().optional(),
-  /** The number of earlier pull requests for this hot-fix. Each pull request needs its own branch. */
-  round: z.int().default(0),
-  /** A pull request may exist, and is not known to be merged or closed. */
-  isProposed: z.boolean().optional(),
-  pullRequest: z.object({ number: z.int(), url: z.string() }).optional(),
-  /** The paths that the pull request changes. */
-  paths: z.array(z.string()).optional(),
-  /** Set before Lockstep closes the pull request, so that this is not mistaken for a user closing it. */
-  isWithdrawn: z.boolean().optional(),
-  mergedAtMs: z.number().optional(),
-  end: z.object({ atMs: z.number(), why: endedHotfixSchema.shape.why }).optional(),
-});
-export type HotfixRecord = Readonly<z.output<typeof recordSchema>>;
+export type HotfixRecord = Readonly<z.output<typeof hotfixRecordSchema>>;
 
 /** The value of the key `hotfixes` in the state ConfigMap. Both fields are sorted oldest first. */
 export interface StoredHotfixes {
@@ -43,18 +23,13 @@ export interface StoredHotfixes {
 
 const NOTHING_STORED: StoredHotfixes = { records: [], requests: new Map() };
 
-const storedSchema = z.object({
-  records: z.array(z.unknown()),
-  requests: z.array(z.tuple([z.string(), z.string()])),
-});
-
 /** Parses the stored hot-fixes. Users can edit the ConfigMap, so invalid parts are skipped. */
 export function parseHotfixes(text = ""): StoredHotfixes {
-  const stored = text === "" ? undefined : storedSchema.safeParse(parseJson(text)).data;
+  const stored = text === "" ? undefined : storedHotfixesSchema.safeParse(parseJson(text)).data;
   if (stored === undefined) return NOTHING_STORED;
   const records = stored.records
     .slice(-2 * HOTFIXES_MAX)
-    .flatMap((each) => recordSchema.safeParse(each).data ?? [])
+    .flatMap((each) => hotfixRecordSchema.safeParse(each).data ?? [])
     .map((each) => ({ ...each, untilMs: Math.min(each.untilMs, each.sinceMs + HOTFIX_MS_MAX) }));
   return { records, requests: new Map(stored.requests) };
 }
@@ -68,7 +43,7 @@ export function serializeHotfixes({ records, requests }: StoredHotfixes): string
     // Parsing puts the keys in a fixed order, so that equal records give equal text.
     records: records
       .filter((each) => !oldestEnded.has(each))
-      .map((each) => recordSchema.parse(each)),
+      .map((each) => hotfixRecordSchema.parse(each)),
     requests: [...requests].slice(-REQUESTS_MAX),
   });
 }

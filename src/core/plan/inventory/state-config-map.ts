@@ -1,11 +1,12 @@
 import { dequal } from "dequal";
+import { parseHookState } from "../../manifests/hooks/state.ts";
 import { utf8Size } from "../../model/base/encoding.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { hasTrailer } from "../../model/base/trailer.ts";
 import type { JobResult } from "../../model/object/job-result.ts";
-import { type JsonObject, textAt } from "../../model/object/json.ts";
+import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
-import type { ObjectId, ObjectRef } from "../../model/object/object-id.ts";
+import { type ObjectId, type ObjectRef, parseObjectId } from "../../model/object/object-id.ts";
 import { APPLY_SET_KEYS, type ApplySetScope, isWithinScope } from "./apply-set.ts";
 import {
   CHILD_LABELS,
@@ -14,18 +15,21 @@ import {
   readRecordedChild,
 } from "./child-record.ts";
 import { fitReceipts } from "./receipts.ts";
+import {
+  areJobResults,
+  type Codec,
+  type Damage,
+  jobResults,
+  optionalList,
+  optionalText,
+  requiredText,
+  splitList,
+  text,
+  textOf,
+} from "./state-codecs.ts";
+import { areHotfixesIntact } from "./stored-hotfixes.ts";
+import { parseRollback } from "./stored-rollback.ts";
 import { isSameStatusText } from "./stored-status.ts";
-
-/** The optional text fields of `StoredState`. Each is stored under its own name, unless empty. */
-const OPTIONAL_TEXT_KEYS = [
-  "rollouts",
-  "reportedRollouts",
-  "rollback",
-  "failure",
-  "hotfixes",
-  "notified",
-  "firstPath",
-] as const;
 
 /** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
 export interface StoredState {
@@ -91,6 +95,100 @@ export interface StoredState {
   /** What notifications have already reported, so that no message is sent twice. */
   readonly notified?: string | undefined;
 }
+
+/** The maximum length of the reason for a suspension. */
+const REASON_MAX = 1_000;
+
+/** The keys of a suspension. They may have been written by another process, or by hand. */
+const SUSPENSION_KEYS: Codec<Suspension | undefined> = {
+  read(live) {
+    const since = textOf(live, "suspendedSince");
+    if (since === "") return undefined;
+    const reason = textOf(live, "suspendedReason").slice(0, REASON_MAX);
+    return { reason, until: textOf(live, "suspendedUntil"), since };
+  },
+  write(suspension) {
+    if (suspension === undefined) return {};
+    const { since, until, reason } = suspension;
+    return { suspendedSince: since, suspendedUntil: until, suspendedReason: reason };
+  },
+};
+
+/** The child's parent and root are labels, which `renderStateConfigMap` adds. */
+const CHILD_KEYS: Codec<ChildRecord | undefined> = {
+  read(live) {
+    const child = readRecordedChild(live);
+    return child && { parent: child.parent, root: child.root, settings: child.settings };
+  },
+  write: (child) => (child === undefined ? {} : { [CHILD_SETTINGS_KEY]: child.settings }),
+  isSame: dequal,
+};
+
+/** The inventory (`scope`) is not in `data`, but in the annotations of the ApplySet. */
+type Field = Exclude<keyof StoredState, "scope">;
+
+/** How each field is stored, and what damage to it means. A new field needs only a row here. */
+const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly damage: Damage } } =
+  {
+    // A commit that Git does not have fails the history check.
+    revision: { ...requiredText("revision"), damage: "tolerated" },
+    status: { ...requiredText("status.json"), isSame: isSameStatusText, damage: "tolerated" },
+    // A damaged permission permits nothing.
+    confirmedPrune: { ...text("confirmedPrune"), damage: "tolerated" },
+    requestedSync: { ...optionalText("requestedSync"), damage: "tolerated" },
+    // Any start time suspends the stack, and an invalid end time never comes.
+    suspension: { ...SUSPENSION_KEYS, damage: "tolerated" },
+    endedJobs: {
+      ...jobResults("endedJobs"),
+      damage: { key: "endedJobs", isIntact: areJobResults, risk: "may run finished Jobs again" },
+    },
+    hooks: {
+      ...text("hooks"),
+      damage: {
+        key: "hooks",
+        isIntact: (hooks) => parseHookState(hooks) !== undefined,
+        risk: "may run finished hooks again",
+      },
+    },
+    rollback: {
+      ...optionalText("rollback"),
+      damage: {
+        key: "rollback",
+        isIntact: (rollback) => parseRollback(rollback) !== undefined,
+        risk: "ends the rollback",
+      },
+    },
+    hotfixes: {
+      ...optionalText("hotfixes"),
+      damage: { key: "hotfixes", isIntact: areHotfixesIntact, risk: "ends every hot-fix" },
+    },
+    keptSecrets: {
+      ...optionalList("keptSecrets"),
+      damage: {
+        key: "keptSecrets",
+        isIntact: (list) => splitList(list).every((key) => parseObjectId(key) !== undefined),
+        risk: "may prune the passwords of data that is kept",
+      },
+    },
+    // These are compared with the current settings, and a difference makes the stack more careful.
+    child: { ...CHILD_KEYS, damage: "tolerated" },
+    target: { ...optionalText("target"), damage: "tolerated" },
+    firstPath: { ...optionalText("firstPath"), damage: "tolerated" },
+    // The inputs Secret and the live objects also show the release.
+    release: { ...text("release"), damage: "tolerated" },
+    // Losing these costs a dry run, a count, an entry of the history or a repeated message.
+    receipts: { ...text("receipts"), damage: "tolerated" },
+    fights: { ...text("fights"), damage: "tolerated" },
+    restarts: { ...text("restarts"), damage: "tolerated" },
+    offers: { ...text("offers"), damage: "tolerated" },
+    queue: { ...text("queue"), damage: "tolerated" },
+    rollouts: { ...optionalText("rollouts"), damage: "tolerated" },
+    reportedRollouts: { ...optionalText("reportedRollouts"), damage: "tolerated" },
+    failure: { ...optionalText("failure"), damage: "tolerated" },
+    notified: { ...optionalText("notified"), damage: "tolerated" },
+  };
+
+const FIELD_NAMES = Object.keys(FIELDS).filter((name): name is Field => name in FIELDS);
 
 /** The state ConfigMap as read from the server, with its parsed content. */
 export interface StateConfigMap {
@@ -159,32 +257,18 @@ export function renderStateConfigMap(
         [APPLY_SET_KEYS.namespaces]: state.scope.namespaces.join(","),
       },
     },
-    data: withReceipts(state.receipts, {
-      revision: state.revision,
-      "status.json": state.status,
-      ...(state.confirmedPrune === "" ? {} : { confirmedPrune: state.confirmedPrune }),
-      ...(state.requestedSync !== undefined && { requestedSync: state.requestedSync }),
-      ...renderSuspension(state.suspension),
-      ...(state.endedJobs.size === 0 ? {} : { endedJobs: renderJobResults(state.endedJobs) }),
-      ...(state.fights === "" ? {} : { fights: state.fights }),
-      ...(state.offers === "" ? {} : { offers: state.offers }),
-      ...(state.hooks === "" ? {} : { hooks: state.hooks }),
-      ...(state.release === "" ? {} : { release: state.release }),
-      ...(state.queue === "" ? {} : { queue: state.queue }),
-      ...(state.restarts === "" ? {} : { restarts: state.restarts }),
-      ...(state.child && { [CHILD_SETTINGS_KEY]: state.child.settings }),
-      ...(state.target !== undefined && { target: state.target }),
-      ...(state.keptSecrets && { keptSecrets: state.keptSecrets.join(",") }),
-      ...pickOptionalTexts((key) => state[key] ?? ""),
-    }),
+    data: withReceipts(state.receipts, renderData({ ...state, receipts: "" })),
   };
 }
 
-function pickOptionalTexts(
-  textOf: (key: (typeof OPTIONAL_TEXT_KEYS)[number]) => string,
-): Readonly<Record<string, string>> {
-  const keys = OPTIONAL_TEXT_KEYS.filter((key) => textOf(key) !== "");
-  return Object.fromEntries(keys.map((key) => [key, textOf(key)]));
+function renderData(state: StoredState): JsonObject {
+  return Object.fromEntries(
+    FIELD_NAMES.flatMap((name) => Object.entries(writeField(name, state[name]))),
+  );
+}
+
+function writeField<Name extends Field>(name: Name, value: StoredState[Name]): JsonObject {
+  return FIELDS[name].write(value);
 }
 
 /** The size limit for values. A ConfigMap holds 1 MiB, and the rest is left for its keys. */
@@ -200,35 +284,34 @@ function withReceipts(allReceipts: string, data: JsonObject): JsonObject {
   return receipts === "" ? data : { ...data, receipts };
 }
 
-/** Parses the state ConfigMap. Missing or malformed keys are read as empty. */
+/** Parses the state ConfigMap. Before acting on it, check `findDamage` and `hasInventory`. */
 export function readStoredState(live: JsonObject): StoredState {
-  function text(key: string): string {
-    return textAt(live, "data", key) ?? "";
-  }
-  const child = readRecordedChild(live);
+  const fields = FIELD_NAMES.map((name) => [name, FIELDS[name].read(live)] as const);
   return {
-    ...(child && { child: { parent: child.parent, root: child.root, settings: child.settings } }),
-    ...(text("requestedSync") !== "" && { requestedSync: text("requestedSync") }),
-    ...(text("target") !== "" && { target: text("target") }),
-    ...(text("keptSecrets") !== "" && { keptSecrets: splitList(text("keptSecrets")) }),
-    ...pickOptionalTexts(text),
+    ...EMPTY_STORED_STATE,
+    ...Object.fromEntries(fields.filter(([, value]) => value !== undefined)),
     scope: {
       kinds: splitList(annotationOf(live, APPLY_SET_KEYS.kinds)),
       namespaces: splitList(annotationOf(live, APPLY_SET_KEYS.namespaces)),
     },
-    revision: text("revision"),
-    status: text("status.json"),
-    confirmedPrune: text("confirmedPrune"),
-    suspension: readSuspension(text),
-    endedJobs: readJobResults(text("endedJobs")),
-    fights: text("fights"),
-    offers: text("offers"),
-    receipts: text("receipts"),
-    hooks: text("hooks"),
-    release: text("release"),
-    queue: text("queue"),
-    restarts: text("restarts"),
   };
+}
+
+/** Describes the first damaged key that must not be read as empty. */
+export function findDamage(live: JsonObject): string | undefined {
+  for (const { damage } of Object.values(FIELDS)) {
+    if (damage === "tolerated") continue;
+    const stored = textOf(live, damage.key);
+    if (stored !== "" && !damage.isIntact(stored)) {
+      return `the key "${damage.key}" of the state ConfigMap is damaged; repair it, or remove the key, which ${damage.risk}`;
+    }
+  }
+  return undefined;
+}
+
+/** Whether the inventory is there, even if empty. A lost one is rebuilt by a search for members. */
+export function hasInventory(live: JsonObject): boolean {
+  return annotationOf(live, APPLY_SET_KEYS.kinds) !== undefined;
 }
 
 /**
@@ -250,34 +333,6 @@ export function isStateConfigMapOf(live: JsonObject, applySetIds: ReadonlySet<st
 export function applySetToolOf(live: JsonObject): string | undefined {
   return annotationOf(live, APPLY_SET_KEYS.tooling)?.split("/")[0];
 }
-
-function splitList(text: string | undefined): readonly string[] {
-  return (text ?? "").split(",").filter((each) => each !== "");
-}
-
-/** The maximum number of stored Job outcomes. A Job beyond the limit may run again after its TTL deletes it. */
-const JOB_RESULTS_MAX = 1_000;
-
-/** One line for each Job: `Job.batch/shop/migrate complete 0123456789abcdef`. */
-function renderJobResults(results: ReadonlyMap<string, JobResult>): string {
-  return [...results]
-    .slice(0, JOB_RESULTS_MAX)
-    .map(([key, { outcome, desiredHash }]) => `${key} ${outcome} ${desiredHash}`)
-    .toSorted()
-    .join("\n");
-}
-
-/** Parses the stored Job outcomes. Users can edit the ConfigMap, so invalid lines are skipped. */
-function readJobResults(text: string): ReadonlyMap<string, JobResult> {
-  const results = text.split("\n").flatMap((line): [string, JobResult][] => {
-    const [, key = "", outcome, desiredHash = ""] = JOB_RESULT_LINE.exec(line) ?? [];
-    if (outcome !== "complete" && outcome !== "failed") return [];
-    return [[key, { outcome, desiredHash }]];
-  });
-  return new Map(results.slice(0, JOB_RESULTS_MAX));
-}
-
-const JOB_RESULT_LINE = /^(\S+) (complete|failed) ([0-9a-f]{16})$/;
 
 /** The commit trailer that confirms a prune above the limit: `Lockstep-Confirm-Prune: shop`. */
 export const PRUNE_TRAILER = "Lockstep-Confirm-Prune";
@@ -305,31 +360,6 @@ export function activeSuspension(
   return Date.parse(suspension?.until ?? "") <= nowMs ? undefined : suspension;
 }
 
-/** The maximum length of the reason for a suspension. */
-const REASON_MAX = 1_000;
-
-/** The ConfigMap keys that store a suspension. */
-function renderSuspension(suspension: Suspension | undefined): JsonObject {
-  if (suspension === undefined) return {};
-  const { since, until, reason } = suspension;
-  return { suspendedSince: since, suspendedUntil: until, suspendedReason: reason };
-}
-
-/** Parses a suspension. Its keys may have been written by another process, or by hand. */
-function readSuspension(text: (key: string) => string): Suspension | undefined {
-  const since = text("suspendedSince");
-  if (since === "") return undefined;
-  return {
-    reason: text("suspendedReason").slice(0, REASON_MAX),
-    until: text("suspendedUntil"),
-    since,
-  };
-}
-
-function isSameSuspension(a: Suspension | undefined, b: Suspension | undefined): boolean {
-  return a?.since === b?.since && a?.until === b?.until && a?.reason === b?.reason;
-}
-
 /**
  * Records a revision, and clears a prune confirmation for the revision that it replaces. A
  * confirmation for any other commit is kept, because that commit may not be fetched yet.
@@ -343,30 +373,19 @@ export function withRevision(
   return { revision, confirmedPrune: isConfirmationOutdated ? "" : state.confirmedPrune };
 }
 
-const TEXT_FIELDS = [
-  "fights",
-  "restarts",
-  "offers",
-  "queue",
-  "hooks",
-  "release",
-  "receipts",
-] as const;
-
 export function isSameStoredState(a: StoredState, b: StoredState): boolean {
   return (
-    a.revision === b.revision &&
-    a.confirmedPrune === b.confirmedPrune &&
-    isSameSuspension(a.suspension, b.suspension) &&
-    a.requestedSync === b.requestedSync &&
-    a.target === b.target &&
-    dequal(a.keptSecrets, b.keptSecrets) &&
-    dequal(a.child, b.child) &&
-    dequal(a.endedJobs, b.endedJobs) &&
-    TEXT_FIELDS.every((key) => a[key] === b[key]) &&
-    OPTIONAL_TEXT_KEYS.every((key) => (a[key] ?? "") === (b[key] ?? "")) &&
-    isSameStatusText(a.status, b.status) &&
+    FIELD_NAMES.every((name) => isSameField(name, a[name], b[name])) &&
     isWithinScope(a.scope, b.scope) &&
     isWithinScope(b.scope, a.scope)
   );
+}
+
+function isSameField<Name extends Field>(
+  name: Name,
+  a: StoredState[Name],
+  b: StoredState[Name],
+): boolean {
+  const { isSame, write } = FIELDS[name];
+  return isSame?.(a, b) ?? (a === b || dequal(write(a), write(b)));
 }

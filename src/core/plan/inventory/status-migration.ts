@@ -1,4 +1,3 @@
-import { isDenial } from "../../model/base/denial.ts";
 import type { BlockerStatus, StackStatus } from "../../report/documents/status-document.ts";
 
 /**
@@ -26,12 +25,14 @@ export function migrateStatus(status: StackStatus): StackStatus {
 function migrateBlocker(blocker: BlockerStatus): BlockerStatus {
   // `want` describes what the gate requires, and `have` what was found.
   const { reason, want, have } = blocker;
-  const isPolicyDenial = have.includes("denied by the configuration");
+  const isDenied = /denied by the configuration|cannot \w+ resource "[^"]+" in API group/.test(
+    have,
+  );
   const isUnreported = reason === "VersionUnknown" && have.startsWith("status reports no version");
   const isRecreated = have.endsWith("(recreated since it was applied)");
   return {
     ...blocker,
-    ...(reason === "Unreadable" && isDenial({ reason: have, isPolicyDenial }) && { denied: true }),
+    ...(reason === "Unreadable" && isDenied && { denied: true }),
     ...(want === "a version" && { anyVersion: true }),
     ...(isUnreported && { unreportedVersion: isRecreated ? "recreated" : "pending" }),
   };

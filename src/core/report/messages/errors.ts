@@ -37,6 +37,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   "no-such-stack":
     "select the right cluster with --context or cluster.context, or sync the stack first",
   "not-ours": "",
+  "damaged-state": "",
   forbidden: "grant the account this permission",
   invalid: "correct the manifest",
   immutable: "to keep the object as it is, put its live value in Git",
@@ -96,6 +97,7 @@ export function explainFailedRequests(refusals: readonly ErrorStatus[]): string 
     .map(({ service, code }) => {
       if (code === "held-by-parent") return `its parent holds it (${code})`;
       if (code === "not-ours") return `its name is in use (${code})`;
+      if (code === "damaged-state") return `its stored state is damaged (${code})`;
       // Statuses stored by older Lockstep versions have no `service`.
       const target = service === undefined ? "" : ` to ${SERVICE_NAMES[service]}`;
       return `a request${target} failed (${code})`;

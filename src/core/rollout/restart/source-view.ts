@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
-import { type Observation } from "../../model/object/observation.ts";
+import type { Unreadable } from "../../model/object/observation.ts";
 import type { ConfigReference } from "../references/config-references.ts";
 
 /** The result of a GET of a Secret or ConfigMap, or its absence from a watch by name. */
@@ -13,7 +13,7 @@ export interface ConfigSourceRead {
   readonly observation:
     | { readonly kind: "present"; readonly object: JsonObject | undefined }
     | { readonly kind: "absent" }
-    | Extract<Observation, { readonly kind: "unreadable" }>;
+    | Unreadable;
 }
 
 /** The observed state of the Secrets and ConfigMaps that the stack's workloads use. */
@@ -26,6 +26,10 @@ export interface ConfigSourceView {
   readonly watched: ReadonlyMap<ObjectKey, JsonObject>;
   /** For each list, by `listKey`: why it is unavailable, or empty if it has synced. */
   readonly lists: ReadonlyMap<string, string>;
+  /** Whether `reason` is a denial. */
+  readonly isForbidden?: boolean;
+  /** The keys of `lists` whose error is a denial. */
+  readonly forbiddenLists?: ReadonlySet<string>;
   /** The objects that were read individually. */
   readonly read: ReadonlyMap<ObjectKey, ConfigSourceRead>;
   /** How many objects need a watch of their own, but have none because such watches are limited. */

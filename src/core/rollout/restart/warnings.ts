@@ -1,8 +1,8 @@
 import { formatLocation, type Manifest, type Warning } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import { isDenial } from "../../model/base/denial.ts";
 import { labelOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
+import { type ReadFailure } from "../../model/object/observation.ts";
 import { podTemplatePathOf, type RestartRules, restartAnnotationOf } from "./rules.ts";
 import type { ConfigSourceView } from "./source-view.ts";
 import { findConfigSourcesWithOverflow } from "./sources.ts";
@@ -19,7 +19,8 @@ export function warnOfUnwatchedSources(sources: ConfigSourceView | undefined): r
     ...(sources.reason === "" ? [] : [failedReadWarning("Secrets and ConfigMaps", sources)]),
     ...failedLists.map(([list, reason]) => {
       const [kind = "", namespace = ""] = list.split("/");
-      return failedReadWarning(`${kind}s in namespace ${namespace}`, { reason });
+      const isForbidden = sources.forbiddenLists?.has(list) === true;
+      return failedReadWarning(`${kind}s in namespace ${namespace}`, { reason, isForbidden });
     }),
     ...[...sources.read].flatMap(([key, { observation }]) =>
       observation.kind === "unreadable" ? [failedReadWarning(key, observation)] : [],
@@ -37,10 +38,9 @@ export function explainWatchLimit(unwatchedCount: number): string {
  * The warning for a failed read. Only a denied permission gets advice, because other failures may
  * end with a retry.
  */
-function failedReadWarning(subject: string, failure: Parameters<typeof isDenial>[0]): Warning {
-  const advice = isDenial(failure)
-    ? "; grant the agent read access, or set secrets.watch: off"
-    : "";
+function failedReadWarning(subject: string, failure: ReadFailure): Warning {
+  const advice =
+    failure.isForbidden === true ? "; grant the agent read access, or set secrets.watch: off" : "";
   return {
     where: "",
     what: `changes to ${subject} do not restart pods: ${failure.reason}${advice}`,

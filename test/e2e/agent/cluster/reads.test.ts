@@ -98,9 +98,9 @@ describeReal("ClusterPort on a real API server", () => {
       const user = await reserveUser({ isAdmin: false });
       const { cluster } = await connectTestCluster({ user });
       const ref = configMapRef("default", "anything");
-      expect(await cluster.read(ref)).toEqual({
-        kind: "unreadable",
-        reason: `ConfigMap/default/anything: configmaps "anything" is forbidden: User "${user.name}" cannot get resource "configmaps" in API group "" in the namespace "default"`,
+      await expect(cluster.read(ref)).rejects.toMatchObject({
+        code: "forbidden",
+        message: `ConfigMap/default/anything: configmaps "anything" is forbidden: User "${user.name}" cannot get resource "configmaps" in API group "" in the namespace "default"`,
       });
       const observationsByKey = await cluster.readMany(
         Array.from({ length: 25 }, (_, n) => configMapRef("default", `a-${n}`)),

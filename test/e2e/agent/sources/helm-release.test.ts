@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import type { ClusterPort } from "../../../../src/ports/cluster-port.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
@@ -241,7 +242,9 @@ describeReal("Helm's lookup function", () => {
     function wrapCluster(cluster: ClusterPort) {
       const read = cluster.read.bind(cluster);
       cluster.read = async (ref) =>
-        isDenied && ref.id.name === "db" ? { kind: "unreadable", reason: "forbidden" } : read(ref);
+        isDenied && ref.id.name === "db"
+          ? Promise.reject(new ClusterError("forbidden", "forbidden"))
+          : read(ref);
       return cluster;
     }
     const stack = await openTestStack({ wrapCluster });

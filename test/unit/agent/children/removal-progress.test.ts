@@ -219,7 +219,9 @@ describe("the removal of a child", () => {
     const agent = await runParent(child("db"));
     const read = agent.cluster.read.bind(agent.cluster);
     agent.cluster.read = async (ref) =>
-      ref.id.name === "lockstep-db-inputs" ? { kind: "unreadable", reason: "timeout" } : read(ref);
+      ref.id.name === "lockstep-db-inputs"
+        ? Promise.reject(new ClusterError("unreachable", "timeout"))
+        : read(ref);
     await agent.push(WITHOUT_DB);
     expect(DB_OBJECT_IDS.filter(agent.has)).toEqual(["ConfigMap/agents/lockstep-db"]);
     agent.cluster.read = read;

@@ -53,21 +53,21 @@ test.each([
 
 test("an object that the user may not read is reported as forbidden, not as missing", async () => {
   const fake = await openSyncedStack(FILES);
-  const denied = { kind: "unreadable", reason: "cannot get configmaps" };
+  const denied = { kind: "unreadable", reason: "cannot get configmaps", isForbidden: true };
   fake.cluster.readMany = async () => new Map([["ConfigMap/shop/a", denied]]);
   await expect(runFakeCommand(fake, "hotfix cm/a")).rejects.toMatchObject({ code: "forbidden" });
 });
 
 test.each([
   ["timed out", true],
-  ['cannot get resource "configmaps" in API group "" in the namespace "bank"', false],
+  ["denied by the webhook authorizer", false],
 ])("if a read in another namespace fails with %j, hotfix fails: %s", async (reason, fails) => {
   const fake = await openSyncedStack(FILES);
   const readMany = fake.cluster.readMany.bind(fake.cluster);
   fake.cluster.readMany = async (refs) =>
     new Map([
       ...(await readMany(refs)),
-      [keyFrom("ConfigMap/bank/a"), { kind: "unreadable", reason }],
+      [keyFrom("ConfigMap/bank/a"), { kind: "unreadable", reason, isForbidden: !fails }],
     ]);
   const [{ status }] = await Promise.allSettled([runFakeCommand(fake, "hotfix cm/a")]);
   expect(status).toBe(fails ? "rejected" : "fulfilled");

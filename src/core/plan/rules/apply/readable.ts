@@ -1,4 +1,3 @@
-import { isDenial } from "../../../model/base/denial.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type ObjectSubject, selfBlocker } from "./subject.ts";
 
@@ -15,7 +14,7 @@ export function checkReadable({ item }: ObjectSubject): ApplyCheck {
           reason: "Unreadable",
           want: "readable",
           have: observation.reason,
-          ...(isDenial(observation) && { denied: true }),
+          ...(observation.isForbidden === true && { denied: true }),
         }),
       ],
       "event",

@@ -1,4 +1,3 @@
-import { isDenial } from "../../../model/base/denial.ts";
 import { objectKey } from "../../../model/object/object-id.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
@@ -32,7 +31,7 @@ function findUnreadableSources(
         reason: "Unreadable",
         want: "readable content for the restart",
         have: reason,
-        ...(isDenial(read.observation) && { denied: true }),
+        ...(read.observation.isForbidden === true && { denied: true }),
       },
     ];
   });
