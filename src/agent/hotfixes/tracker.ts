@@ -236,6 +236,8 @@ function findEdits(
   // An object that is no longer in Git is not checked for drift, so its edits are unknown until the hot-fix
   // ends or is merged.
   if (object === undefined) return end === undefined && mergedAtMs === undefined ? undefined : [];
+  // The edits of a pre-hook cannot be told from those of a person.
+  if (object.hookPause === "drifted") return undefined;
   const edits = object.drifts.filter(({ action, drift }) =>
     end === undefined ? action === "hotfix" : drift.rule === HOTFIX_RULE,
   );

@@ -3,6 +3,7 @@ import { AccessPolicy, mayOverlap } from "../../core/config/access/policy.ts";
 import {
   type AgentConfig,
   compileAllowRule,
+  configuredDeadlineMsOf,
   type IgnoreRuleConfig,
   type StackConfig,
 } from "../../core/config/agent-config.ts";
@@ -239,6 +240,7 @@ function compileRules(
     isPreflighted: stack.apply.preflight,
     proposesPermissions: stack.reports.pullRequest?.includeRights === true,
     progressDeadlineMs: stack.gates.progressDeadlineMs,
+    pauseMaxMs: stack.allowSkip ? undefined : configuredDeadlineMsOf(stack),
     startsPostHooksAtOnce: stack.gates.startsPostHooksAtOnce,
     unknownVersion: stack.gates.unknownVersion,
     allow: [...stack.ownership.allow.map(compileAllowRule), ...installerAllowRules(stack)],

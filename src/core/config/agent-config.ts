@@ -92,6 +92,8 @@ interface NormalisedStackKeys {
   readonly serviceAccount?: { readonly namespace: string; readonly name: string } | undefined;
   readonly gates: Without<ConfigFileStack["gates"], "progressDeadline"> & {
     readonly progressDeadlineMs: number;
+    /** Set for a child: the deadline of its top-level stack, which no declaration can change. */
+    readonly configuredDeadlineMs?: number;
     /** `helm.wait: false`. It is kept out of `helm`, because it does not affect rendering. */
     readonly startsPostHooksAtOnce?: true;
   };
@@ -307,4 +309,9 @@ export type IgnoreRuleConfig = StackConfig["ignore"][number];
 /** Compiles an entry of `ownership.allow`. Validation has already checked its `manager` pattern. */
 export function compileAllowRule(entry: StackConfig["ownership"]["allow"][number]): AllowRule {
   return { ...entry, operation: entry.operation, manager: compileManagerPattern(entry.manager) };
+}
+
+/** The `gates.progressDeadline` that the agent's configuration sets for the stack or its top-level stack. */
+export function configuredDeadlineMsOf({ gates }: StackConfig): number {
+  return gates.configuredDeadlineMs ?? gates.progressDeadlineMs;
 }

@@ -26,6 +26,9 @@ export type DriftAction =
 /** The `rule` of a drift left over from an ended hot-fix. */
 export const HOTFIX_RULE = "hot-fix";
 
+/** The `rule` of a drift that was found during the pause for a pre-hook. */
+export const HOOK_PAUSE_RULE = "may be a pre-hook's work";
+
 /**
  * Whether a drift belongs to a current or ended hot-fix, which has its own pull request and
  * notifications.
@@ -65,7 +68,7 @@ export interface Drift {
   readonly attribution: "recorded" | "shared" | "unknown";
   /** The other managers that own the same path. */
   readonly sharedWith: readonly string[];
-  /** The rule that allows, ignores or keeps the difference, or `HOTFIX_RULE`. */
+  /** The rule that allows, ignores or keeps the difference, `HOTFIX_RULE` or `HOOK_PAUSE_RULE`. */
   readonly rule?: string;
   /** The values may contain secrets, such as decrypted values or variables from Secrets. */
   readonly isSensitive?: boolean;

@@ -10,6 +10,7 @@ import { type PlanContext, requestQueries, selectOrphan } from "./context/plan-c
 import { decidePrune } from "./decisions/prune.ts";
 import { type Deadlocks, findDeadlocks } from "./gates/deadlocks.ts";
 import { planHookDeletes } from "./hooks/cleanup.ts";
+import { findPause, NO_PAUSE, withPauseRecord } from "./hooks/pause.ts";
 import { PlanState } from "./incremental/state.ts";
 import { earliest, type ObjectPlan, type OrphanPlan, type Plan, type Query } from "./model/plan.ts";
 import { findLive, type Snapshot } from "./model/snapshot.ts";
@@ -57,7 +58,9 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
   const { context } = state;
   requestQueries(context, queries);
   const decisions = context.queries.size === 0 ? decideAll(state) : UNDECIDED;
+  const pause = decisions === UNDECIDED ? NO_PAUSE : findPause(context);
   const requeueTimesMs = [
+    pause.endsAtMs,
     ...[...decisions.active, ...decisions.orphans].map((each) => each.requeueAtMs),
     ...snapshot.rules.ignore.map(({ untilMs = 0 }) =>
       untilMs > snapshot.nowMs ? untilMs : undefined,
@@ -71,7 +74,9 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
     revision: snapshot.desired.revision,
     queries: [...context.queries.values()],
     ...decisions,
-    hookState: keepsHookState ? undefined : state.hookState,
+    hookState: keepsHookState
+      ? undefined
+      : withPauseRecord(state.hookState, pause, decisions.active),
     externalTargets: [...context.externalTargets.values()],
     warnings: findWarnings(context, snapshot),
     requeueAtMs: earliest(requeueTimesMs),

@@ -266,7 +266,10 @@ describeParser("what was notified", {
 describeParser("hook runs", {
   parse: parseHookState,
   write: serializeHookState,
-  samples: ["install a1 b2 100,200 resetting\nJob.batch/shop/migrate complete c3 d4 300 isSkipped"],
+  samples: [
+    "install a1 b2 100,200 resetting\nJob.batch/shop/migrate complete c3 d4 300 isSkipped",
+    "upgrade a1 b2\npause apply 100 200 Deployment.apps/shop/web ConfigMap/shop/app",
+  ],
   worstCases: [["install a b ", "1"]],
 });
 

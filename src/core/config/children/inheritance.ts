@@ -6,6 +6,7 @@ import { type Mode, weakerOf } from "../../model/base/mode.ts";
 import { valueAt } from "../../model/object/json.ts";
 import {
   type ChildInfo,
+  configuredDeadlineMsOf,
   type SourceConfig,
   type StackConfig,
   toolChildDefaultsOf,
@@ -86,6 +87,7 @@ export function inherit(parent: StackConfig, declared: ParsedDeclaration): Child
       ...own.gates,
       progressDeadlineMs: (setsKey(declared, "gates", "progressDeadline") ? own : inherited).gates
         .progressDeadlineMs,
+      configuredDeadlineMs: configuredDeadlineMsOf(parent),
       unknownVersion: inherited.gates.unknownVersion,
     },
     ...(own.onFailure && { onFailure: { ...inherited.onFailure, ...own.onFailure } }),

@@ -1,4 +1,5 @@
 import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
+import type { ObjectId } from "../../model/object/object-id.ts";
 import { escapedSegments } from "../../model/object/pointer.ts";
 import type { Drift } from "../drift.ts";
 
@@ -33,7 +34,7 @@ export function affectsSecurity({
   desired,
   live,
 }: Pick<Drift, "id" | "path" | "desired" | "live">): boolean {
-  if (SECURITY_GROUPS.has(id.group) || id.kind.endsWith("NetworkPolicy")) return true;
+  if (isSecurityKind(id)) return true;
   const segments = escapedSegments(path);
   const [topLevelField] = segments;
   if (topLevelField === undefined || FIELDS_WITHOUT_POD_SPEC.has(topLevelField)) return false;
@@ -41,6 +42,11 @@ export function affectsSecurity({
     segments.some((each) => SECURITY_FIELDS.has(each)) ||
     [desired, live].some((each) => containsSecurityField(each, 0))
   );
+}
+
+/** Whether the object is part of RBAC or admission, or is a network policy of any vendor. */
+export function isSecurityKind({ group, kind }: ObjectId): boolean {
+  return SECURITY_GROUPS.has(group) || kind.endsWith("NetworkPolicy");
 }
 
 function containsSecurityField(value: Json | undefined, depth: number): boolean {

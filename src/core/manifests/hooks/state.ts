@@ -1,3 +1,4 @@
+import { type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import type { HookOperation } from "../hook-annotations.ts";
 
 /** An annotation on the state ConfigMap. Each new value retries the failed hooks once. */
@@ -28,6 +29,20 @@ export interface Run {
   readonly isSkipped?: boolean;
 }
 
+/** None of these is the status of a run, so an earlier release ignores the line of a pause. */
+const PAUSE_STAGES = ["hook", "between", "apply"] as const;
+
+/** A pause of reverts that a pre-hook began. */
+export interface RecordedPause {
+  /** `hook`: a pre-hook runs. `between`: another has yet to start. `apply`: all have completed. */
+  readonly stage: (typeof PAUSE_STAGES)[number];
+  readonly startedAtMs: number;
+  /** When the last pre-hook ended; 0 while one runs. */
+  readonly hookEndedAtMs: number;
+  /** For `hook`, the running Job or Pod. For `apply`, the drifted objects that are not applied yet. */
+  readonly keys: readonly ObjectKey[];
+}
+
 /** What the state ConfigMap records about hooks. */
 export interface HookState {
   readonly operation: HookOperation;
@@ -43,13 +58,14 @@ export interface HookState {
    * A reinstall has begun, but the stored history may still list the missing objects as applied.
    */
   readonly isResetting: boolean;
+  readonly pause?: RecordedPause | undefined;
 }
 
 export function hasFailed(run: Run | undefined): boolean {
   return run?.status === "failed" || run?.status === "lost";
 }
 
-/** Serializes the state as a header line and one line for each run, with space-separated fields. */
+/** Serializes the state as a header and a line for each run and for the pause, with space-separated fields. */
 export function serializeHookState({
   operation,
   contentDigest,
@@ -57,11 +73,16 @@ export function serializeHookState({
   runs,
   reinstallTimesMs,
   isResetting,
+  pause,
 }: HookState): string {
   const lines = [...runs].map(([key, run]) => {
     const flags = RUN_FLAGS.filter((flag) => run[flag] === true);
     return [key, run.status, run.id, run.contentDigest, run.endedAtMs, ...flags].join(" ");
   });
+  if (pause !== undefined) {
+    const { stage, startedAtMs, hookEndedAtMs, keys } = pause;
+    lines.push(["pause", stage, startedAtMs, hookEndedAtMs, ...keys].join(" "));
+  }
   const reinstall = `${reinstallTimesMs.join()} ${isResetting ? "resetting" : ""}`;
   const header = `${operation} ${contentDigest} ${retryDigest} ${reinstall}`;
   return [header.trimEnd(), ...lines].join("\n");
@@ -89,5 +110,18 @@ export function parseHookState(text: string): HookState | undefined {
     runs: new Map(runs),
     reinstallTimesMs: reinstallTimes.match(/\d+/g)?.map(Number) ?? [],
     isResetting: flag === "resetting",
+    pause: readPause(lines.find(([name]) => name === "pause") ?? []),
   };
+}
+
+function readPause([, stageText, start, end, ...keyTexts]: readonly string[]):
+  | RecordedPause
+  | undefined {
+  const stage = PAUSE_STAGES.find((each) => each === stageText);
+  const [startedAtMs, hookEndedAtMs] = [Number(start), Number(end)];
+  if (stage === undefined || !Number.isFinite(startedAtMs + hookEndedAtMs)) return undefined;
+  const keys = keyTexts.flatMap((text) => parseObjectId(text) ?? []).map(objectKey);
+  return stage === "hook" && keys.length === 0
+    ? undefined
+    : { stage, startedAtMs, hookEndedAtMs, keys };
 }

@@ -23,8 +23,11 @@ import {
 } from "../drift/revert.ts";
 import { findUnknownVersionOverrides } from "../gates/edges.ts";
 import { requestExternals } from "../gates/external.ts";
+import { isPreHookDue } from "../hooks/pause.ts";
+import { withHookPause } from "../hooks/paused-object.ts";
 import { earliest, isRevertOrBookkeeping, type ObjectPlan, type Query } from "../model/plan.ts";
 import type { WriteError } from "../model/snapshot.ts";
+import type { RevertScope } from "../policy/revert-request.ts";
 import { findSourceQueries } from "../restart/sources.ts";
 import { acknowledgeHotfixRequest, acknowledgeRevertRequest } from "../result/conditions.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
@@ -50,13 +53,21 @@ function planObject(item: ObjectState, context: PlanContext): ObjectPlan {
   } = runRules(OBJECT_RULES, { item, context });
   if (hold !== undefined) {
     const held = { ...NOTHING_DECIDED, ...hold, untilMs };
-    return completePlan(item, context, withHeldStep(item, held, context));
+    return completePlan(
+      withHookPause(item, undefined, context),
+      context,
+      withHeldStep(item, held, context),
+    );
   }
   const drift =
     item.live === undefined || item.unmanaged.ignoresAllDrift === true
       ? NO_DRIFT
       : decideDrift(item, item.live, context);
   requestQueries(context, drift.queries);
+  return planWithDrift(withHookPause(item, drift, context), drift, context);
+}
+
+function planWithDrift(item: ObjectState, drift: DriftDecision, context: PlanContext): ObjectPlan {
   if (item.skipStatus.skip !== undefined) {
     const skipped = { ...NOTHING_DECIDED, drift, hasQueries: drift.hasQueries, isSkipped: true };
     return completePlan(item, context, skipped);
@@ -130,7 +141,7 @@ function decideWrites(
   );
   return candidates.reduce<Decision>(
     (before, candidate) =>
-      isDecided(before) ? before : decideWrite({ item, ...candidate, before }, context),
+      isDecided(before) ? before : decideWriteAfterHooks({ item, ...candidate, before }, context),
     { ...NOTHING_DECIDED, ...initialFields, hotfix, hasQueries: drift.hasQueries },
   );
 }
@@ -146,7 +157,7 @@ function listCandidateWrites(
 ): readonly Pick<WriteAttempt, "write" | "drift">[] {
   const { lastApplied, live, mode } = item;
   if (mode.mode === "create-only" && live !== undefined && !isRevertRequested(item)) return [];
-  const changes = isChangeWanted(item) ? [{ write: changeOf(item), drift }] : [];
+  const changes = isChangeWanted(item, drift) ? [{ write: changeOf(item), drift }] : [];
   if (lastApplied.kind !== "known" || fight?.isDeferred === true) return changes;
   return [...changes, ...listReverts(item, drift, lastApplied.desired)];
 }
@@ -164,8 +175,8 @@ function listReverts(
   const { lastAppliedWithMarks } = item.restart;
   const revertTarget =
     scope === "all" && lastAppliedWithMarks !== undefined ? lastAppliedWithMarks : desired;
-  const isDrifted = item.live === undefined || findDriftToRevert(drift, scope).length > 0;
-  if (isDrifted) return leavesDrift(item) ? [] : [planRevert(revertTarget, drift, scope)];
+  if (needsRestore(item, drift, scope))
+    return leavesDrift(item) ? [] : [planRevert(revertTarget, drift, scope)];
   if (lastAppliedWithMarks === undefined || isRevertRequested(item)) return [];
   return [{ write: { kind: "revert", desired: lastAppliedWithMarks, why: "record" }, drift }];
 }
@@ -175,8 +186,14 @@ function changeOf({ restart, wanted: desired }: ObjectState): CandidateWrite {
   return { kind: "change", desired, ...(isRestartOnly ? { why: "restart" } : {}) };
 }
 
-function isChangeWanted(item: ObjectState): boolean {
-  return !isDesiredApplied(item) && !isRevertRequested(item);
+/** After the pre-hooks, a drifted object is applied like a changed one, so that it waits for its gates. */
+function isChangeWanted(item: ObjectState, drift: DriftDecision): boolean {
+  const isRestored = item.hookPause?.stage === "apply" && needsRestore(item, drift, "all");
+  return (isRestored || !isDesiredApplied(item)) && !isRevertRequested(item);
+}
+
+function needsRestore({ live }: ObjectState, drift: DriftDecision, scope: RevertScope): boolean {
+  return live === undefined || findDriftToRevert(drift, scope).length > 0;
 }
 
 /** Whether a step is planned or a query is outstanding, so that no further write is tried. */
@@ -187,6 +204,23 @@ function isDecided(decision: Decision): boolean {
 interface WriteAttempt extends Pick<PreflightInput, "item" | "write" | "drift"> {
   /** The decision so far, including the results of earlier candidate writes. */
   readonly before: Decision;
+}
+
+/**
+ * A pre-hook may delete an object whose immutable field changes. So while the change waits for such
+ * a hook, that error neither stalls the rollout nor starts a backoff.
+ */
+function decideWriteAfterHooks(attempt: WriteAttempt, context: PlanContext): Decision {
+  const { item, write, before } = attempt;
+  const decision = decideWrite(attempt, context);
+  const { error } = decision;
+  const isImmutable =
+    write.kind === "change" && error?.code === "immutable" && error !== before.error;
+  if (!isImmutable || !context.computeOncePerPlan(isPreHookDue)) return decision;
+  const gatedWrite = { kind: write.kind, body: write.desired.expected, isRecreate: false };
+  const { blockers, untilMs, hasQueries } = decideGates(item, context, gatedWrite);
+  if (blockers.length === 0) return decision;
+  return { ...before, blockers, untilMs, hasQueries, errorBeforeHook: error };
 }
 
 function decideWrite(attempt: WriteAttempt, context: PlanContext): Decision {

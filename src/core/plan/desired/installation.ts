@@ -56,6 +56,7 @@ export function findRemoval(snapshot: Snapshot): Removal {
     if (id === undefined || showsInstall(id)) return NO_REMOVAL;
   }
   const manifests = desired.manifests.filter(({ id }) => showsInstall(id));
+  if (mayBeRemovedByHook(snapshot)) return NO_REMOVAL;
   if (listForbidden.size > 0 || !wasInstalled(manifests, showsInstall, snapshot)) return NO_REMOVAL;
   const refs = manifests.flatMap((each) => [each, ...findFirstClaims(each)]);
   const presences = refs.map((ref) => findPresence(ref, snapshot));
@@ -68,6 +69,16 @@ export function findRemoval(snapshot: Snapshot): Removal {
     return { kind: staysDeleted(snapshot) ? "stays-deleted" : "certain" };
   }
   return { kind: "unconfirmed", queries: unreadRefs.map(queryFor) };
+}
+
+/**
+ * Whether a pre-hook of an upgrade may have deleted the objects, and Lockstep then the hook. A hook that
+ * disappears while it runs was deleted by someone else, as with its namespace.
+ */
+function mayBeRemovedByHook({ hooks }: Snapshot): boolean {
+  const state = parseHookState(hooks?.state ?? "");
+  if (state?.pause === undefined || state.operation !== "upgrade") return false;
+  return ![...state.runs.values()].some(({ status }) => status === "running");
 }
 
 /** Whether self-healing is off, and Git still has the content recorded in the hook state. */

@@ -73,6 +73,8 @@ export interface ObjectState {
   readonly manifest: Manifest;
   readonly tier: number;
   readonly hook?: HookProgress;
+  /** Set by `withHookPause`, for the object's own decision only. */
+  readonly hookPause?: ObjectPause;
   readonly mode: ChosenMode;
   /** `apply.selfHeal`. If `false`, drift is reported and not reverted. See `leavesDrift`. */
   readonly selfHeals?: boolean | undefined;
@@ -120,6 +122,19 @@ export interface ObjectState {
   readonly restart: RestartState;
   /** Queries that must be answered before any object is decided. */
   readonly queries: readonly Query[];
+}
+
+/** What the pause for a stack's pre-hooks means for one object. */
+export interface ObjectPause {
+  /**
+   * - `hooks`: its drift is left in place.
+   * - `apply`: the hooks are done, so it is applied once its gates open, even without a change in Git.
+   * - `ended`: its drift is reverted, and is still not proposed.
+   */
+  readonly stage: "hooks" | "apply" | "ended";
+  /** It was edited or deleted, or its drift is unknown. */
+  readonly isDrifted: boolean;
+  readonly endsAtMs: number | undefined;
 }
 
 /** Whether a workload has to restart for its sources: the Secrets and ConfigMaps that it uses. */

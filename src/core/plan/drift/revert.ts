@@ -1,4 +1,5 @@
 import type { FoundDrift } from "../../drift/analysis.ts";
+import { HOOK_PAUSE_RULE } from "../../drift/drift.ts";
 import { NO_FIGHTS, type ObjectFights } from "../../drift/fights/fight.ts";
 import type { UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { EMPTY_SET } from "../../drift/ownership/fields/field-set.ts";
@@ -40,11 +41,15 @@ export function isRevertRequested({
 }
 
 /**
- * Whether `apply.selfHeal: false` leaves the object's drift in place. A requested revert or an
- * applied change from Git still overwrites the drift.
+ * Whether `apply.selfHeal: false` or the pause for a pre-hook leaves the object's drift in place. A
+ * requested revert or an applied change from Git still overwrites the drift.
  */
-export function leavesDrift({ selfHeals, revertRequest }: ObjectState): boolean {
-  return selfHeals === false && revertRequest?.scope === undefined;
+export function leavesDrift(item: ObjectState): boolean {
+  return (item.selfHeals === false || isPaused(item)) && item.revertRequest?.scope === undefined;
+}
+
+export function isPaused({ hookPause }: ObjectState): boolean {
+  return hookPause !== undefined && hookPause.stage !== "ended";
 }
 
 /** The differences that the revert undoes. */
@@ -130,7 +135,7 @@ function explainUnenforced(item: ObjectState): string | undefined {
   if (mode.mode === "off") return "mode off";
   if (isOwnedByOther && owner.kind === "other") return `${owner.name} owns it`;
   if (skipStatus.skip !== undefined) return explainSkip(skipStatus.skip);
-  if (leavesDrift(item)) return NO_SELF_HEAL;
+  if (leavesDrift(item)) return item.selfHeals === false ? NO_SELF_HEAL : HOOK_PAUSE_RULE;
   const isUnenforced =
     mode.mode === "observe" || (mode.mode === "create-only" && live !== undefined);
   return isUnenforced && !isRevertRequested(item) ? `mode ${mode.mode}` : undefined;

@@ -53,7 +53,7 @@ export function explainPruneWaitForHook(context: PlanContext): string | undefine
   return unfinishedHook && `waits for the hook ${unfinishedHook.key} to complete`;
 }
 
-function listHooks(context: PlanContext): readonly ObjectState[] {
+export function listHooks(context: PlanContext): readonly ObjectState[] {
   return [...context.select(selectHook).keys()].flatMap((key) => context.states.get(key) ?? []);
 }
 

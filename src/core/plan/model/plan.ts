@@ -166,6 +166,11 @@ export interface ObjectPlan {
   readonly acknowledge: AcknowledgeStep | undefined;
   /** A hot-fix request from the object's annotation that is not in the state ConfigMap yet. */
   readonly hotfixRequest?: AnnotatedRequest | undefined;
+  /**
+   * Set if the pause for a pre-hook covers the object, whose drift is then not proposed. `pending`:
+   * it has a change from Git, and no drift.
+   */
+  readonly hookPause?: "drifted" | "pending";
   /** The foreign changes that the step reverts. */
   readonly revertedChanges: readonly ForeignChange[];
   /** The fought-over paths that are no longer reverted. */

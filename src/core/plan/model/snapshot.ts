@@ -50,6 +50,8 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   /** Pull requests may also propose changes to RBAC objects and admission webhooks. */
   readonly proposesPermissions: boolean;
   readonly progressDeadlineMs: number;
+  /** With `allowSkip: false`: the longest that pre-hooks may pause reverts, including their own run time. */
+  readonly pauseMaxMs?: number | undefined;
   /** `helm.wait: false`: Helm's post hooks do not wait for the main objects to be ready. */
   readonly startsPostHooksAtOnce?: true | undefined;
   readonly unknownVersion: "hold" | "allow";

@@ -2,6 +2,7 @@ import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
 import { durationText, shortCommit } from "../../model/base/text.ts";
+import { formatTime } from "../../model/base/time.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
@@ -16,7 +17,13 @@ import type { VersionStatus } from "../../rollout/versions/running.ts";
 import { hasChange } from "../desired/hook-runs.ts";
 import { isDesiredApplied } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { findDriftToRevert, isRevertRequested, revertScopeOf } from "../drift/revert.ts";
+import {
+  findDriftToRevert,
+  isPaused,
+  isRevertRequested,
+  isWritable,
+  revertScopeOf,
+} from "../drift/revert.ts";
 import { type Condition, isBookkeeping } from "../model/plan.ts";
 import { CONFLICTS_MAX, type Snapshot, type StackRules } from "../model/snapshot.ts";
 import { findHotfixRequest } from "../policy/hotfix-request.ts";
@@ -40,6 +47,7 @@ export function describeConditions(
     ...scaledToZeroConditions(versions),
     ...overrideConditions(decision),
     ...driftConditions(item, decision),
+    ...preHookConditions(item, decision),
     ...outdatedConditions(item),
     ...unknownDriftConditions(item, decision),
     ...skipConditions(item, snapshot.rules),
@@ -75,6 +83,20 @@ export function describeStuckPod(
     tools?.helmRelease === undefined ? "gates.progressDeadline" : "the HelmRelease's timeout";
   const message = `${explainCause(cause)}; it counts as stalled after ${deadline} without progress (${setting})`;
   return [{ type: "Waiting", message }];
+}
+
+/** Explains why drift is left in place, and warns of a change that relies on a pre-hook. */
+function preHookConditions(item: ObjectState, decision: Decision): readonly Condition[] {
+  const { errorBeforeHook, step } = decision;
+  const { isDrifted = false, endsAtMs } = item.hookPause ?? {};
+  if (errorBeforeHook !== undefined) {
+    const message = `the change will be rejected unless a pre-hook deletes the object: ${errorBeforeHook.message}`;
+    return [{ type: "Hook", message }];
+  }
+  if (!isDrifted || !isPaused(item) || !isWritable(item) || step !== undefined) return [];
+  const limit = endsAtMs === undefined ? "" : `, or until ${formatTime(endsAtMs)}`;
+  const message = `a pre-hook may have edited or deleted it, so it is left as it is until it is applied after the hooks${limit}`;
+  return [{ type: "Hook", message }];
 }
 
 /** Reports who set a skip and when it expires, and any skip that has no effect. */

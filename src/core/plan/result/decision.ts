@@ -20,6 +20,8 @@ export interface Decision {
   /** The gates that are open only because of `unknownVersion: allow`. */
   readonly overrides: readonly GateOverride[];
   readonly error: WriteError | undefined;
+  /** The change fails on an immutable field, unless a pre-hook deletes the object first. */
+  readonly errorBeforeHook?: WriteError;
   readonly drift: DriftDecision;
   /** The object's hot-fix. The edits in `hotfix.kept` are left out of `drift`. */
   readonly hotfix: HotfixDecision;

@@ -1,5 +1,5 @@
 import type { FoundDrift } from "../../drift/analysis.ts";
-import { type Drift, type DriftAction, HOTFIX_RULE } from "../../drift/drift.ts";
+import { type Drift, type DriftAction, HOOK_PAUSE_RULE, HOTFIX_RULE } from "../../drift/drift.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { valueIn } from "../../drift/ownership/fields/resolution.ts";
@@ -14,7 +14,7 @@ import { isObservedOrSkipped } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { needsRevert } from "../drift/detection.ts";
 import { attributeDrift, missingDrift } from "../drift/fights.ts";
-import { findUnenforcedPaths, leavesDrift } from "../drift/revert.ts";
+import { findUnenforcedPaths, isPaused, leavesDrift } from "../drift/revert.ts";
 import { NO_SELF_HEAL } from "../model/mode.ts";
 import {
   type Condition,
@@ -167,12 +167,17 @@ function plannedDrift(drift: Drift, action: DriftAction, item: ObjectState): Pla
   const isSelfHealOff =
     drift.class === "missing"
       ? item.mode.mark === NO_SELF_HEAL
-      : mode === "enforce" && leavesDrift(item);
+      : mode === "enforce" && item.selfHeals === false && leavesDrift(item);
   if (action === "observed" && isSelfHealOff) {
     return { drift: { ...drift, rule: NO_SELF_HEAL }, action };
   }
-  const isUnenforced = action === "observed" && (mode === "observe" || mode === "create-only");
-  return isUnenforced ? { drift, action, mode } : { drift, action };
+  const isUnenforced =
+    action === "observed" &&
+    (mode === "observe" || (mode === "create-only" && drift.class !== "missing"));
+  if (isUnenforced) return { drift, action, mode };
+  const mayBeFromHook =
+    item.hookPause?.isDrifted === true && drift.class !== "coowned" && drift.class !== "legacy";
+  return { drift: mayBeFromHook ? { rule: HOOK_PAUSE_RULE, ...drift } : drift, action };
 }
 
 /**
@@ -182,6 +187,7 @@ function plannedDrift(drift: Drift, action: DriftAction, item: ObjectState): Pla
 function actionOfMissing(decision: Decision, item: ObjectState): DriftAction {
   if (decision.isSkipped) return "skipped";
   if (item.mode.mode === "observe") return "observed";
+  if (isPaused(item) && decision.step === undefined) return "observed";
   if (isContested(decision, "")) return "contested";
   return decision.step === undefined && !decision.waitsForNextPass ? "open" : "reverted";
 }

@@ -99,6 +99,7 @@ export function buildObjectPlan(
     step: permittedDecision.step,
     acknowledge: decision.acknowledge,
     hotfixRequest: decision.hotfix.newRequest,
+    ...(item.hookPause && { hookPause: item.hookPause.isDrifted ? "drifted" : "pending" }),
     revertedChanges:
       permittedDecision.step === undefined ? [] : (decision.fight?.foreignChanges ?? []),
     unenforced: fight.unenforced,

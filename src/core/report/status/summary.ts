@@ -178,7 +178,9 @@ function summarizeStack(
   const nonDeferredPlans = pass.plan.active.filter((each) => !isDeferred(each, pass));
   const uncheckedKeys = new Set<string>(
     pass.plan.active
-      .filter((each) => each.isDriftUnknown || isDeferred(each, pass))
+      .filter(
+        (each) => each.isDriftUnknown || isDeferred(each, pass) || each.hookPause === "drifted",
+      )
       .map(({ ref }) => objectKey(ref.id)),
   );
   const nonDeferredDrift = nonDeferredPlans.flatMap((each) => driftsOf(each, pass, firstSeenTimes));
@@ -398,6 +400,7 @@ function proposalCandidatesOf(
   plan: ObjectPlan,
   pass: PassSummaryInput,
 ): readonly ProposalCandidate[] {
+  if (plan.hookPause === "drifted") return [];
   return plan.drifts
     .filter(({ drift }) => isReportable(drift))
     .map((planned) => withholdValues({ ...planned, action: actionOf(planned, plan, pass) }));

@@ -59,6 +59,14 @@ test.each([
   expect(stack.reconciler.status.objects.filter(({ notRun }) => notRun)).toHaveLength(1);
 });
 
+test("a rollback restores what a running pre-hook has deleted", async () => {
+  const hook = hookJob("stop", PRE_HOOK_ANNOTATIONS, PAUSED);
+  const stack = await openAfterBadCommit([app(1)], [hook, app(2)]);
+  stack.delete(app(1));
+  expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
+  expect(await rollBack(stack)).toEqual(["+configmaps/app"]);
+});
+
 test("after a rollback, a revert commit runs no hook, but a new commit does", async () => {
   const hook = hookJob("check", POST_HOOK_ANNOTATIONS);
   const stack = await openAfterBadCommit([hook, app(1)], [hook, app(2)]);

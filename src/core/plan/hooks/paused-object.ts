@@ -1,0 +1,48 @@
+import { isSecurityKind } from "../../drift/fights/security-fields.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import { hasChange } from "../desired/hook-runs.ts";
+import type { ObjectState } from "../desired/object-state.ts";
+import type { DriftDecision } from "../drift/detection.ts";
+import { decideHotfix } from "../drift/hotfix.ts";
+import { findDriftToRevert, isWritable } from "../drift/revert.ts";
+import { findPause } from "./pause.ts";
+
+/**
+ * Marks an object that the stack's pause covers. An object that matches Git needs no mark, and does
+ * not read the pause, so it is not replanned when that changes.
+ *
+ * @param drift `undefined` if a hold prevents the drift check.
+ */
+export function withHookPause(
+  item: ObjectState,
+  drift: DriftDecision | undefined,
+  context: PlanContext,
+): ObjectState {
+  const isDrifted = mayBeDrifted(item, drift);
+  if (!(isDrifted || item.isPending) || isAlwaysEnforced(item)) return item;
+  const { stage, objects, endsAtMs } = context.computeOncePerPlan(findPause);
+  if (stage === "none") return item;
+  const isChanged = hasChange(item, context.snapshot.memos);
+  if (objects !== "all" && !objects.has(item.key) && !isChanged) return item;
+  const hookPause = { stage, isDrifted, endsAtMs };
+  if (stage !== "apply") return { ...item, hookPause };
+  const hasDriftToRestore = mayBeDrifted(
+    item,
+    drift && decideHotfix(item, drift, context.snapshot).drift,
+  );
+  const willBeApplied =
+    isWritable(item) &&
+    item.skipStatus.skip === undefined &&
+    (isChanged || (item.selfHeals !== false && hasDriftToRestore));
+  return willBeApplied ? { ...item, hookPause } : item;
+}
+
+function mayBeDrifted(item: ObjectState, drift: DriftDecision | undefined): boolean {
+  if (item.lastApplied.kind === "none") return false;
+  if (item.live === undefined || drift === undefined || drift.isDriftUnknown) return true;
+  return findDriftToRevert(drift, "all").length > 0;
+}
+
+function isAlwaysEnforced({ manifest }: ObjectState): boolean {
+  return isSecurityKind(manifest.id) || manifest.hook?.isTask === true;
+}

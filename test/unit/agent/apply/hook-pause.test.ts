@@ -1,0 +1,294 @@
+import { describe, expect, test } from "vitest";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { explainOutcome } from "../../../../src/core/report/messages/outcomes.ts";
+import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
+import {
+  argoHook,
+  helmHook,
+  hookJob,
+  runnerAccount,
+  syncWave,
+} from "../../../support/manifests/hook-manifests.ts";
+import {
+  configMapManifest,
+  deployment,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
+
+const OUT_OF_SYNC = { inSync: false };
+const DEADLINE_MS = 600_000;
+/** The fake cluster does not complete a suspended Job. */
+const UNFINISHED = { spec: { suspend: true } };
+const STOP = hookJob("stop", helmHook("pre-upgrade"), UNFINISHED);
+const OTHER = configMapManifest("other", { version: "1" });
+const EDIT = { data: { version: "edited" } };
+
+function app(version: number, annotations: JsonObject = {}): JsonObject {
+  return withMetadata(configMapManifest("app", { version: String(version) }), { annotations });
+}
+
+/** An object that waits for a Deployment outside the stack, which does not exist. */
+function heldApp(version: number): JsonObject {
+  return app(version, { "lockstep.dev/after": "Deployment.apps/shop/db" });
+}
+
+/** Installs `before`, and commits `after`, whose first pre-hook then runs. */
+async function startUpgrade(
+  before: readonly JsonObject[],
+  after: readonly JsonObject[],
+  config: readonly string[] = [],
+): Promise<FakeHookStack> {
+  const stack = new FakeHookStack(config);
+  stack.commit(...before);
+  await stack.passes(4);
+  stack.commit(...after);
+  await stack.passes(3);
+  stack.writes();
+  return stack;
+}
+
+function finish(stack: FakeHookStack, job: JsonObject, type = "Complete"): void {
+  stack.setStatus(stack.find(job), { conditions: [{ type, status: "True" }] });
+}
+
+// Writes are listed as `+` for a create, `~` for an update and `-` for a delete.
+describe("what a pre-hook edits or deletes", () => {
+  test.each([
+    ["a changed object is edited", app(1), "edit", ["~configmaps/app"]],
+    ["a changed object is deleted", app(1), "delete", ["+configmaps/app"]],
+    ["an unchanged object is edited", OTHER, "edit", ["~configmaps/app", "~configmaps/other"]],
+    ["an unchanged object is deleted", OTHER, "delete", ["~configmaps/app", "+configmaps/other"]],
+  ])("is reported, and applied after the hook: %s", async (_title, object, action, writes) => {
+    const stack = await startUpgrade([app(1), OTHER], [STOP, app(2), OTHER]);
+    if (action === "edit") stack.patch(object, EDIT);
+    else stack.delete(object);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+    const { status } = stack.reconciler;
+    expect(status.drift.map((each) => explainOutcome(each, status))).toEqual([
+      "not reverted: may be a pre-hook's work",
+    ]);
+    stack.restart();
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+    finish(stack, STOP);
+    expect(await stack.sync()).toEqual(writes);
+    expect(stack.reconciler.planning.history.fights.size).toBe(0);
+    expect([app(2), OTHER].map((each) => stack.find(each)?.["data"])).toEqual([
+      { version: "2" },
+      { version: "1" },
+    ]);
+  });
+
+  test("is not undone if the hook starts and completes between two passes", async () => {
+    const stack = new FakeHookStack();
+    stack.commit(app(1));
+    await stack.sync();
+    stack.commit(hookJob("stop", helmHook("pre-upgrade")), heldApp(2));
+    await stack.passes(1);
+    stack.delete(app(1));
+    stack.restart();
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual(["+jobs/stop"]);
+  });
+
+  test("stays between two hooks, which their delete policy removes, and starts no install", async () => {
+    const [first = {}, second = {}] = ["a", "b"].map((name) =>
+      hookJob(name, helmHook("pre-upgrade", "hook-succeeded"), UNFINISHED),
+    );
+    const hooks = [first, second, hookJob("init", helmHook("pre-install", "hook-succeeded"))];
+    const stack = await startUpgrade([...hooks, app(1)], [...hooks, heldApp(2)]);
+    stack.delete(app(1));
+    finish(stack, first);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual(["+jobs/b", "-jobs/a"]);
+    finish(stack, second);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual(["-jobs/b"]);
+  });
+
+  test("stays in a ConfigMap that the hooks themselves use", async () => {
+    const containers = [
+      { name: "main", image: "tools:1", envFrom: [{ configMapRef: { name: "other" } }] },
+    ];
+    const [first = {}, second = {}] = ["a", "b"].map((name) =>
+      hookJob(name, helmHook("pre-upgrade"), { ...UNFINISHED, pod: { containers } }),
+    );
+    const stack = await startUpgrade([app(1), OTHER], [first, second, app(2), OTHER]);
+    stack.patch(OTHER, EDIT);
+    finish(stack, first);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual(["+jobs/b"]);
+    finish(stack, second);
+    expect(await stack.sync()).toEqual(["~configmaps/other", "~configmaps/app"]);
+  });
+
+  test("is restored in its sync wave, while an object that is already applied is enforced", async () => {
+    const db = deployment("db");
+    const late = withMetadata(OTHER, { annotations: syncWave(1) });
+    const stack = new FakeHookStack();
+    stack.commit(app(1), late);
+    await stack.sync();
+    stack.commit(STOP, app(2), db, late);
+    await stack.passes(2);
+    stack.patch(late, EDIT);
+    finish(stack, STOP);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual([
+      "+jobs/stop",
+      "~configmaps/app",
+      "+deployments/db",
+    ]);
+    stack.restart();
+    stack.patch(app(2), EDIT);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual(["~configmaps/app"]);
+    expect([...stack.reconciler.planning.history.fights.keys()]).toEqual(["ConfigMap/shop/app"]);
+    stack.commit(STOP, app(2), late);
+    await stack.passes(4);
+    expect(stack.find(late)).toMatchObject(EDIT);
+    finish(stack, STOP);
+    expect(await stack.sync()).toContain("~configmaps/other");
+  });
+
+  test.each([
+    ["changes the object again", [STOP, app(3), OTHER]],
+    ["returns to the earlier object", [STOP, app(1), OTHER]],
+    ["removes the hook", [heldApp(3), OTHER]],
+  ])("stays when a newer commit %s", async (_title, newer) => {
+    const stack = await startUpgrade([app(1), OTHER], [STOP, app(2), OTHER]);
+    stack.startJob(STOP);
+    stack.delete(app(1));
+    stack.patch(OTHER, EDIT);
+    stack.commit(...newer);
+    await stack.passes(2);
+    stack.restart();
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+  });
+
+  test("is reverted in RBAC objects and NetworkPolicies", async () => {
+    const policy = {
+      apiVersion: "networking.k8s.io/v1",
+      kind: "NetworkPolicy",
+      metadata: { name: "deny" },
+    };
+    const guards = [...runnerAccount().slice(1, 2), policy];
+    const stack = await startUpgrade([app(1), ...guards], [STOP, app(2), ...guards]);
+    for (const each of guards) stack.delete(each);
+    expect((await stack.sync(OUT_OF_SYNC)).toSorted()).toEqual([
+      "+networkpolicys/deny",
+      "+roles/runner",
+    ]);
+  });
+
+  test("is not proposed, unlike an edit after the rollout", async () => {
+    const config = [
+      "reports: { people: [admin], pullRequest: { forge: gitea, tokenFile: token } }",
+    ];
+    const stack = await startUpgrade([app(1), OTHER], [STOP, app(2), OTHER], config);
+    for (const each of [app(1), OTHER]) stack.patch(each, EDIT);
+    await stack.passes(2);
+    expect(stack.reconciler.pullRequests.proposalsToStore).not.toContain("edited");
+    finish(stack, STOP);
+    await stack.sync();
+    expect(stack.reconciler.pullRequests.proposalsToStore).not.toContain("edited");
+    stack.patch(OTHER, EDIT);
+    await stack.sync();
+    expect(stack.reconciler.pullRequests.proposalsToStore).toContain("edited");
+  });
+});
+
+test.each(["post-upgrade", "Sync"])("a %s hook pauses nothing", async (event) => {
+  const hook = hookJob("check", event === "Sync" ? argoHook(event) : helmHook(event), UNFINISHED);
+  const stack = await startUpgrade([app(1)], [hook, app(2)]);
+  stack.patch(app(2), EDIT);
+  expect(await stack.sync(OUT_OF_SYNC)).toEqual(["~configmaps/app"]);
+});
+
+describe("the pause ends", () => {
+  async function startWithDeletion(after: readonly JsonObject[], config: readonly string[] = []) {
+    const stack = await startUpgrade([app(1), OTHER], [...after, OTHER], config);
+    stack.delete(app(1));
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+    return stack;
+  }
+
+  test.each([
+    ["fails", (stack: FakeHookStack) => finish(stack, STOP, "Failed")],
+    ["is deleted", (stack: FakeHookStack) => stack.delete(STOP)],
+  ])("when the hook %s", async (_title, end) => {
+    const stack = await startWithDeletion([STOP, app(2)]);
+    end(stack);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual(["+configmaps/app"]);
+    expect(stack.find(app(1))).toMatchObject({ data: { version: "1" } });
+  });
+
+  test("one progress deadline after the hook, however long that ran", async () => {
+    const stack = await startWithDeletion([STOP, heldApp(2)]);
+    await stack.clock.advance(2 * DEADLINE_MS);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+    finish(stack, STOP);
+    const endMs = stack.clock.now() + DEADLINE_MS;
+    expect((await stack.reconciler.pass()).requeueAtMs).toBe(endMs);
+    stack.restart();
+    await stack.clock.advance(DEADLINE_MS - 2_000);
+    await stack.passes(1);
+    expect(stack.writes()).toEqual([]);
+    await stack.passes(1);
+    expect(stack.writes()).toEqual(["+configmaps/app"]);
+  });
+
+  test("with allowSkip: false, one deadline after it began, despite a chain of commits", async () => {
+    const stack = await startWithDeletion([STOP, app(2)], ["allowSkip: false"]);
+    await stack.clock.advance(DEADLINE_MS / 2);
+    stack.commit(STOP, app(3), OTHER);
+    await stack.passes(1);
+    finish(stack, STOP);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual(["-jobs/stop", "+jobs/stop"]);
+    await stack.clock.advance(DEADLINE_MS / 2);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual(["+configmaps/app"]);
+    stack.commit(STOP, app(4), OTHER);
+    await stack.passes(1);
+    finish(stack, STOP);
+    await stack.sync(OUT_OF_SYNC);
+    stack.patch(OTHER, EDIT);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual(["~configmaps/other"]);
+  });
+});
+
+describe("a change of an immutable field", () => {
+  const web = deployment("web");
+  const renamedWeb = deployment("web", { spec: { selector: { matchLabels: { name: "web" } } } });
+
+  async function startImmutableChange(): Promise<FakeHookStack> {
+    const stack = new FakeHookStack();
+    stack.commit(web);
+    await stack.passes(2);
+    const { onRequest } = stack.cluster;
+    stack.cluster.onRequest = async (line) => {
+      if (/^(?:apply|dry-run) Deployment/.test(line) && stack.find(web) !== undefined) {
+        throw new ClusterError("immutable", "spec.selector: field is immutable");
+      }
+      await onRequest(line);
+    };
+    stack.commit(STOP, renamedWeb);
+    await stack.passes(3);
+    expect(stack.writes()).toEqual(["+deployments/web", "+jobs/stop"]);
+    return stack;
+  }
+
+  function phaseOfWeb({ reconciler }: FakeHookStack): string | undefined {
+    return reconciler.status.objects.find(({ id }) => id.endsWith("/web"))?.phase;
+  }
+
+  test("waits for the pre-hook that deletes the object, and is then created", async () => {
+    const stack = await startImmutableChange();
+    expect(phaseOfWeb(stack)).toBe("DelayingChanges");
+    expect(JSON.stringify(stack.reconciler.status)).toContain("unless a pre-hook deletes");
+    stack.delete(web);
+    expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+    finish(stack, STOP);
+    await stack.passes(1);
+    expect(stack.find(web)).toHaveProperty("spec.selector.matchLabels", { name: "web" });
+  });
+
+  test("stalls once the hook has completed without deleting it", async () => {
+    const stack = await startImmutableChange();
+    finish(stack, STOP);
+    await stack.passes(2);
+    expect(phaseOfWeb(stack)).toBe("Stalled");
+  });
+});
