@@ -30,7 +30,7 @@ interface LeftOutObject {
   readonly declaresRunningStack?: true;
   /** The object's stack keys, if it declares the top-level stack. Empty if it has secrets. */
   readonly selfSpec?: JsonObject;
-  /** Set if the object declares the top-level stack and is among that stack's own manifests. */
+  /** Set if the object declares the stack among whose own manifests it is. */
   readonly selfDeclaration?: SelfDeclaration;
 }
 
@@ -134,11 +134,12 @@ function convert(
     return { leftOut: { id, where, reason: mapping.reason }, warnings: [] };
   }
   if (mapping.type === "stack" && pointsAtTopLevelFolder(mapping.spec, parent)) {
-    const reason = `it is stack ${rootNameOf(parent)} itself`;
+    const isOwnFolder = parent.parent?.tool === undefined;
+    const reason = `it is stack ${isOwnFolder ? parent.name : rootNameOf(parent)} itself`;
     // `lockstep init` copies `selfSpec` into a file, so it stays empty if the object contains secrets.
     const selfSpec = object.secrets === undefined ? mapping.spec : {};
     const leftOut = { id, where, reason, declaresRunningStack: true, selfSpec } as const;
-    if (parent.parent !== undefined) return { leftOut, warnings: [] };
+    if (!isOwnFolder) return { leftOut, warnings: [] };
     return {
       leftOut: {
         ...leftOut,

@@ -62,8 +62,9 @@ export function findRefMismatch(child: StackConfig): Omit<Problem, "where"> | un
 }
 
 /**
- * The effect of a Flux or Argo CD object that declares the top-level stack itself. Flux or Argo CD
- * would apply the folder's other declarations through that object, so its limits apply to them too.
+ * The effect of a Flux or Argo CD object that declares its own stack: a top-level one, or a child
+ * from a Stack document or folder. Flux or Argo CD would apply the folder's other declarations through
+ * that object, so its limits apply to them too.
  */
 export interface SelfDeclaration {
   readonly problems: readonly Problem[];
@@ -135,7 +136,10 @@ function findRenderDifferences(
   return differingKeys.map((key) => ({
     where,
     what: `${describeToolObject(object.id)} declares stack ${stack.name} itself, but with other ${key} settings`,
-    expected: `the same ${key} in the agent's configuration; lockstep init <url> --from ${object.tool} --dry-run prints it`,
+    expected:
+      stack.parent === undefined
+        ? `the same ${key} in the agent's configuration; lockstep init <url> --from ${object.tool} --dry-run prints it`
+        : `the same ${key} in a Stack document for ${stack.name}`,
   }));
 }
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { stringify } from "yaml";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
-import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { fluxObject, kustomization } from "../../../support/stack/flux-objects.ts";
@@ -226,4 +226,33 @@ test("names the rule that excludes a Kustomization's whole folder", async () => 
   expect(errorsOf(agent)).toEqual([
     expect.stringMatching(/^web: all of its files are excluded.* at .sourceignore:2$/),
   ]);
+});
+
+describe("a Stack child with a Kustomization of its own folder", () => {
+  const DECLARATION = { source: { path: "team" }, children: { from: ["flux"] } };
+  const OWN_FILES = {
+    "clusters/prod/team.yaml": stackDocument("team", DECLARATION),
+    "team/sync.yaml": yaml(kustomization("sync", { path: "./team", prune: false })),
+    "team/a.yaml": configMapText("a", "1"),
+    "team/b.yaml": configMapText("b", "1"),
+  };
+
+  test("obeys its prune: false", async () => {
+    const agent = await runParent(OWN_FILES);
+    await agent.push({ "team/a.yaml": null });
+    expect(agent.statusOf("team")?.orphans).toMatchObject([
+      { action: "keep", reason: expect.stringContaining("Kustomization flux-system/sync") },
+    ]);
+  });
+
+  test("obeys its suspend", async () => {
+    const agent = await runParent(OWN_FILES);
+    await agent.push({
+      "team/sync.yaml": yaml(kustomization("sync", { path: "./team", suspend: true })),
+    });
+    agent.cluster.requests.length = 0;
+    await agent.push({ "team/b.yaml": configMapText("b", "2") });
+    expect(agent.cluster.writes()).not.toContain("apply ConfigMap/shop/b");
+    expect(agent.statusOf("team")?.suspendedInGit).toContain("flux-system/sync");
+  });
 });
