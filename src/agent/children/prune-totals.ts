@@ -13,7 +13,7 @@ import {
   predatesRollback,
   type StackLookup,
 } from "./removal-holds.ts";
-import { explainUnreadyReplacement, findReplacements } from "./replacements.ts";
+import { findAwaitedReplacement, findReplacements } from "./replacements.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** The counts from a stack's last complete plan. They are summed for its family's prune limit. */
@@ -50,7 +50,7 @@ const TRANSIENT_ERRORS: ReadonlySet<string> = new Set(["throttled", "conflict"])
 export class PruneTotals {
   readonly #lookup: StackLookup;
   readonly #counts = new WeakMap<RunningStack, PruneCount>();
-  /** The stacks that seem to replace each removed child, as of that child's last pass. */
+  /** The stacks that seem to replace the orphans of each stack, as of its last pass. */
   readonly #replacements = new WeakMap<StackConfig, readonly string[]>();
   readonly #waiters = new Map<string, Waiter>();
 
@@ -63,9 +63,7 @@ export class PruneTotals {
    * for a stack that may prune.
    */
   familyPrunesOf(config: StackConfig): FamilyPrunes {
-    if (config.parent?.isRemoved === true) {
-      this.#replacements.set(config, findReplacements(config, this.#lookup));
-    }
+    this.#replacements.set(config, findReplacements(config, this.#lookup));
     return this.#familyPrunesFromTotals(config, this.#sum(rootNameOf(config)));
   }
 
@@ -134,7 +132,7 @@ export class PruneTotals {
 
   #fingerprintOf(
     { config, plannedCount, successors }: Omit<Waiter, "fingerprint">,
-    { otherOrphans, otherMembers, unplanned, removal }: FamilyPrunes,
+    { otherOrphans, otherMembers, unplanned, removal, replacement }: FamilyPrunes,
     isConfirmed: boolean,
   ): string {
     const [orphans, members] = [
@@ -146,6 +144,7 @@ export class PruneTotals {
       unplanned === undefined ? orphansIfOverLimit : "unplanned",
       isConfirmed,
       removal,
+      replacement,
       successors.map((name) => this.#lookup.running(name)?.ownStatus.inSync),
     ]);
   }
@@ -161,10 +160,13 @@ export class PruneTotals {
       removal: config.parent?.isRemoved && {
         keptDependent: findKeptDependent(config, this.#lookup),
         predatesRollback: predatesRollback(config, this.#lookup),
-        hold:
-          findRemovalHold(config, this.#lookup) ??
-          explainUnreadyReplacement(this.#replacements.get(config) ?? [], this.#lookup),
+        hold: findRemovalHold(config, this.#lookup),
       },
+      replacement: findAwaitedReplacement(
+        config,
+        this.#replacements.get(config) ?? [],
+        this.#lookup,
+      ),
     };
   }
 

@@ -1,62 +1,86 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
-import type { Manifest } from "../../core/manifests/manifest.ts";
-import { kindKey, type ObjectId, parseObjectId } from "../../core/model/object/object-id.ts";
-import { childStateOf } from "../../core/report/status/children.ts";
+import { parseTime } from "../../core/model/base/time.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import { createdAt } from "../../core/model/object/live-object.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import type { AwaitedReplacement } from "../../core/plan/model/family.ts";
+import {
+  findNeededOrphans,
+  findUnreadyObjects,
+  indexCounterparts,
+  seemsToReplace,
+} from "../../core/plan/prune/replacing-stack.ts";
 import type { StackLookup } from "./removal-holds.ts";
+import type { RunningStack } from "./running-stack.ts";
 
 /**
- * The out-of-sync stacks that seem to replace a removed child, as after a folder is renamed. Such a
- * stack has more than half of the child's objects in Git, by kind and name, in any namespace.
+ * The other stacks of the family that are not ready, and seem to replace a stack's orphans, as after
+ * a folder is renamed.
  */
-export function findReplacements(removed: StackConfig, lookup: StackLookup): readonly string[] {
-  const orphans = [...(lookup.running(removed.name)?.cache.orphans ?? [])];
-  const orphanIds = orphans.flatMap((key) => parseObjectId(key) ?? []);
-  return (lookup.index().byRoot.get(rootNameOf(removed)) ?? [])
+export function findReplacements(config: StackConfig, lookup: StackLookup): readonly string[] {
+  const orphans = orphansOf(lookup.running(config.name));
+  if (orphans.length === 0) return [];
+  const leaving = { name: config.name, isRemoved: config.parent?.isRemoved === true, orphans };
+  return (lookup.index().byRoot.get(rootNameOf(config)) ?? [])
     .filter(({ name, mode, parent }) => {
       const stack = lookup.running(name);
-      const isCandidate = parent !== undefined && parent.isRemoved !== true && mode === "enforce";
-      const manifests = stack?.source.active?.desired.manifests;
-      if (!isCandidate || manifests === undefined || stack?.ownStatus.inSync !== false) {
-        return false;
-      }
-      const names = lookup.memos.call(indexNames, manifests, name);
-      const matches = orphanIds.filter((id) =>
-        nameVariantsOf(id, removed.name).some((each) => names.has(each)),
+      const isCandidate = name !== config.name && parent?.isRemoved !== true && mode !== "off";
+      if (!isCandidate || stack === undefined || isReady(stack)) return false;
+      const { manifests = [] } = (stack.source.active ?? stack.source.tipRevision)?.desired ?? {};
+      const sinceMs = findUnfinishedSinceMs(stack);
+      // An object that ran before, such as the same application in another environment, replaces nothing.
+      return seemsToReplace(
+        leaving,
+        lookup.memos.call(indexCounterparts, manifests, name),
+        (id) => {
+          const live = stack.cache.rollouts?.get(objectKey(id))?.object;
+          return live === undefined || (parseTime(createdAt(live)) ?? 0) >= sinceMs;
+        },
       );
-      return matches.length * 2 > orphanIds.length;
     })
     .map(({ name }) => name);
 }
 
-/**
- * Why the removal waits for one of its replacements. A replacement that has applied objects and
- * then stalled does not hold the removal, because it may need a host name or port that the removed
- * child still has.
- */
-export function explainUnreadyReplacement(
+/** The replacement that a stack's prunes wait for; `undefined` once all of them are ready. */
+export function findAwaitedReplacement(
+  { name }: StackConfig,
   replacements: readonly string[],
   lookup: StackLookup,
-): string | undefined {
-  const unreadyName = replacements.find((name) => {
-    const status = lookup.running(name)?.ownStatus;
-    if (status === undefined || status.inSync) return false;
-    const hasApplied = status.objects.some(
-      ({ id, appliedRevision }) => appliedRevision !== "" && !id.startsWith("Namespace/"),
-    );
-    return !hasApplied || childStateOf(name, status).isProgressing;
+): AwaitedReplacement | undefined {
+  const awaited = replacements.flatMap((replacement) => {
+    const stack = lookup.running(replacement);
+    if (stack === undefined || isReady(stack)) return [];
+    const orphans = orphansOf(lookup.running(name));
+    const neededKeys = hasCurrentStatus(stack)
+      ? findNeededOrphans(orphans, stack.ownStatus, stack.cache.rollouts ?? new Map())
+      : [];
+    return { stack: replacement, neededKeys };
   });
-  return unreadyName && `waits for stack ${unreadyName}, which seems to replace it, to roll out`;
+  return awaited.find(({ neededKeys }) => neededKeys.length === 0) ?? awaited[0];
 }
 
-function indexNames(manifests: readonly Manifest[], stack: string): ReadonlySet<string> {
-  return new Set(manifests.flatMap(({ id }) => nameVariantsOf(id, stack)));
+function orphansOf(stack: RunningStack | undefined): readonly JsonObject[] {
+  const { orphans = [], rollouts } = stack?.cache ?? {};
+  return [...orphans].map((key) => rollouts?.get(key)?.object).filter((each) => each !== undefined);
+}
+
+/** The stack's own prunes do not count, so two stacks that exchange workloads do not wait for each other. */
+function isReady(stack: RunningStack): boolean {
+  return hasCurrentStatus(stack) && findUnreadyObjects(stack.ownStatus).length === 0;
+}
+
+function hasCurrentStatus({ ownStatus, source }: RunningStack): boolean {
+  return ownStatus.revision === source.active?.desired.revision;
 }
 
 /**
- * The object's kind and name in two forms: unchanged, and with the stack's name replaced by `*`. A
- * chart prefixes names with the Helm release's name, which is the stack's name by default.
+ * When the first rollout after the last successful one began, rounded down to seconds like a
+ * `creationTimestamp`. It is 0 if no rollout has succeeded.
  */
-function nameVariantsOf(id: ObjectId, stack: string): readonly string[] {
-  return [id.name, id.name.replace(`${stack}-`, "*")].map((name) => `${kindKey(id)}/${name}`);
+function findUnfinishedSinceMs({ rollouts: { records } }: RunningStack): number {
+  const index = records.findIndex(({ outcome }) => outcome === "succeeded");
+  if (index === -1) return 0;
+  const startMs = parseTime(records[index - 1]?.start ?? "") ?? Infinity;
+  return Math.floor(startMs / 1_000) * 1_000;
 }

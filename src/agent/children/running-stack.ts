@@ -17,6 +17,7 @@ export interface RunningStack {
     | "wantedCommit"
     | "pins"
     | "active"
+    | "tipRevision"
     | "isCurrent"
     | "isTipRejected"
     | "observeTip"
@@ -30,7 +31,7 @@ export interface RunningStack {
     InheritingStateStore,
     "allowsWrites" | "awaitsSync" | "current" | "read" | "write"
   >;
-  readonly cache: Pick<ClusterCache, "orphans">;
+  readonly cache: Pick<ClusterCache, "orphans" | "rollouts">;
   /** The method starts deleting the drift report, and returns whether the attempt has ended. */
   readonly reports: { removeReportInBackground(): boolean };
   readonly rollouts: {

@@ -1,3 +1,5 @@
+import type { ObjectKey } from "../../model/object/object-id.ts";
+
 /** The facts about a stack's family that decide whether the stack may prune. */
 export interface FamilyPrunes {
   /**
@@ -13,6 +15,7 @@ export interface FamilyPrunes {
   readonly unplanned: string | undefined;
   /** Set for a child that its parent no longer declares. */
   readonly removal: ChildRemoval | undefined;
+  readonly replacement?: AwaitedReplacement | undefined;
   /**
    * The Secrets that must not be pruned, as recorded in the state ConfigMap. They may hold the
    * passwords for data that stays in the cluster.
@@ -20,6 +23,13 @@ export interface FamilyPrunes {
   readonly keptSecrets?: readonly string[];
   /** Whether prunes wait until `keptSecrets` is stored. Not set in a preview, which stores nothing. */
   readonly waitsUntilSecretsStored?: boolean;
+}
+
+/** Another stack of the family that seems to replace the orphans, and is not ready yet. */
+export interface AwaitedReplacement {
+  readonly stack: string;
+  /** The orphans that hold something that it needs, and so are deleted first. */
+  readonly neededKeys: readonly ObjectKey[];
 }
 
 interface ChildRemoval {

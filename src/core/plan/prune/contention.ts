@@ -13,10 +13,11 @@ import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import { findPodRevisions } from "../../rollout/pods/revisions.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { conditionOf, conditionStatus } from "../../rollout/status-fields.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";
-import { findLive, type Snapshot } from "../model/snapshot.ts";
+import { findLive } from "../model/snapshot.ts";
 import { findUsedKeys } from "./pod-use.ts";
 
 /**
@@ -32,7 +33,31 @@ export function needsResourceOf(
   { snapshot }: PlanContext,
 ): boolean {
   const rollout = snapshot.rollouts.get(objectKey(plan.ref.id));
-  if (rollout === undefined || podTemplateOrPodOf(orphan) === undefined) return false;
+  return (
+    rollout !== undefined &&
+    needsPodResourceOf(rollout, orphan, {
+      findClaim: (key) => findLive(key, snapshot),
+      // This leaves a pod the other half of the progress deadline to start.
+      get overdueIfScheduledByMs() {
+        return snapshot.nowMs - snapshot.rules.progressDeadlineMs / 2;
+      },
+    })
+  );
+}
+
+interface VolumeFacts {
+  readonly findClaim: (key: ObjectKey) => JsonObject | undefined;
+  /** A pod that was scheduled by this time, in epoch milliseconds, should have mounted its volumes. */
+  readonly overdueIfScheduledByMs: number;
+}
+
+/** Like `needsResourceOf`, for a workload of any stack. */
+export function needsPodResourceOf(
+  rollout: RolloutStatus,
+  orphan: JsonObject,
+  facts: VolumeFacts,
+): boolean {
+  if (podTemplateOrPodOf(orphan) === undefined) return false;
   const { reason = "", message = "" } = findStallCause(rollout) ?? {};
   const orphanPorts = hostPortsOf(orphan);
   if (message.includes("didn't have free ports")) {
@@ -41,7 +66,7 @@ export function needsResourceOf(
   const orphanClaimKeys = claimKeysOf(orphan);
   const possiblyExclusiveClaims = claimKeysOf(rollout.object)
     .filter((key) => orphanClaimKeys.includes(key))
-    .map((key) => findLive(key, snapshot))
+    .map((key) => facts.findClaim(key))
     .filter(
       (claim) =>
         !listAt(claim, "spec", "accessModes").some((mode) => SHARED_ACCESS_MODES.has(mode)),
@@ -55,20 +80,19 @@ export function needsResourceOf(
     findPodRevisions(rollout).updated.some(
       (pod) =>
         conditionStatus(pod, "PodScheduled") === "True" &&
-        (isKnownExclusive || isStuckBeforeMount(pod, snapshot)),
+        (isKnownExclusive || isStuckBeforeMount(pod, facts)),
     )
   );
 }
 
 /**
- * Whether a scheduled pod shows no sign of mounted volumes after half the progress deadline, which
- * leaves it the other half to start. The kubelet mounts volumes before it creates the sandbox or any
- * container.
+ * Whether an overdue pod shows no sign of mounted volumes. The kubelet mounts volumes before it
+ * creates the sandbox or any container.
  */
-function isStuckBeforeMount(pod: JsonObject, { nowMs, rules }: Snapshot): boolean {
+function isStuckBeforeMount(pod: JsonObject, facts: VolumeFacts): boolean {
   const scheduledAt = textAt(conditionOf(pod, "PodScheduled"), "lastTransitionTime") ?? "";
   return (
-    nowMs - (parseTime(scheduledAt) ?? nowMs) >= rules.progressDeadlineMs / 2 &&
+    (parseTime(scheduledAt) ?? Number.NaN) <= facts.overdueIfScheduledByMs &&
     conditionStatus(pod, "PodReadyToStartContainers") !== "True" &&
     ["initContainerStatuses", "containerStatuses"]
       .flatMap((field) => listAt(pod, "status", field))

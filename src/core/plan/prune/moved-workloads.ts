@@ -32,7 +32,7 @@ function groupByImages(manifests: readonly Manifest[]): ReadonlyMap<string, read
 }
 
 /** The kind and the images without tags or digests. Empty for an object without containers. */
-function imagesKey(body: JsonObject): string {
+export function imagesKey(body: JsonObject): string {
   const repositories = listAt(podTemplateOrPodOf(body), "spec", "containers").flatMap(
     (each) =>
       textAt(each, "image")

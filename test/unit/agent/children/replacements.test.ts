@@ -1,7 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
-import { runParent } from "../../../support/agent/child-stacks.ts";
+import { objectAt } from "../../../../src/core/model/object/json.ts";
+import { idOf } from "../../../../src/core/model/object/live-object.ts";
+import { objectKey } from "../../../../src/core/model/object/object-id.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
 // Stack document there and for each folder in `apps`.
@@ -43,13 +47,129 @@ describe("a renamed folder", () => {
     },
   );
 
-  test("has its old objects deleted if a new one is rejected, as happens when a port is still in use", async () => {
+  test("keeps its old objects if only one of the new ones is rejected", async () => {
     const agent = await renameFolder(["a", "b"], ["a", "b"], /apply ConfigMap\/new\/b/);
-    expect(agent.has("ConfigMap/old/b")).toBe(false);
+    expect(agent.deletes()).toEqual([]);
   });
 });
 
 test("a removal does not wait for an unrelated child that cannot be applied", async () => {
   const agent = await renameFolder(["a", "b"], ["a", "c"], /ConfigMap\/new\//);
   expect(agent.has("ConfigMap/old/a")).toBe(false);
+});
+
+const CONFIRMATION = "Move it\n\nLockstep-Confirm-Prune: prod";
+
+/** Commits, and waits for longer than the progress deadline. A workload with the tag 9 never becomes ready. */
+async function runAndCommit(
+  before: Record<string, string>,
+  changes: Record<string, string | null>,
+) {
+  const agent = await runParentWithStatefulSets(before, { onFailure: {} });
+  // The fake cluster sets no `creationTimestamp`, so the objects of the first commit count as older.
+  const put = agent.cluster.put.bind(agent.cluster);
+  agent.cluster.put = (object) => {
+    const creationTimestamp = new Date(agent.clock.now()).toISOString();
+    const metadata = { ...objectAt(object, "metadata"), creationTimestamp };
+    put(agent.cluster.objects.has(objectKey(idOf(object))) ? object : { ...object, metadata });
+  };
+  agent.commit(changes, CONFIRMATION);
+  await agent.wait(50_000);
+  return agent;
+}
+
+describe("a workload that serves", () => {
+  const FILES = { "apps/old/web.yaml": workload("web", "1") };
+
+  test.each<[string, string, Record<string, string>, Record<string, string>?]>([
+    ["its folder is renamed", "apps/new/web.yaml", {}],
+    ["it moves to the parent", "clusters/prod/web.yaml", {}],
+    ["it moves to a child that exists", "apps/b/web.yaml", {}, folderFiles("b", ["b"])],
+    ["it leaves a child that stays", "apps/new/web.yaml", folderFiles("old", ["a"])],
+    [
+      "its child is renamed and moves to another parent",
+      "moved/web.yaml",
+      {
+        "clusters/prod/team.yaml": stackDocument("team", {
+          source: { path: "team" },
+          children: { from: ["lockstep"] },
+        }),
+        "team/new.yaml": stackDocument("new", { source: { path: "moved" } }),
+      },
+    ],
+  ])("stays until its successor is ready, if %s", async (_, path, otherChanges, otherFiles) => {
+    const agent = await runAndCommit(
+      { ...FILES, ...otherFiles },
+      { "apps/old/web.yaml": null, [path]: workload("web", "9"), ...otherChanges },
+    );
+    await agent.uninstall();
+    await agent.install({ prod: agent.prod });
+    await agent.wait(50_000);
+    expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("which seems to replace it");
+
+    agent.commit({ [path]: workload("web", "2") }, CONFIRMATION);
+    await agent.wait(50_000);
+    expect(agent.has("StatefulSet.apps/old/web")).toBe(false);
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+
+  test("stays if it is renamed together with its folder", async () => {
+    const renamed = workload("shop", "9").replace("example/shop", "example/web");
+    const agent = await runAndCommit(FILES, {
+      "apps/old/web.yaml": null,
+      "apps/new/shop.yaml": renamed,
+    });
+    expect(agent.deletes()).toEqual([]);
+  });
+
+  test.each([
+    ["an unrelated child", {}, "db"],
+    ["the upgrade of another environment", { "apps/b/a.yaml": workload("web", "1") }, "web"],
+  ])("is removed although %s stalls", async (_, files, name) => {
+    const agent = await runAndCommit(
+      { ...FILES, ...files },
+      { "apps/old/web.yaml": null, "apps/b/a.yaml": workload(name, "9") },
+    );
+    expect(agent.has("StatefulSet.apps/old/web")).toBe(false);
+  });
+});
+
+describe("a renamed folder whose Service needs the node port of the old one", () => {
+  const SERVICE = JSON.stringify({
+    apiVersion: "v1",
+    kind: "Service",
+    metadata: { name: "web" },
+    spec: { type: "NodePort", ports: [{ port: 80, nodePort: 30080 }] },
+  });
+
+  async function rename(tag: string) {
+    const agent = await runParentWithStatefulSets(
+      { "apps/old/web.yaml": workload("web", "1"), "apps/old/service.yaml": SERVICE },
+      { onFailure: {} },
+    );
+    agent.cluster.onRequest = (line) => {
+      if (line !== "apply Service/new/web" || !agent.has("Service/old/web")) return;
+      const message = "nodePort: Invalid value: 30080: provided port is already allocated";
+      throw new ClusterError("invalid", message);
+    };
+    const removal = { "apps/old/web.yaml": null, "apps/old/service.yaml": null };
+    const files = { "apps/new/web.yaml": workload("web", tag), "apps/new/service.yaml": SERVICE };
+    agent.commit({ ...removal, ...files }, CONFIRMATION);
+    await agent.wait(120_000);
+    return agent;
+  }
+
+  test("loses the old Service first, and the old workload once the new Service exists", async () => {
+    const agent = await rename("2");
+    const writes = agent.cluster.writes().filter((line) => line.endsWith("/web"));
+    expect(writes.slice(-3)).toEqual([
+      "delete Service/old/web",
+      "apply Service/new/web",
+      "delete StatefulSet.apps/old/web",
+    ]);
+  });
+
+  test("keeps the old Service while the new workload cannot start", async () => {
+    expect((await rename("9")).deletes()).toEqual([]);
+  });
 });

@@ -1,3 +1,5 @@
+import type { ObjectKey } from "../../../model/object/object-id.ts";
+import { findOrphanWaits, type OrphanGraph } from "../../prune/waits.ts";
 import { holdWith, PASS } from "../rule.ts";
 import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
@@ -36,4 +38,22 @@ export function checkChildRemoval({ context, inputs }: PruneSubject): PruneCheck
     ? "recording that its data stays in the cluster"
     : undefined;
   return holdFor(removal?.hold ?? recordHold, "event");
+}
+
+/** Holds a prune until the stack that seems to replace the orphans is ready, unless it needs this one gone. */
+export function checkReplacingStack({ orphan, inputs, context }: PruneSubject): PruneCheck {
+  const { family, memos } = context.snapshot;
+  if (family?.replacement === undefined) return PASS;
+  const { stack, neededKeys } = family.replacement;
+  if (memos.call(withDependents, inputs, neededKeys).has(orphan.key)) return PASS;
+  return holdFor(`waits for stack ${stack}, which seems to replace it, to roll out`, "event");
+}
+
+/** These orphans, and the objects that must be deleted before them. */
+function withDependents(graph: OrphanGraph, keys: readonly ObjectKey[]): ReadonlySet<ObjectKey> {
+  const found = new Set(keys);
+  for (const key of found) {
+    for (const each of findOrphanWaits(key, graph)?.waits ?? []) found.add(each);
+  }
+  return found;
 }

@@ -3,7 +3,7 @@ import { checkDeleteBackoff } from "./backoff.ts";
 import { checkConfirmation } from "./confirmation.ts";
 import { checkDependents } from "./dependents.ts";
 import { checkFailedLists } from "./failed-lists.ts";
-import { checkChildRemoval, checkFamilyPlans } from "./family.ts";
+import { checkChildRemoval, checkFamilyPlans, checkReplacingStack } from "./family.ts";
 import { checkForbiddenLists } from "./forbidden-lists.ts";
 import { checkInvalidOrder } from "./invalid-order.ts";
 import { checkOtherStacks } from "./other-stacks.ts";
@@ -34,6 +34,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkFamilyPlans,
     checkConfirmation,
     checkChildRemoval,
+    checkReplacingStack,
     checkDependents,
     checkForbiddenLists,
     checkDeleteBackoff,

@@ -1,0 +1,144 @@
+import type { Manifest } from "../../manifests/manifest.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { type JsonObject, listAt, valueAt } from "../../model/object/json.ts";
+import { workloadFamilyOf } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
+import { withoutReady } from "../../report/documents/status-predicates.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import { STACK_ORIGIN } from "../../rollout/verdict.ts";
+import { needsPodResourceOf } from "./contention.ts";
+import { imagesKey } from "./moved-workloads.ts";
+
+/** A stack's manifests, by what they may have in common with the objects that they replace. */
+interface Counterparts {
+  readonly byName: ReadonlyMap<string, readonly { readonly manifest: Manifest }[]>;
+  readonly byImages: ReadonlyMap<string, readonly Manifest[]>;
+}
+
+export function indexCounterparts(manifests: readonly Manifest[], stack: string): Counterparts {
+  const names = manifests.flatMap((manifest) =>
+    nameVariantsOf(manifest.id, stack).map((name) => ({ name, manifest })),
+  );
+  return {
+    byName: groupBy(names, ({ name }) => name),
+    byImages: groupBy(manifests, ({ body }) => imagesKey(body)),
+  };
+}
+
+/**
+ * The object's kind and name in two forms: unchanged, and with the stack's name replaced by `*`. A
+ * chart prefixes names with the Helm release's name, which is the stack's name by default.
+ */
+function nameVariantsOf(id: ObjectId, stack: string): readonly string[] {
+  return [id.name, id.name.replace(`${stack}-`, "*")].map((name) => `${kindKey(id)}/${name}`);
+}
+
+/**
+ * Whether another stack seems to replace a stack's orphans, in any namespace. It does if it has a new
+ * workload with the name and the images of an orphan. For a removed child, either is enough, and so
+ * are the names of more than half of the orphans.
+ */
+export function seemsToReplace(
+  leaving: {
+    readonly name: string;
+    readonly isRemoved: boolean;
+    readonly orphans: readonly JsonObject[];
+  },
+  { byName, byImages }: Counterparts,
+  isNew: (id: ObjectId) => boolean,
+): boolean {
+  const { name, isRemoved, orphans } = leaving;
+  function findNamesakes(orphan: JsonObject): readonly Manifest[] {
+    return nameVariantsOf(idOf(orphan), name)
+      .flatMap((each) => byName.get(each) ?? [])
+      .flatMap(({ manifest }) => (isNew(manifest.id) ? manifest : []));
+  }
+  const hasNewWorkload = orphans.filter(isLongRunning).some((orphan) => {
+    const namesakes = findNamesakes(orphan);
+    const withImages = byImages.get(imagesKey(orphan)) ?? [];
+    return isRemoved
+      ? namesakes.length > 0 || withImages.some(({ id }) => isNew(id))
+      : namesakes.some((each) => withImages.includes(each));
+  });
+  if (hasNewWorkload || !isRemoved) return hasNewWorkload;
+  return orphans.filter((each) => findNamesakes(each).length > 0).length * 2 > orphans.length;
+}
+
+function isLongRunning(object: JsonObject): boolean {
+  const family = workloadFamilyOf(object);
+  return family !== "Job" && family !== "CronJob" && imagesKey(object) !== "";
+}
+
+export function findUnreadyObjects({ objects }: StackStatus): readonly ObjectStatus[] {
+  return withoutReady(objects).filter(
+    ({ mode, phase }) => mode !== "off" && !["Ready", "Done", "Skipped"].includes(phase),
+  );
+}
+
+/**
+ * The orphans that must be deleted before their replacement can become ready, because they hold a
+ * port, address, host name or volume that it needs. There are none while the replacement is also
+ * unready for another reason, because deleting them would then leave nothing that serves.
+ */
+export function findNeededOrphans(
+  orphans: readonly JsonObject[],
+  status: StackStatus,
+  rollouts: ReadonlyMap<string, RolloutStatus>,
+): readonly ObjectKey[] {
+  const rejections = new Map(status.refusals.map(({ id, message }) => [id, message]));
+  const neededKeys = new Set<ObjectKey>();
+  for (const { id, phase, blockers } of findUnreadyObjects(status)) {
+    if (blockers.some(({ origin }) => origin === STACK_ORIGIN)) return [];
+    const [rejection, rollout] = [rejections.get(id), rollouts.get(id)];
+    // An object behind a gate waits for another one, which this loop checks too.
+    if (rejection === undefined && blockers.length > 0) continue;
+    const holders = orphans.filter((orphan) =>
+      rejection === undefined
+        ? phase === "Stalled" && rollout !== undefined && isStalledBy(orphan, rollout, rollouts)
+        : id.startsWith(`${kindKey(idOf(orphan))}/`) && isRejectedFor(orphan, rejection),
+    );
+    if (holders.length === 0) return [];
+    for (const each of holders) neededKeys.add(objectKey(idOf(each)));
+  }
+  return [...neededKeys];
+}
+
+/** Whether an error of the API server or a webhook names the orphan, or a value that only it may use. */
+function isRejectedFor(orphan: JsonObject, message: string): boolean {
+  const { namespace, name } = idOf(orphan);
+  const words = new Set(message.split(/[\s"',;()[\]]+/).map((each) => each.replace(/[.:]$/, "")));
+  return [`${namespace}/${name}`, ...exclusiveValuesOf(orphan)].some((each) => words.has(each));
+}
+
+function isStalledBy(
+  orphan: JsonObject,
+  rollout: RolloutStatus,
+  rollouts: ReadonlyMap<string, RolloutStatus>,
+): boolean {
+  const values = orphan["kind"] === rollout.object["kind"] ? exclusiveValuesOf(orphan) : [];
+  return (
+    exclusiveValuesOf(rollout.object).some((each) => values.includes(each)) ||
+    needsPodResourceOf(rollout, orphan, {
+      findClaim: (key) => rollouts.get(key)?.object,
+      // The workload has stalled, so its pods have had the whole progress deadline.
+      overdueIfScheduledByMs: Infinity,
+    })
+  );
+}
+
+/** The node ports and addresses of a Service, and the host names of an Ingress or a route. */
+function exclusiveValuesOf(object: JsonObject): readonly string[] {
+  const spec = valueAt(object, "spec");
+  return [
+    ...["clusterIP", "loadBalancerIP", "healthCheckNodePort", "host"].map((field) =>
+      valueAt(spec, field),
+    ),
+    ...listAt(spec, "hostnames"),
+    ...listAt(spec, "ports").map((port) => valueAt(port, "nodePort")),
+    ...listAt(spec, "rules").map((rule) => valueAt(rule, "host")),
+  ]
+    .flatMap((each) => (typeof each === "string" || typeof each === "number" ? String(each) : []))
+    .filter((each) => each !== "" && each !== "None");
+}
