@@ -14,9 +14,12 @@ import {
 import { openSourceCache } from "../../agent/source/render/source-cache.ts";
 import { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { isWithin } from "../../core/manifests/files/source-tree.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
+import { PUBLISHED_CHART_FOLDER } from "../../core/manifests/render/published-chart.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Mode } from "../../core/model/base/mode.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";
 import { modeOf, modeRulesOf } from "../../core/plan/model/mode.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -95,15 +98,29 @@ async function withSourceErrorsAsProblems(
   { parent }: StackConfig,
   run: () => Promise<CheckOutResult>,
 ): Promise<CheckOutResult> {
-  return run().catch((error: unknown) => {
+  const result = await run().catch((error: unknown): CheckOutResult => {
     if (parent === undefined || !(error instanceof SourceError)) throw error;
     const isMissing = error.code === "not-found";
     const isSkipped = error instanceof SkippedSourceError;
-    if (!isMissing && !isSkipped && parent.tool === undefined) throw error;
+    if (!isMissing && !isSkipped && parent.tool === undefined) {
+      const isAboutChart = error.message.startsWith(PUBLISHED_CHART_FOLDER);
+      throw isAboutChart
+        ? new SourceError(error.code, `${parent.file}: ${error.message}`, error)
+        : error;
+    }
     const expected = isMissing ? "a folder in Git" : "";
     const problem = { where: parent.file, what: error.message, expected };
     return { ok: false, problems: [problem], skippedInputs: [] };
   });
+  if (result.ok || parent === undefined) return result;
+  return { ...result, problems: result.problems.map((each) => locateChart(each, parent.file)) };
+}
+
+/** A published chart has no file in Git, so its errors point to the file that declares it. */
+function locateChart(problem: Problem, file: string): Problem {
+  const { where, what } = problem;
+  if (!isWithin(where, PUBLISHED_CHART_FOLDER)) return problem;
+  return { ...problem, where: file, what: `${where}: ${what}` };
 }
 
 /**

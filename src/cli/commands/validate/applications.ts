@@ -45,9 +45,10 @@ export function countApplications(
 ): Applications | undefined {
   if (stacks.every((each) => toolsNamed(each.children?.from).length === 0)) return undefined;
   const childrenOfEachParent = stacks.flatMap(({ name }) => children?.get(name) ?? []);
-  const acceptedApplications = results.flatMap(({ stack, problems, needsDownload }) => {
+  const acceptedApplications = results.flatMap((result) => {
+    const { stack, problems, needsDownload } = result;
     const id = stack.parent?.tool?.id;
-    const isValid = problems.length === 0;
+    const isValid = problems.length === 0 && !hasFailedGenerators(result);
     // A valid ApplicationSet is not counted itself, because the Applications that it generates are.
     if (id === undefined || (id.kind === "ApplicationSet" && isValid && !needsDownload)) return [];
     return { name: describeToolObject(id), isValid, needsDownload };
@@ -86,11 +87,21 @@ export function countApplications(
  * HelmRelease is excluded: it seldom declares any, and it already counts as an application that cannot
  * run.
  */
-function mayHideApplications({ stack, checkout, needsDownload }: StackResult): boolean {
+function mayHideApplications(result: StackResult): boolean {
+  const { stack, checkout, needsDownload } = result;
   const { parent, children } = stack;
   const mayDeclareApplications =
     toolsNamed(children?.from).length > 0 && parent?.tool?.id.kind !== "HelmRelease";
-  return mayDeclareApplications && !checkout.ok && !needsDownload;
+  return mayDeclareApplications && (!checkout.ok || hasFailedGenerators(result)) && !needsDownload;
+}
+
+/** The checkout of such an ApplicationSet succeeds, so that its children are left as they are. */
+function hasFailedGenerators({ stack, checkout }: StackResult): boolean {
+  return (
+    stack.applicationSet !== undefined &&
+    checkout.ok &&
+    checkout.value.declarations.problems.length > 0
+  );
 }
 
 export function applicationSummaryLines(applications: Applications): readonly Line[] {

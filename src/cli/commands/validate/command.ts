@@ -3,9 +3,7 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { buildDependsOnCheck } from "../../../core/config/children/dependencies.ts";
 import { rootNameOf } from "../../../core/config/children/tree.ts";
 import { warnOfAutoscaledReplicas } from "../../../core/drift/unmanaged/warnings.ts";
-import { isWithin } from "../../../core/manifests/files/source-tree.ts";
 import type { Warning } from "../../../core/manifests/manifest.ts";
-import { PUBLISHED_CHART_FOLDER } from "../../../core/manifests/render/published-chart.ts";
 import { mergeRepeatedWarnings } from "../../../core/manifests/repeated-warnings.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
@@ -179,21 +177,20 @@ function hasChartSecret({ helm: { chart } }: StackConfig): boolean {
 }
 
 /**
- * If a message is about a child's declaration, folder or chart, sets its location to the line of
- * the declaring Flux or Argo CD object. `parent.file` has no line, and may name a whole kustomize
- * build.
+ * If a message is about a child's declaration, or the folder of a Flux or Argo CD object, sets its
+ * location to the line of the declaration. `parent.file` has no line, and may name a whole
+ * kustomize build.
  */
 function locateInDeclaration<Message extends Warning>(
   message: Message,
   { name, parent, source }: StackConfig,
   { children }: LoadedConfig,
 ): Message {
-  if (parent?.tool === undefined) return message;
+  if (parent === undefined) return message;
   const declared = children?.get(parent.name)?.declarations.find((each) => each.name === name);
   const where = declared?.where ?? parent.file;
   if (message.where === parent.file) return { ...message, where };
-  const hasNoFile =
-    message.where === source.path || isWithin(message.where, PUBLISHED_CHART_FOLDER);
+  const hasNoFile = parent.tool !== undefined && message.where === source.path;
   return hasNoFile ? { ...message, where, what: `${message.where}: ${message.what}` } : message;
 }
 

@@ -51,6 +51,18 @@ test("each invalid declaration is reported with its location, and the other chil
   expect(await run("validate checkout --stack shop")).toMatchObject({ code: 0 });
 });
 
+test("an error about a chart names each Stack document that declares it", async () => {
+  const helm = { chart: { repository: "https://charts.example", name: "db", version: "1.0.0" } };
+  const run = await openCheckout({
+    "clusters/prod/charts.yaml": ["one", "two"]
+      .map((name) => stackDocument(name, { namespace: name, helm }))
+      .join("\n---\n"),
+  });
+  const { code, stderr } = await run("validate checkout");
+  const error = /charts.yaml:\d+:\d+: helm.chart: downloads from charts.example are not allowed/g;
+  expect([code, new Set(stderr.match(error)).size]).toEqual([2, 2]);
+});
+
 test.for([
   ["an unknown name", "nothing", "names nothing, but no stack has this name"],
   ["a cycle", "extra", "forms a cycle"],

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { list, matrix } from "../../../support/agent/application-sets.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 
@@ -18,5 +19,33 @@ test("--offline skips, with a warning, a child whose Stack document names anothe
     code: 0,
     stdout: expect.stringMatching(/^warning: db.yaml: stack db was not rendered.*\n.*no errors\n$/),
     stderr: "",
+  });
+});
+
+test("an ApplicationSet whose generators fail counts as an application that cannot run", async () => {
+  const fake = openFakeStack();
+  const elements = Array.from({ length: 50 }, (_, index) => String(index));
+  const generators = ["x", "y"].map((key) => list(...elements.map((each) => ({ [key]: each }))));
+  const spec = {
+    generators: [matrix(...generators)],
+    template: {
+      metadata: { name: "{{x}}-{{y}}" },
+      spec: { project: "default", destination: { server: "https://kubernetes.default.svc" } },
+    },
+  };
+  const metadata = { name: "grid", namespace: "argocd" };
+  fake.source.commit({
+    "set.yaml": JSON.stringify({
+      apiVersion: "argoproj.io/v1alpha1",
+      kind: "ApplicationSet",
+      metadata,
+      spec,
+    }),
+  });
+  const config = ["children: { from: [argocd] }"];
+  expect(await runFakeCommand(fake, "validate", { config })).toEqual({
+    code: 2,
+    stdout: expect.stringMatching(/^cannot run: ApplicationSet argocd\/grid\n0 of 1 application/),
+    stderr: expect.stringContaining("yields 2500 Applications; expected at most 2000 Applications"),
   });
 });

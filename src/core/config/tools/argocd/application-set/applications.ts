@@ -10,7 +10,13 @@ import {
   valueAt,
 } from "../../../../model/object/json.ts";
 import type { ClusterMetadata, StackConfig } from "../../../agent-config.ts";
-import { Generators, mappingListSchema, templateOf } from "./generators.ts";
+import {
+  APPLICATIONS_MAX,
+  Generators,
+  mappingListSchema,
+  SIZE_ADVICE,
+  templateOf,
+} from "./generators.ts";
 import type { GeneratorCommit } from "./git.ts";
 import {
   GeneratorError,
@@ -21,7 +27,6 @@ import {
 } from "./parameters.ts";
 import { type GoEngine, Templates } from "./templates.ts";
 
-const APPLICATIONS_MAX = 2_000;
 const FINALIZER = "resources-finalizer.argocd.argoproj.io";
 
 const specSchema = z.object({
@@ -70,10 +75,7 @@ export async function generateApplications(
     }),
   );
   if (results.flat().length > APPLICATIONS_MAX) {
-    throw new GeneratorError(
-      `it yields more than ${APPLICATIONS_MAX} Applications`,
-      "several smaller sets",
-    );
+    throw new GeneratorError(`it yields ${results.flat().length} Applications`, SIZE_ADVICE);
   }
   const applications = await Promise.all(
     results

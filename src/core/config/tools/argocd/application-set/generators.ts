@@ -19,9 +19,11 @@ import {
 } from "./parameters.ts";
 import type { Templates } from "./templates.ts";
 
+export const APPLICATIONS_MAX = 2_000;
+export const SIZE_ADVICE = `at most ${APPLICATIONS_MAX} Applications in a set; split it into several`;
 /**
- * The most parameter sets that the generators of one ApplicationSet may yield, including nested
- * generators.
+ * The most parameter sets that the list and Git generators of one ApplicationSet may yield, before
+ * selectors. A matrix runs its second generator for each result of the first, so this bounds it too.
  */
 const PARAMETER_SETS_MAX = 20_000;
 /** Levels of matrix and merge generators: the top level and one nested level, as in Argo CD. */
@@ -207,7 +209,7 @@ export class Generators {
     depth: number,
   ): Promise<readonly Parameters[]> {
     const rows = (await this.run(first, depth)).map(async (outer) =>
-      this.#countAgainstLimit(await this.run(second, depth, outer)).map((inner) =>
+      (await this.run(second, depth, outer)).map((inner) =>
         this.#templates.isGo
           ? mergeDeeply(inner, outer)
           : combineWithoutConflict(flatten(outer), flatten(inner)),
@@ -248,7 +250,7 @@ export class Generators {
     if (this.#parameterSetCount <= PARAMETER_SETS_MAX) return results;
     throw new GeneratorError(
       `its generators yield more than ${PARAMETER_SETS_MAX} sets of parameters`,
-      "several smaller sets",
+      SIZE_ADVICE,
     );
   }
 }

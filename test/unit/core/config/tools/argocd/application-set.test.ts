@@ -207,8 +207,14 @@ describe("ApplicationSet generators", () => {
   test("have a limit on the Applications and parameter sets that they produce", async () => {
     expect(await renderForEachSet(rangeGenerator("x", 2_000), "")).toHaveLength(2_000);
     await expect(renderForEachSet(rangeGenerator("x", 2_001), "")).rejects.toThrow(
-      "more than 2000 Applications",
+      "it yields 2001 Applications",
     );
+    await expect(
+      renderForEachSet(matrix(rangeGenerator("x", 100), rangeGenerator("y", 100)), ""),
+    ).rejects.toMatchObject({
+      message: "it yields 10000 Applications",
+      expected: expect.stringContaining("at most 2000 Applications"),
+    });
     await expect(
       renderForEachSet(matrix(rangeGenerator("x", 150), rangeGenerator("y", 150)), ""),
     ).rejects.toThrow("more than 20000 sets");
