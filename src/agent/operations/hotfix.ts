@@ -9,7 +9,7 @@ import {
 import type { HotfixRequest } from "../../core/plan/model/hotfix.ts";
 import type { HotfixStatus } from "../../core/report/documents/incident-status.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
-import { pause } from "../runtime/timers.ts";
+import { pause, withDeadline } from "../runtime/timers.ts";
 import { readStatusWithLiveness } from "./status.ts";
 
 const POLL_MS = 250;
@@ -52,12 +52,21 @@ function changeOf(before: HotfixRecord | undefined, after: HotfixRecord | undefi
  */
 export async function waitForHotfix(
   stack: Reconciler,
+  record: HotfixRecord,
+  limit: { readonly signal: AbortSignal; readonly timeoutMs: number },
+): Promise<HotfixStatus | "no-agent" | undefined> {
+  return withDeadline(stack.setup.ports.clock, limit, async (signal) =>
+    pollForHotfix(stack, record, signal),
+  );
+}
+
+async function pollForHotfix(
+  stack: Reconciler,
   { id, sinceMs, untilMs }: HotfixRecord,
-  { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs: number },
+  signal: AbortSignal,
 ): Promise<HotfixStatus | "no-agent" | undefined> {
   const { clock } = stack.setup.ports;
-  const deadlineMs = clock.now() + timeoutMs;
-  while (clock.now() < deadlineMs && !signal.aborted) {
+  while (!signal.aborted) {
     stack.state.invalidate();
     const status = await readStatusWithLiveness(stack);
     if (status?.watch?.state === "unwatched") return "no-agent";

@@ -34,6 +34,25 @@ export async function untilAborted(work: Promise<unknown>, signal: AbortSignal):
   });
 }
 
+/**
+ * Runs the work until it ends, the time is up or the signal aborts. In the last two cases it returns
+ * `undefined` at once, even if the work hangs, and aborts the signal that the work was given.
+ */
+export async function withDeadline<Result>(
+  clock: ClockPort,
+  { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result | undefined> {
+  // `AbortSignal.timeout` would not do: inside `AbortSignal.any`, it can be garbage-collected.
+  const deadline = new AbortController();
+  const expiry = pause(clock, timeoutMs, AbortSignal.any([signal, deadline.signal]));
+  try {
+    return await Promise.race([expiry.then(() => undefined), work(deadline.signal)]);
+  } finally {
+    deadline.abort();
+  }
+}
+
 /** One pending callback. Setting it again replaces the earlier one. */
 export class Timer {
   readonly #clock: ClockPort;

@@ -6,6 +6,7 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import { errorCode } from "../../files/errors.ts";
 import { HttpClient } from "../../http/client.ts";
 import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
+import { timeoutSignal } from "../../http/timeout-signal.ts";
 import type { RemoteAccess } from "./access.ts";
 
 const REDIRECTS_MAX = 5;
@@ -130,7 +131,7 @@ export class Downloader {
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
       checkAddresses: async (target, route) => this.#access.checkAddresses(target, route),
     });
-    const timeout = AbortSignal.timeout(this.#network.timeoutMs);
+    const timeout = timeoutSignal(this.#network.timeoutMs);
     const signal = AbortSignal.any([timeout, download.signal ?? timeout]);
     try {
       const headers = { accept, authorization };

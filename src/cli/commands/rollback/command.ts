@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import { previewStack } from "../../../agent/operations/preview.ts";
 import {
   followRollback,
@@ -10,6 +9,7 @@ import {
   requireStackInCluster,
 } from "../../../agent/operations/stack-identity.ts";
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
+import { withDeadline } from "../../../agent/runtime/timers.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import {
@@ -30,6 +30,7 @@ import { topmostStacks } from "../../context/children/selection.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import { printKubeContext } from "../../context/kube-context.ts";
+import { rollbackPlanTimeoutMs } from "../../context/overrun.ts";
 import { withEachStack } from "../../context/stacks.ts";
 import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
@@ -37,9 +38,6 @@ import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
 import { startProgress } from "../../progress/display.ts";
 import { readChildrenToRollBack } from "./children.ts";
 import { describeActiveHooks, describeChoice, renderOutcome, renderPreview } from "./output.ts";
-
-/** How long the plan may take. A Git server that hangs must not delay a rollback any further. */
-const PLAN_TIMEOUT_MS = 30_000;
 
 /**
  * Shows the plan of a rollback, stores the request, and follows it to its end.
@@ -100,7 +98,7 @@ async function rollBack(
   const plannedDocument: RollbackDocument = {
     ...baseDocument,
     ...(await readChildren()),
-    ...(needsPlan && (await planRollback(stack, rollback, context))),
+    ...(needsPlan && (await planRollback(stack, rollback, command, context))),
   };
   const preview = {
     ...plannedDocument,
@@ -188,15 +186,14 @@ function findTargetProblem({ setup }: Reconciler, choice: ChosenRollback): Probl
 async function planRollback(
   stack: Reconciler,
   rollback: StoredRollback,
+  { timeoutMs }: CommandOf<"rollback">,
   { signal }: CommandContext,
 ): Promise<Pick<RollbackDocument, "plan" | "planError">> {
   stack.source.pins.setPreviewRollback(rollback);
-  const plan = await Promise.race([
+  const limit = { timeoutMs: rollbackPlanTimeoutMs(timeoutMs), signal };
+  const plan = await withDeadline(stack.setup.ports.clock, limit, async () =>
     previewStack(stack, { hasDiffs: true }),
-    once(AbortSignal.any([signal, AbortSignal.timeout(PLAN_TIMEOUT_MS)]), "abort").then(
-      () => undefined,
-    ),
-  ]);
+  );
   if (plan === undefined) return { planError: "planning took too long" };
   if (plan.revision === rollback.to && plan.rollback !== undefined) return { plan };
   const cause = plan.refusals[0]?.message ?? plan.problems[0]?.what;
@@ -210,17 +207,14 @@ async function waitForRollback(
   context: CommandContext,
 ): Promise<RollbackProgress> {
   const progress = startProgress(context);
-  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(timeoutMs)]);
   let status = emptyStatus(stack.setup.config.name);
   function onStatus(next: StackStatus): void {
     status = next;
     progress.show(next);
   }
-  // A request that hangs must not outlast the timeout.
-  return Promise.race([
+  const limit = { timeoutMs, signal: context.signal };
+  const result = await withDeadline(stack.setup.ports.clock, limit, async (signal) =>
     followRollback(stack, rollback, { signal, onStatus }),
-    once(signal, "abort").then(
-      () => ({ outcome: "in-progress", status, descendantStatuses: [] }) as const,
-    ),
-  ]).finally(() => progress.end());
+  ).finally(() => progress.end());
+  return result ?? { outcome: "in-progress", status, descendantStatuses: [] };
 }

@@ -72,3 +72,17 @@ test.each([
   const [{ status }] = await Promise.allSettled([runFakeCommand(fake, "hotfix cm/a")]);
   expect(status).toBe(fails ? "rejected" : "fulfilled");
 });
+
+test("`--timeout` ends the wait for the agent, even while a request hangs", async () => {
+  const fake = await openSyncedStack(FILES);
+  let isHanging = false;
+  fake.cluster.onRequest = async (line) => {
+    if (!line.startsWith("read Lease")) return;
+    isHanging = true;
+    await new Promise(() => undefined);
+  };
+  const result = runFakeCommand(fake, "hotfix cm/a --timeout 20s");
+  await expect.poll(() => isHanging).toBe(true);
+  await fake.clock.advance(20_000);
+  expect((await result).stderr).toContain("the agent has not confirmed it");
+});

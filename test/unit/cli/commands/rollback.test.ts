@@ -167,3 +167,18 @@ test("a parent's plan and result warn of a child's active hook", async () => {
   const { stdout } = await run("rollback shop", 'children: { folders: ["/apps/*"] }');
   expect(stdout.match(/kubectl delete job migrate -n web/g)).toHaveLength(2);
 });
+
+test("`--timeout` ends the wait for a rollback, even while a request hangs", async () => {
+  const { fake, run, writes } = await openAfterTwoCommits();
+  fake.cluster.onRequest = async (line) => {
+    if (line.startsWith("read Lease")) await new Promise(() => undefined);
+  };
+  const result = run("rollback shop --timeout 10m");
+  await expect.poll(writes).toHaveLength(1);
+  await fake.clock.advance(0);
+  await fake.clock.advance(600_000);
+  expect(await result).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("stopped waiting"),
+  });
+});
