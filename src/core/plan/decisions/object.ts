@@ -175,8 +175,9 @@ function listReverts(
   const { lastAppliedWithMarks } = item.restart;
   const revertTarget =
     scope === "all" && lastAppliedWithMarks !== undefined ? lastAppliedWithMarks : desired;
-  if (needsRestore(item, drift, scope))
+  if (needsRestore(item, drift, scope)) {
     return leavesDrift(item) ? [] : [planRevert(revertTarget, drift, scope)];
+  }
   if (lastAppliedWithMarks === undefined || isRevertRequested(item)) return [];
   return [{ write: { kind: "revert", desired: lastAppliedWithMarks, why: "record" }, drift }];
 }

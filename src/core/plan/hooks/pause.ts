@@ -49,8 +49,7 @@ export function findPause(context: PlanContext): Pause {
   const limitMs = rules.pauseMaxMs === undefined ? undefined : startedAtMs + rules.pauseMaxMs;
   // The record outlasts the limit, so that the next hook of a chain of commits starts no new pause.
   if (nowMs >= (limitMs ?? Infinity)) return { ...NO_PAUSE, record };
-  const isNarrowed = before?.stage === "apply" && (record ?? before) === before;
-  const objects = isNarrowed ? new Set(before.keys) : "all";
+  const objects = findCoveredObjects(before, record);
   if (record === undefined) return { ...NO_PAUSE, stage: "ended", objects };
   return {
     record,
@@ -58,6 +57,15 @@ export function findPause(context: PlanContext): Pause {
     objects,
     endsAtMs: earliest([limitMs, findDeadline(record, context.snapshot)]),
   };
+}
+
+/** The pass that sees the last hook complete still covers all objects, and records the drifted ones. */
+function findCoveredObjects(
+  before: RecordedPause | undefined,
+  record: RecordedPause | undefined,
+): Pause["objects"] {
+  const isNarrowed = before?.stage === "apply" && (record ?? before) === before;
+  return isNarrowed ? new Set(before.keys) : "all";
 }
 
 function advancePause(
@@ -75,13 +83,16 @@ function advancePause(
   if (key !== undefined && status === "running") {
     return { stage: "hook", startedAtMs, hookEndedAtMs: 0, keys: [key] };
   }
-  const idle: RecordedPause | undefined =
-    key === undefined
-      ? before
-      : { stage: "between", startedAtMs, hookEndedAtMs: findEndTime(key, snapshot), keys: [] };
-  if (idle === undefined || snapshot.nowMs >= (findDeadline(idle, snapshot) ?? 0)) return undefined;
-  const isLastHook = idle.stage === "between" && listDuePreHooks(context).length === 0;
-  return isLastHook ? { ...idle, stage: "apply" } : idle;
+  if (key === undefined) return before && advanceAfterHook(before, context);
+  const hookEndedAtMs = findEndTime(key, snapshot);
+  return advanceAfterHook({ stage: "between", startedAtMs, hookEndedAtMs, keys: [] }, context);
+}
+
+function advanceAfterHook(record: RecordedPause, context: PlanContext): RecordedPause | undefined {
+  const { snapshot } = context;
+  if (snapshot.nowMs >= (findDeadline(record, snapshot) ?? 0)) return undefined;
+  const wasLastHook = record.stage === "between" && listDuePreHooks(context).length === 0;
+  return wasLastHook ? { ...record, stage: "apply" } : record;
 }
 
 function findDeadline(
