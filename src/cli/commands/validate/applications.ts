@@ -100,7 +100,7 @@ function hasFailedGenerators({ stack, checkout }: StackResult): boolean {
   return (
     stack.applicationSet !== undefined &&
     checkout.ok &&
-    checkout.value.declarations.problems.length > 0
+    (checkout.value.declarations?.problems ?? []).length > 0
   );
 }
 
