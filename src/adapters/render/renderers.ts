@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import type {
@@ -91,6 +92,7 @@ export function openRenderers(
     builder: new Builder(host, sops),
     downloads,
     postRender,
+    profile: profileOf(stack),
     // A top-level stack's chart host is allowed implicitly. Any user who can commit may choose a
     // child's chart, so its host must be in `source.allowHosts`.
     downloadsFrom: (repository: string) =>

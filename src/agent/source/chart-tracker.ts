@@ -1,14 +1,15 @@
-import semver from "semver";
 import { RenderError } from "../../core/manifests/render/error.ts";
 import {
   findVersionToKeep,
   hasFloatingVersion,
   PUBLISHED_CHART_FOLDER,
+  splitDigest,
 } from "../../core/manifests/render/published-chart.ts";
 import type { HelmSettings, PublishedChart } from "../../core/manifests/render/settings.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { invariant } from "../../core/model/base/invariant.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
+import { compareLooseVersions, parseLooseVersion } from "../../core/model/versions/version.ts";
 import type { ChartStatus } from "../../core/report/documents/status-document.ts";
 import { describeValidationError } from "../../core/report/messages/errors.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
@@ -199,9 +200,10 @@ export class ChartTracker {
   }
 }
 
-/** Whether one semantic version is lower than another. False for digests, which have no order. */
+/** Whether one chart version is lower than another. Digests and commits have no order. */
 export function isLowerVersion(version: string, other: string): boolean {
-  return [version, other].every((each) => semver.valid(each) !== null) && semver.lt(version, other);
+  const [a, b] = [version, other].map((each) => parseLooseVersion(splitDigest(each).tag));
+  return a !== undefined && b !== undefined && compareLooseVersions(a, b) < 0;
 }
 
 function downgradeError(chart: PublishedChart, applied: string, newest: string): SourceError {

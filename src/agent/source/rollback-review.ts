@@ -1,6 +1,7 @@
 import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
+import { splitDigest } from "../../core/manifests/render/published-chart.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
@@ -253,7 +254,10 @@ export class RollbackReview {
 /** Whether Git, the configuration or a newer chart has changed the inputs. */
 function hasDeclaredChange(before: InputsBaseline, currentBaseline: InputsBaseline): boolean {
   if (before.declared === currentBaseline.declared) {
-    return before.chart !== currentBaseline.chart && !isOlderChart(before, currentBaseline);
+    // A version that was recorded without its digest may be the same chart.
+    const { chart } = currentBaseline;
+    const isSameChart = before.chart === chart || before.chart === splitDigest(chart ?? "").tag;
+    return !isSameChart && !isOlderChart(before, currentBaseline);
   }
   // A changed declaration does not count if only an ancestor's inputs changed, because the ancestor may
   // have rendered a variable from the cluster into it.

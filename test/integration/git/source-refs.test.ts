@@ -1,6 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { PROFILES } from "../../../src/core/catalogue/profiles/profiles.ts";
 import {
   type GitFixture,
   makeFolderFixture,
@@ -52,6 +53,57 @@ describe.each([
     expect(await readFileAt(source, await source.findTip(), "version")).toBe("v1.10.0");
     await git(folder, ["tag", "--delete", "v1.9.0", "v1.10.0"]);
     expect(await readFileAt(source, await source.findTip(), "version")).toBe("v1.8.0");
+  });
+
+  test("under Flux's rules, the newest commit wins among tags with the same version", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    async function release(tag: string, time: number, ...options: string[]): Promise<string> {
+      const commit = await commitFiles(folder, { files: { version: tag }, time });
+      await git(folder, ["tag", ...options, tag]);
+      return commit;
+    }
+    const highestBuild = await release("5.0.0+f3a", 1_000);
+    const second = await release("5.0.0+0b7", 2_000, "-mrelease");
+    const config = { semver: "5.x", tagRules: PROFILES.Kustomization.tags };
+    const source = fixture.openSource(url, { config });
+    expect(await source.findTip()).toBe(second);
+    const third = await release("5.0.0+8cc", 3_000);
+    await release("5.0.0+001", 500);
+    expect(await source.findTip()).toBe(third);
+    expect(await readFileAt(source, third, "version")).toBe("5.0.0+8cc");
+    expect(await fixture.openSource(url, { config: { semver: "5.x" } }).findTip()).toBe(
+      highestBuild,
+    );
+  });
+
+  test("a short commit id is found behind the tip of any branch, unless a ref has that name", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    const tip = await commitFiles(folder, { files: { version: "main" } });
+    const commit = await commitFiles(folder, { branch: "fix", files: { version: "wanted" } });
+    await commitFiles(folder, { branch: "fix", files: { version: "later" } });
+    const revision = commit.slice(0, 7).toUpperCase();
+    const source = fixture.openSource(url, { config: { revision } });
+    expect(await source.findTip()).toBe(commit);
+    expect(await readFileAt(source, commit, "version")).toBe("wanted");
+    await git(folder, ["tag", revision, tip]);
+    expect(await source.findTip()).toBe(tip);
+  });
+
+  test("a short id that no commit has is an error until that commit is pushed", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    const first = await commitFiles(folder, { files: { version: "1" } });
+    const other = await fixture.makeRepository();
+    await commitFiles(other.folder, { files: { version: "1" } });
+    const commit = await commitFiles(other.folder, { files: { version: "2" } });
+    const tree = (await git(folder, ["rev-parse", `${first}^{tree}`])).slice(0, 8);
+    const source = fixture.openSource(url, { config: { revision: commit.slice(0, 8) } });
+    for (const each of [source, fixture.openSource(url, { config: { revision: tree } })]) {
+      expect(await errorOf(each.findTip())).toMatch(
+        /^not-found: .*matches no branch, tag or commit/,
+      );
+    }
+    await commitFiles(folder, { files: { version: "2" } });
+    expect(await source.findTip()).toBe(commit);
   });
 
   test("a missing tag is an error, and the last good commit can still be read", async () => {

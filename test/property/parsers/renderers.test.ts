@@ -15,7 +15,6 @@ import { readMappings } from "../../../src/adapters/render/build/document.ts";
 import { findHashInputs } from "../../../src/adapters/render/build/hash-inputs.ts";
 import { parseIgnoreRules } from "../../../src/adapters/render/helm/ignore-rules.ts";
 import { splitByTemplate } from "../../../src/adapters/render/helm/output.ts";
-import { isInRange } from "../../../src/adapters/render/helm/version-range.ts";
 import { withVersionSuffix } from "../../../src/adapters/render/helm/version-suffix.ts";
 import {
   readCanonical,
@@ -82,15 +81,6 @@ describeParser("the version in Chart.yaml", {
     ...YAML_CASES.map((text) => `version: 1.0.0\n${text}`),
     "version: 1.0.0\na: *b\n",
     ['version: "1+', "a", '\\n"'],
-  ],
-});
-
-describeParser("the version range of a dependency", {
-  parse: (text) => isInRange("1.2.3", text),
-  samples: [">= 1.2, != 1.3.x || ~2-0", "1.0 - 2.0"],
-  worstCases: [
-    ["", "1"],
-    ["", " "],
   ],
 });
 

@@ -28,11 +28,7 @@ import {
   parseElement,
   parsePath,
 } from "../../../src/core/drift/ownership/fields/path.ts";
-import {
-  parseVersionRange,
-  splitCommit,
-  splitDigest,
-} from "../../../src/core/manifests/render/published-chart.ts";
+import { splitCommit, splitDigest } from "../../../src/core/manifests/render/published-chart.ts";
 import { parseDenial } from "../../../src/core/model/base/denial.ts";
 import {
   decodeBase64Bytes,
@@ -47,6 +43,8 @@ import { parseLabelSelector } from "../../../src/core/model/object/label-selecto
 import { objectKey, parseKind, parseObjectId } from "../../../src/core/model/object/object-id.ts";
 import { parseQuantity } from "../../../src/core/model/object/quantity.ts";
 import { parseResourceArgument } from "../../../src/core/model/object/resource-names.ts";
+import { parseVersionRange } from "../../../src/core/model/versions/range.ts";
+import { parseLooseVersion } from "../../../src/core/model/versions/version.ts";
 import { findHotfixRequest } from "../../../src/core/plan/policy/hotfix-request.ts";
 import { parseAfter } from "../../../src/core/rollout/graph/annotations/after.ts";
 import { parseGate } from "../../../src/core/rollout/graph/model/edge.ts";
@@ -98,9 +96,15 @@ describeParser("a list of versions", {
   samples: ["1.2.3,2.0"],
 });
 
+describeParser("a chart's or tag's version", {
+  parse: parseLooseVersion,
+  samples: ["v2026.01.1-rc.1+b7", "3.2"],
+  worstCases: [["1-", "a.", "!"]],
+});
+
 describeParser("a version range", {
   parse: parseVersionRange,
-  samples: [">=1.2, <2 || 3.x", "~1.2.3-0"],
+  samples: [">=1.2, <2 || 3.x", "~1.2.3-0", "1.0 - 2.0, != 1.3.x"],
   worstCases: [[">", " ", "!"]],
 });
 

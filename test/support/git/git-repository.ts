@@ -61,6 +61,8 @@ interface CommitOptions {
   readonly branch?: string;
   readonly files: Files;
   readonly message?: string;
+  /** The committer's time, in seconds since 1970. */
+  readonly time?: number;
   /**
    * A parent other than the branch's tip, or `none` for a root commit. The branch is moved by
    * force.
@@ -70,7 +72,7 @@ interface CommitOptions {
 
 /** Commits files on top of the tip, keeping all other files, and returns the commit's id. */
 export async function commitFiles(repository: string, commit: CommitOptions): Promise<string> {
-  const { branch = "main", files, message = "change", from } = commit;
+  const { branch = "main", files, message = "change", time = 1_700_000_000, from } = commit;
   const ref = `refs/heads/${branch}`;
   const tip = (await git(repository, ["for-each-ref", "--format=%(objectname)", ref])).trim();
   const parent = from ?? tip;
@@ -78,7 +80,7 @@ export async function commitFiles(repository: string, commit: CommitOptions): Pr
   const parentCommand = parent === "" || parent === "none" ? "deleteall\n" : `from ${parent}\n`;
   const stream = Buffer.concat([
     Buffer.from(
-      `${resetCommand}commit ${ref}\nmark :1\ncommitter Ada <ada@example.com> 1700000000 +0000\n`,
+      `${resetCommand}commit ${ref}\nmark :1\ncommitter Ada <ada@example.com> ${time} +0000\n`,
     ),
     dataCommand(message),
     Buffer.from(parentCommand),

@@ -38,6 +38,8 @@ interface Options {
   readonly source?: object;
   /** Renders as a child stack. */
   readonly isChild?: boolean;
+  /** With `isChild`: the kind of the Flux or Argo CD object that declares it. */
+  readonly declaredBy?: string;
   readonly variables?: Readonly<Record<string, string>>;
   /** The secret values in the settings. */
   readonly secrets?: readonly string[];
@@ -98,7 +100,8 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     clock: SYSTEM_CLOCK,
   };
   const variables = { PATH: searchPath, HOME: workDir, ...options.variables };
-  const parent = { name: "prod", lineage: ["prod"], file: "shop.yaml", sharesCommit: true };
+  const tool = options.declaredBy && { id: { kind: options.declaredBy } };
+  const parent = { name: "prod", lineage: ["prod"], file: "shop.yaml", sharesCommit: true, tool };
   const settings = options.isChild === true ? { ...stack, parent } : stack;
   const renderers = openRenderers(settings, environment, variables, options.timeoutMs);
   let nowMs = 0;

@@ -99,7 +99,12 @@ export class RefWatcher {
   }
 
   async #readRef(gitdir: string): Promise<string | undefined> {
-    return (await findRef(this.#options.ref, async (prefix) => listLocalRefs(gitdir, prefix)))?.oid;
+    const { ref } = this.#options;
+    const listRefs = listLocalRefs.bind(undefined, gitdir);
+    // Any tag may change the choice of a range, if the time of its commit breaks a tie.
+    const tags = ref.tagRules?.ties === "newest" ? await listRefs(TAGS) : [];
+    const found = await findRef(ref, listRefs);
+    return found && [found, ...tags].map(({ oid }) => oid).join(" ");
   }
 
   /** Watches each parent folder of the ref, and the Git folder, which holds `packed-refs`. */

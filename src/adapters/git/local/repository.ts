@@ -9,7 +9,8 @@ import type { CommitVerifier } from "../signing/commit-verifier.ts";
 import { relateCommits } from "../store/ancestry.ts";
 import { CommitReader } from "../store/commit-reader.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
-import { findRef, missingRefError, peelRef } from "../store/refs.ts";
+import { findRef, missingRefError, peelRef, readCommitTimeIn } from "../store/refs.ts";
+import { expandCommit, shortCommitOf } from "../store/short-commit.ts";
 import { findGitdir } from "./gitdir.ts";
 import { BROKEN_REF_ID, listLocalRefs } from "./ref-files.ts";
 import { RefWatcher } from "./ref-watcher.ts";
@@ -43,21 +44,10 @@ export class LocalRepository implements SourcePort {
   }
 
   async findTip(): Promise<string> {
-    const { ref, folder } = this.#options;
+    const { ref } = this.#options;
     const { store } = await this.#open();
-    let tip = ref.commit;
-    if (tip === undefined) {
-      const listRefs = listLocalRefs.bind(undefined, store.gitdir);
-      const found = await findRef(ref, listRefs);
-      if (found === undefined) throw await missingRefError(folder, ref, listRefs);
-      if (found.oid === BROKEN_REF_ID) {
-        throw new SourceError(
-          "not-found",
-          `${folder}: ${found.ref} is broken; run git fsck for details`,
-        );
-      }
-      tip = await this.#readWithRetry(undefined, async () => await peelRef(store, found));
-    }
+    const tip =
+      ref.commit ?? (await this.#readWithRetry(undefined, async () => this.#resolve(store)));
     // Reading the commit checks that it exists, and verifies its signature if that is configured.
     if (ref.commit !== undefined || this.#options.verifier !== undefined) {
       await this.readCommit(tip);
@@ -110,6 +100,23 @@ export class LocalRepository implements SourcePort {
   async close(): Promise<void> {
     for (const watcher of this.#watchers) watcher.stop();
     this.#watchers.clear();
+  }
+
+  async #resolve(store: ObjectStore): Promise<string> {
+    const { ref, folder } = this.#options;
+    const listRefs = listLocalRefs.bind(undefined, store.gitdir);
+    const found = await findRef(ref, listRefs, async (tag) =>
+      readCommitTimeIn(store, await peelRef(store, tag)),
+    );
+    if (found?.oid === BROKEN_REF_ID) {
+      const message = `${folder}: ${found.ref} is broken; run git fsck for details`;
+      throw new SourceError("not-found", message);
+    }
+    if (found !== undefined) return await peelRef(store, found);
+    const prefix = shortCommitOf(ref.revision);
+    const commit = prefix === undefined ? undefined : await expandCommit(store, prefix);
+    if (commit === undefined) throw await missingRefError(folder, ref, listRefs);
+    return commit;
   }
 
   /**

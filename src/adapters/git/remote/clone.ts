@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { addRemote, Errors, init } from "isomorphic-git";
+import { LRUCache } from "lru-cache";
 import pLimit from "p-limit";
 import { followsBranch, type SourceRef } from "../../../core/config/git/ref.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
@@ -16,7 +17,16 @@ import {
 import { hasCommit } from "../store/commit-format.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
-import { findRef, type GitRef, HEADS, missingRefError, peelRef, TAGS } from "../store/refs.ts";
+import {
+  findRef,
+  type GitRef,
+  HEADS,
+  missingRefError,
+  peelRef,
+  readCommitTimeIn,
+  TAGS,
+} from "../store/refs.ts";
+import { expandCommit, shortCommitOf } from "../store/short-commit.ts";
 import { type GitTransport, isomorphicGitUrl } from "../transport/transport.ts";
 import { findRemoteTip, listRemoteRefs, withHeadSymref } from "./advertised-refs.ts";
 import { fetchIfExists, translateGitError } from "./errors.ts";
@@ -33,6 +43,7 @@ const PACKS_MAX = 256;
 const FETCH_DEPTHS: readonly number[] = [50, 500, 5_000];
 /** Added to the size of the clone's largest pack, to give the limit for a fetch of history. */
 const HISTORY_MARGIN_BYTES = 4 * 1024 * 1024;
+const COMMIT_TIMES_MAX = 1_000;
 
 /** One branch, tag or commit of a remote repository, and where its clone lives. */
 interface CloneOptions {
@@ -66,6 +77,10 @@ export class RemoteClone {
    * remote-tracking ref, so a fetch offers this commit as the base for an incremental download.
    */
   #lastTip: string | undefined;
+  /** The times of the commits of tags, by the tag's object id. */
+  readonly #commitTimes = new LRUCache<string, number>({ max: COMMIT_TIMES_MAX });
+  /** The remote's refs when a short commit id was last searched for in vain. */
+  #searchedRefs = "";
 
   constructor(options: CloneOptions) {
     this.#options = options;
@@ -82,7 +97,7 @@ export class RemoteClone {
       await this.withRepair(this.fetchCommit.bind(this, ref.commit));
       return ref.commit;
     }
-    return await this.#exclusively(async () => {
+    const tip = await this.#exclusively(async () => {
       const found = await this.#findRemoteRef();
       if (found === undefined) return undefined;
       const needsNewClone = this.#mayHaveNewLooseObjects && (await hasTooManyLooseObjects(gitdir));
@@ -92,6 +107,11 @@ export class RemoteClone {
         : ((await this.#localCommitOf(found)) ?? (await this.#fetchTip(found.ref)));
       return this.#lastTip;
     });
+    const prefix = shortCommitOf(ref.revision);
+    if (tip !== undefined || prefix === undefined) return tip;
+    return await this.withRepair(async () =>
+      this.#exclusively(async () => this.#findShortCommit(prefix)),
+    );
   }
 
   async buildMissingRefError(): Promise<SourceError> {
@@ -231,9 +251,43 @@ export class RemoteClone {
   }
 
   async #findRemoteRef(): Promise<GitRef | undefined> {
-    return await findRef(this.#options.ref, async (prefix) =>
-      listRemoteRefs(this.#remoteForListingRefs(), prefix),
+    return await findRef(
+      this.#options.ref,
+      async (prefix) => listRemoteRefs(this.#remoteForListingRefs(), prefix),
+      async (tag) => this.#commitTimes.get(tag.oid) ?? this.#fetchCommitTime(tag),
     );
+  }
+
+  async #fetchCommitTime(tag: GitRef): Promise<number> {
+    const commit = (await this.#localCommitOf(tag)) ?? (await this.#fetchTip(tag.ref));
+    const timeMs = await readCommitTimeIn(this.store, commit);
+    this.#commitTimes.set(tag.oid, timeMs);
+    return timeMs;
+  }
+
+  /** A server finds commits only by their full id, so this searches the history of all refs. */
+  async #findShortCommit(prefix: string): Promise<string | undefined> {
+    const { gitdir, limits } = this.#options;
+    if (this.#lastTip?.startsWith(prefix) === true) return this.#lastTip;
+    if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
+    let commit = await expandCommit(this.store, prefix);
+    if (commit === undefined) {
+      const remote = this.#remoteForListingRefs();
+      const refs = [
+        ...(await listRemoteRefs(remote, HEADS)),
+        ...(await listRemoteRefs(remote, TAGS)),
+      ];
+      const [state, remoteRef] = [JSON.stringify(refs), refs[0]?.ref];
+      if (remoteRef === undefined || state === this.#searchedRefs) return undefined;
+      for (const depth of FETCH_DEPTHS) {
+        await this.#fetch({ remoteRef, depth, bytesMax: limits.cloneBytesMax, allRefs: true });
+        commit = await expandCommit(this.store, prefix);
+        if (commit !== undefined) break;
+      }
+      if (commit === undefined) this.#searchedRefs = state;
+    }
+    this.#lastTip = commit;
+    return commit;
   }
 
   /** The commit that a ref points to, or `undefined` if the clone does not have it yet. */
@@ -400,10 +454,12 @@ export class RemoteClone {
     readonly remoteRef: string;
     readonly depth?: number;
     readonly bytesMax: number;
+    /** Whether to fetch all other branches and tags too. */
+    readonly allRefs?: boolean;
   }): Promise<GitRef | undefined> {
     const { url, ref, transport, limits } = this.#options;
     const { branch } = ref;
-    const { gitdir = this.#options.gitdir, remoteRef, depth } = request;
+    const { gitdir = this.#options.gitdir, remoteRef, depth, allRefs = false } = request;
     const requestLimits = { responseBytesMax: request.bytesMax, timeoutMs: limits.packTimeoutMs };
     const fetched = await fetchIfExists({
       fs: atomicFs,
@@ -416,8 +472,8 @@ export class RemoteClone {
       // or a commit id.
       ref: (followsBranch(ref) ? undefined : this.#lastTip) ?? `refs/remotes/${REMOTE}/${branch}`,
       remoteRef,
-      singleBranch: true,
-      tags: false,
+      singleBranch: !allRefs,
+      tags: allRefs,
       ...(depth === undefined ? {} : { depth }),
     }).catch(async (error: unknown) => {
       if (!(error instanceof Errors.NoRefspecError)) throw error;

@@ -1,12 +1,15 @@
-import { highestTag, type SourceRef } from "../../../core/config/git/ref.ts";
-import { parseVersionRange } from "../../../core/manifests/render/published-chart.ts";
+import { rangeOf, type SourceRef, tagRulesOf } from "../../../core/config/git/ref.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { findHighestTags } from "../../../core/model/versions/tags.ts";
+import { parseGitCommit } from "./commit-format.ts";
 import type { ObjectStore } from "./object-store.ts";
 
 export const HEADS = "refs/heads/";
 export const TAGS = "refs/tags/";
 const NAMES_SHOWN_MAX = 10;
 const NESTED_TAGS_MAX = 10;
+/** The commit of each such tag is fetched once, to read its time. */
+const TIED_TAGS_MAX = 200;
 
 export interface GitRef {
   /** The full name, such as `refs/tags/v1.0.0`. */
@@ -22,50 +25,63 @@ export interface GitRef {
  */
 type ListRefs = (prefix: string) => Promise<readonly GitRef[]>;
 
+/** The time of the commit that a tag points to, in milliseconds. */
+type ReadCommitTime = (tag: GitRef) => Promise<number>;
+
 /**
- * The branch or tag that a source selects, if it exists. The caller must handle `sourceRef.commit`,
- * which is not a ref.
+ * The branch or tag that a source selects, if it exists. The caller must handle commit ids, which are
+ * not refs.
+ *
+ * @param readCommitTime Needed only for a range.
  */
 export async function findRef(
   sourceRef: SourceRef,
   listRefs: ListRefs,
+  readCommitTime: ReadCommitTime = async () => 0,
 ): Promise<GitRef | undefined> {
   async function findByName(name: string): Promise<GitRef | undefined> {
     return (await listRefs(name)).find(({ ref }) => ref === name);
   }
+  const { revision, semver } = sourceRef;
+  const highest = await findHighestTag(sourceRef, listRefs, readCommitTime);
+  if (highest !== undefined || semver !== undefined) return highest;
   // Like Argo CD's `targetRevision`, `revision` may be `HEAD`, a branch, a tag or a semver range.
-  const { revision } = sourceRef;
   if (revision !== undefined) {
-    const highest = isRange(revision)
-      ? await findRef({ branch: "", semver: revision }, listRefs)
-      : undefined;
-    if (highest !== undefined) return highest;
     if (revision === "HEAD" || revision.startsWith("refs/")) return await findByName(revision);
     return await findRef({ branch: revision, mayBeTag: true }, listRefs);
   }
   if (sourceRef.tag !== undefined) return await findByName(TAGS + sourceRef.tag);
-  if (sourceRef.semver !== undefined) {
-    const tags = (await listRefs(TAGS)).filter(({ ref }) => ref.startsWith(TAGS));
-    const highest = highestTag(
-      tags.map(({ ref }) => ref.slice(TAGS.length)),
-      sourceRef.semver,
-    );
-    return tags.find(({ ref }) => ref.slice(TAGS.length) === highest);
-  }
   const branch = await findByName(HEADS + sourceRef.branch);
   return (
     branch ?? (sourceRef.mayBeTag === true ? await findByName(TAGS + sourceRef.branch) : undefined)
   );
 }
 
-/**
- * Whether a revision is a semver range. As in Argo CD, a plain version, even a partial one such as
- * `1.2`, is a branch or tag name instead. Source: `MaxVersion` in Argo CD's util/versions.
- */
-function isRange(revision: string): boolean {
-  return (
-    !/^v?\d+(?:\.\d+){0,2}(?:[-+]\S+)?$/.test(revision) && parseVersionRange(revision) !== undefined
-  );
+async function findHighestTag(
+  sourceRef: SourceRef,
+  listRefs: ListRefs,
+  readCommitTime: ReadCommitTime,
+): Promise<GitRef | undefined> {
+  const [range, rules] = [rangeOf(sourceRef), tagRulesOf(sourceRef)];
+  if (range === undefined) return undefined;
+  const refs = (await listRefs(TAGS)).filter(({ ref }) => ref.startsWith(TAGS));
+  const tags = new Map(refs.map((each) => [each.ref.slice(TAGS.length), each]));
+  const names = findHighestTags([...tags.keys()], range, rules);
+  const tied = names.flatMap((name) => tags.get(name) ?? []);
+  const commits = new Set(tied.map(({ oid, peeled = oid }) => peeled));
+  if (rules.ties !== "newest" || commits.size <= 1) return tied[0];
+  if (tied.length > TIED_TAGS_MAX) {
+    const message = `more than ${TIED_TAGS_MAX} tags have the same version as ${names[0]}; delete the older ones, or follow one tag`;
+    throw new SourceError("too-large", message);
+  }
+  const times: number[] = [];
+  for (const tag of tied) times.push(await readCommitTime(tag));
+  return tied[times.indexOf(Math.max(...times))];
+}
+
+/** The committer's time in milliseconds, or 0 if the commit has none. */
+export async function readCommitTimeIn(store: ObjectStore, commit: string): Promise<number> {
+  return parseGitCommit(await store.read(commit, "commit"))?.committedAtMs || 0;
 }
 
 /** The error for a ref that `findRef` did not find. Its message lists some existing refs. */
@@ -76,7 +92,7 @@ export async function missingRefError(
 ): Promise<SourceError> {
   const { branch, tag, semver, revision } = sourceRef;
   if (revision !== undefined) {
-    const message = `${repository}: revision ${revision} matches no branch or tag; a commit needs all 40 digits`;
+    const message = `${repository}: revision ${revision} matches no branch, tag or commit`;
     return new SourceError("not-found", message);
   }
   const refPrefix = (tag ?? semver) === undefined ? HEADS : TAGS;

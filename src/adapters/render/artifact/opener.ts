@@ -1,4 +1,5 @@
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { tagRulesOf } from "../../../core/config/git/ref.ts";
 import { openSource, type SourceOptions } from "../../git/source.ts";
 import type { RepositorySource } from "../../git/source-pool.ts";
 import type { EnvironmentVariables } from "../process/program.ts";
@@ -28,5 +29,11 @@ export function openArtifactOrRepository(
     access.check(url, CONFIG_KEY);
     return new Registry(http, { url, where: CONFIG_KEY });
   }
-  return new ArtifactSource({ artifact, path, workDir, openRegistry });
+  return new ArtifactSource({
+    artifact,
+    tagRules: tagRulesOf(config),
+    path,
+    workDir,
+    openRegistry,
+  });
 }

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { LRUCache } from "lru-cache";
-import { type Artifact, highestTag } from "../../../core/config/git/ref.ts";
+import type { Artifact } from "../../../core/config/git/ref.ts";
 import {
   isWithin,
   normalizeFolder,
@@ -9,6 +9,7 @@ import {
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { DIGEST } from "../../../core/manifests/render/published-chart.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { findHighestTags, type TagRules } from "../../../core/model/versions/tags.ts";
 import { describeValidationError } from "../../../core/report/messages/errors.ts";
 import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
 import { sha256Hex } from "../../digest/digests.ts";
@@ -31,6 +32,7 @@ interface Revision {
 
 interface Options {
   readonly artifact: Artifact;
+  readonly tagRules: TagRules;
   readonly path: string;
   readonly workDir: string;
   /** @throws {RenderError} if the registry's host is not allowed. */
@@ -115,7 +117,11 @@ export class ArtifactSource implements SourcePort {
     const registry = this.#options.openRegistry();
     if (digest !== undefined) return digest;
     if (semver === undefined) return registry.resolve(tag);
-    const matchingTag = highestTag(await registry.listTags(), semver);
+    const [matchingTag] = findHighestTags(
+      await registry.listTags(),
+      semver,
+      this.#options.tagRules,
+    );
     if (matchingTag !== undefined) return registry.resolve(matchingTag);
     throw new SourceError("not-found", `${url}: no tag matches ${semver}`);
   }

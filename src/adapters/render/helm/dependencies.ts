@@ -1,9 +1,9 @@
 import { posix } from "node:path";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { type Json, listAt, textAt } from "../../../core/model/object/json.ts";
+import { isInRange } from "../../../core/model/versions/range.ts";
 import { locateText, readMappings } from "../build/document.ts";
 import type { CommitFileSystem } from "../build/tree.ts";
-import { isInRange } from "./version-range.ts";
 
 export interface ChartFile {
   readonly path: string;

@@ -1,3 +1,4 @@
+import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import {
@@ -6,6 +7,7 @@ import {
   splitCommit,
 } from "../../../core/manifests/render/published-chart.ts";
 import type { PublishedChart } from "../../../core/manifests/render/settings.ts";
+import type { TagRules } from "../../../core/model/versions/tags.ts";
 import { packChart } from "../build/archive.ts";
 import { BuildInputs } from "../build/inputs.ts";
 import { CommitFileSystem, type TreeFile } from "../build/tree.ts";
@@ -22,9 +24,10 @@ const NO_DECRYPTION = { decrypt: async () => undefined };
 export async function resolveGitVersion(
   { repository, version }: PublishedChart,
   repositories: Repositories,
+  tagRules: TagRules,
 ): Promise<string> {
   if (splitCommit(version).commit !== undefined) return version;
-  const revision = { url: gitUrlOf(repository) ?? "", ref: version };
+  const revision = { url: gitUrlOf(repository) ?? "", ref: version, tagRules };
   return `${version}@${await repositories.withMovingRef(revision, where, async (each) => each.findTip())}`;
 }
 
@@ -37,13 +40,18 @@ export function packGitChart(
   {
     repositories,
     downloads,
-  }: { readonly repositories: Repositories; readonly downloads: Downloads },
+    profile,
+  }: {
+    readonly repositories: Repositories;
+    readonly downloads: Downloads;
+    readonly profile: Profile;
+  },
 ): TreeFile {
   const { revision: ref, commit = "" } = splitCommit(version);
   const folder = normalizeFolder(name);
   async function pack(): Promise<Buffer> {
     return repositories.withMovingRef(
-      { url: gitUrlOf(repository) ?? "", ref },
+      { url: gitUrlOf(repository) ?? "", ref, tagRules: profile.tags },
       where,
       async (source) => {
         const tree = new CommitFileSystem(await source.readRepositoryTree(commit), source);

@@ -1,7 +1,7 @@
 import type { HelmOptions } from "../../../core/manifests/render/helm-options.ts";
 import type { Capabilities } from "../../../core/manifests/render/rendered-file.ts";
+import { isInRange } from "../../../core/model/versions/range.ts";
 import type { Program } from "../process/program.ts";
-import { isInRange } from "./version-range.ts";
 
 export const HELM: Program = { names: ["helm"], installUrl: "https://helm.sh/docs/intro/install/" };
 

@@ -1,17 +1,20 @@
 import { posix } from "node:path";
-import semver from "semver";
+import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import { checkHostAndPort } from "../../../core/config/values/network.ts";
 import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import {
   gitUrlOf,
   hasFloatingVersion,
+  isExactVersion,
   PUBLISHED_CHART_FOLDER,
-  parseVersionRange,
   splitDigest,
 } from "../../../core/manifests/render/published-chart.ts";
 import type { PublishedChart, RemoteSettings } from "../../../core/manifests/render/settings.ts";
 import type { Json } from "../../../core/model/object/json.ts";
+import { parseVersionRange } from "../../../core/model/versions/range.ts";
+import { findHighestTags } from "../../../core/model/versions/tags.ts";
+import { parseLooseVersion } from "../../../core/model/versions/version.ts";
 import type { RenderContext } from "../../../ports/renderer.ts";
 import { readMappings } from "../build/document.ts";
 import type { BuildInputs } from "../build/inputs.ts";
@@ -19,7 +22,6 @@ import type { TreeFile } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import type { Repositories } from "../remote/repositories.ts";
 import { packGitChart, resolveGitVersion } from "./git-chart.ts";
-import { isInRange } from "./version-range.ts";
 import { chartFileOf, withVersionSuffix } from "./version-suffix.ts";
 
 /**
@@ -42,59 +44,94 @@ export interface ChartSources {
   readonly downloadsFrom: DownloadsFrom;
   readonly downloads: Downloads;
   readonly repositories: Repositories;
+  readonly profile: Profile;
 }
 
+const where = PUBLISHED_CHART_FOLDER;
+
 /**
- * Resolves a range to the version that Helm would install now, a tag that is not a version to
- * `tag@digest`, and a Git revision to `revision@commit`.
+ * Resolves a range to its highest version, a tag that may move to `tag@digest`, and a Git revision to
+ * `revision@commit`.
  */
 export async function resolveVersion(
   chart: PublishedChart,
-  { downloadsFrom, repositories }: ChartSources,
+  { downloadsFrom, repositories, profile }: ChartSources,
 ): Promise<string> {
   if (!hasFloatingVersion(chart)) return chart.version;
-  if (gitUrlOf(chart.repository) !== undefined) return resolveGitVersion(chart, repositories);
-  const where = PUBLISHED_CHART_FOLDER;
+  if (gitUrlOf(chart.repository) !== undefined)
+    return resolveGitVersion(chart, repositories, profile.tags);
   const downloads = downloadsFrom(chart.repository);
-  async function resolveTag(): Promise<string> {
-    return `${chart.version}@${await downloads.resolveDigest(chart, where)}`;
-  }
-  if (parseVersionRange(chart.version) === undefined) return resolveTag();
-  try {
-    return await resolveRange(chart, downloads);
-  } catch (error) {
-    if (!(error instanceof RenderError) || !chart.repository.startsWith("oci:")) throw error;
-    const prefixedTag = await findPrefixedTag(chart, downloads);
-    if (prefixedTag !== undefined) return prefixedTag;
-    // A tag such as `1.2` or `20260101` also parses as a range. No version matched, so try the tag.
-    if (!/^v?\d[\d.]*(?:-|$)/.test(chart.version)) throw error;
-    return await resolveTag();
-  }
+  if (!chart.repository.startsWith("oci:")) return resolveInIndex(chart, downloads, profile);
+  const tagged = { ...chart, version: await chooseTag(chart, downloads, profile) };
+  if (!hasFloatingVersion(tagged)) return tagged.version;
+  return `${tagged.version}@${await downloads.resolveDigest(tagged, where)}`;
 }
 
-/**
- * The highest tag that starts with `v` and is in the range. Helm skips such tags when it resolves a
- * range, but Flux accepts them, so Lockstep does too.
- */
-async function findPrefixedTag(
+async function chooseTag(
   chart: PublishedChart,
   downloads: Downloads,
-): Promise<string | undefined> {
-  const tags = await downloads.listTags(chart, PUBLISHED_CHART_FOLDER).catch((error: unknown) => {
-    // Ignore the error: the caller tries the version as a tag, or reports Helm's own error.
-    if (!(error instanceof RenderError)) throw error;
-    return [];
-  });
-  return tags
-    .filter((tag) => tag.startsWith("v") && semver.valid(tag) !== null)
-    .filter((tag) => isInRange(tag, chart.version) === true)
-    .toSorted(semver.rcompare)[0];
+  profile: Profile,
+): Promise<string> {
+  const { version, followTag } = chart;
+  // A tag such as `1.2`, `20260101` or `1.2-alpine` also parses as a range.
+  const mayBeTag = parseLooseVersion(version) !== undefined;
+  const prefersTag = profile.chartRanges === "helm" && !/^v?\d+(?:\.\d+)?$/.test(version);
+  if ((mayBeTag && (followTag === true || prefersTag)) || parseVersionRange(version) === undefined)
+    return version;
+  try {
+    return await findHighestTag(chart, downloads, profile);
+  } catch (error) {
+    if (error instanceof RenderError && mayBeTag) return version;
+    throw error;
+  }
 }
 
-async function resolveRange(chart: PublishedChart, downloads: Downloads): Promise<string> {
-  const where = PUBLISHED_CHART_FOLDER;
-  const version = await downloads.resolveVersion(chart, where);
-  if (semver.valid(version) !== null) return version;
+async function findHighestTag(
+  chart: PublishedChart,
+  downloads: Downloads,
+  { chartRanges, tags: rules }: Profile,
+): Promise<string> {
+  // Helm stores the `+` of a version as `_`.
+  const tags = (await downloads.listTags(chart, where)).map((each) => each.replaceAll("_", "+"));
+  const preferred = chartRanges === "helm" ? tags.filter((each) => !each.startsWith("v")) : [];
+  const [highest] = [preferred, tags].flatMap((each) =>
+    findHighestTags(each, chart.version, rules),
+  );
+  if (highest === undefined) throw noMatchError(chart);
+  return highest;
+}
+
+async function findHighestIndexEntry(
+  chart: PublishedChart,
+  downloads: Downloads,
+  { tags: rules }: Profile,
+): Promise<string> {
+  const entries = await downloads.listIndexEntries(chart, where);
+  const timesMs = new Map(
+    entries.map(({ version, created = "" }) => [version, Date.parse(created) || 0]),
+  );
+  const [highest] = findHighestTags([...timesMs.keys()], chart.version, rules).toSorted((a, b) =>
+    rules.ties === "newest" ? (timesMs.get(b) ?? 0) - (timesMs.get(a) ?? 0) : 0,
+  );
+  if (highest === undefined) throw noMatchError(chart);
+  return highest;
+}
+
+function noMatchError({ repository, name, version }: PublishedChart): RenderError {
+  const what = `${repository} does not list ${name} ${version}`;
+  return new RenderError({ where, what, expected: "a published version" }, { isTransient: true });
+}
+
+async function resolveInIndex(
+  chart: PublishedChart,
+  downloads: Downloads,
+  profile: Profile,
+): Promise<string> {
+  const version =
+    profile.chartRanges === "helm"
+      ? await downloads.resolveVersion(chart, where)
+      : await findHighestIndexEntry(chart, downloads, profile);
+  if (isExactVersion({ ...chart, version })) return version;
   const what = `the newest match of ${chart.name} is ${JSON.stringify(version.slice(0, 100))}`;
   const expected = "a version with three numbers, such as 1.2.0";
   throw new RenderError({ where, what, expected }, { isTransient: true });

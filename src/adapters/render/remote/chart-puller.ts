@@ -58,22 +58,22 @@ export class ChartPuller {
     throw downloadError(chart, `${chart.name} ${chart.version} is not a chart archive`);
   }
 
-  /**
-   * The version that Helm would pull. The chart is not downloaded, because registries rate-limit
-   * pulls.
-   */
+  /** The version that Helm would pull from an index. The chart is not downloaded. */
   async resolve(chart: RemoteChart): Promise<string> {
-    if (chart.isRegistry !== true) return (await this.#chooseIndexEntry(chart)).entry.version;
-    let tag: string | undefined;
-    try {
-      await this.#pullFromRegistry(chart, (requestedTag) => {
-        tag ??= requestedTag;
-      });
-    } catch (error) {
-      if (tag === undefined) throw error;
-    }
-    // A tag cannot contain "+", so Helm stores it as "_".
-    return (tag ?? chart.version).replaceAll("_", "+");
+    return (await this.#chooseIndexEntry(chart)).entry.version;
+  }
+
+  /** The chart's entries in its repository's index, and in `via` the URLs that led to the index. */
+  async readIndex({
+    url,
+    name,
+    where,
+  }: RemoteChart): Promise<{ entries: readonly IndexEntry[]; via: readonly URL[] }> {
+    const download = { url: new URL("index.yaml", url), where };
+    const reader = new IndexReader(name, download);
+    const response = await this.#http.get({ ...download, onChunk: (chunk) => reader.write(chunk) });
+    checkStatus(response, where);
+    return { entries: reader.end(), via: [...response.via, response.url] };
   }
 
   async #pullFromIndex(chart: RemoteChart): Promise<Buffer> {
@@ -104,10 +104,7 @@ export class ChartPuller {
   async #chooseIndexEntry(chart: RemoteChart): Promise<{ entry: IndexEntry; via: readonly URL[] }> {
     const { name, version, where } = chart;
     const download = { url: new URL("index.yaml", chart.url), where };
-    const reader = new IndexReader(name, download);
-    const response = await this.#http.get({ ...download, onChunk: (chunk) => reader.write(chunk) });
-    checkStatus(response, where);
-    const originalEntries = reader.end();
+    const { entries: originalEntries, via } = await this.readIndex(chart);
     const unlisted = `it does not list ${name} ${version}`;
     if (originalEntries.length === 0) throw downloadError(download, unlisted);
     const index = filterIndex(originalEntries, name);
@@ -119,26 +116,17 @@ export class ChartPuller {
       }),
     );
     const entry = pullResult.ok ? index.entries.get(String(pullResult.file)) : undefined;
-    if (entry !== undefined) return { entry, via: [...response.via, response.url] };
+    if (entry !== undefined) return { entry, via };
     const isUnlisted = pullResult.ok || pullResult.message.includes("not found");
     throw downloadError(download, isUnlisted ? unlisted : pullResult.message);
   }
 
-  /**
-   * @param stopAtTag If given, it is called with the tag that Helm asks for. The request is then
-   * answered with 404, so that the pull fails before the download.
-   */
-  async #pullFromRegistry(chart: RemoteChart, stopAtTag?: (tag: string) => void): Promise<Buffer> {
+  async #pullFromRegistry(chart: RemoteChart): Promise<Buffer> {
     const url = withApiHost(new URL(chart.name, chart.url));
     const download = { url, where: chart.where, via: chart.via ?? [] };
     const relay = new RegistryRelay(this.#http, download);
     const args = ["--plain-http", "--", `oci://${PROXIED_HOST}${url.pathname}`];
-    const result = await this.#runHelmPull(chart, args, async (request) => {
-      const [, tag] = /\/manifests\/([^/]+)$/.exec(request.url.pathname) ?? [];
-      if (stopAtTag === undefined || tag === undefined) return relay.respond(request);
-      stopAtTag(tag);
-      return { status: 404 };
-    });
+    const result = await this.#runHelmPull(chart, args, async (request) => relay.respond(request));
     if (result.ok) return result.file;
     throw (
       relay.authenticationError ??

@@ -1,12 +1,16 @@
 import pLimit from "p-limit";
-import semver from "semver";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { splitDigest } from "../../../core/manifests/render/published-chart.ts";
+import {
+  hasFloatingVersion,
+  isExactVersion,
+  splitDigest,
+} from "../../../core/manifests/render/published-chart.ts";
 import type { TreeFile } from "../build/tree.ts";
 import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 import type { ChartPuller, RemoteChart } from "./chart-puller.ts";
 import { type Downloader, downloadError } from "./downloader.ts";
+import type { IndexEntry } from "./index-reader.ts";
 import { Registry } from "./registry.ts";
 
 const CONCURRENT_PULLS_MAX = 4;
@@ -19,6 +23,7 @@ interface ChartReference {
   readonly repository: string;
   readonly name: string;
   readonly version: string;
+  readonly followTag?: boolean | undefined;
 }
 
 /**
@@ -45,7 +50,7 @@ export class Downloads {
     if (digest !== undefined) {
       return this.#chartByDigest(this.#toAllowedChart(reference, where), digest);
     }
-    if (semver.valid(version) === null) {
+    if (!isExactVersion(reference)) {
       const what = `chart ${name} is not pinned: its version is ${JSON.stringify(version)}`;
       const expected = "an exact version, or for a dependency an up-to-date Chart.lock";
       throw new RenderError({ where, what, expected });
@@ -57,13 +62,15 @@ export class Downloads {
     );
   }
 
-  /**
-   * Asks the repository for the version that Helm would choose from a range. The answer is not cached.
-   * For an exact version, a registry is not asked whether it exists.
-   */
+  /** Asks an index for the version that Helm would choose from a range. The answer is not cached. */
   async resolveVersion(reference: ChartReference, where: string): Promise<string> {
     const chart = this.#toAllowedChart(reference, where);
     return this.#limitPulls(async () => this.#puller.resolve(chart));
+  }
+
+  async listIndexEntries(reference: ChartReference, where: string): Promise<readonly IndexEntry[]> {
+    const chart = this.#toAllowedChart(reference, where);
+    return (await this.#limitPulls(async () => this.#puller.readIndex(chart))).entries;
   }
 
   async listTags(reference: ChartReference, where: string): Promise<readonly string[]> {
@@ -71,7 +78,7 @@ export class Downloads {
     return this.#limitPulls(async () => registry.listTags());
   }
 
-  /** Asks a registry for the digest of a chart's tag. The answer is cached for an exact version. */
+  /** Asks a registry for the digest of a chart's tag. The answer is cached unless the tag may move. */
   async resolveDigest(reference: ChartReference, where: string): Promise<string> {
     const chart = this.#toAllowedChart(reference, where);
     const { url, name, version } = chart;
@@ -79,7 +86,7 @@ export class Downloads {
     const cachedDigest = this.#cachedFile(`digest of ${url.href}${name}:${version}`, async () =>
       Buffer.from(await this.#limitPulls(async () => registry.resolve(version))),
     );
-    return semver.valid(version) === null
+    return hasFloatingVersion(reference)
       ? registry.resolve(version)
       : String(await cachedDigest.read());
   }

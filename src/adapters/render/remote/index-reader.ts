@@ -12,6 +12,8 @@ export interface IndexEntry {
   readonly version: string;
   readonly link: string;
   readonly digest: string;
+  /** When the version was published, if the index says so. */
+  readonly created?: string | undefined;
 }
 
 /**
@@ -74,6 +76,7 @@ export class IndexReader {
         version: textAt(entry, "version") ?? "",
         link: textAt(entry, "urls", 0) ?? "",
         digest: textAt(entry, "digest")?.replace(/^sha256:/, "") ?? "",
+        created: textAt(entry, "created"),
       });
     }
     if (this.#entries.length > VERSIONS_MAX) {

@@ -18,7 +18,7 @@ interface Revision {
   readonly ref: string;
 }
 
-type Location = Pick<SourceConfig, "url" | "commit" | "tag" | "revision">;
+type Location = Pick<SourceConfig, "url" | "commit" | "tag" | "revision" | "tagRules">;
 
 interface RepositoriesOptions {
   /**
@@ -75,13 +75,14 @@ export class Repositories {
    * source's `findTip` resolves the revision again on each call.
    */
   async withMovingRef<Result>(
-    { url, ref }: Revision,
+    { url, ref, tagRules }: Revision & Pick<Location, "tagRules">,
     where: string,
     use: (source: SourcePort) => Promise<Result>,
   ): Promise<Result> {
     const server = this.#allowedServer(url, where);
     try {
-      return await use(await this.#sourceOf(`${url} ${ref}`, { url, revision: ref }, server));
+      const location = { url, revision: ref, tagRules };
+      return await use(await this.#sourceOf(`${url} ${ref}`, location, server));
     } catch (error) {
       throw translateError(error, where);
     }

@@ -1,3 +1,5 @@
+import type { TagRules } from "../../model/versions/tags.ts";
+
 /**
  * The rules in which Lockstep, Flux and Argo CD differ. A child that stands for a tool's object
  * follows that tool's row. Code tests a column, never the name of a row.
@@ -28,6 +30,16 @@ export interface Profile {
   readonly forceMark: "flux" | "argocd" | undefined;
   /** Whether `${NAME:=default}` and `$$` are expanded even if no variable is defined. */
   readonly substitutesWithoutVariables: boolean;
+  /**
+   * How a range chooses among Git and OCI tags. Source: version/version.go and git/gogit/clone.go in
+   * github.com/fluxcd/pkg, and util/versions in github.com/argoproj/argo-cd.
+   */
+  readonly tags: TagRules;
+  /**
+   * Whether a chart's range follows `tags`, or Helm's choice. Helm skips a registry's tags that start
+   * with `v`, so those then count only if no other matches.
+   */
+  readonly chartRanges: "helm" | "tags";
 }
 
 const SYNC_WAVE = "argocd.argoproj.io/sync-wave";
@@ -45,6 +57,8 @@ export const PROFILES = {
     repeatedObjects: "error",
     forceMark: undefined,
     substitutesWithoutVariables: true,
+    tags: { versions: "strict", ties: "highest-build-metadata" },
+    chartRanges: "helm",
   },
   // Source: internal/controller in github.com/fluxcd/kustomize-controller.
   Kustomization: {
@@ -58,6 +72,8 @@ export const PROFILES = {
     repeatedObjects: "error",
     forceMark: "flux",
     substitutesWithoutVariables: false,
+    tags: { versions: "three-numbers", ties: "newest" },
+    chartRanges: "tags",
   },
   // Source: internal/action in github.com/fluxcd/helm-controller, and pkg/release in github.com/helm/helm.
   HelmRelease: {
@@ -71,6 +87,8 @@ export const PROFILES = {
     repeatedObjects: "error",
     forceMark: undefined,
     substitutesWithoutVariables: false,
+    tags: { versions: "three-numbers", ties: "newest" },
+    chartRanges: "tags",
   },
   // Source: controller/state.go and gitops-engine/pkg/sync in github.com/argoproj/argo-cd.
   Application: {
@@ -84,6 +102,8 @@ export const PROFILES = {
     repeatedObjects: "last-wins",
     forceMark: "argocd",
     substitutesWithoutVariables: true,
+    tags: { versions: "any", ties: "first-name" },
+    chartRanges: "tags",
   },
 } as const satisfies Record<Profile["name"], Profile>;
 

@@ -12,7 +12,7 @@ import {
   toolChildDefaultsOf,
 } from "../agent-config.ts";
 import { parseSshAddress } from "../git/address.ts";
-import { describeRef } from "../git/ref.ts";
+import { describeRef, withTagRules } from "../git/ref.ts";
 import { withSecretAccount } from "../secret-refs.ts";
 import { repositoryOrFolderKey } from "../values/git.ts";
 import { checkHostAndPort } from "../values/network.ts";
@@ -50,7 +50,10 @@ export function inherit(parent: StackConfig, declared: ParsedDeclaration): Child
   const info = buildChildInfo(parent, declared, sharesCommit);
   const source = sharesCommit
     ? parent.source
-    : withSecretRefs(buildSeparateSource(inherited, own.source), own.source);
+    : withTagRules(
+        withSecretRefs(buildSeparateSource(inherited, own.source), own.source),
+        declaration.tool?.name ?? own.source.conventions,
+      );
   return {
     ...inherited,
     name: own.name,

@@ -1,6 +1,9 @@
-import semver from "semver";
-import { parseVersionRange } from "../../manifests/render/published-chart.ts";
+import { PROFILES } from "../../catalogue/profiles/profiles.ts";
+import type { ToolName } from "../../manifests/files/conventions.ts";
 import type { SecretRefs } from "../../manifests/render/settings.ts";
+import { parseVersionRange } from "../../model/versions/range.ts";
+import type { TagRules } from "../../model/versions/tags.ts";
+import { parseLooseVersion } from "../../model/versions/version.ts";
 
 /** An OCI artifact of manifests. Without `tag`, `semver` or `digest`, the tag is `latest`. */
 export interface Artifact extends SecretRefs {
@@ -30,6 +33,8 @@ export interface SourceRef {
   readonly revision?: string | undefined;
   /** An OCI artifact to read instead of the Git repository. */
   readonly artifact?: Artifact | undefined;
+  /** Set if a range follows the rules of Flux or Argo CD. */
+  readonly tagRules?: TagRules | undefined;
 }
 
 export function followsBranch(ref: SourceRef): boolean {
@@ -52,13 +57,30 @@ function describeArtifact({ url, tag, semver: range, digest, mediaType }: Artifa
 }
 
 /**
- * The highest tag in a semver range. Ties are broken by build metadata and then by name, so the
- * order of `tags` never matters.
+ * The range among whose Git tags the source chooses. As in Argo CD, a `revision` that is a plain
+ * version, even a partial one such as `1.2`, is a branch or tag name instead. Source: `MaxVersion` in
+ * Argo CD's util/versions.
  */
-export function highestTag(tags: readonly string[], range: string): string | undefined {
-  return tags
-    .filter((tag) => semver.satisfies(tag, parseVersionRange(range) ?? range))
-    .toSorted()
-    .toSorted((a, b) => semver.compareBuild(a, b))
-    .at(-1);
+export function rangeOf({ semver, revision }: SourceRef): string | undefined {
+  if (revision === undefined) return semver;
+  const isRange = parseLooseVersion(revision) === undefined && parseVersionRange(revision);
+  return isRange ? revision : undefined;
+}
+
+export function tagRulesOf({ tagRules }: Pick<SourceRef, "tagRules">): TagRules {
+  return tagRules ?? PROFILES.Lockstep.tags;
+}
+
+/**
+ * Makes a source's range follow the rules of a tool. A source without a range gets no rules, because
+ * only stacks with equal settings share a clone.
+ */
+export function withTagRules<Source extends SourceRef>(
+  source: Source,
+  tool: ToolName | undefined,
+): Source {
+  const hasRange = (rangeOf(source) ?? source.artifact?.semver) !== undefined;
+  const profiles = { flux: PROFILES.Kustomization, argocd: PROFILES.Application };
+  const tagRules = hasRange && tool !== undefined ? profiles[tool].tags : undefined;
+  return tagRules === source.tagRules ? source : { ...source, tagRules };
 }

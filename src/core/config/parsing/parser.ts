@@ -10,6 +10,7 @@ import type {
   PullRequestConfig,
   StackConfig,
 } from "../agent-config.ts";
+import { withTagRules } from "../git/ref.ts";
 import { type ConfigFile, type ConfigFileStack, configFileSchema } from "../schema/schema.ts";
 import { withSecretAccount } from "../secret-refs.ts";
 import { inferForge, isApiOnSourceServer } from "../values/forge-address.ts";
@@ -80,7 +81,8 @@ function normalise(input: ConfigFile): AgentConfig {
 
 export function normaliseStack(input: ConfigFileStack, cluster: string): StackConfig {
   const stack = normaliseKeys(input, cluster);
-  return withSecretAccount(stack, stack.serviceAccount);
+  const source = withTagRules(stack.source, stack.source.conventions);
+  return withSecretAccount({ ...stack, source }, stack.serviceAccount);
 }
 
 function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {

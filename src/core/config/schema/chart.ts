@@ -2,10 +2,10 @@ import { z } from "zod";
 import {
   gitUrlOf,
   OCI_TAG,
-  parseVersionRange,
   splitCommit,
   splitDigest,
 } from "../../manifests/render/published-chart.ts";
+import { parseVersionRange } from "../../model/versions/range.ts";
 import { isRemoteUrl } from "../git/address.ts";
 import { type Checked, invalid } from "../values/checked.ts";
 import { checkSourceUrl } from "../values/git.ts";
@@ -31,6 +31,10 @@ export const chartConfig = section({
   digest: text(checkDigest)
     .optional()
     .describe("Digest of the chart's manifest in a registry. It overrides `version`."),
+  followTag: z
+    .boolean()
+    .optional()
+    .describe("Set to `true` to upgrade when a version's tag is pushed again."),
   insecure: z.boolean().optional().describe("Set to `true` for a registry on plain HTTP."),
   ...secretRefKeys,
 })
@@ -61,6 +65,11 @@ export const chartConfig = section({
   )
   .refine(({ repository, digest }) => digest === undefined || repository.startsWith("oci:"), {
     path: ["digest"],
+    message: "needs a registry",
+    params: { expected: "an oci:// URL in repository" },
+  })
+  .refine(({ repository, followTag }) => followTag !== true || repository.startsWith("oci:"), {
+    path: ["followTag"],
     message: "needs a registry",
     params: { expected: "an oci:// URL in repository" },
   })
@@ -111,7 +120,6 @@ function isRegistryVersion(version: string): boolean {
   return isRange(tag) || OCI_TAG.test(tag) || (tag === "" && digest !== undefined);
 }
 
-/** The pattern rejects blank text, which `semver` would read as `*`. */
 function isRange(version: string): boolean {
-  return /[\dx*]/i.test(version) && parseVersionRange(version) !== undefined;
+  return parseVersionRange(version) !== undefined;
 }

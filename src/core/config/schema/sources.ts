@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { CONVENTIONS } from "../../manifests/files/conventions.ts";
-import { DIGEST, OCI_TAG, parseVersionRange } from "../../manifests/render/published-chart.ts";
+import { DIGEST, OCI_TAG } from "../../manifests/render/published-chart.ts";
 import { type Checked, invalid } from "../values/checked.ts";
 import { DEFAULTS } from "../values/defaults.ts";
 import {
@@ -38,7 +38,7 @@ const artifactConfig = section({
   tag: text(checkArtifactTag)
     .optional()
     .describe("Tag of the artifact. Without `tag`, `semver` and `digest`, `latest`."),
-  semver: text(checkRange).optional().describe("Sync the highest tag in this range."),
+  semver: text(checkSemverRange).optional().describe("Sync the highest tag in this range."),
   digest: text(checkDigest).optional().describe("Digest of its manifest."),
   mediaType: text(STRING_CHECKS.plain)
     .optional()
@@ -72,7 +72,7 @@ export const sourceConfig = section({
   commit: text(checkCommit).optional().describe("Full id of a commit to sync."),
   revision: text(checkRevision)
     .optional()
-    .describe("`HEAD`, a branch, a tag, a full commit id or a range, as in Argo CD."),
+    .describe("`HEAD`, a branch, a tag, a full or short commit id, or a range, as in Argo CD."),
   artifact: artifactConfig.optional(),
   ...secretRefKeys,
   ignore: z
@@ -127,17 +127,10 @@ export function checkDigest(digest: string): Checked<string> {
 
 export function checkRevision(revision: string): Checked<string> {
   const name = revision.replace(/^refs\/(?:heads|tags)\//, "");
-  if (name === "HEAD" || checkBranch(name).ok || checkRange(revision).ok) {
+  if (name === "HEAD" || checkBranch(name).ok || checkSemverRange(revision).ok) {
     return { ok: true, value: revision };
   }
   return invalid("is not a valid revision", "HEAD, a branch, a tag, a commit or a version range");
-}
-
-function checkRange(range: string): Checked<string> {
-  if (range.trim() !== "" && parseVersionRange(range) !== undefined) {
-    return { ok: true, value: range };
-  }
-  return invalid("is not a valid version range", 'a range such as "1.x" or ">=1.2.0 <2.0.0"');
 }
 
 function checkSecretName(name: string): Checked<string> {

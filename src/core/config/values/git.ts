@@ -1,6 +1,6 @@
-import semver from "semver";
 import { withoutTrailing } from "../../model/base/text.ts";
 import { type Json, textAt } from "../../model/object/json.ts";
+import { parseVersionRange } from "../../model/versions/range.ts";
 import { isRemoteUrl, isSshUrl, parseSshAddress } from "../git/address.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { DEFAULTS } from "./defaults.ts";
@@ -218,7 +218,7 @@ export function checkTag(text: string): Checked<string> {
 }
 
 export function checkSemverRange(text: string): Checked<string> {
-  if (text.trim() !== "" && semver.validRange(text) !== null) return { ok: true, value: text };
+  if (parseVersionRange(text) !== undefined) return { ok: true, value: text };
   return invalid("is not a valid version range", 'a range such as "1.x" or ">=1.2.0 <2.0.0"');
 }
 

@@ -1,5 +1,7 @@
 import semver from "semver";
 import { isJsonObject } from "../../model/object/json.ts";
+import { isInRange } from "../../model/versions/range.ts";
+import { parseLooseVersion } from "../../model/versions/version.ts";
 import { hasManifestExtension } from "../files/selection.ts";
 import { folderOf, normalizeFolder } from "../files/source-tree.ts";
 import { parseYaml } from "../yaml/parser.ts";
@@ -47,12 +49,20 @@ export function hasFloatingVersion(chart: PublishedChart | undefined): boolean {
   if (gitUrlOf(chart.repository) !== undefined) {
     return splitCommit(chart.version).commit === undefined;
   }
-  return semver.valid(chart.version) === null && splitDigest(chart.version).digest === undefined;
+  if (splitDigest(chart.version).digest !== undefined) return false;
+  return chart.followTag === true || !isExactVersion(chart);
 }
 
-/** Converts a Helm range to npm's syntax, which has no commas. `undefined` if it is invalid. */
-export function parseVersionRange(range: string): string | undefined {
-  return semver.validRange(range.replaceAll(",", " ")) ?? undefined;
+/**
+ * Whether the version names one release. A calendar version such as `2026.01.1` does so in an index.
+ * In a registry it counts as a tag that may move.
+ */
+export function isExactVersion({
+  repository,
+  version,
+}: Pick<PublishedChart, "repository" | "version">): boolean {
+  const isCalendarVersion = /^v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/.test(version);
+  return semver.valid(version) !== null || (isCalendarVersion && !repository.startsWith("oci:"));
 }
 
 /**
@@ -63,17 +73,18 @@ export function parseVersionRange(range: string): string | undefined {
  * the repository changes, so that switching to an outdated mirror causes no downgrade.
  */
 export function findVersionToKeep(
-  { repository, name, version: range }: PublishedChart,
+  { repository, name, version: range, followTag }: PublishedChart,
   applied: PublishedChart | undefined,
 ): string | undefined {
   if (applied?.name !== name) return undefined;
   const isSameRepository = applied.repository === repository;
   if (isSameRepository && applied.version.startsWith(`${range}@`)) return applied.version;
-  // A branch or tag in Git is not a range, even if it is named like one.
+  // A branch in Git, or a tag, is not a range, even if it is named like one.
   if (gitUrlOf(repository) !== undefined) return undefined;
-  const options = { includePrerelease: /\d-/.test(range) };
-  const isInRange = semver.satisfies(applied.version, range.replaceAll(",", " "), options);
-  return isInRange ? applied.version : undefined;
+  if (followTag === true && parseLooseVersion(range) !== undefined) return undefined;
+  const { tag } = splitDigest(applied.version);
+  if (isInRange(tag, range) !== true) return undefined;
+  return isSameRepository ? applied.version : tag;
 }
 
 /** The base for a published chart's values files: `source.path`, or its folder if it is a file. */

@@ -23,6 +23,8 @@ export interface PublishedChart extends SecretRefs {
    * an exact version, a digest or a commit before the stack is applied.
    */
   readonly version: string;
+  /** Whether a version's tag is resolved to its digest on every check, as other tags are. */
+  readonly followTag?: boolean | undefined;
   /** The registry speaks plain HTTP. */
   readonly insecure?: boolean | undefined;
 }

@@ -180,7 +180,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     expect(authorizations).toEqual([BASIC_AUTH, BASIC_AUTH, BASIC_AUTH]);
   });
 
-  test("resolves a range from every page of a registry's tags, on allowed hosts only", async () => {
+  test("lists every page of a registry's tags, on allowed hosts only", async () => {
     const tags = VERSIONS.map((each) => each.replace("+", "_"));
     const lastPage = await serve((_, response) => response.end(JSON.stringify({ tags })));
     const { host, authorizations } = await serve((_, response) => {
@@ -188,16 +188,13 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
       response.end('{"tags":["1.0.0"]}');
     });
     const chart = { repository: `oci://${host}`, name: "db", version: "1.x" };
-    await expect((await openDownloads(host)).resolveVersion(chart, "here")).rejects.toThrow(
+    await expect((await openDownloads(host)).listTags(chart, "here")).rejects.toThrow(
       `downloads from ${lastPage.host} are not allowed`,
     );
     expect(lastPage.authorizations).toEqual([]);
     const downloads = await openDownloads(host, lastPage.host);
-    expect(await downloads.resolveVersion(chart, "here")).toBe("1.10.0+build.1");
+    expect(await downloads.listTags(chart, "here")).toEqual(["1.0.0", ...tags]);
     expect(authorizations).toHaveLength(2);
-    await expect(downloads.resolveVersion({ ...chart, version: "3.x" }, "here")).rejects.toThrow(
-      /helm failed: .*3\.x/,
-    );
   });
 
   test("stops following a list of tags that never ends", async () => {
@@ -205,8 +202,8 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
       response.writeHead(200, { link: '<list?last=1>; rel="next"' }).end('{"tags":["1.0.0"]}'),
     );
     const chart = { repository: `oci://${host}`, name: "db", version: "1.x" };
-    await expect((await openDownloads(host)).resolveVersion(chart, "here")).rejects.toThrow(
-      "more than 200 requests",
+    await expect((await openDownloads(host)).listTags(chart, "here")).rejects.toThrow(
+      "pages of tags",
     );
   });
 });

@@ -108,6 +108,54 @@ test("follows a range among tags that start with v, as Flux does", async () => {
   expect(await renderOnce(NO_FILES, { config })).toMatchObject(renderedVersion("v1.10.0"));
 });
 
+// Columns: the declaring kind, the configured version, and the version that it resolves to.
+test.each([
+  [undefined, "1.x", /^1\.0\.0\+b$/],
+  [undefined, "1.2-alpine", /^1\.2-alpine@sha256:/],
+  ["HelmRelease", "1.x", /^v1\.2\.3$/],
+  ["HelmRelease", "1.x, !=1.2.3", /^v1\.1\.0$/],
+  ["HelmRelease", ">=2025.0.0", /^2026\.01\.1@sha256:/],
+  ["Application", "1.x", /^v1\.3@sha256:/],
+])("under %s, resolves %s among a registry's tags", async (declaredBy, version, expected) => {
+  const tags = ["1.0.0_b", "v1.1.0", "1.2-alpine", "v1.2.3", "v1.3", "2025.12.1", "2026.01.1"];
+  const registry = registryOf(Buffer.alloc(0));
+  const { host } = await serve((request, response) => {
+    if (request.url?.includes("/tags/list") === true) response.end(JSON.stringify({ tags }));
+    else registry(request, response);
+  });
+  const config = chartConfig(host, { version });
+  const options = { config, source: { allowHosts: [host] }, isChild: true, declaredBy };
+  const { renderers } = await openRenderStack(options);
+  const resolve = renderers.find((each) => each.resolveVersion)?.resolveVersion;
+  expect(await resolve?.({ repository: `oci://${host}`, name: "db", version })).toMatch(expected);
+});
+
+test.each([
+  ["1.x, !=1.2.3", "1.0.0+b"],
+  [">=2025.0.0", "2026.01.1"],
+])("under a HelmRelease, %s selects %s from an index", async (version, expected) => {
+  const entries = ["1.0.0+a", "1.0.0+c", "1.0.0+b", "1.2.3", "1.3", "2025.12.1", "2026.01.1"].map(
+    (each, day) => ({ version: each, urls: ["db.tgz"], created: `2026-01-0${day + 1}T00:00:00Z` }),
+  );
+  const { host } = await serve(repositoryOf(entries, await archiveAt(expected)));
+  const config = chartConfig(host, { repository: `http://${host}`, version });
+  const source = { allowHosts: [host] };
+  const stack = await openRenderStack({ config, source, isChild: true, declaredBy: "HelmRelease" });
+  const resolve = stack.renderers.find((each) => each.resolveVersion)?.resolveVersion;
+  expect(await resolve?.({ repository: `http://${host}`, name: "db", version })).toBe(expected);
+  expect(await stack.render(NO_FILES)).toMatchObject(renderedVersion(expected));
+});
+
+test("with followTag, renders the new content of a version's tag that is pushed again", async () => {
+  let registry = registryOf(await archiveAt("1.0.0"));
+  const { host } = await serve((request, response) => registry(request, response));
+  const fields = { version: "1.0.0", followTag: true };
+  const { render } = await openRenderStack({ config: chartConfig(host, fields) });
+  expect(await render(NO_FILES)).toMatchObject(renderedVersion("1.0.0"));
+  registry = registryOf(await archiveAt("1.0.0+again"));
+  expect(await render(NO_FILES)).toMatchObject(renderedVersion("1.0.0+again"));
+});
+
 // Columns: Helm settings, the release's stored counter (1 if it has none), expected version.
 test.each([
   [{}, undefined, /^1\.2\.3\+1$/],

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { isInRange } from "../../../../src/adapters/render/helm/version-range.ts";
+import { isInRange } from "../../../../src/core/model/versions/range.ts";
 import { pathWith } from "../../../support/real/programs.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import {

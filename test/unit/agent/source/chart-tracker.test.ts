@@ -49,8 +49,18 @@ class FakeRegistry {
   };
 }
 
-function openChartStack(registry: FakeRegistry, version = "1.x", reuseFrom?: FakeStack): FakeStack {
-  const chart = { repository: "https://charts.example", name: "web", version };
+/** A version in a Helm repository, or the settings of a chart in a registry. */
+type Version = string | { readonly version: string; readonly followTag: true };
+
+function openChartStack(
+  registry: FakeRegistry,
+  version: Version = "1.x",
+  reuseFrom?: FakeStack,
+): FakeStack {
+  const chart =
+    typeof version === "string"
+      ? { repository: "https://charts.example", name: "web", version }
+      : { repository: "oci://charts.example", name: "web", ...version };
   const fake = openFakeStack({
     config: [`helm: ${JSON.stringify({ chart })}`],
     renderers: [registry.renderer, ...PLAIN_RENDERERS],
@@ -60,7 +70,7 @@ function openChartStack(registry: FakeRegistry, version = "1.x", reuseFrom?: Fak
   return fake;
 }
 
-async function startChartStack(registry: FakeRegistry, version?: string, reuseFrom?: FakeStack) {
+async function startChartStack(registry: FakeRegistry, version?: Version, reuseFrom?: FakeStack) {
   const fake = openChartStack(registry, version, reuseFrom);
   const running = runFakeStack(fake);
   await fake.clock.advance(3_000);
@@ -118,6 +128,16 @@ test("an exact version is never checked", async () => {
   const agent = await startChartStack(registry, "1.0.0");
   await agent.checkWithNewest("1.2.0");
   expect([registry.checkCount, await agent.readLive()]).toEqual([0, "1.0.0"]);
+});
+
+test("with followTag, an exact version is checked, and a tag that is pushed again is applied", async () => {
+  const [first = "", second = ""] = ["a", "b"].map((each) => `1.0.0@sha256:${each.repeat(64)}`);
+  const registry = new FakeRegistry();
+  registry.newest = first;
+  const agent = await startChartStack(registry, { version: "1.0.0", followTag: true });
+  expect(await agent.readLive()).toBe(first);
+  await agent.checkWithNewest(second);
+  expect([await agent.readLive(), agent.reconciler.status.inSync]).toEqual([second, true]);
 });
 
 test("an outage is reported and retried, and drift is still reverted", async () => {
@@ -187,6 +207,14 @@ test.each([
   ["git+https://b.example/c", "1.x", "oci://a.example", "1.1.0", false],
   // A mirror that lags must not cause a downgrade.
   ["oci://b.example", "1.x", "oci://a.example", "1.1.0", true],
+  [
+    "oci://a.example",
+    "1.x, !=1.2.3",
+    "oci://a.example",
+    AT_DIGEST.replace("latest", "1.1.0"),
+    true,
+  ],
+  ["oci://a.example", "1.x, !=1.2.3", "oci://a.example", "1.2.3", false],
 ])("whether %s at %s keeps the version of %s at %s is %s", (...row) => {
   const [repository, version, appliedRepository, appliedVersion, isKept] = row;
   const applied = { repository: appliedRepository, name: "web", version: appliedVersion };

@@ -152,7 +152,9 @@ function chartOf(source: JsonObject): JsonObject {
   // An `oci://` URL ends in the chart's name. A URL without a scheme names an OCI registry.
   if (isOci(source)) {
     const slash = url.lastIndexOf("/");
-    return { repository: url.slice(0, slash), name: url.slice(slash + 1), ...version };
+    const [repository, name] = [url.slice(0, slash), url.slice(slash + 1)];
+    // Argo CD resolves the tag of such a source to its digest on every refresh.
+    return { repository, name, ...version, followTag: true };
   }
   const path = (textAt(source, "chart") ?? "").split("/");
   const repository = [url.includes("://") ? url : `oci://${url}`, ...path.slice(0, -1)].join("/");

@@ -51,8 +51,10 @@ function locateArtifact(request: SourceRequest): Parsed<Chart> {
   const { digest, semver, tag } = ociRefOf(spec);
   const chart = withoutUnset({
     ...addressOf(found.value, spec.url),
-    version: semver ?? tag ?? spec.ref.tag,
+    // Without an operator, a range such as `1.2` would be read as a tag.
+    version: semver?.replace(/^(?=v?\d+(?:\.\d+)?$)/, "=") ?? tag ?? spec.ref.tag,
     digest,
+    followTag: trueIfAny(digest === undefined),
   });
   const helm = { chart, versionSuffix: "digest" };
   return { ok: true, value: { helm, isSuspended: spec.suspend === true } };

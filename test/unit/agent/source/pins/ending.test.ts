@@ -139,7 +139,7 @@ test("with a version range, only a chart version newer than the failed one ends 
   const prod = await runProd(dbChartWith({ values: { x: "{{version}}" } }, "1.x"));
   await prod.publishChartVersion("1.2.0");
   await prod.rollBack("db");
-  for (const version of ["1.2.0", "1.1.0", "1.2.0"]) {
+  for (const version of ["1.2.0", "1.1.0", "1.2.0", `1.2.0@sha256:${"a".repeat(64)}`]) {
     await prod.publishChartVersion(version);
     expect([version, prod.value("db")]).toEqual([version, "1.0.0"]);
   }

@@ -28,6 +28,8 @@ describe("a Helm source", () => {
         parent: { isChartOnly: true },
         helm: { releaseName: "web", chart: { repository, name: "db", version: "1.2.3" } },
       });
+      const isOciSource = source.repoURL.startsWith("oci:");
+      expect(configOf("web")?.helm.chart?.followTag).toBe(isOciSource || undefined);
     },
   );
 

@@ -461,7 +461,12 @@ describe("a HelmRelease", () => {
 
   test.each<[JsonObject, JsonObject]>([
     [{}, { version: "latest" }],
-    [{ tag: "1.0.0", semver: "2.x" }, { version: "2.x" }],
+    [
+      { tag: "1.0.0", semver: "2.x" },
+      { version: "2.x", followTag: true },
+    ],
+    [{ tag: "1.0.0" }, { version: "1.0.0", followTag: true }],
+    [{ semver: "1.2" }, { version: "=1.2" }],
     [{ digest: DIGEST }, { digest: DIGEST }],
     [
       { tag: "1.0.0", digest: DIGEST },
