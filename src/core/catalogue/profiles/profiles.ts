@@ -28,6 +28,11 @@ export interface Profile {
   readonly repeatedObjects: "error" | "last-wins";
   /** Whose mark lets an object be recreated, besides `lockstep.dev/recreate: allowed`. */
   readonly forceMark: "flux" | "argocd" | undefined;
+  /**
+   * `as-flux` adds the effects of Flux's substitution in YAML text: spaces around a result and a
+   * comment in it are dropped. It also keeps `$$` in a default, and ignores a malformed pattern.
+   */
+  readonly substitution: "by-field" | "as-flux";
   /** Whether `${NAME:=default}` and `$$` are expanded even if no variable is defined. */
   readonly substitutesWithoutVariables: boolean;
   /**
@@ -56,6 +61,7 @@ export const PROFILES = {
     waveKeys: [SYNC_WAVE],
     repeatedObjects: "error",
     forceMark: undefined,
+    substitution: "by-field",
     substitutesWithoutVariables: true,
     tags: { versions: "strict", ties: "highest-build-metadata" },
     chartRanges: "helm",
@@ -71,6 +77,7 @@ export const PROFILES = {
     waveKeys: [],
     repeatedObjects: "error",
     forceMark: "flux",
+    substitution: "as-flux",
     substitutesWithoutVariables: false,
     tags: { versions: "three-numbers", ties: "newest" },
     chartRanges: "tags",
@@ -86,6 +93,7 @@ export const PROFILES = {
     waveKeys: [],
     repeatedObjects: "error",
     forceMark: undefined,
+    substitution: "as-flux",
     substitutesWithoutVariables: false,
     tags: { versions: "three-numbers", ties: "newest" },
     chartRanges: "tags",
@@ -101,6 +109,7 @@ export const PROFILES = {
     waveKeys: [SYNC_WAVE, HOOK_WEIGHT],
     repeatedObjects: "last-wins",
     forceMark: "argocd",
+    substitution: "by-field",
     substitutesWithoutVariables: true,
     tags: { versions: "any", ties: "first-name" },
     chartRanges: "tags",

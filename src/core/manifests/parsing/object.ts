@@ -179,6 +179,7 @@ function substituteAndParse(written: JsonObject, context: ParseContext): ParsedO
   const { value, errors, warnings, isChanged, usesSecret, ...affectedFields } = substitute(
     written,
     context.variables,
+    context.profile,
   );
   const problems = errors.map(({ path, ...error }) => ({
     where: whereOf(context, path),

@@ -1,8 +1,15 @@
+import { utf8Size } from "../../../model/base/encoding.ts";
+import { trim } from "./trimming.ts";
+
 /** The value of a variable; `undefined` when it is not set. */
 export type VariableLookup = (name: string, hasDefault: boolean) => string | undefined;
 
 interface Options {
   readonly depth?: number;
+  /** Follow Flux even where a shell would do otherwise. See `Profile.substitution`. */
+  readonly isExact?: boolean;
+  /** The escapes of this part of an expression. By default only `$$`. */
+  readonly escapes?: keyof typeof OPENINGS;
   /** Called with the result of each top-level expression or `$$`, after its `lookup` calls. */
   readonly onExpression?: (text: string) => void;
 }
@@ -24,6 +31,16 @@ const TOO_LONG: Expansion = {
   errors: [{ what: "the variables expand to more than 4 MiB", expected: "shorter values" }],
 };
 
+/** What starts an expression or an escape. */
+const OPENINGS = { none: /\$\{/g, dollar: /\$[${]/g, all: /\$[${]|\\[/\\]/g } as const;
+
+/** The expression that is being evaluated. */
+interface Scope {
+  readonly lookup: VariableLookup;
+  readonly depth: number;
+  readonly isExact: boolean;
+}
+
 const ESCAPE_HINT = "$${…} to keep the text as it is";
 
 /**
@@ -35,19 +52,19 @@ const ESCAPE_HINT = "$${…} to keep the text as it is";
 export function expand(
   template: string,
   lookup: VariableLookup,
-  { depth = 0, onExpression }: Options = {},
+  { depth = 0, isExact = false, escapes = "dollar", onExpression }: Options = {},
 ): Expansion {
   const parts: Expansion[] = [];
-  const opening = /\$[${]/g;
+  const opening = new RegExp(OPENINGS[escapes]);
   let consumedLength = 0;
   let expandedLength = 0;
   for (let match = opening.exec(template); match !== null; match = opening.exec(template)) {
-    const isEscape = match[0] === "$$";
+    const isEscape = match[0] !== "${";
     const end = isEscape ? match.index + 1 : findClosingBrace(template, opening.lastIndex);
     if (end === undefined) return invalid("a variable expression has no closing brace");
     const part = isEscape
-      ? literal("$")
-      : evaluate(template.slice(opening.lastIndex, end), lookup, depth);
+      ? literal(match[0].slice(1))
+      : evaluate(template.slice(opening.lastIndex, end), { lookup, depth, isExact });
     expandedLength += part.text.length;
     if (part === TOO_LONG || expandedLength > LENGTH_MAX) return TOO_LONG;
     onExpression?.(part.text);
@@ -71,102 +88,106 @@ function findClosingBrace(template: string, start: number): number | undefined {
   return undefined;
 }
 
-function evaluate(expression: string, lookup: VariableLookup, depth: number): Expansion {
+function evaluate(expression: string, scope: Scope): Expansion {
+  const { lookup, depth, isExact } = scope;
   if (depth > DEPTH_MAX) return invalid(`variables are nested more than ${DEPTH_MAX} levels deep`);
-  const [, name, operation = ""] = /^([A-Za-z_]\w*)(.*)$/s.exec(expression) ?? [];
-  if (name === undefined) return invalid("a variable expression has no valid name");
-  const [, fallback] = /^(?::=|:-|=)(.*)$/s.exec(operation) ?? [];
+  const [, lengthSign, name = "", operation = ""] = /^(#?)(\w+)(.*)$/s.exec(expression) ?? [];
+  const isValidName = isExact ? name !== "" : VARIABLE_NAME.test(name);
+  if (!isValidName || (lengthSign === "#" && operation !== "")) {
+    return invalid("a variable expression has no valid name");
+  }
+  // Flux takes `:?` and `:+` as defaults too.
+  const [, fallback] =
+    (isExact ? /^(?::[-=?+]|=)(.*)$/s : /^(?::[-=]|=)(.*)$/s).exec(operation) ?? [];
   const value = lookup(name, fallback !== undefined);
   if (fallback !== undefined) {
-    return value === undefined || value === ""
-      ? expand(fallback, lookup, { depth: depth + 1 })
-      : literal(value);
+    return value === undefined || value === "" ? expandArgument(fallback, scope) : literal(value);
   }
   if (value === undefined) {
     const expected = `a value in substitute.vars or substitute.from, a default as in \${${name}:=value}, \${${name}:=} for an empty one, or ${ESCAPE_HINT}`;
     return { text: "", errors: [{ what: `variable ${name} is not set`, expected }] };
   }
-  const expandedOperation = expand(operation, lookup, { depth: depth + 1 });
-  if (expandedOperation === TOO_LONG) return TOO_LONG;
-  const text = transform(value, expandedOperation.text);
-  if (typeof text === "object") return text;
-  return text === undefined
-    ? invalid(`variable ${name} is used with an unsupported operator`)
-    : { text, errors: expandedOperation.errors };
+  if (lengthSign === "#") return literal(String(utf8Size(value)));
+  const result = operation.startsWith("/")
+    ? replace(value, operation, scope)
+    : transform(value, operation, scope);
+  return result ?? invalid(`variable ${name} is used with an unsupported operator`);
 }
 
-function transform(value: string, operation: string): string | typeof TOO_LONG | undefined {
-  if (operation === "") return value;
-  if (/^[,^]/.test(operation)) return changeCase(value, operation);
-  if (/^[#%]/.test(operation)) return trim(value, operation);
-  if (/^\/[#%]/.test(operation)) return replaceAffix(value, operation);
-  const [, position, length] = /^:(\d+)(?::(\d+))?$/.exec(operation) ?? [];
-  if (position !== undefined) {
-    return value.slice(Number(position)).slice(0, Number(length ?? value.length));
+function expandArgument(
+  text: string,
+  { lookup, depth, isExact }: Scope,
+  escapes: keyof typeof OPENINGS = isExact ? "none" : "dollar",
+): Expansion {
+  return expand(text, lookup, { depth: depth + 1, isExact, escapes });
+}
+
+function transform(value: string, operation: string, scope: Scope): Expansion | undefined {
+  const [operator = ""] = /^(?:##?|%%?|:)/.exec(operation) ?? [];
+  const argument = expandArgument(operation.slice(operator.length), scope);
+  if (argument.errors.length > 0) return argument;
+  let text: string | undefined;
+  if (operator === "") text = changeCase(value, argument.text);
+  else if (operator === ":") text = slice(value, argument.text);
+  else text = trim(value, operator, argument.text);
+  // Flux ignores a position or pattern that it cannot parse.
+  if (operator !== "" && scope.isExact) text ??= value;
+  return text === undefined ? undefined : literal(text);
+}
+
+function slice(value: string, range: string): string | undefined {
+  const [, position, length] = /^([-+]?\d+)(?::(\d+))?$/.exec(range) ?? [];
+  if (position === undefined) return undefined;
+  return value.slice(Number(position)).slice(0, Number(length ?? value.length));
+}
+
+/** Replaces the first match (`/`), every match (`//`), a prefix (`/#`) or a suffix (`/%`). */
+function replace(value: string, operation: string, scope: Scope): Expansion | undefined {
+  const [operator = ""] = /^\/[/#%]?/.exec(operation) ?? [];
+  const slash = findSeparator(operation, operator.length);
+  if (slash === undefined || slash === operator.length) return undefined;
+  // Flux takes several slashes in a row as one separator.
+  const rest = operation.slice(slash).replace(scope.isExact ? /^\/+/ : /^\//, "");
+  const search = expandArgument(operation.slice(operator.length, slash), scope, "all");
+  const replacement = expandArgument(rest, scope, "all");
+  const failure = [search, replacement].find(({ errors }) => errors.length > 0);
+  if (failure !== undefined) return failure;
+  if (operator === "/") return literal(value.replace(search.text, () => replacement.text));
+  if (operator === "//") {
+    const parts = value.split(search.text);
+    const isTooLong = (parts.length - 1) * replacement.text.length > LENGTH_MAX;
+    return isTooLong ? TOO_LONG : literal(parts.join(replacement.text));
   }
-  const [, globalFlag, search, replacement = ""] =
-    /^\/(\/?)([^/#%\\][^/\\]*)\/([^\\]*)$/.exec(operation) ?? [];
-  if (search === undefined) return undefined;
-  if (globalFlag === "") return value.replace(search, () => replacement);
-  const parts = value.split(search);
-  return (parts.length - 1) * replacement.length > LENGTH_MAX ? TOO_LONG : parts.join(replacement);
+  // Flux does not replace a prefix or suffix with nothing.
+  if (rest === "") return scope.isExact ? literal(value) : undefined;
+  return literal(replaceAffix(value, operator, search.text, replacement.text));
+}
+
+/** The first slash that is neither escaped nor inside a nested expression. */
+function findSeparator(operation: string, start: number): number | undefined {
+  for (let index = start; index < operation.length; index += 1) {
+    if (operation[index] === "/") return index;
+    if (/^(?:\\[/\\]|\$\$)/.test(operation.slice(index, index + 2))) index += 1;
+    else if (operation.startsWith("${", index)) {
+      index = findClosingBrace(operation, index + 2) ?? operation.length;
+    }
+  }
+  return undefined;
+}
+
+function replaceAffix(value: string, operator: string, affix: string, replacement: string): string {
+  if (operator === "/#") {
+    return value.startsWith(affix) ? replacement + value.slice(affix.length) : value;
+  }
+  return value.endsWith(affix) ? value.slice(0, value.length - affix.length) + replacement : value;
 }
 
 function changeCase(value: string, operation: string): string | undefined {
+  if (operation === "") return value;
   if (operation === "^^") return value.toUpperCase();
   if (operation === ",,") return value.toLowerCase();
   if (operation === "^") return value.replace(/^./su, (first) => first.toUpperCase());
   return operation === "," ? value.replace(/^./su, (first) => first.toLowerCase()) : undefined;
-}
-
-/** Replaces a prefix (`/#`) or a suffix (`/%`). */
-function replaceAffix(value: string, operation: string): string | undefined {
-  const [, anchor, affix = "", replacement = ""] =
-    /^\/([#%])([^/\\]+)\/([^\\]+)$/.exec(operation) ?? [];
-  if (anchor === undefined) return undefined;
-  if (anchor === "#") {
-    return value.startsWith(affix) ? replacement + value.slice(affix.length) : value;
-  }
-  return value.endsWith(affix) ? value.slice(0, -affix.length) + replacement : value;
-}
-
-/**
- * Removes a prefix (`#`) or suffix (`%`). `##` and `%%` remove the longest match. The pattern may
- * have one `*`, which splits it into `head` and `tail`.
- */
-function trim(value: string, operation: string): string | undefined {
-  const [, operator = "", pattern = ""] = /^(##?|%%?)([^?[\\]*)$/.exec(operation) ?? [];
-  const [head = "", tail, ...others] = pattern.split("*");
-  if (others.length > 0 || head + (tail ?? "") === "") return undefined;
-  const remove = operator.startsWith("#") ? removePrefix : removeSuffix;
-  return remove(value, head, tail, operator.length === 2) ?? value;
-}
-
-function removePrefix(
-  value: string,
-  head: string,
-  tail: string | undefined,
-  isLongest: boolean,
-): string | undefined {
-  if (!value.startsWith(head)) return undefined;
-  const rest = value.slice(head.length);
-  if (tail === undefined) return rest;
-  const index = isLongest ? rest.lastIndexOf(tail) : rest.indexOf(tail);
-  return index < 0 ? undefined : rest.slice(index + tail.length);
-}
-
-function removeSuffix(
-  value: string,
-  head: string,
-  tail: string | undefined,
-  isLongest: boolean,
-): string | undefined {
-  const suffix = tail ?? head;
-  if (!value.endsWith(suffix)) return undefined;
-  const rest = value.slice(0, value.length - suffix.length);
-  if (tail === undefined) return rest;
-  const index = isLongest ? rest.indexOf(head) : rest.lastIndexOf(head);
-  return index < 0 ? undefined : rest.slice(0, index);
 }
 
 function literal(text: string): Expansion {

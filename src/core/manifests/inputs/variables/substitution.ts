@@ -1,3 +1,4 @@
+import { PROFILES, type Profile } from "../../../catalogue/profiles/profiles.ts";
 import { decodeBase64Bytes } from "../../../model/base/encoding.ts";
 import {
   isJsonList,
@@ -52,8 +53,22 @@ interface Substitution {
   readonly warnings: ReturnType<typeof describeUnintendedChanges>;
 }
 
+/**
+ * Flux substitutes in serialized YAML. There, these strings are quoted or are blocks, so they stay
+ * strings.
+ */
+const QUOTED_TEMPLATE: Readonly<Record<Profile["substitution"], RegExp>> = {
+  "by-field": /^[^\w$]|\n/,
+  "as-flux": /^(?:[ #,[\]{}&*!|>'"%@`]|[-?:] |---|\.\.\.)|[\n\t]|: | #|[: ]$/,
+};
+
 /** Substitutes variables in an object's keys and strings. A value affects only its own field. */
-export function substitute(object: JsonObject, variables: Variables): Substitution {
+export function substitute(
+  object: JsonObject,
+  variables: Variables,
+  profile: Profile = PROFILES.Lockstep,
+): Substitution {
+  const isExact = profile.substitution === "as-flux";
   const errors: Substitution["errors"][number][] = [];
   const unintendedChanges: UnintendedChange[] = [];
   const flags = { isChanged: false, usesSecret: false };
@@ -79,8 +94,11 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
   }
   function expandString(template: string, path: readonly PathSegment[]): string {
     if (!template.includes("$")) return template;
-    const { secrets, ...expansion } = expandWithSecrets(template, variables, (name, hasDefault) =>
-      lookup(name, hasDefault, path, template),
+    const { secrets, ...expansion } = expandWithSecrets(
+      template,
+      variables,
+      isExact,
+      (name, hasDefault) => lookup(name, hasDefault, path, template),
     );
     flags.usesSecret ||= secrets.length > 0;
     if (secrets.some((each) => each !== "")) secretFields.push({ path, secrets });
@@ -106,17 +124,16 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     if (isJsonObject(value)) return visitObject(value, path);
     if (typeof value !== "string") return value;
     const text = expandString(value, path);
-    // Flux substitutes in serialized YAML. There, a string that begins with punctuation or has
-    // several lines is quoted, so it stays a string.
-    if (text === value || /^[^\w$]|\n/.test(value)) return text;
-    const parsedValue = parseSubstitutedValue(text, isStringField(object, path));
+    if (text === value || QUOTED_TEMPLATE[profile.substitution].test(value)) return text;
+    const scalarText = isExact ? withoutSpaceAndComment(text) : text;
+    const parsedValue = parseSubstitutedValue(scalarText, isStringField(object, path));
     // If the field holds a secret, its parsed form is secret too.
     if (parsedValue !== text && secretFields.at(-1)?.path === path) {
       const secrets =
         typeof parsedValue === "number" ? [String(parsedValue)] : stringsIn(parsedValue);
       secretFields.push({ path, secrets });
     }
-    if (isChangedByParsing(text, parsedValue, path)) {
+    if (isChangedByParsing(scalarText, parsedValue, path)) {
       unintendedChanges.push({ cause: "changed-type", path });
     }
     return parsedValue;
@@ -140,6 +157,7 @@ function isOptedOut(object: JsonObject): boolean {
 function expandWithSecrets(
   template: string,
   { secretNames }: Variables,
+  isExact: boolean,
   lookup: VariableLookup,
 ): Expansion & { readonly secrets: readonly string[] } {
   const secrets: string[] = [];
@@ -152,7 +170,7 @@ function expandWithSecrets(
     if (expressionUsesSecret) secrets.push(text);
     expressionUsesSecret = false;
   }
-  return { ...expand(template, trackedLookup, { onExpression }), secrets };
+  return { ...expand(template, trackedLookup, { isExact, onExpression }), secrets };
 }
 
 /** The paths at which the result of `substitute` differs from the original. */
@@ -183,6 +201,12 @@ function parseSubstitutedValue(text: string, isForStringField: boolean): Json {
   const scalar = parseScalar(text);
   if (scalar.kind === "null") return null;
   return "value" in scalar ? scalar.value : text;
+}
+
+/** What YAML reads of an unquoted value: neither the spaces around it, nor a comment after it. */
+function withoutSpaceAndComment(text: string): string {
+  const trimmed = text.trim();
+  return /^["'[{]/.test(trimmed) ? trimmed : trimmed.replace(/(?:^|\s)#.*/s, "").trimEnd();
 }
 
 function readYaml(text: string): Json {

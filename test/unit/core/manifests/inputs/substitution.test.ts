@@ -1,5 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variable expressions are the subject
+
 import { expect, test } from "vitest";
+import { PROFILES } from "../../../../../src/core/catalogue/profiles/profiles.ts";
 import {
   findUnfilledVariables,
   substitute,
@@ -206,3 +208,54 @@ test.each([
     ).toEqual(names);
   },
 );
+
+const FLUX_VARIABLES = {
+  values: {
+    BRANCH: "feat/a/b",
+    HOST: "a.b.org",
+    N: "3",
+    UMLAUT: "äö",
+    PADDED: " x ",
+    NOTE: "a #b",
+  },
+  secretNames: [],
+};
+
+// Columns: the template, the result in a Kustomization, and the result in a plain stack.
+test.each([
+  ["${UNSET:= false}", false, " false"],
+  ["${UNSET:=3 }", 3, "3 "],
+  ["${PADDED}", "x", " x "],
+  ["(${PADDED})", "( x )", "( x )"],
+  [" ${PADDED}", "  x ", "  x "],
+  ["a: ${PADDED}", "a:  x ", "a:  x "],
+  ["${NOTE}", "a", "a #b"],
+  ["-${N}", -3, "-3"],
+  ["${UNSET:=pa$$word}", "pa$$word", "pa$word"],
+  ["${BRANCH//\\//-} ${BRANCH/\\//-}", "feat-a-b feat-a/b", "feat-a-b feat-a/b"],
+  ["${HOST//./\\/} ${HOST/./\\\\}", "a/b/org a\\b.org", "a/b/org a\\b.org"],
+  ["${BRANCH/${BRANCH}/x} ${HOST/./}", "x ab.org", "x ab.org"],
+  ["${HOST/#a//x}", "x.b.org", "/x.b.org"],
+  ["${#HOST}", 7, 7],
+  ["${#UMLAUT}", 4, 4],
+  ["${HOST:${N}:2}", ".o", ".o"],
+  ["${BRANCH#*/*/} ${BRANCH##?e*/} ${BRANCH%/?}", "b b feat/a", "b b feat/a"],
+  ["${HOST#[a-c].} ${HOST#[^a]} ${HOST#a\\.}", "b.org a.b.org b.org", "b.org a.b.org b.org"],
+  ["${HOST%[a-z]} ${HOST:x} ${HOST/#a/}", "a.b.org a.b.org a.b.org", "error"],
+  ["${UNSET:+a} ${HOST:?b} ${1:-c}", "a a.b.org c", "error"],
+  ["${#UNSET}", "error", "error"],
+  ["${HOST/./${UNSET}}", "error", "error"],
+  ["${HOST/a}", "error", "error"],
+])("%j becomes %j as in Flux, and %j in a plain stack", (field, ...expected) => {
+  const results = [PROFILES.Kustomization, PROFILES.Lockstep].map((profile) => {
+    const { value, errors } = substitute({ field }, FLUX_VARIABLES, profile);
+    return errors.length > 0 ? "error" : value["field"];
+  });
+  expect(results).toEqual(expected);
+});
+
+test("a pattern with many stars does not backtrack", () => {
+  const variables = { values: { A: "a".repeat(100_000) }, secretNames: [] };
+  const { value } = substitute({ field: `\${A##${"*a".repeat(400)}b}` }, variables);
+  expect(value["field"]).toHaveLength(100_000);
+});
