@@ -45,6 +45,8 @@ export interface AssembleOptions {
   readonly ownObjects: ReadonlySet<ObjectKey>;
   /** Whose rules the stack follows. By default, Lockstep's. */
   readonly profile?: Profile | undefined;
+  /** Whether an object of the chart overrides one of the stack's files, instead of the reverse. */
+  readonly isChartLast?: boolean | undefined;
 }
 
 type Scopes = ReadonlyMap<string, ReturnType<ScopeOf>>;
@@ -94,7 +96,7 @@ export function assembleManifests(
   const definitions = withoutCrdCopies(namespaceResults.map(({ manifest }) => manifest));
   const winners =
     profile.repeatedObjects === "last-wins"
-      ? withoutOverridden(definitions)
+      ? withoutOverridden(definitions, options.isChartLast === true)
       : { manifests: definitions, warnings: [] };
   const { manifests, skipped, ...hookIssues } = expandHooks(winners.manifests, profile);
   const problems = [

@@ -12,14 +12,23 @@ import { fileAndLine, formatLocation, type Manifest, type Warning } from "../man
  * @param manifests - Sorted by location.
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/multiple_sources/
  */
-export function withoutOverridden(manifests: readonly Manifest[]): {
+export function withoutOverridden(
+  manifests: readonly Manifest[],
+  isChartLast: boolean,
+): {
   readonly manifests: readonly Manifest[];
   readonly warnings: readonly Warning[];
 } {
   const named = manifests.filter(({ body }) => textAt(body, "metadata", "name") !== undefined);
   const overridden = new Map<Manifest, Manifest>();
   for (const group of groupBy(named, ({ id }) => objectKey(id)).values()) {
-    const [last, ...others] = group.toSorted(compareRenderOrder).toReversed();
+    const [last, ...others] = group
+      .toSorted(
+        (a, b) =>
+          rankOf(a, isChartLast) - rankOf(b, isChartLast) ||
+          compareUtf16(sortKeyOf(a), sortKeyOf(b)),
+      )
+      .toReversed();
     if (last !== undefined) for (const each of others) overridden.set(each, last);
   }
   return {
@@ -32,14 +41,10 @@ export function withoutOverridden(manifests: readonly Manifest[]): {
   };
 }
 
-function compareRenderOrder(a: Manifest, b: Manifest): number {
-  return rankOf(a) - rankOf(b) || compareUtf16(sortKeyOf(a), sortKeyOf(b));
-}
-
-/** Helm prints a chart's `crds/` first and its hooks last. A folder in a chart's stack comes after it. */
-function rankOf({ body, rendering }: Manifest): number {
+/** Helm prints a chart's `crds/` first and its hooks last. */
+function rankOf({ body, rendering }: Manifest, isChartLast: boolean): number {
   if (rendering?.isChartCrd === true) return 0;
-  if (rendering?.isInRelease !== true) return 3;
+  if (rendering?.isInRelease !== true) return isChartLast ? -1 : 3;
   return annotationOf(body, "helm.sh/hook") === undefined ? 1 : 2;
 }
 

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
+import { PROFILES } from "../../../../src/core/catalogue/profiles/profiles.ts";
+import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import { pathWith, programPath } from "../../../support/real/programs.ts";
 import {
   chart,
@@ -105,3 +107,32 @@ test.each([
     expect((await renderOnce(files)).errors).toEqual(errors);
   },
 );
+
+test("a Kustomization's plain file is read as kustomize build reads it", async () => {
+  const scalars = [
+    ..."off yes y N On True FALSE ~ 0o14 014 0x1F 0b11 1_000 1e3 1.0 08 1:30 +1 .5".split(" "),
+    ..."2024-01-02 2024-1-2 2024-13-01 2023-02-29 0001-01-01 2024-01-02T03:04:05".split(" "),
+    ...["T03:04:05Z", "t3:4:5.120+02:00", " 03:04:05", "  03:04:05.50", " 03:04:05Z"]
+      .concat(["T24:00:00Z", "T03:04:60Z", "T03:04:05-00:00", "T03:04:05.1234567891Z"])
+      .map((time) => `2024-01-02${time}`),
+  ];
+  const block = scalars.map((each, index) => `    k${index}: ${each}\n`).join("");
+  const text = [
+    `spec:\n  block:\n${block}  on: off\n  flow: [y, 2024-01-02, 2024-1-2T3:04:05Z]\n`,
+    `spec:\n  flow: [${scalars.join(", ")}]\n  empty: {a: }\n  a: &a {b: no}\n  c: {<<: *a}\n`,
+    `  annotations:\n${block}    empty:\nspec:\n  block:\n${block}`,
+    "  annotations:\n    config.kubernetes.io/local-config: true\n",
+  ]
+    .map((rest, index) => `apiVersion: a.test/v1\nkind: A\nmetadata:\n  name: a${index}\n${rest}`)
+    .join("---\n");
+  const folder = await folderWith({ "kustomization.yaml": "resources: [a.yaml]", "a.yaml": text });
+  const built = await runTool("kustomize", "build .", folder);
+  const [expected, actual] = [{ text: built }, { text, profile: PROFILES.Kustomization }].map(
+    (file) => {
+      const parsed = parseFile({ path: "a.yaml", ...file });
+      return parsed.ok ? parsed.value.manifests.map(({ body }) => body) : parsed.problems;
+    },
+  );
+  expect(expected).toHaveLength(3);
+  expect(actual).toEqual(expected);
+});

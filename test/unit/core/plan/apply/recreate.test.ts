@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { PROFILES, type Profile } from "../../../../../src/core/catalogue/profiles/profiles.ts";
 import type { NeverRecreateEntry } from "../../../../../src/core/catalogue/schema/integration.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { DryRunCreateResult } from "../../../../../src/core/plan/model/snapshot.ts";
@@ -359,4 +360,46 @@ test.each<[string, boolean, Partial<Row>]>([
       expected,
     }).summary,
   ).toBe(expected);
+});
+
+describe.each([
+  [PROFILES.Kustomization, { annotations: { "kustomize.toolkit.fluxcd.io/force": "enabled" } }],
+  [PROFILES.Kustomization, { labels: { "kustomize.toolkit.fluxcd.io/force": "enabled" } }],
+  [
+    PROFILES.Application,
+    { annotations: { "argocd.argoproj.io/sync-options": "Force=true,Replace=true" } },
+  ],
+])("the force mark of a $name", (ownProfile, mark) => {
+  function planChange(id: string, profile: Profile, spec = "") {
+    const [old, changed] = ["1", "2"].map((tag) =>
+      manifest(id, { ...mark, spec: `{${spec} tag: '${tag}'}` }),
+    );
+    const snapshot = snapshotOf({
+      git: [changed],
+      before: [old],
+      live: [appliedAt(old, OLD_COMMIT)],
+      rules: { isPreflighted: true, profile },
+    });
+    const rejections = { [`query preflight ${id}`]: "immutable" };
+    return planWithQueryResults(snapshot, { rejections }).plan.objects[0];
+  }
+
+  test("recreates a Job only under that tool", () => {
+    const recreating = Object.values(PROFILES).filter(
+      (each) => planChange(ID, each)?.step?.why === "recreate",
+    );
+    expect(recreating).toEqual([ownProfile]);
+  });
+
+  test.each([
+    ["PersistentVolumeClaim/shop/data", ""],
+    [
+      "StatefulSet.apps/shop/db",
+      "volumeClaimTemplates: [{metadata: {name: data}}], persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete},",
+    ],
+  ])("does not recreate %s, and says why", (id, spec) => {
+    const object = planChange(id, ownProfile, spec);
+    expect(object?.step).toBeUndefined();
+    expect(object?.error?.message).toMatch(/will not recreate it: .*(?:data|claims)/i);
+  });
 });
