@@ -4,10 +4,10 @@ import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { StackDifferences } from "../../core/report/documents/difference.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { ErrorStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeDifferences } from "../../core/report/messages/differences.ts";
 import { addDiffs } from "../reconcile/planning/diffs.ts";
-import type { Reconciler } from "../reconcile/reconciler.ts";
+import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 
 /**
  * Plans the next pass without executing it. It sends dry runs, but writes to neither the cluster
@@ -24,17 +24,37 @@ export async function previewStack(
   }: { readonly isRefRequested?: boolean; readonly hasDiffs?: boolean } = {},
 ): Promise<StackStatus> {
   await stack.source.fetch();
-  const { status: previewStatus, planned } = await stack.pass({ isPreview: true });
+  const { status: previewStatus, planned } = await runPreviewPass(stack);
   const { notEnforcing: _, ...status } = previewStatus;
   const isRefReadable = !isRefRequested || !stack.errors.has("source");
-  const hasPlan =
-    stack.source.desired !== undefined && !stack.errors.has("cluster") && isRefReadable;
-  if (hasPlan && hasDiffs && planned !== undefined) {
-    return addDiffs(status, planned, stack.setup, stack.source.inputs.secrets);
+  if (planned === undefined || !isRefReadable) {
+    return { ...status, revision: "", objects: [], drift: [], orphans: [], cycles: [] };
   }
-  return hasPlan
-    ? status
-    : { ...status, revision: "", objects: [], drift: [], orphans: [], cycles: [] };
+  return hasDiffs ? addDiffs(status, planned, stack.setup, stack.source.inputs.secrets) : status;
+}
+
+const PREVIEW_PASSES_MAX = 3;
+
+const UNFINISHED: ErrorStatus = {
+  id: "",
+  code: "conflict",
+  service: "cluster",
+  message: "planning did not finish, because the stack kept changing in the cluster",
+};
+
+/**
+ * A pass may end without a plan and without an error, for example while the agent records a Helm
+ * release. The agent would run the next pass, so a preview does too.
+ */
+async function runPreviewPass(stack: Reconciler): Promise<Pick<PassOutcome, "status" | "planned">> {
+  for (let count = 1; ; count += 1) {
+    const { status, planned } = await stack.pass({ isPreview: true });
+    const isExplained =
+      stack.errors.list().length + status.problems.length > 0 ||
+      (stack.source.pins.isPinned && stack.source.desired === undefined);
+    if (planned !== undefined || isExplained) return { status, planned };
+    if (count === PREVIEW_PASSES_MAX) return { status: { ...status, refusals: [UNFINISHED] } };
+  }
 }
 
 /**

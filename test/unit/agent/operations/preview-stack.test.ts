@@ -44,3 +44,17 @@ test("a preview of a missing ref lists no objects, even if a revision is active"
   const refPreview = await previewStack(fake.reconciler, { isRefRequested: true });
   expect([refPreview.objects, refPreview.revision]).toEqual([[], ""]);
 });
+
+test.each([
+  { unfinishedPasses: 2, expected: { objects: [{ action: "keep" }], refusals: [] } },
+  { unfinishedPasses: 3, expected: { revision: "", objects: [], refusals: [{ id: "" }] } },
+])(
+  "a preview plans again after $unfinishedPasses unfinished passes, or says that it could not",
+  async ({ unfinishedPasses, expected }) => {
+    const { reconciler } = await syncAndReopen();
+    // A pass plans four times while the Helm release that it rendered turns out to be outdated.
+    let rejectionsLeft = unfinishedPasses * 4;
+    reconciler.source.confirmRelease = async () => (rejectionsLeft -= 1) < 0;
+    expect(await previewStack(reconciler)).toMatchObject(expected);
+  },
+);
