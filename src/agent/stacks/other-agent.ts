@@ -2,13 +2,15 @@ import { dequal } from "dequal";
 import { ownAndInheritedTools } from "../../core/config/children/tools.ts";
 import type { StackTree } from "../../core/config/children/tree.ts";
 import type { ToolName } from "../../core/manifests/files/conventions.ts";
+import type { Warning } from "../../core/manifests/manifest.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
-import type { StackRules } from "../../core/plan/model/snapshot.ts";
+import type { Snapshot, StackRules } from "../../core/plan/model/snapshot.ts";
 import { findOtherAgentStatus, observingRules } from "../../core/plan/stacks/other-agent.ts";
 import type { OtherAgentStatus } from "../../core/report/documents/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import { AgentActivity } from "./agent-activity.ts";
+import { LeftBehindObjects, type OtherStacksView } from "./left-behind.ts";
 
 interface Shared {
   /** The watches that the stacks of the process share. */
@@ -25,6 +27,7 @@ export class OtherAgent {
   readonly #setup: StackSetup;
   readonly #queue: Pick<WorkQueue, "requestPass">;
   readonly #shared: Shared;
+  readonly #leftBehind: LeftBehindObjects;
   #subscriptions:
     | readonly { readonly activity: AgentActivity; readonly stop: () => void }[]
     | undefined;
@@ -37,6 +40,7 @@ export class OtherAgent {
     this.#queue = queue;
     this.#shared = shared;
     this.#rules = setup.rules;
+    this.#leftBehind = new LeftBehindObjects(setup, queue);
   }
 
   /** As of the last pass. `undefined` if no other agent reconciles the stack. */
@@ -70,7 +74,25 @@ export class OtherAgent {
     return this.#limitRules(this.#rules, suspension, pruneBan);
   }
 
+  /** Warns of objects that the tool has applied and would have pruned, had it kept running. */
+  async readWarnings(
+    snapshot: Snapshot,
+    otherStacks: OtherStacksView,
+  ): Promise<readonly Warning[]> {
+    const { name, mode, parent } = this.#setup.config;
+    const { leftOut } = this.#shared.children.tree.children.get(name) ?? {};
+    const owner = parent?.tool?.id ?? leftOut?.find(({ selfDeclaration }) => selfDeclaration)?.id;
+    // For a HelmRelease, the renderer compares with Helm's records.
+    const hasInventory = owner?.kind === "Kustomization" || owner?.kind === "Application";
+    if (hasInventory && mode !== "off" && this.#status === undefined) {
+      return this.#leftBehind.readWarnings(owner, snapshot, otherStacks);
+    }
+    this.#leftBehind.reset();
+    return [];
+  }
+
   close(): void {
+    this.#leftBehind.reset();
     for (const { stop } of this.#subscriptions ?? []) stop();
     this.#subscriptions = [];
   }

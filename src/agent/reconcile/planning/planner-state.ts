@@ -200,7 +200,10 @@ export class PlannerState {
     } finally {
       this.#isQuerying = false;
     }
-    if (plan.queries.length === 0) this.#deps.family.onPlanned(plan, snapshot);
+    if (plan.queries.length > 0) return { plan, snapshot, index };
+    this.#deps.family.onPlanned(plan, snapshot);
+    const warnings = await this.otherAgent.readWarnings(snapshot, otherStacks);
+    if (warnings.length > 0) plan = { ...plan, warnings: [...plan.warnings, ...warnings] };
     return { plan, snapshot, index };
   }
 
