@@ -1,3 +1,4 @@
+import type { Successor } from "../../core/drift/ownership/handover.ts";
 import { planObjectRelease } from "../../core/drift/ownership/release.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { ClusterError, type ClusterErrorCode } from "../../core/model/base/errors.ts";
@@ -18,6 +19,8 @@ interface ReleaseOptions {
   readonly isDryRun: boolean;
   /** Whether the object, as just read, belongs to the stack that is being released. */
   readonly belongsToStack: (live: JsonObject) => boolean;
+  /** The object of Flux or Argo CD that gets the fields and marks. */
+  readonly successor?: Successor | undefined;
 }
 
 /**
@@ -42,18 +45,25 @@ export async function releaseObject(
 type Outcome = Omit<ReleasedObject, "id">;
 
 async function releaseOnce(ref: ObjectRef, options: ReleaseOptions): Promise<Outcome> {
-  const { cluster, clock, managers, isDryRun } = options;
+  const { cluster, clock, managers, isDryRun, successor } = options;
   const live = await readLive(cluster, ref);
   if (live === undefined) return { outcome: "gone", message: "not found in the cluster" };
   const time = `${new Date(clock.now()).toISOString().slice(0, 19)}Z`;
   if (!options.belongsToStack(live)) return { outcome: "not-ours", message: describeOwner(live) };
-  const patch = planObjectRelease({ live, managers, time });
-  if (patch.length === 0) return { outcome: "not-ours", message: "not managed by Lockstep" };
+  const input = { managers, time, successor };
+  if (planObjectRelease({ ...input, live }).length === 0) {
+    return { outcome: "not-ours", message: "not managed by Lockstep" };
+  }
   if (isDryRun) return RELEASED;
-  const patchedObject = await cluster.patchMetadata({ ref, patch });
-  // A mutating webhook may have changed the object in the same request, so check what was stored.
-  const isReleased = planObjectRelease({ live: patchedObject, managers, time }).length === 0;
-  return isReleased ? RELEASED : LABELS_RESTORED_BY_WEBHOOK;
+  let stored = live;
+  // A successor's marks may need a patch of their own.
+  for (let patchesLeft = successor === undefined ? 1 : 2; patchesLeft > 0; patchesLeft -= 1) {
+    const patch = planObjectRelease({ ...input, live: stored });
+    stored = await cluster.patchMetadata({ ref, patch });
+    // A mutating webhook may have changed the object in the same request, so check what was stored.
+    if (planObjectRelease({ live: stored, managers, time }).length === 0) return RELEASED;
+  }
+  return LABELS_RESTORED_BY_WEBHOOK;
 }
 
 const RELEASED: Outcome = { outcome: "released", message: "" };

@@ -1,5 +1,5 @@
 import { CONTROL_KEYS } from "../model/base/control-keys.ts";
-import type { Json, JsonObject } from "../model/object/json.ts";
+import { isJsonEqual, type Json, type JsonObject } from "../model/object/json.ts";
 import { labelOf } from "../model/object/live-object.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 import {
@@ -23,11 +23,11 @@ import {
   ownsPath,
   pathsOf,
 } from "./ownership/fields/field-set.ts";
-import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
+import { type ManagerEntry, readManagerEntries } from "./ownership/fields/manager-entry.ts";
 import { shapeOf } from "./ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import { setsPath, valueIn } from "./ownership/fields/resolution.ts";
-import { isReleaseMarker } from "./ownership/release.ts";
+import { isReleaseMarker, releasedFieldsOf } from "./ownership/release.ts";
 import { managerRoleOf } from "./ownership/rules/allow-rules.ts";
 import type { FieldTransfer } from "./ownership/transfer.ts";
 import { findUnmanagedInside } from "./unmanaged/unmanaged-path.ts";
@@ -65,26 +65,53 @@ export function isOwnEntryLost(analysis: DriftAnalysis): boolean {
  * them.
  */
 export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDrift[] {
-  const { live, dryRunCreated } = analysis.input;
-  const { git } = analysis;
-  if (dryRunCreated === undefined || git === undefined || !isOwnEntryLost(analysis)) return [];
-  const sets = analysis.entries.map((entry) => entry.fields);
-  return diffJson(live, dryRunCreated, shapeOf(sets))
+  const { git, input } = analysis;
+  if (git === undefined || !isOwnEntryLost(analysis)) return [];
+  const released = releasedFieldsOf(analysis.entries);
+  const unowned = isEmptySet(released)
+    ? inferUnownedFields(analysis)
+    : filterSet(released, (path) => isStillUnowned(analysis, path));
+  const dropped = filterSet(
+    unowned,
+    (path) => canBeDrift(path) && !setsPath(git, path) && !isExemptPath(analysis, formatPath(path)),
+  );
+  return outermostPaths(dropped).map((path) => ({
+    ...makeFoundDrift(analysis, {
+      class: "added",
+      path: formatPath(path),
+      value: valueIn(input.live, path),
+      owners: [],
+    }),
+    parsedPath: path,
+    category: "value",
+    unownedPaths: fieldSetOf([path]),
+  }));
+}
+
+/** Whether a released field has no new owner, and a value other than its default. */
+function isStillUnowned({ input, allOwnedPaths }: DriftAnalysis, path: FieldPath): boolean {
+  const value = valueIn(input.live, path) ?? null;
+  // A list item is removed whole, even if others own fields in it.
+  const isOwned =
+    path.at(-1)?.kind === "key"
+      ? hasPath(allOwnedPaths, path)
+      : ownsPath(allOwnedPaths, path, allOwnedPaths);
+  const isDefault = isJsonEqual(value, valueIn(input.dryRunCreated ?? {}, path));
+  return value !== null && !isOwned && !isDefault;
+}
+
+/** The fields that no manager owns, and that a newly created object would not have. */
+function inferUnownedFields({ input, entries, allOwnedPaths }: DriftAnalysis): FieldSet {
+  const { live, dryRunCreated } = input;
+  if (dryRunCreated === undefined) return EMPTY_SET;
+  const sets = entries.map((entry) => entry.fields);
+  // The live entries may own no list item, so only the dry run's entry shows how lists are keyed.
+  const dryRunSets = readManagerEntries(dryRunCreated).entries.map((entry) => entry.fields);
+  const paths = diffJson(live, dryRunCreated, shapeOf([...sets, ...dryRunSets]))
     .filter(({ kind, after }) => kind === "value" && after === undefined)
-    .filter(({ path }) => canBeDrift(path) && !setsPath(git, path))
-    .filter(({ path }) => !sets.some((set) => ownsPath(set, path, analysis.allOwnedPaths)))
-    .filter(({ path }) => !isExemptPath(analysis, formatPath(path)))
-    .map(({ path, before }) => ({
-      ...makeFoundDrift(analysis, {
-        class: "added",
-        path: formatPath(path),
-        value: before,
-        owners: [],
-      }),
-      parsedPath: path,
-      category: "value",
-      unownedPaths: fieldSetOf([path]),
-    }));
+    .map(({ path }) => path)
+    .filter((path) => !sets.some((set) => ownsPath(set, path, allOwnedPaths)));
+  return fieldSetOf(paths);
 }
 
 /** Whether an unowned path can be drift. In `metadata`, only labels and annotations can. */

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { stringify } from "yaml";
 import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../src/core/model/object/live-object.ts";
+import { yamlOf } from "../../support/agent/tool-repository.ts";
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
@@ -16,13 +17,22 @@ import {
   deployment,
   idIn,
   manifestFiles,
+  service,
   withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf } from "../../support/ownership/managed-fields.ts";
+import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { fluxObject, kustomization } from "../../support/stack/flux-objects.ts";
 
 const WEB = deployment("web", { metadata: { annotations: { team: "red" } } });
 const SKY = configMapManifest("sky", { colour: "blue", only: "here" });
+const ORIGIN = "https://git.example/team/fleet";
+
+function fluxLabels(name: string): JsonObject {
+  const group = "kustomize.toolkit.fluxcd.io";
+  return { [`${group}/name`]: name, [`${group}/namespace`]: "flux-system" };
+}
 
 /**
  * The manifest as a file, annotated with `lockstep.dev/mode: "off"`. It is written as YAML 1.1 to
@@ -42,7 +52,7 @@ describeReal("lockstep release", () => {
   afterEach(async () => workspace.close());
 
   async function run(...args: readonly string[]): Promise<LockstepResult> {
-    return lockstep(args, { folder: workspace.folder });
+    return lockstep(args, { folder: workspace.folder, env: { PATH: pathWith("kustomize") } });
   }
 
   async function live(manifest: JsonObject): Promise<JsonObject> {
@@ -141,8 +151,10 @@ describeReal("lockstep release", () => {
     expect((await live(SKY))["data"]).toEqual({ colour: "blue" });
   });
 
-  test("releases a stack that is no longer configured; a dry run writes nothing, and adding the stack again restarts no pod", async () => {
-    await workspace.commit(manifestFiles(SKY, WEB));
+  test("releases a stack that is no longer configured; a dry run writes nothing, and adding the stack again removes dropped fields and restarts no pod", async () => {
+    const ports = [80, 81].map((port) => ({ name: `port-${port}`, port }));
+    const dock = service("dock", { ports, sessionAffinity: "ClientIP" });
+    await workspace.commit(manifestFiles(SKY, WEB, dock));
     await run("sync");
     const uidsBefore = await eventually("the ReplicaSet and its pod exist", async () => {
       const found = await workloadUids();
@@ -156,7 +168,7 @@ describeReal("lockstep release", () => {
     expect(checkSchema("release-document", dryRun.stdout)).toEqual({
       stack: "shop",
       dryRun: true,
-      objects: [SKY, WEB].map((each) => ({
+      objects: [SKY, WEB, dock].map((each) => ({
         id: idIn(workspace.namespace, each),
         outcome: "released",
         message: "",
@@ -165,7 +177,7 @@ describeReal("lockstep release", () => {
     expect(await auditSince(mark, { user: workspace.user.name, isWrite: true })).toEqual([]);
 
     const releaseResult = await run("release", "shop");
-    expect([releaseResult.code, releaseResult.stdout.includes("2 objects released")]).toEqual([
+    expect([releaseResult.code, releaseResult.stdout.includes("3 objects released")]).toEqual([
       0,
       true,
     ]);
@@ -182,9 +194,47 @@ describeReal("lockstep release", () => {
       stderr: expect.stringContaining("unknown stack shop"),
     });
     await workspace.configure();
+    await workspace.commit(manifestFiles(service("dock", { ports: ports.slice(0, 1) })));
+    expect((await run("plan")).stdout).toContain("81");
     expect((await run("sync")).code).toBe(0);
+    expect((await live(dock))["spec"]).toMatchObject({
+      ports: [{ port: 80 }],
+      sessionAffinity: "None",
+    });
     expect(lockstepMetadataKeys(await live(WEB))).toHaveLength(3);
     expect(await workloadUids()).toEqual(uidsBefore);
+  });
+
+  test("gives an object to the Kustomization that has it in Git, whose next apply removes a dropped key", async () => {
+    const { namespace } = workspace;
+    async function applyAsFlux(name: string, data: JsonObject): Promise<void> {
+      const labels = fluxLabels(name);
+      const manifest = configMapManifest("sky", data, { namespace, labels });
+      await admin().apply(manifest, { fieldManager: "kustomize-controller" });
+    }
+    async function configure(mode: string): Promise<void> {
+      const children = { from: ["flux"], aliases: [ORIGIN] };
+      await workspace.configure({ source: { path: "clusters" }, stack: { children, mode } });
+    }
+    await applyAsFlux("earlier", { colour: "blue", only: "here" });
+    await workspace.commit({
+      "clusters/all.yaml": yamlOf(
+        fluxObject("GitRepository", "flux-system", { url: ORIGIN, ref: { branch: "main" } }),
+        kustomization("present", { targetNamespace: namespace }),
+      ),
+      "present/sky.yaml": yamlOf(SKY),
+    });
+    await configure("enforce");
+    expect((await run("sync")).code).toBe(0);
+    await configure("off");
+
+    expect((await run("release", "shop")).code).toBe(0);
+
+    const released = await live(SKY);
+    expect(objectAt(released, "metadata", "labels")).toEqual(fluxLabels("present"));
+    expect(entriesOf(released)).toEqual(["kustomize-controller Apply"]);
+    await applyAsFlux("present", { colour: "blue" });
+    expect((await live(SKY))["data"]).toEqual({ colour: "blue" });
   });
 
   test("waits until a running agent stops managing the object, which then stays released", async () => {

@@ -1,13 +1,26 @@
+import type { Successor } from "../../../core/drift/ownership/handover.ts";
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { labelOf } from "../../../core/model/object/live-object.ts";
-import { type ObjectRef, parseKind } from "../../../core/model/object/object-id.ts";
+import {
+  apiVersionOf,
+  type ObjectId,
+  type ObjectRef,
+  objectKey,
+  parseKind,
+} from "../../../core/model/object/object-id.ts";
 import { ANY_KIND } from "../../../core/plan/inventory/apply-set.ts";
 import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
+import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
 import { failedRelease, releaseObject } from "../../apply/release.ts";
 import { listMembers } from "../../cache/member-kinds.ts";
-import { deleteStackState, readStateConfigMaps, type StackToRelease } from "./state.ts";
+import {
+  deleteStackState,
+  readStateConfigMaps,
+  readStatusJson,
+  type StackToRelease,
+} from "./state.ts";
 
 /** The result of releasing a stack. */
 export interface ReleaseResult {
@@ -29,22 +42,80 @@ export async function releaseStack(
   {
     isDryRun,
     beforeEachWrite,
-  }: { readonly isDryRun: boolean; readonly beforeEachWrite: () => Promise<void> },
+    successors = new Map(),
+  }: {
+    readonly isDryRun: boolean;
+    readonly beforeEachWrite: () => Promise<void>;
+    readonly successors?: SuccessorsByStack;
+  },
 ): Promise<ReleaseResult> {
   const members = await findMembers(stack);
   const results: ReleasedObject[] = [...members.listFailures];
+  const successorOf = await readSuccessorsOfMembers(stack, successors);
+  const options = { ...stack.ports, ...releaseOptionsOf(stack), isDryRun };
   for (const ref of members.refs) {
     await beforeEachWrite();
-    results.push(
-      await releaseObject(ref, { ...stack.ports, ...releaseOptionsOf(stack), isDryRun }),
-    );
+    results.push(await releaseObject(ref, { ...options, successor: successorOf(ref.id) }));
   }
+  await beforeEachWrite();
+  if (!isDryRun) results.push(...(await correctDeclaration(stack, successors)));
   // Any failed release has the outcome `refused`.
   const hasNoFailures = results.every(({ outcome }) => outcome !== "refused");
   const mayHaveMoreMembers = members.listFailures.length > 0;
   if (!hasNoFailures || isDryRun) return { objects: results, mayHaveMoreMembers };
   await beforeEachWrite();
   return { objects: [...results, ...(await deleteStackState(stack))], mayHaveMoreMembers };
+}
+
+/** The objects of Flux or Argo CD that apply the stacks after a release, by stack name. */
+export type SuccessorsByStack = ReadonlyMap<string, Successor>;
+
+/**
+ * Returns a function that finds the successor of a member. An orphan has none, or a tool would
+ * delete what Lockstep has kept. One that is moving gets that of the stack that has it in Git.
+ * @throws {ClusterError}
+ */
+export async function readSuccessorsOfMembers(
+  stack: StackToRelease,
+  successors: SuccessorsByStack,
+): Promise<(id: ObjectId) => Successor | undefined> {
+  const status = successors.size > 0 ? readStatus(await readStatusJson(stack)) : undefined;
+  const stackNames = new Map(
+    status?.orphans.filter(({ hook }) => !hook).map(({ id, movingTo = "" }) => [id, movingTo]),
+  );
+  return (id) => successors.get(stackNames.get(objectKey(id)) ?? stack.name);
+}
+
+/**
+ * Makes the marks of the live Kustomization, HelmRelease or Application name its present parent. If
+ * it has moved, its earlier parent would delete it, and with it the whole application.
+ * @returns the failure, if there is one.
+ */
+async function correctDeclaration(
+  stack: StackToRelease,
+  successors: SuccessorsByStack,
+): Promise<readonly ReleasedObject[]> {
+  const id = successors.get(stack.name)?.owner?.id;
+  const successor = successors.get(stack.parent?.name ?? "");
+  if (id === undefined || successor === undefined) return [];
+  const { agentCluster: cluster, clock } = stack.ports;
+  try {
+    const served = await cluster.findKind(id);
+    if (served === undefined) return [];
+    const result = await releaseObject(
+      { id, apiVersion: apiVersionOf(served) },
+      {
+        ...releaseOptionsOf(stack),
+        cluster,
+        clock,
+        isDryRun: false,
+        successor: { ...successor, needsMarks: true },
+      },
+    );
+    return result.outcome === "refused" ? [result] : [];
+  } catch (error) {
+    return [failedRelease(objectKey(id), error)];
+  }
 }
 
 /**

@@ -2,8 +2,10 @@ import { releaseObject } from "../../../agent/apply/release.ts";
 import { withExclusiveAccess } from "../../../agent/operations/release/exclusive-access.ts";
 import {
   type ReleaseResult,
+  readSuccessorsOfMembers,
   releaseOptionsOf,
   releaseStack,
+  type SuccessorsByStack,
 } from "../../../agent/operations/release/stack.ts";
 import { groupLeaseNamesOf } from "../../../core/config/children/lease-name.ts";
 import { countText } from "../../../core/model/base/text.ts";
@@ -22,9 +24,11 @@ import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import type { Palette } from "../../terminal/palette.ts";
+import { readSuccessors } from "./successors.ts";
 import { findReleaseTarget, type ReleaseTarget } from "./targets.ts";
 
 type ReleaseCommand = CommandOf<"release">;
+type ReleaseRequest = ReleaseCommand & { readonly successors: SuccessorsByStack };
 
 /**
  * `release`: stops managing an object or a whole stack, without deleting it. The target must first
@@ -45,12 +49,14 @@ export async function releaseObjects(
     await printKubeContext(loaded.config, context);
     const targetResult = await findReleaseTarget(command.target, { loaded, opened, context });
     if (!targetResult.ok) return showValidationErrors(command, targetResult.problems, context);
+    const target = targetResult.value;
+    const successors = await readSuccessors(target, loaded, context);
     const { objects, mayHaveMoreMembers } = await releaseWithChildren(
-      targetResult.value,
-      command,
+      target,
+      { ...command, successors },
       context,
     );
-    const stack = targetResult.value.kind === "nothing" ? "" : targetResult.value.stack.name;
+    const stack = target.kind === "nothing" ? "" : target.stack.name;
     const document = { stack, dryRun: command.isDryRun, objects };
     showDocument(command, document, context, (_, { palette }) => renderRelease(document, palette));
     if (mayHaveMoreMembers) return EXIT_CODES.requestFailed;
@@ -68,7 +74,7 @@ export async function releaseObjects(
  */
 async function releaseWithChildren(
   target: ReleaseTarget,
-  command: ReleaseCommand,
+  command: ReleaseRequest,
   context: CommandContext,
 ): Promise<ReleaseResult> {
   if (target.kind !== "stack" || target.children.length === 0) {
@@ -90,7 +96,7 @@ async function releaseWithChildren(
 
 async function release(
   target: ReleaseTarget,
-  { isDryRun, timeoutMs }: ReleaseCommand,
+  { isDryRun, timeoutMs, successors }: ReleaseRequest,
   { log, signal }: CommandContext,
 ): Promise<ReleaseResult> {
   if (target.kind === "nothing") {
@@ -101,12 +107,19 @@ async function release(
   const ref = target.kind === "object" ? target.ref : undefined;
   async function run(assertLeader?: () => void): Promise<ReleaseResult> {
     if (ref === undefined) {
-      return releaseStack(stack, { isDryRun, beforeEachWrite: async () => assertLeader?.() });
+      return releaseStack(stack, {
+        isDryRun,
+        successors,
+        beforeEachWrite: async () => assertLeader?.(),
+      });
     }
+    const successor = (await readSuccessorsOfMembers(stack, successors))(ref.id);
     const object = await releaseObject(ref, {
       ...stack.ports,
       ...releaseOptionsOf(stack),
       isDryRun,
+      // An object of a running stack usually leaves Git next. With new marks, a tool would prune it.
+      successor: successor && { ...successor, needsMarks: revision !== undefined },
     });
     return { objects: [object], mayHaveMoreMembers: false };
   }

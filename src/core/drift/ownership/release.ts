@@ -3,9 +3,17 @@ import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../model/base/control-keys.ts
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
 import { resourceVersionOf } from "../../model/object/live-object.ts";
 import { pointerOf } from "../../model/object/pointer.ts";
-import { hasPath } from "./fields/field-set.ts";
+import { EMPTY_SET, type FieldSet, hasPath, nodeAt } from "./fields/field-set.ts";
+import { parseFieldSet } from "./fields/fields-v1.ts";
 import { type ManagerEntry, readManagerEntries } from "./fields/manager-entry.ts";
 import { fieldPath } from "./fields/path.ts";
+import {
+  findHandover,
+  type Handover,
+  planMarks,
+  type Successor,
+  withSuccessorEntry,
+} from "./handover.ts";
 
 interface ReleaseInput {
   readonly live: JsonObject;
@@ -13,18 +21,27 @@ interface ReleaseInput {
   readonly managers: readonly string[];
   /** The time of the release, as RFC 3339 in whole seconds. */
   readonly time: string;
+  /** The object of Flux or Argo CD that applies the object next, if there is one. */
+  readonly successor?: Successor | undefined;
 }
 
 /**
- * Plans the release of an object, which removes Lockstep's Apply entry, labels and annotations. All
- * other values and entries are kept. Lockstep's fields become unowned, so the next tool can apply
- * them without conflicts.
- * @returns A JSON patch guarded by the resourceVersion. It is empty if there is nothing to
- * remove.
+ * Plans the next patch of an object's release, which removes Lockstep's Apply entry, labels and
+ * annotations. A successor gets Lockstep's fields. Without one they become unowned, so the next
+ * tool can apply them without conflicts.
+ *
+ * The server records a patch's author as the owner of the values that it sets. So a successor's
+ * marks are set by a patch of their own, and the next one passes them on.
+ * @returns A JSON patch guarded by the resourceVersion. It is empty if the release is complete.
  */
 export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
   const { live } = input;
-  const operations = [...removeControlKeys(live), ...replaceOwnEntries(input)];
+  const handover = findHandover(input);
+  const markChanges = handover === undefined ? [] : planMarks(handover);
+  const operations =
+    markChanges.length > 0
+      ? markChanges
+      : [...removeControlKeys(live), ...replaceOwnEntries(input, handover)];
   if (operations.length === 0) return [];
   const resourceVersion = resourceVersionOf(live);
   return [
@@ -34,8 +51,9 @@ export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
 }
 
 /**
- * Removes Lockstep's labels and annotations, except `filled-by`, `shared` and `hash-inputs`. Those
- * on the pod template are kept too, because removing them would restart the pods.
+ * Removes Lockstep's labels and annotations. Those on the pod template stay, because removing them
+ * would restart the pods. So does `filled-by`: without it, managing the object again would delete
+ * the data that a controller wrote.
  */
 function removeControlKeys(live: JsonObject): readonly Operation[] {
   return [
@@ -58,6 +76,8 @@ function isLockstepAnnotation(key: string): boolean {
     key === CONTROL_KEYS.revision ||
     key === CONTROL_KEYS.rendered ||
     key === CONTROL_KEYS.sourcePath ||
+    key === CONTROL_KEYS.shared ||
+    key === CONTROL_KEYS.hashInputs ||
     key.startsWith(CONTROL_PREFIXES.seen)
   );
 }
@@ -67,10 +87,13 @@ function metadataPointer(field: "labels" | "annotations"): (key: string) => stri
 }
 
 /**
- * Replaces Lockstep's entries with the release marker (see `renderReleaseMarker`). It works on the
- * raw entries, so that one with unparsable fields is removed too.
+ * Replaces Lockstep's entries with the successor's, or else with the release marker. It works on
+ * the raw entries, so that one with unparsable fields is removed too.
  */
-function replaceOwnEntries({ live, managers, time }: ReleaseInput): readonly Operation[] {
+function replaceOwnEntries(
+  { live, managers, time }: ReleaseInput,
+  handover: Handover | undefined,
+): readonly Operation[] {
   const rawEntries = listAt(live, "metadata", "managedFields");
   const ownEntries = rawEntries.filter((raw) => isLockstepEntry(raw, managers));
   if (ownEntries.length === 0) return [];
@@ -78,8 +101,12 @@ function replaceOwnEntries({ live, managers, time }: ReleaseInput): readonly Ope
   const others = rawEntries.filter(
     (raw) => !ownEntries.includes(raw) && !markers.some((marker) => marker.raw === raw),
   );
-  const releaseMarker = renderReleaseMarker(textAt(ownEntries[0], "apiVersion") ?? "", time);
-  return [{ op: "replace", path: "/metadata/managedFields", value: [...others, releaseMarker] }];
+  const apiVersion = textAt(ownEntries[0], "apiVersion") ?? "";
+  const value =
+    handover === undefined
+      ? [...others, renderReleaseMarker(ownEntries[0], { apiVersion, time })]
+      : withSuccessorEntry(others, handover, { apiVersion, time });
+  return [{ op: "replace", path: "/metadata/managedFields", value }];
 }
 
 function isLockstepEntry(raw: Json, managers: readonly string[]): boolean {
@@ -102,19 +129,29 @@ const MARKER_PATH = fieldPath(["metadata", "annotations", MARKER_ANNOTATION]);
  * An entry that replaces Lockstep's on a released object, and owns no existing field.
  *
  * An empty `managedFields` would be a reset: the server would stop tracking updates, and the next
- * apply would conflict with `before-first-apply`. If Lockstep manages the object again, the marker
- * also shows that the unowned fields were its own.
- * @param time RFC 3339 in whole seconds.
+ * apply would conflict with `before-first-apply`. Below its own path, where they conflict with
+ * nothing, the marker lists the fields that were Lockstep's.
  */
-function renderReleaseMarker(apiVersion: string, time: string): JsonObject {
+function renderReleaseMarker(
+  ownEntry: Json | undefined,
+  written: { readonly apiVersion: string; readonly time: string },
+): JsonObject {
+  const fieldsV1 = objectAt(ownEntry, "fieldsV1") ?? {};
+  const isListed = Object.keys(fieldsV1).length > 0 && parseFieldSet(fieldsV1).ok;
+  const released = isListed ? { ".": {}, ...fieldsV1 } : {};
   return {
     manager: RELEASE_MARKER_MANAGER,
     operation: "Update",
-    apiVersion,
-    time,
+    ...written,
     fieldsType: "FieldsV1",
-    fieldsV1: { "f:metadata": { "f:annotations": { [`f:${MARKER_ANNOTATION}`]: {} } } },
+    fieldsV1: { "f:metadata": { "f:annotations": { [`f:${MARKER_ANNOTATION}`]: released } } },
   };
+}
+
+/** The fields that Lockstep owned when it released the object. Empty if they were not recorded. */
+export function releasedFieldsOf(entries: readonly ManagerEntry[]): FieldSet {
+  const marker = entries.find(isReleaseMarker);
+  return (marker && nodeAt(marker.fields, MARKER_PATH)?.children) ?? EMPTY_SET;
 }
 
 export function isReleaseMarker({

@@ -209,7 +209,7 @@ function removeMovedPaths(
  * Whether a set owns a live scalar, list or list item. After a transfer, an entry often keeps only
  * maps without their members, such as `f:annotations: {}`, or the write-only `stringData`.
  */
-function ownsValue(set: FieldSet, live: JsonObject): boolean {
+export function ownsValue(set: FieldSet, live: JsonObject): boolean {
   return leavesOf(set).some((path) => {
     const found = resolvePath(live, path);
     if (found.kind === "missing" || found.value === null) return false;

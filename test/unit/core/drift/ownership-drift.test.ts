@@ -145,6 +145,48 @@ describe("findDrift for ownership drift", () => {
   });
 });
 
+describe("findDrift for an object that was released", () => {
+  const itemFields = { ".": {}, "f:name": {} };
+  const envFields = { 'k:{"name":"A"}': itemFields, 'k:{"name":"B"}': itemFields };
+  const fields = { "f:spec": { "f:env": envFields, "f:policy": {}, "f:port": {} } };
+  const spec = { env: [{ name: "A" }, { name: "B" }], policy: "Always", port: 80 };
+  const desired = { ...body({}), spec: { env: [{ name: "A" }] } };
+  const dryRunCreated = withManagedFields(
+    { ...desired, spec: { ...desired.spec, policy: "Never", port: 80 } },
+    [rawEntry("lockstep", { "f:spec": { "f:env": { 'k:{"name":"A"}': itemFields } } })],
+  );
+
+  test.each([
+    {
+      what: "fields that Git dropped are claimed, unless they have their default",
+      released: fields,
+      others: [],
+      expected: ["/spec/env/[name=B]", "/spec/policy"],
+    },
+    {
+      what: "a field with a new owner is not claimed",
+      released: fields,
+      others: [rawEntry("operator", { "f:spec": { "f:policy": {} } }, { subresource: "status" })],
+      expected: ["/spec/env/[name=B]"],
+    },
+    {
+      what: "a dropped list item is claimed even if the release did not record its fields",
+      released: {},
+      others: [],
+      expected: ["/spec/env/[name=B]"],
+    },
+  ])("$what", ({ released, others, expected }) => {
+    const marker = rawEntry("lockstep-released", {
+      "f:metadata": { "f:annotations": { "f:lockstep.dev/released": { ".": {}, ...released } } },
+    });
+    const releasedObject = withManagedFields({ ...body({}), spec }, [marker, ...others]);
+    const claims = driftLines({ live: releasedObject, desired, dryRunCreated }).filter((line) =>
+      line.endsWith("claim"),
+    );
+    expect(claims.map((line) => line.split(" ")[1])).toEqual(expected);
+  });
+});
+
 function body(data: JsonObject): JsonObject {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "c" }, data };
 }

@@ -64,6 +64,10 @@ export function respectsIgnoreDifferences(application: JsonObject): boolean {
   return optionsOf(application).includes("RespectIgnoreDifferences=true");
 }
 
+export function usesServerSideApply(application: JsonObject): boolean {
+  return optionsOf(application).includes("ServerSideApply=true");
+}
+
 /** The keys of a stack that say when and how it is applied. */
 export function mapSyncPolicy(application: JsonObject, diagnostics: Diagnostics): JsonObject {
   const options = optionsOf(application);

@@ -19,7 +19,7 @@ const UNPARSABLE_ENTRY = rawEntry("lockstep/Apply", { "?": {} });
 const SCALE_ENTRY = rawEntry("lockstep/Apply", FIELDS, { subresource: "scale" });
 const RELEASE_MARKER = rawEntry(
   "lockstep-released/Update",
-  { "f:metadata": { "f:annotations": { "f:lockstep.dev/released": {} } } },
+  { "f:metadata": { "f:annotations": { "f:lockstep.dev/released": { ".": {}, ...FIELDS } } } },
   { time: TIME },
 );
 const OLDER_RELEASE_MARKER = { ...RELEASE_MARKER, time: "2029-01-01T00:00:00Z" };
@@ -39,7 +39,13 @@ const WITH_SOURCE_LABELS = configMapManifest(
   { a: "1" },
   {
     labels: { app: "a", "source.lockstep.dev/u1": "true" },
-    annotations: { "lockstep.dev/seen-0123": "k1.a k1.a", "lockstep.dev/version": "1" },
+    annotations: {
+      "lockstep.dev/seen-0123": "k1.a k1.a",
+      "lockstep.dev/version": "1",
+      "lockstep.dev/shared": "true",
+      "lockstep.dev/hash-inputs": "x",
+      "lockstep.dev/filled-by": "[]",
+    },
   },
 );
 
@@ -75,7 +81,7 @@ describe("planObjectRelease", () => {
     {
       live: withManagedFields(WITH_SOURCE_LABELS, [LOCKSTEP_ENTRY]),
       expected:
-        '-source.lockstep.dev~1u1 | -lockstep.dev~1seen-0123 | lockstep-released Update | at "7"',
+        '-source.lockstep.dev~1u1 | -lockstep.dev~1seen-0123 | -lockstep.dev~1shared | -lockstep.dev~1hash-inputs | lockstep-released Update | at "7"',
     },
     {
       live: withManagedFields(WITHOUT_LABELS, [OLD_NAME_ENTRY, LOCKSTEP_ENTRY]),

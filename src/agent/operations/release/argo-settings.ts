@@ -1,0 +1,47 @@
+import { ARGO_SETTINGS_NAME, type ToolOwner } from "../../../core/catalogue/delivery/tracking.ts";
+import type { Successor } from "../../../core/drift/ownership/handover.ts";
+import { idOf } from "../../../core/model/object/live-object.ts";
+import type { ClusterPort } from "../../../ports/cluster-port.ts";
+
+const SELECTION = {
+  apiVersion: "v1",
+  kind: "ConfigMap",
+  namespace: "",
+  name: ARGO_SETTINGS_NAME,
+  labelSelector: "",
+};
+
+/**
+ * Adds to each Application the settings of its Argo CD: the one in its namespace, or else the only
+ * one in the cluster.
+ * @throws {ClusterError}
+ */
+export async function withArgoSettings(
+  successors: ReadonlyMap<string, Successor>,
+  cluster: Pick<ClusterPort, "list">,
+): Promise<ReadonlyMap<string, Successor>> {
+  const [namespace, ...otherNamespaces] = new Set(
+    [...successors.values()].flatMap(({ kind, owner }) =>
+      kind === "Application" && owner ? owner.id.namespace : [],
+    ),
+  );
+  if (namespace === undefined) return successors;
+  // A user may be allowed to read only Argo CD's namespace, which usually has all Applications.
+  const inNamespace =
+    otherNamespaces.length === 0 ? await cluster.list({ ...SELECTION, namespace }) : [];
+  const found = inNamespace.length > 0 ? inNamespace : await cluster.list(SELECTION);
+  function withSettings(owner: ToolOwner): ToolOwner {
+    const local = found.find((each) => idOf(each).namespace === owner.id.namespace);
+    return { ...owner, argoSettings: local ?? (found.length === 1 ? found[0] : undefined) };
+  }
+  return new Map(
+    [...successors].map(([name, successor]) => [
+      name,
+      {
+        ...successor,
+        owner: successor.owner && withSettings(successor.owner),
+        otherOwners: successor.otherOwners?.map(withSettings) ?? [],
+      },
+    ]),
+  );
+}
