@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { parseConfig } from "../../src/core/config/parsing/parser.ts";
 import { checkManagerPattern } from "../../src/core/config/values/rules.ts";
 import { checkSchedule } from "../../src/core/config/values/schedule.ts";
+import { Regex } from "../../src/core/model/base/regex.ts";
 import { MINIMAL_CONFIG } from "../support/cli/config-text.ts";
 import { propertyRuns } from "../support/runner/property-runs.ts";
 
@@ -147,7 +148,7 @@ describe("the adapters can use every value that the core accepts", () => {
         fc.array(piece, { minLength: 1, maxLength: 8 }).map((all) => all.join("")),
         (source) => {
           fc.pre(checkManagerPattern(`/${source}/`).ok);
-          expect(() => new RegExp(source)).not.toThrow();
+          expect(() => new Regex(source).testWhole("a")).not.toThrow();
         },
       ),
       propertyRuns(1_000),

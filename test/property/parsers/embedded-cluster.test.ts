@@ -150,6 +150,7 @@ describeParser("the string formats of a CRD", {
 
 describeParser("a pattern in a CRD", {
   parse: compilePattern,
+  isRejection: (compiled) => typeof compiled === "string",
   samples: [String.raw`(?i)^[a-z\-]+(?:\.\p{L}{1,3})?$`],
   length: 64 * KIB,
   worstCases: [["", "("]],

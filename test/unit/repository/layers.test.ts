@@ -44,7 +44,7 @@ const CORE_LIBRARIES = [
   "semver",
   "dequal",
   "zod",
-  "ignore",
+  "re2js",
   "fast-json-patch",
   "diff",
   "@marcbachmann/cel-js",

@@ -220,16 +220,13 @@ function extensionErrors(schema: JsonObject, fieldPath: string): readonly FieldE
   ];
 }
 
-/**
- * Validates a `pattern`, but reports only an unclosed parenthesis. Other patterns that JavaScript
- * rejects may be valid in Go.
- */
 function patternErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const pattern = textAt(schema, "pattern") ?? "";
-  const hasUnclosedParenthesis =
-    compilePattern(pattern) === undefined && compilePattern(`${pattern})`) !== undefined;
-  const detail = `must be a valid regular expression, but isn't: error parsing regexp: missing closing ): \`${pattern}\``;
-  return hasUnclosedParenthesis ? [invalid(fieldPath, pattern, detail)] : [];
+  const compiled = compilePattern(pattern);
+  if (typeof compiled !== "string") return [];
+  return [
+    invalid(fieldPath, pattern, `must be a valid regular expression, but isn't: ${compiled}`),
+  ];
 }
 
 /** Checks that a default matches its own schema, and has no field that would be pruned. */

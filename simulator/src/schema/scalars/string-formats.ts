@@ -1,4 +1,6 @@
 import { isIP, isIPv6 } from "node:net";
+import { LRUCache } from "lru-cache";
+import { RE2JS, RE2JSException } from "re2js";
 import { parseTime } from "./time.ts";
 
 const UUID = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
@@ -74,22 +76,17 @@ function withoutLeadingZeros(text: string): string {
   return text.replaceAll(/(^|\.)0+(?=\d)/g, "$1");
 }
 
-/**
- * Compiles a CRD's RE2 pattern as a JavaScript one, which is nearly the same. Returns `undefined`
- * if JavaScript rejects it.
- *
- * @see https://github.com/google/re2/wiki/Syntax
- */
-export function compilePattern(pattern: string): RegExp | undefined {
-  // RE2 sets flags with a prefix such as `(?i)`, which JavaScript does not accept.
-  const [, flags = "", source = ""] = /^(?:\(\?([is]+)\))?(.*)$/s.exec(pattern) ?? [];
-  // Try Unicode mode first. It rejects some escapes that RE2 allows, so fall back to the normal mode.
-  for (const candidateFlags of [`${flags}u`, flags]) {
-    try {
-      return new RegExp(source, candidateFlags);
-    } catch (error) {
-      if (!(error instanceof SyntaxError)) throw error;
-    }
+/** Compiling costs far more than matching, and a pattern is matched against every write of its kind. */
+const compiledPatterns = new LRUCache<string, RE2JS>({ max: 500 });
+
+/** Compiles a CRD's pattern with RE2, like the real server. A string is the error of an invalid one. */
+export function compilePattern(pattern: string): RE2JS | string {
+  try {
+    const compiled = compiledPatterns.get(pattern) ?? RE2JS.compile(pattern);
+    compiledPatterns.set(pattern, compiled);
+    return compiled;
+  } catch (error) {
+    if (!(error instanceof RE2JSException)) throw error;
+    return error.message;
   }
-  return undefined;
 }

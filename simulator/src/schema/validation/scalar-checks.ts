@@ -141,9 +141,10 @@ function checkLengthAndPattern(
     : [inBodyError(path, text, `should match '${pattern}'`)];
 }
 
-/** A pattern that JavaScript cannot compile accepts every string. */
+/** An invalid pattern, which an earlier version may have stored, accepts every string. */
 function matches(text: string, pattern: string): boolean {
-  return compilePattern(pattern)?.test(text) ?? true;
+  const compiled = compilePattern(pattern);
+  return typeof compiled === "string" || compiled.test(text);
 }
 
 function inBodyError(path: string, value: Json, text: string): FieldError {

@@ -6,6 +6,7 @@ import { findConflicts } from "../parsing/conflicts.ts";
 import { describeIssue } from "../parsing/issues.ts";
 import type { LocatedYaml } from "../parsing/locations.ts";
 import { normaliseStack } from "../parsing/parser.ts";
+import { refuseSlowRegexes } from "../parsing/regexes.ts";
 import { configFileSchema } from "../schema/schema.ts";
 import type { Declaration } from "./declarations.ts";
 
@@ -87,6 +88,7 @@ export function parseSpec(
     // The names in `dependsOn` are checked while the child runs, because they may be declared
     // later.
     ...findConflicts(asConfigFile({ ...stack, dependsOn: [] }, where), KEY_PREFIX),
+    ...(parsed.success ? refuseSlowRegexes(parsed.data, where) : []),
   ];
   if (!parsed.success || problems.length > 0) return { ok: false, problems };
   return { ok: true, value: normaliseStack(parsed.data, "") };

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { Expression, ExpressionPath } from "../../catalogue/expression/expression.ts";
 import { parseExpression, parseFieldPath } from "../../catalogue/expression/parser.ts";
+import { findRe2Error, isJavaScriptRegex } from "../../model/base/regex.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { STRING_CHECKS } from "./text.ts";
 
@@ -45,57 +46,21 @@ export function checkTime(text: string): Checked<string> {
   );
 }
 
-/** The state of the regular expression check after a token. */
-interface RegexState {
-  /** Whether the whole expression, and then each open group, contains a quantifier. */
-  readonly hasQuantifierByGroup: readonly boolean[];
-  /**
-   * What a quantifier would apply to here. `quantified-group` is a group that already contains a
-   * quantifier.
-   */
-  readonly previousToken: "nothing" | "atom" | "quantified-group";
-}
-
-/** One character or range in `[…]`. A literal hyphen must be escaped, first or last. */
-const CLASS_MEMBER = String.raw`(\\(?:[dDwWsS]|[^A-Za-z0-9])|[^\]\\-])(?:-(\\[^A-Za-z0-9]|[^\]\\-]))?`;
-
-/** One token: an escape, a character class, `(`, one of `)|^$`, a quantifier or a literal. */
-const TOKEN = new RegExp(
-  [
-    String.raw`\\(?:[dDwWsS]|[^A-Za-z0-9])`,
-    String.raw`\[\^?-?(?:${CLASS_MEMBER})+-?\]`,
-    String.raw`\((?:\?:)?`,
-    "[)|^$]",
-    String.raw`(?:[*+?]|\{\d{1,3}(?:,\d{0,3})?\})\??`,
-    String.raw`[^\\[\](){}|^$*+?]`,
-  ].join("|"),
-  "gsu",
-);
-
 const EXPECTED_MANAGER_PATTERN =
-  "an exact name, a prefix and *, or a regular expression between slashes, made of plain characters, . [a-z] \\d \\w \\s ( ) | * + ? {n,m} ^ $";
+  "an exact name, a prefix and *, or a regular expression between slashes";
 
-/**
- * Validates the `manager` of an allow rule: an exact name, `prefix*` or `/regex/`.
- *
- * Regular expressions are limited to a subset of JavaScript's that always compiles without flags.
- * Nested quantifiers are rejected, because they can take exponential time and field manager names
- * are untrusted.
- */
+/** Validates the `manager` of an allow rule: an exact name, `prefix*` or `/regex/`. */
 export function checkManagerPattern(text: string): Checked<string> {
   const error = findPatternError(text);
   return error === undefined ? { ok: true, value: text } : invalid(error, EXPECTED_MANAGER_PATTERN);
 }
 
-/**
- * Validates a regular expression, with the limits of `checkManagerPattern`. An empty one matches
- * everything.
- */
+/** Validates a regular expression. An empty one matches everything. */
 export function checkRegex(text: string): Checked<string> {
   const error = text.length > 512 ? "is too long" : findRegexError(text);
   return error === undefined
     ? { ok: true, value: text }
-    : invalid(error, "a regular expression such as web-.*, without nested quantifiers");
+    : invalid(error, "a regular expression such as web-.*");
 }
 
 function findPatternError(text: string): string | undefined {
@@ -112,79 +77,11 @@ function findPatternError(text: string): string | undefined {
   return undefined;
 }
 
+/** A pattern that only JavaScript accepts passes here. `parsing/regexes.ts` decides by its origin. */
 function findRegexError(source: string): string | undefined {
-  const tokens = tokensOf(source);
-  if (tokens === undefined) return "uses unsupported regular expression syntax";
-  let state: RegexState = { hasQuantifierByGroup: [false], previousToken: "nothing" };
-  for (const token of tokens) {
-    const next = readToken(token, state);
-    if (typeof next === "string") return next;
-    state = next;
-  }
-  return state.hasQuantifierByGroup.length === 1 ? undefined : "has an unclosed group";
-}
-
-/** Returns the state after the token, or an error message. */
-function readToken(
-  token: string,
-  { hasQuantifierByGroup, previousToken }: RegexState,
-): RegexState | string {
-  if (token === ")") {
-    return hasQuantifierByGroup.length === 1
-      ? "has an unmatched closing parenthesis"
-      : closeGroup(hasQuantifierByGroup);
-  }
-  if (/^[*+?{]/.test(token)) {
-    if (previousToken === "nothing") return "has a quantifier with nothing to repeat";
-    if (previousToken === "quantified-group") return "has nested quantifiers";
-    if (hasReversedBounds(token)) return "has a quantifier whose minimum exceeds its maximum";
-    return {
-      hasQuantifierByGroup: [...hasQuantifierByGroup.slice(0, -1), true],
-      previousToken: "nothing",
-    };
-  }
-  if (hasReversedRange(token)) return "has a character range that is out of order";
-  return {
-    hasQuantifierByGroup: token.startsWith("(")
-      ? [...hasQuantifierByGroup, false]
-      : hasQuantifierByGroup,
-    previousToken: /^[(|^$]/.test(token) ? "nothing" : "atom",
-  };
-}
-
-function closeGroup(hasQuantifierByGroup: readonly boolean[]): RegexState {
-  const outer = hasQuantifierByGroup.slice(0, -1);
-  if (hasQuantifierByGroup.at(-1) !== true) {
-    return { hasQuantifierByGroup: outer, previousToken: "atom" };
-  }
-  return { hasQuantifierByGroup: [...outer.slice(0, -1), true], previousToken: "quantified-group" };
-}
-
-function tokensOf(source: string): readonly string[] | undefined {
-  const tokens = source.match(TOKEN) ?? [];
-  return tokens.join("") === source ? tokens : undefined;
-}
-
-/** Detects a quantifier such as `{3,1}`. */
-function hasReversedBounds(quantifier: string): boolean {
-  const [, min, max] = /^\{(\d+),(\d+)\}/.exec(quantifier) ?? [];
-  return min !== undefined && max !== undefined && Number(min) > Number(max);
-}
-
-/** Detects a character class such as `[z-a]`. */
-function hasReversedRange(token: string): boolean {
-  if (!token.startsWith("[")) return false;
-  const members = token
-    .slice(1, -1)
-    .replace(/^\^?-?/, "")
-    .matchAll(new RegExp(CLASS_MEMBER, "gsu"));
-  return [...members].some(
-    ([, from = "", to]) => to !== undefined && codePointOf(from) > codePointOf(to),
-  );
-}
-
-function codePointOf(character: string): number {
-  return character.replace(/^\\/, "").codePointAt(0) ?? 0;
+  const error = findRe2Error(source);
+  if (error === undefined || isJavaScriptRegex(source)) return undefined;
+  return `is not a valid regular expression (${error})`;
 }
 
 /** Splits a dotted path such as `spec.template` into its field names. */

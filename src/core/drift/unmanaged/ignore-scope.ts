@@ -1,3 +1,4 @@
+import { Regex } from "../../model/base/regex.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -62,21 +63,34 @@ function matchesAny(patterns: readonly string[], value: string): boolean {
   return patterns.length === 0 || patterns.some((each) => matchesSegment(each, value));
 }
 
+/** The fields of an ignore rule's `target` that are regular expressions. */
+export const TARGET_REGEX_FIELDS = ["kind", "name", "namespace", "group", "version"] as const;
+
+type Target = NonNullable<IgnoreRule["target"]>;
+type FieldRegexes = readonly (readonly [(typeof TARGET_REGEX_FIELDS)[number], Regex])[];
+
+/** Compiling costs far more than matching, and each rule is matched against every object. */
+const regexesByTarget = new WeakMap<Target, FieldRegexes>();
+
+function regexesOf(target: Target): FieldRegexes {
+  const regexes =
+    regexesByTarget.get(target) ??
+    TARGET_REGEX_FIELDS.flatMap((field): FieldRegexes => {
+      const source = target[field] ?? "";
+      return source === "" ? [] : [[field, new Regex(source)]];
+    });
+  regexesByTarget.set(target, regexes);
+  return regexes;
+}
+
 /** @see https://github.com/fluxcd/pkg/blob/main/ssa/jsondiff/selector.go */
-function matchesTarget(
-  target: NonNullable<IgnoreRule["target"]>,
-  id: ObjectId,
-  body: JsonObject,
-): boolean {
+function matchesTarget(target: Target, id: ObjectId, body: JsonObject): boolean {
   const values = { ...id, version: textAt(body, "apiVersion")?.split("/").at(-1) ?? "" };
   function matchesSelector(selector: string | undefined, field: string): boolean {
     return parseLabelSelector(selector ?? "")?.(objectAt(body, "metadata", field)) === true;
   }
   return (
-    (["kind", "name", "namespace", "group", "version"] as const).every((field) => {
-      const pattern = target[field] ?? "";
-      return pattern === "" || new RegExp(`^(?:${pattern})$`).test(values[field]);
-    }) &&
+    regexesOf(target).every(([field, regex]) => regex.testWhole(values[field])) &&
     matchesSelector(target.labelSelector, "labels") &&
     matchesSelector(target.annotationSelector, "annotations")
   );

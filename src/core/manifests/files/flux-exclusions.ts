@@ -1,9 +1,8 @@
+import { compileIgnoreLine } from "./ignore-rule.ts";
 // The files that Flux leaves out of a source.
 // Source: sourceignore/sourceignore.go and sourceignore/gitignore in github.com/fluxcd/pkg.
 
-import ignore from "ignore";
 import { quoted } from "../../model/base/text.ts";
-import { isRuleTooLong } from "./ignore-lines.ts";
 import { ancestorsOf, folderOf, isWithin } from "./source-tree.ts";
 
 export const SOURCE_IGNORE = ".sourceignore";
@@ -60,6 +59,7 @@ export function describeFluxRule({ pattern, where }: FluxRule): string {
 
 function parseRules(path: string, text: string): readonly FluxRule[] {
   return text
+    .replace(/^\uFEFF/, "")
     .split(/\r?\n/)
     .map((pattern, index) => ({ pattern, folder: folderOf(path), where: `${path}:${index + 1}` }))
     .filter(({ pattern }) => pattern.trim() !== "" && !pattern.startsWith("#"));
@@ -71,8 +71,12 @@ function findMatches({ pattern, folder }: FluxRule, paths: readonly string[]): r
   // commit, and a substring search is much faster than the matcher.
   const literal = /[\w.-]+/.exec(glob.replace(/\[.*/, ""))?.[0] ?? "";
   const candidates = paths.filter((path) => path.includes(literal) && isWithin(path, folder));
-  if (candidates.length === 0 || isRuleTooLong(pattern)) return [];
-  const matcher = ignore({ ignorecase: false, allowRelativePaths: true }).add(glob);
+  const line = candidates.length === 0 ? undefined : compileIgnoreLine(pattern);
+  if (line === undefined) return [];
   const prefixLength = folder === "." ? 0 : folder.length + 1;
-  return candidates.filter((path) => matcher.ignores(path.slice(prefixLength)));
+  return candidates.filter((path) => {
+    const names = path.slice(prefixLength).split("/");
+    // A rule that matches a folder also matches the files below it.
+    return names.some((_, last) => line.matches(names.slice(0, last + 1), last < names.length - 1));
+  });
 }

@@ -1,14 +1,8 @@
-// The `ignore` package throws for a rule that is too long to compile.
-
 import { GLOB_LENGTH_MAX } from "../../model/base/glob.ts";
 import type { Problem } from "../../model/base/problem.ts";
 
 export function isRuleTooLong(line: string): boolean {
   return line.length > GLOB_LENGTH_MAX && !line.startsWith("#") && line.trim() !== "";
-}
-
-export function withoutLongRules(text: string): string {
-  return text.replaceAll(/[^\n]+/g, (line) => (isRuleTooLong(line.replace(/\r$/, "")) ? "" : line));
 }
 
 /**

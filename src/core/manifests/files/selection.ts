@@ -1,11 +1,11 @@
-import ignore from "ignore";
 import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
 import { parseYaml } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
 import type { ToolName } from "./conventions.ts";
-import { findLongRules, withoutLongRules } from "./ignore-lines.ts";
+import { findLongRules } from "./ignore-lines.ts";
+import { compileIgnoreLine } from "./ignore-rule.ts";
 import type { StackOverlay } from "./overlay.ts";
 import {
   ancestorsOf,
@@ -341,7 +341,10 @@ export function buildIgnoreMatcher(
   const rules = new Map(
     Array.from(files, ([folder, text]) => [
       folder,
-      ignore({ ignorecase: false, allowRelativePaths: true }).add(withoutLongRules(text)),
+      text
+        .replace(/^\uFEFF/, "")
+        .split(/\r?\n/)
+        .flatMap((line) => compileIgnoreLine(line) ?? []),
     ]),
   );
   const isIgnoredByFolder = new Map<string, boolean>([[".", false]]);
@@ -349,9 +352,11 @@ export function buildIgnoreMatcher(
   function matchesIgnoreRules(path: string, isFolder: boolean): boolean {
     if (isFolderIgnored(folderOf(path))) return true;
     for (const folder of ancestorsOf(path)) {
-      const relative = folder === "." ? path : path.slice(folder.length + 1);
-      const match = rules.get(folder)?.test(isFolder ? `${relative}/` : relative);
-      if (match?.ignored === true || match?.unignored === true) return match.ignored;
+      const lines = rules.get(folder);
+      if (lines === undefined) continue;
+      const names = (folder === "." ? path : path.slice(folder.length + 1)).split("/");
+      const match = lines.findLast((line) => line.matches(names, isFolder));
+      if (match !== undefined) return !match.isNegated;
     }
     return false;
   }

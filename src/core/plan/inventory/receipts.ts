@@ -129,6 +129,5 @@ export function fitReceipts(text: string, bytesMax: number): string {
 }
 
 function jsonReplacer(_: string, value: unknown): unknown {
-  if (value instanceof Map || value instanceof Set) return [...value];
-  return value instanceof RegExp ? String(value) : value;
+  return value instanceof Map || value instanceof Set ? [...value] : value;
 }

@@ -1,8 +1,8 @@
+import { findRe2Error, Regex } from "../../model/base/regex.ts";
 // Import this module only dynamically, so that a configuration without CEL does not load the
 // library.
 
 import { Environment, type ParseResult } from "@marcbachmann/cel-js";
-import { checkRegex } from "../../config/values/rules.ts";
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../model/object/json.ts";
 import type { CelRule } from "../health-rule.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
@@ -24,10 +24,17 @@ const environment = new Environment({
   limits: { maxAstNodes: LIMITS.nodes, maxDepth: LIMITS.depth },
 });
 
+/** Replaces `matches`, which the library implements by backtracking and does not let us redefine. */
+const LINEAR_MATCHES = "matchesInLinearTime";
+
+const PATTERN_LENGTH_MAX = 512;
+
 /** A call such as `list.all(item, condition)`. */
 interface MethodCall {
   readonly name: unknown;
   readonly args: unknown;
+  /** The node's name, receiver and arguments, in the syntax tree itself. */
+  readonly parts: unknown[];
   /** The number of loops around the call, plus one if the call is itself a loop. */
   readonly depth: number;
 }
@@ -76,14 +83,40 @@ function compile(expression: string): Program | string {
   if (/(?:[!-]\s*){250}/.test(expression)) return "is not valid CEL (too many operators in a row)";
   const { error } = environment.check(expression);
   if (error !== undefined) return `is not valid CEL (${error.message.split("\n")[0]})`;
-  const run = environment.parse(expression);
+  const regexes = new Map<string, Regex>();
+  const run = environment
+    .clone()
+    .registerFunction(
+      `string.${LINEAR_MATCHES}(string): bool`,
+      (text: string, pattern: string) => regexes.get(pattern)?.test(text) === true,
+    )
+    .parse(expression);
   const calls = findMethodCalls(run.ast, 0);
+  for (const { args, parts } of calls.filter(({ name }) => name === "matches")) {
+    const pattern = literalOf(args);
+    if (pattern === undefined || pattern.length > PATTERN_LENGTH_MAX) {
+      return `calls matches with something other than a literal of up to ${PATTERN_LENGTH_MAX} characters`;
+    }
+    const regexError = findRe2Error(pattern);
+    if (regexError !== undefined) {
+      return `calls matches with a pattern that is not valid in RE2 (${regexError})`;
+    }
+    regexes.set(pattern, new Regex(pattern));
+    parts[0] = LINEAR_MATCHES;
+  }
   return findCostError(calls) ?? { run, calls };
+}
+
+/** The first argument, if it is a string literal. */
+function literalOf(args: unknown): string | undefined {
+  const [first] = isList(args) ? args : [];
+  const isLiteral = isNode(first) && first.op === "value";
+  return isLiteral && typeof first.args === "string" ? first.args : undefined;
 }
 
 /**
  * Why the expression may be too expensive to evaluate; `undefined` if it is not. `map`, `bind` and
- * `join` can multiply the size of a value, and a regular expression can backtrack.
+ * `join` can multiply the size of a value.
  */
 function findCostError(calls: readonly MethodCall[]): string | undefined {
   if (calls.some(({ depth }) => depth > LIMITS.loopDepth)) {
@@ -92,21 +125,12 @@ function findCostError(calls: readonly MethodCall[]): string | undefined {
   const growingCalls = calls.filter(
     ({ name }) => name === "map" || name === "bind" || name === "join",
   );
-  if (growingCalls.length > LIMITS.growingCalls) {
-    return `has more than ${LIMITS.growingCalls} calls of map, join or bind`;
-  }
-  const hasUnsafePattern = calls.some(({ name, args }) => {
-    if (name !== "matches") return false;
-    const [first] = isList(args) ? args : [];
-    const isLiteral = isNode(first) && first.op === "value";
-    return !isLiteral || typeof first.args !== "string" || !checkRegex(first.args).ok;
-  });
-  return hasUnsafePattern
-    ? "calls matches with something other than a literal pattern without nested quantifiers"
+  return growingCalls.length > LIMITS.growingCalls
+    ? `has more than ${LIMITS.growingCalls} calls of map, join or bind`
     : undefined;
 }
 
-function isList(value: unknown): value is readonly unknown[] {
+function isList(value: unknown): value is unknown[] {
   return Array.isArray(value);
 }
 
@@ -124,7 +148,7 @@ function findMethodCalls(node: unknown, outerDepth: number): readonly MethodCall
   const [name, receiver, args] = node.args;
   const depth = outerDepth + Number(LOOP_METHODS.has(name));
   return [
-    { name, args, depth },
+    { name, args, depth, parts: node.args },
     ...findMethodCalls(receiver, outerDepth),
     ...findMethodCalls(args, depth),
   ];

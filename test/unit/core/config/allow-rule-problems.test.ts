@@ -3,21 +3,16 @@ import { configWithStackLines, summarizeConfig } from "../../../support/cli/conf
 
 // Each expected error is `line:column problem -> what is expected`.
 describe("an invalid allow rule is reported with its location", () => {
-  const EXPECTED_MANAGER =
-    "an exact name, a prefix and *, or a regular expression between slashes, made of plain characters, . [a-z] \\d \\w \\s ( ) | * + ? {n,m} ^ $";
+  const EXPECTED_MANAGER = "an exact name, a prefix and *, or a regular expression between slashes";
 
   test.each([
     [
       "{ manager: '/(/' }",
-      `5:37 stacks[0].ownership.allow[0].manager has an unclosed group -> ${EXPECTED_MANAGER}`,
+      `5:37 stacks[0].ownership.allow[0].manager is not a valid regular expression (missing closing )) -> ${EXPECTED_MANAGER}`,
     ],
     [
       "{ manager: '/a**/' }",
-      `5:37 stacks[0].ownership.allow[0].manager has a quantifier with nothing to repeat -> ${EXPECTED_MANAGER}`,
-    ],
-    [
-      "{ manager: '/(a+)+/' }",
-      `5:37 stacks[0].ownership.allow[0].manager has nested quantifiers -> ${EXPECTED_MANAGER}`,
+      `5:37 stacks[0].ownership.allow[0].manager is not a valid regular expression (invalid nested repetition operator) -> ${EXPECTED_MANAGER}`,
     ],
     [
       "{ manager: '/open' }",

@@ -1,17 +1,23 @@
+import { Regex } from "../../../model/base/regex.ts";
 import type { ManagerEntry } from "../fields/manager-entry.ts";
 
 /** A pattern of field manager names. A regular expression is not anchored implicitly. */
 export type ManagerPattern =
   | { readonly kind: "exact" | "prefix"; readonly text: string }
-  | { readonly kind: "regex"; readonly pattern: RegExp };
+  | { readonly kind: "regex"; readonly pattern: Regex };
 
 /** Compiles `name`, `prefix*` or `/regex/`. The configuration parser has validated the text. */
 export function compileManagerPattern(text: string): ManagerPattern {
-  if (text.length > 2 && text.startsWith("/") && text.endsWith("/")) {
-    return { kind: "regex", pattern: new RegExp(text.slice(1, -1)) };
-  }
+  const source = regexOfManagerPattern(text);
+  if (source !== undefined) return { kind: "regex", pattern: new Regex(source) };
   if (text.endsWith("*")) return { kind: "prefix", text: text.slice(0, -1) };
   return { kind: "exact", text };
+}
+
+/** The text between the slashes of `/regex/`; `undefined` for the other forms. */
+export function regexOfManagerPattern(text: string): string | undefined {
+  const isRegex = text.length > 2 && text.startsWith("/") && text.endsWith("/");
+  return isRegex ? text.slice(1, -1) : undefined;
 }
 
 export function matchesManager(pattern: ManagerPattern, manager: string): boolean {
@@ -21,8 +27,7 @@ export function matchesManager(pattern: ManagerPattern, manager: string): boolea
     case "prefix":
       return manager.startsWith(pattern.text);
     case "regex":
-      // Unlike `test`, `search` ignores the expression's `lastIndex`.
-      return manager.search(pattern.pattern) >= 0;
+      return pattern.pattern.test(manager);
   }
 }
 

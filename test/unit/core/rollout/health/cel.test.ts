@@ -25,6 +25,8 @@ test.each([
   ["status.?phase.orValue('none') == 'none'", "ok"],
   ["status.items.exists(e, e.name.matches('^web-[0-9]+$'))", "ok"],
   ["status.items.exists_one(e, e.name.startsWith('web')) && size(status.items) == 2", "ok"],
+  ["status.items.exists(e, e.name.matches('(?i)^WEB-'))", "ok"],
+  [`!'${"a".repeat(100)}!'.matches('^(a|a?)+$')`, "ok"],
   ["status.ready", "waiting"],
 ])("the `current` expression %s gives the verdict %s", (current, kind) => {
   const object = yaml(
@@ -39,7 +41,7 @@ test.each([
   [Array.from({ length: 200 }, () => "a.b").join(" && "), "is not valid CEL"],
   ["a.all(x, a.all(y, a.all(z, true)))", "nests more than 2 loops"],
   ["a.map(x, x + x).map(x, x + x).map(x, x + x) == a", "more than 2 calls"],
-  ["a.matches('(a+)+$')", "calls matches"],
+  ["a.matches('(?=a)')", "not valid in RE2 (invalid or unsupported Perl syntax)"],
   ["a.matches(b)", "calls matches"],
 ])("expression %# is refused", (expression, error) => {
   expect(findCelError(expression)).toContain(error);

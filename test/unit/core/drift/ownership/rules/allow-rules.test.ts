@@ -8,6 +8,7 @@ import {
   type OwnershipRules,
 } from "../../../../../../src/core/drift/ownership/rules/allow-rules.ts";
 import { isPreservedPath } from "../../../../../../src/core/drift/ownership/rules/preserved-paths.ts";
+import { Regex } from "../../../../../../src/core/model/base/regex.ts";
 import { parseObjectId } from "../../../../../../src/core/model/object/object-id.ts";
 
 /** Parses `manager/operation[/subresource]` as a managedFields entry. */
@@ -70,7 +71,10 @@ describe("isAllowedByRule", () => {
   const unrestricted = { operation: undefined, kinds: [], paths: [] };
   const exact: AllowRule = { ...unrestricted, manager: { kind: "exact", text: "vpa" } };
   const prefix: AllowRule = { ...unrestricted, manager: { kind: "prefix", text: "vpa" } };
-  const regex: AllowRule = { ...unrestricted, manager: { kind: "regex", pattern: /^v.a$/g } };
+  const regex: AllowRule = {
+    ...unrestricted,
+    manager: { kind: "regex", pattern: new Regex("^v.a$") },
+  };
   const narrow: AllowRule = {
     manager: { kind: "exact", text: "vpa" },
     operation: "Apply",
