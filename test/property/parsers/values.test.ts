@@ -1,3 +1,4 @@
+import { Regex } from "../../../src/core/model/base/regex.ts";
 // Short values of the configuration, the command line, annotations and requests.
 //
 // `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
@@ -218,7 +219,7 @@ describeParser("a CEL expression", {
 });
 
 describeParser("a regular expression", {
-  parse: (text) => checkRegex(text).ok && new RegExp(text),
+  parse: (text) => checkRegex(text).ok && new Regex(text),
   isRejection: (pattern) => pattern === false,
   samples: [String.raw`^(?:web|api)-[a-z\d]{1,3}.*$`],
   length: 512,

@@ -18,6 +18,7 @@ import { adoptBranchOf, expandBranchPattern } from "../values/git.ts";
 import { findConflicts } from "./conflicts.ts";
 import { describeIssue } from "./issues.ts";
 import { compareLocations, type LocatedYaml, parseLocatedYaml } from "./locations.ts";
+import { warnAboutSlowRegexes } from "./regexes.ts";
 
 /** A valid configuration and its warnings. */
 interface ParsedConfig {
@@ -46,10 +47,11 @@ export function parseConfig(
     ...findConflicts(yaml.value, stackPrefix),
   ].toSorted(compareLocations);
   if (!input.success || problems.length > 0) return { ok: false, problems };
-  return {
-    ok: true,
-    value: { config: normalise(input.data), warnings: warnAboutAlias(input.data, yaml.value) },
-  };
+  const warnings = [
+    ...warnAboutAlias(input.data, yaml.value),
+    ...warnAboutSlowRegexes(input.data.stacks, yaml.value),
+  ];
+  return { ok: true, value: { config: normalise(input.data), warnings } };
 }
 
 /** Warns about `prune.protected`, an alias of `allowKinds` whose name suggests the opposite. */
