@@ -1,6 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { rmSync } from "node:fs";
-import { homedir, hostname } from "node:os";
+import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import { EmbeddedError } from "../simulator/src/base/embedded-error.ts";
 import type { EmbeddedClusterHandle } from "../simulator/src/open-embedded.ts";
@@ -10,15 +9,16 @@ import { createCryptography } from "./adapters/cryptography/cryptography.ts";
 import { digests, sha256Base64Url } from "./adapters/digest/digests.ts";
 import { createExternalClient } from "./adapters/external/client.ts";
 import { createConfigFile, readConfigFile, watchConfigFile } from "./adapters/files/config-file.ts";
+import { ConfiguredCredentials } from "./adapters/files/configured-credentials.ts";
 import {
   openFolder,
   openFolderAsCommit,
   WorkingTreeCache,
   withoutLostCommitWarnings,
 } from "./adapters/files/folder-source.ts";
-import { displayPath } from "./adapters/files/paths.ts";
+import { displayPath, homeFolder } from "./adapters/files/paths.ts";
 import { openWebhookSecret } from "./adapters/files/secrets.ts";
-import { makeTemporaryFolder } from "./adapters/files/temporary-folder.ts";
+import { temporaryFolder } from "./adapters/files/temporary-folder.ts";
 import { chooseWorkTree } from "./adapters/files/work-tree.ts";
 import {
   openForge,
@@ -59,7 +59,7 @@ import type {
   OpenStackOptions,
 } from "./cli/context/command-context.ts";
 import { readEnvironment } from "./cli/context/environment.ts";
-import { openLogScreen, openScreen } from "./cli/context/screen.ts";
+import { maskScreen, openLogScreen, openScreen } from "./cli/context/screen.ts";
 import { openPinned, previewOfOtherStack } from "./cli/context/stacks.ts";
 import { runCommand } from "./cli/dispatch.ts";
 import { renderValidationErrors, showApiError, stackTraceOf } from "./cli/output/errors.ts";
@@ -73,26 +73,35 @@ import {
 } from "./core/config/agent-config.ts";
 import { AgentError } from "./core/model/base/errors.ts";
 import type { Problem } from "./core/model/base/problem.ts";
+import { KnownCredentials } from "./core/model/masking/known-credentials.ts";
+import { OutputMask } from "./core/model/masking/output-mask.ts";
 import type { LeasePort } from "./ports/lease-port.ts";
 import type { PullRequestPorts } from "./ports/pull-request-ports.ts";
 import type { SourcePort } from "./ports/source-port.ts";
 import { serveAgent } from "./web/servers.ts";
 
-const environment = readEnvironment(process.env);
+const credentials = new ConfiguredCredentials(new KnownCredentials(), process.env);
+const { record: recordCredentials, readToken: tokenOf } = credentials;
+const mask = new OutputMask(credentials.known);
+
+const environment = { ...readEnvironment(process.env), recordCredentials };
 
 const clock = createSystemClock();
 const metrics = createMetrics();
 const shutdown = new AbortController();
 /** Prints errors and progress to stderr. With `--log-format json`, they go to the log instead. */
-let screen = openScreen(process.stderr, environment);
+let screen = maskScreen(openScreen(process.stderr, environment), mask);
 const logSink = createLogSink((text) => {
   process.stderr.write(text);
 });
-const log = createLog({
-  level: (environment.debug ?? "") === "" ? "info" : "debug",
-  format: process.stderr.isTTY ? "text" : "json",
-  write: logSink.write,
-});
+const log = createLog(
+  {
+    level: (environment.debug ?? "") === "" ? "info" : "debug",
+    format: process.stderr.isTTY ? "text" : "json",
+    write: logSink.write,
+  },
+  credentials.known,
+);
 
 /**
  * The time from the first signal to a forced exit. Supervisors usually wait at least ten seconds
@@ -101,6 +110,9 @@ const log = createLog({
 const SHUTDOWN_TIMEOUT_MS = 4_000;
 
 const OFFLINE_COMMANDS: ReadonlySet<string> = new Set(["graph", "init", "validate"]);
+
+/** Commands that print the user's own configuration as a file, which masking would damage. */
+const FILE_COMMANDS: ReadonlySet<string> = new Set(["init", "install"]);
 
 const registry = new StackRegistry();
 
@@ -111,7 +123,7 @@ let connection:
 /** Remembers the cluster's address, so that a changed kubeconfig cannot switch to another cluster. */
 const pinnedContexts = new ContextPins();
 const sources = openSourcePool();
-const outputPool = new OutputPool(clock);
+const outputPool = new OutputPool(clock, mask);
 const pullRequestPool = new PullRequestPool();
 const previewSourcePool = openSourcePool();
 const previewRepositories = new PreviewRepositories();
@@ -167,7 +179,7 @@ export async function main(
 }
 
 function stdout(text: string): void {
-  process.stdout.write(text);
+  process.stdout.write(mask.apply(text));
 }
 
 function useLogFormat(format: "text" | "json"): void {
@@ -213,7 +225,7 @@ function forceExit(exitCode: number): void {
 }
 
 function createCommandContext(
-  command: { readonly config: string },
+  command: { readonly config: string; readonly name: string },
   version: string,
 ): CommandContext {
   const configFolder = dirname(resolve(command.config));
@@ -226,7 +238,7 @@ function createCommandContext(
     },
     async openManagerPorts(config) {
       const { lease } = await connectOnce({ config, configFolder, version });
-      return { clock, digest: digests.digest, lease, log, registry, schedule: cronSchedule };
+      return { clock, digest: digests.digest, lease, log, mask, registry, schedule: cronSchedule };
     },
     async openStack(config, stack, preview, stacks) {
       const request = { config, stack, configFolder, version, preview, stacks };
@@ -275,7 +287,7 @@ function createCommandContext(
       const readSecret = openWebhookSecret(agent.hooks, {
         configFolder,
         read: (variable) => process.env[variable],
-        mask: (secret) => log.maskSecrets([secret]),
+        recordCredentials,
       });
       metrics.observeStacks(liveState.readHealth);
       return serveAgent(agent, { ...liveState, metrics, log, now: () => clock.now(), readSecret });
@@ -283,7 +295,7 @@ function createCommandContext(
     schedule: cronSchedule,
     log,
     redirectLog: screen.log === undefined ? logSink.redirect : () => () => undefined,
-    stdout,
+    stdout: FILE_COMMANDS.has(command.name) ? (text) => void process.stdout.write(text) : stdout,
     stderr: screen,
     palette: choosePalette({ isTerminal: process.stdout.isTTY, ...environment }),
     now: () => clock.now(),
@@ -305,25 +317,6 @@ async function createExample(
   return seedOutcome === "not-example"
     ? undefined
     : displayPath(resolve(configFolder, url), process.cwd());
-}
-
-async function temporaryFolder(prefix = "lockstep-"): Promise<string> {
-  const folder = await makeTemporaryFolder(prefix);
-  // An exit handler must be synchronous.
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
-
-/**
- * The home folder, or a path that does not exist. A container's user may have neither HOME nor a
- * passwd entry.
- */
-function homeFolder(): string {
-  try {
-    return homedir();
-  } catch {
-    return "/nonexistent";
-  }
 }
 
 const workingTreeCache = new WorkingTreeCache();
@@ -350,6 +343,7 @@ async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStac
     version: request.version,
     sha256: sha256Base64Url,
     memos: registry.memos,
+    credentials,
     clusterAs: () => cluster,
     openRenderers: () => [],
     openOtherSource: () => NO_SOURCE,
@@ -361,6 +355,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { config, stack, configFolder, version, preview } = request;
   const { cluster, clusterAs, openLeasePort, findServer } = await connectOnce(request);
   const options = sourceOptionsOf(config, stack, configFolder);
+  if (options.readSecret !== undefined) credentials.addSecrets(stack, options.readSecret);
   const setup = createSetup(config, stack, {
     ports: {
       cluster,
@@ -368,14 +363,18 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       // through its top-level stack.
       proposals:
         stack.parent === undefined
-          ? openProposalPorts(stack, chooseAuthorship(config, stack, configFolder), {
-              ...options,
-              forgeToken: tokenOf(stack.reports.pullRequest),
-            })
+          ? openProposalPorts(
+              stack,
+              chooseAuthorship(config, stack, configFolder, recordCredentials),
+              {
+                ...options,
+                forgeToken: tokenOf(stack.reports.pullRequest),
+              },
+            )
           : undefined,
       pullRequests: openPullRequests(request),
       promotion: stack.promote && openPromotion(stack.source, options),
-      external: createExternalClient({ findServer }),
+      external: createExternalClient({ findServer, recordCredentials }),
       clock,
       log: preview.adHoc === "working-tree" ? withoutLostCommitWarnings(log) : log,
       metrics,
@@ -389,6 +388,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
     version,
     sha256: sha256Base64Url,
     memos: registry.memos,
+    credentials,
     clusterAs,
     openRenderers: (each) =>
       openRenderers(each, sourceOptionsOf(config, each, configFolder), process.env),
@@ -455,7 +455,7 @@ function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefin
   const root = topLevelStackOf(request);
   if (preview.adHoc !== undefined || root.parent !== undefined) return undefined;
   return pullRequestPool.openSharedPorts(root, () => ({
-    authorship: chooseAuthorship(config, root, configFolder),
+    authorship: chooseAuthorship(config, root, configFolder, recordCredentials),
     options: { ...sourceOptionsOf(config, root, configFolder), forgeToken: tokenOf(forgeOf(root)) },
   }));
 }
@@ -473,7 +473,10 @@ function openOutputs(request: OpenStackOptions): ReportOutputs {
   return outputPool.join(stack, root, () => ({
     reportBranch: openReportBranch(
       root.source,
-      { branch: root.reports.branch, ...chooseAuthorship(config, root, configFolder) },
+      {
+        branch: root.reports.branch,
+        ...chooseAuthorship(config, root, configFolder, recordCredentials),
+      },
       sourceOptionsOf(config, root, configFolder),
     ),
     receivers: openReceivers({ ...request, stack: root }),
@@ -513,6 +516,7 @@ function connect(
   const { concurrency, name: manager, namespace } = config.agent;
   const ports = connectKubernetes({
     host: process,
+    recordCredentials,
     credentials: chooseCredentials(config.cluster, {
       configFolder,
       environment: environment.kubeconfig,
@@ -555,15 +559,6 @@ async function startEmbedded(
   return embeddedClusterPromise;
 }
 
-/** Reads a token from its environment variable, and masks it in the log from then on. */
-function tokenOf(
-  settings: { readonly tokenEnv?: string | undefined } | undefined,
-): string | undefined {
-  const token = settings?.tokenEnv === undefined ? undefined : process.env[settings.tokenEnv];
-  if (token !== undefined) log.maskSecrets([token]);
-  return token;
-}
-
 function sourceOptionsOf(
   config: AgentConfig,
   stack: StackConfig,
@@ -572,6 +567,7 @@ function sourceOptionsOf(
   // An `installed` configuration was read from the cluster, so the files, variables and hosts that
   // it names must not be used here. Every such use goes through this function.
   if (config.installed !== undefined) throw noCredentialsError();
+  credentials.addConfig(config, configFolder);
   const token = tokenOf(stack.source);
   const { githubApp } = stack.source;
   const options = resolveSourceOptions(
@@ -587,7 +583,6 @@ function sourceOptionsOf(
       openSecretReader(async (account) => {
         const { cluster, clusterAs } = await connectToCluster(config);
         return account === undefined ? cluster : clusterAs(account);
-      }),
-    maskSecrets: (values) => log.maskSecrets(values),
+      }, recordCredentials),
   };
 }

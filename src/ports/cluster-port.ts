@@ -2,6 +2,7 @@ import type { Operation } from "fast-json-patch";
 import type { WatchedEdit } from "../core/drift/watched-edits.ts";
 import type { Capabilities } from "../core/manifests/render/rendered-file.ts";
 import type { ClusterErrorCode } from "../core/model/base/errors.ts";
+import type { Masked } from "../core/model/masking/output-mask.ts";
 import type { JsonObject } from "../core/model/object/json.ts";
 import type { ObjectId, ObjectKey, ObjectRef } from "../core/model/object/object-id.ts";
 import type { Observation, Presence } from "../core/model/object/observation.ts";
@@ -135,13 +136,13 @@ export interface ApplyResult {
 /** One RFC 6902 operation. */
 export type JsonPatchOperation = Operation;
 
-/** A Kubernetes Event about one object. It must never hold a Secret's value. */
+/** A Kubernetes Event about one object. */
 export interface ClusterEvent extends WriteGuard {
   readonly regarding: ObjectRef & { readonly uid: string };
   readonly type: "Normal" | "Warning";
   /** A CamelCase reason, such as `Held`, `DriftReverted` or `Stalled`. */
   readonly reason: string;
-  readonly note: string;
+  readonly note: Masked<string>;
   /** Counts events with the same reason as one series, even if their notes differ. */
   readonly isSeries?: boolean;
 }

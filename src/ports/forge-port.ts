@@ -1,3 +1,5 @@
+import type { Masked } from "../core/model/masking/output-mask.ts";
+
 /** The pull requests (GitLab: merge requests) and commit statuses of one repository. Every method but `close` throws `ForgeError`. */
 export interface ForgePort {
   /**
@@ -7,13 +9,10 @@ export interface ForgePort {
   findPullRequest(query: PullRequestQuery): Promise<PullRequest | undefined>;
   /** Opens a pull request. If one was opened concurrently, returns that one unchanged. */
   createPullRequest(request: NewPullRequest): Promise<PullRequest>;
-  updatePullRequest(
-    number: number,
-    content: { readonly title: string; readonly body: string },
-  ): Promise<void>;
+  updatePullRequest(number: number, content: PullRequestText): Promise<void>;
   /** Adds labels by name, and creates those that do not exist. */
   addLabels(number: number, labels: readonly string[]): Promise<void>;
-  comment(number: number, body: string): Promise<void>;
+  comment(number: number, body: Masked<string>): Promise<void>;
   /** Closes a pull request. Does nothing if it is already closed or merged. */
   closePullRequest(number: number): Promise<void>;
   /**
@@ -56,11 +55,14 @@ export interface PullRequestQuery {
   readonly knownNumber?: number;
 }
 
-export interface NewPullRequest {
+export interface PullRequestText {
+  readonly title: Masked<string>;
+  readonly body: Masked<string>;
+}
+
+export interface NewPullRequest extends PullRequestText {
   readonly head: string;
   readonly base: string;
-  readonly title: string;
-  readonly body: string;
 }
 
 export interface PullRequest {
@@ -83,7 +85,7 @@ export interface CommitStatus {
   readonly context: string;
   /** `superseded` is sent as `canceled` to GitLab, and as `error` to other forges. */
   readonly state: "pending" | "success" | "failure" | "superseded";
-  readonly description: string;
+  readonly description: Masked<string>;
   readonly url?: string;
   /**
    * The commit's branch. Without it, GitLab may add the status to the pipeline of any branch that
@@ -94,4 +96,4 @@ export interface CommitStatus {
   readonly pipelineId?: number | undefined;
 }
 
-export type PostedStatus = Pick<CommitStatus, "state" | "description">;
+export type PostedStatus = Pick<CommitStatus, "state"> & { readonly description: string };

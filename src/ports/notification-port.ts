@@ -1,3 +1,4 @@
+import type { Masked } from "../core/model/masking/output-mask.ts";
 import type { Notification } from "../core/report/documents/notification.ts";
 
 /** One receiver of a stack's notifications. */
@@ -9,7 +10,7 @@ export interface NotificationPort {
    * notification if it returns true.
    * @returns whether the receiver has accepted the notification.
    */
-  send(notification: Notification, isObsolete?: () => boolean): Promise<boolean>;
+  send(notification: Masked<Notification>, isObsolete?: () => boolean): Promise<boolean>;
   /** Sends the current batch now, in a port that batches notifications. */
   flushBatch?(): void;
   /** Waits briefly for the queue to empty, then drops the rest. */

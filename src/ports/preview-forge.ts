@@ -1,4 +1,5 @@
-import type { PostedStatus } from "./forge-port.ts";
+import type { Masked } from "../core/model/masking/output-mask.ts";
+import type { CommitStatus } from "./forge-port.ts";
 
 /** What previews need from a forge beyond `ForgePort`. Every method throws `ForgeError`. */
 export interface PreviewForge {
@@ -14,7 +15,10 @@ export interface PreviewForge {
    * the forge lets us tell.
    */
   listComments(number: number, prefix: string): Promise<readonly ForgeComment[]>;
-  editComment(number: number, comment: ForgeComment): Promise<void>;
+  editComment(
+    number: number,
+    comment: { readonly id: number; readonly body: Masked<string> },
+  ): Promise<void>;
   /**
    * Sets a commit status where the forge's merge check reads it, unless it is already set.
    *
@@ -24,7 +28,7 @@ export interface PreviewForge {
   ensureStatus(
     pullRequest: OpenPullRequest,
     context: string,
-    status: PostedStatus,
+    status: Pick<CommitStatus, "state" | "description">,
   ): Promise<boolean>;
 }
 

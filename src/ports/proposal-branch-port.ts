@@ -1,3 +1,5 @@
+import type { Masked } from "../core/model/masking/output-mask.ts";
+
 /**
  * The branch of a pull request that Lockstep opens. It is a single commit on top of a base commit,
  * rebuilt when the proposed files or the base change. Every method throws `SourceError`.
@@ -31,9 +33,12 @@ export type FileChange = string | null | { readonly from: string };
 export interface ProposalChange {
   /** The parent commit. If the pull request proposes drift, it must be the source branch's tip. */
   readonly base: string;
-  /** By path from the repository's root. */
+  /**
+   * By path from the repository's root. Masking would damage a manifest, so a value with a
+   * credential must not be adopted in the first place.
+   */
   readonly files: ReadonlyMap<string, FileChange>;
-  readonly message: string;
+  readonly message: Masked<string>;
   /** The branch's expected tip, or `undefined` if it must not exist. */
   readonly expected: string | undefined;
 }

@@ -1,3 +1,5 @@
+import type { Masked } from "../core/model/masking/output-mask.ts";
+
 /** The branch that holds drift reports, append-only. Every method throws `SourceError`. */
 export interface ReportBranchPort {
   /** The texts of these files at the branch's tip. Missing files are left out. */
@@ -8,7 +10,7 @@ export interface ReportBranchPort {
    *
    * @returns the new commit's id, or `undefined` if the tip already has these files.
    */
-  commit(change: ReportBranchChange): Promise<string | undefined>;
+  commit(change: Masked<ReportBranchChange>): Promise<string | undefined>;
   close(): Promise<void>;
 }
 

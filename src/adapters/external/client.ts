@@ -2,6 +2,7 @@ import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { EndpointEntry } from "../../core/catalogue/schema/integration.ts";
 import { withoutTrailing } from "../../core/model/base/text.ts";
+import { credentialsInSecret } from "../../core/model/masking/secret-credentials.ts";
 import { parseJson } from "../../core/model/object/json.ts";
 import {
   type ExternalErrorCode,
@@ -10,13 +11,14 @@ import {
   readExternalVersion,
 } from "../../core/rollout/versions/external.ts";
 import type { ExternalPort, ExternalQuery } from "../../ports/external-port.ts";
+import type { RecordingOptions } from "../files/secrets.ts";
 import { HttpClient } from "../http/client.ts";
 import type { PinnedAddress } from "../http/connections.ts";
 import type { HttpResponse } from "../http/response.ts";
 import { hostOf, includesAddress, isAllowedHost, isForbiddenAddress } from "./addresses.ts";
 import { type ExternalTargetAccess, parseExternalTargetSecret } from "./target-secret.ts";
 
-export interface ExternalOptions {
+export interface ExternalOptions extends RecordingOptions {
   /**
    * Returns the API server's URL. An external target's host name must not resolve to the API
    * server's address.
@@ -62,6 +64,7 @@ async function queryTarget(
   { kind, secret, allow, endpoints }: ExternalQuery,
   options: QueryOptions,
 ): Promise<ExternalResult> {
+  options.recordCredentials?.(credentialsInSecret(secret));
   const parsedSecret = parseExternalTargetSecret(secret);
   if (!parsedSecret.ok) return { kind: "unreachable", error: parsedSecret.error };
   const endpoint = findVersionEndpoint(kind, endpoints);

@@ -1,4 +1,5 @@
 import { stat } from "node:fs/promises";
+import { homedir } from "node:os";
 import { dirname, isAbsolute, relative, resolve } from "node:path";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import { explainFileError } from "../../core/report/messages/errors.ts";
@@ -27,4 +28,16 @@ export async function resolveExistingFolder(argument: string): Promise<Parsed<st
 export function displayPath(path: string, folder: string): string {
   const relativePath = relative(folder, path);
   return relativePath.startsWith("..") || isAbsolute(relativePath) ? path : relativePath;
+}
+
+/**
+ * The home folder, or a path that does not exist. A container's user may have neither HOME nor a
+ * passwd entry.
+ */
+export function homeFolder(): string {
+  try {
+    return homedir();
+  } catch {
+    return "/nonexistent";
+  }
 }

@@ -9,17 +9,26 @@ import { errorCode } from "./errors.ts";
 
 const TOKEN_BYTES_MAX = 64 * 1024;
 
+/** Records credentials that were just read, so that they are withheld from all output. */
+export type CredentialRecorder = (values: readonly string[]) => void;
+
+export interface RecordingOptions {
+  readonly recordCredentials?: CredentialRecorder | undefined;
+}
+
 /**
  * A secret in a file, trimmed. The file is read again when it changes, so that rotated tokens take
  * effect.
  */
 export class TokenFile {
   readonly #path: string;
+  readonly #record: CredentialRecorder | undefined;
   readonly #label: string;
   #cached = { fingerprint: "", token: "" };
 
   /** @param label Names the file in error messages. */
-  constructor(path: string, label = "the token file") {
+  constructor(path: string, record: CredentialRecorder | undefined, label = "the token file") {
+    this.#record = record;
     this.#path = path;
     this.#label = label;
   }
@@ -39,6 +48,7 @@ export class TokenFile {
     if (this.#cached.token === "") {
       throw new SourceError("unauthorized", `${this.#label} ${this.#path} is empty or too large`);
     }
+    this.#record?.([this.#cached.token]);
     return this.#cached.token;
   }
 }
@@ -81,8 +91,7 @@ export function openWebhookSecret(
     readonly configFolder: string;
     /** Reads an environment variable. */
     readonly read: (variable: string) => string | undefined;
-    /** Hides the secret in all later log lines. */
-    readonly mask: (secret: string) => void;
+    readonly recordCredentials: CredentialRecorder;
   },
 ): (() => Promise<string>) | undefined {
   if (webhooks === undefined) return undefined;
@@ -90,16 +99,13 @@ export function openWebhookSecret(
   if (secretFile !== undefined) {
     const file = new TokenFile(
       resolve(options.configFolder, secretFile),
+      options.recordCredentials,
       "the webhook secret file",
     );
-    return async () => {
-      const secret = await file.read();
-      options.mask(secret);
-      return secret;
-    };
+    return async () => file.read();
   }
   const secret = options.read(secretEnv)?.trim() ?? "";
-  options.mask(secret);
+  options.recordCredentials([secret]);
   return async () => requireVariable(secretEnv, secret);
 }
 

@@ -1,3 +1,4 @@
+import { rmSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,10 +10,18 @@ import { errorCode } from "./errors.ts";
  *
  * @throws {SourceError} `no-work-folder`
  */
-export async function makeTemporaryFolder(prefix: string): Promise<string> {
+async function makeTemporaryFolder(prefix: string): Promise<string> {
   return await mkdtemp(join(tmpdir(), prefix)).catch((error: unknown) => {
     if (errorCode(error) === undefined) throw error;
     const message = `${tmpdir()}: not writable; set TMPDIR to a writable folder`;
     throw new SourceError("no-work-folder", message, error);
   });
+}
+
+/** A folder that is removed when the process exits. */
+export async function temporaryFolder(prefix = "lockstep-"): Promise<string> {
+  const folder = await makeTemporaryFolder(prefix);
+  // An exit handler must be synchronous.
+  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+  return folder;
 }

@@ -9,7 +9,7 @@ import { ForgeError } from "../../core/model/base/errors.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { PreviewForge } from "../../ports/preview-forge.ts";
 import type { ProposalPorts } from "../../ports/proposal-ports.ts";
-import { TokenFile } from "../files/secrets.ts";
+import { type RecordingOptions, TokenFile } from "../files/secrets.ts";
 import { openProposalBranch } from "../git/branches/proposal-branch.ts";
 import type { Authorship } from "../git/signing/commit-signer.ts";
 import { cloneSettingsOf } from "../git/source-pool.ts";
@@ -22,7 +22,7 @@ import { createGitLabForge, gitLabHeaders } from "./gitlab.ts";
 import { PreviewApi } from "./previews.ts";
 
 /** What a forge connection needs from the process environment. */
-export interface ForgeConnectionOptions extends NetworkSettings {
+export interface ForgeConnectionOptions extends NetworkSettings, RecordingOptions {
   /** The folder of the config file; paths in the config are relative to it. */
   readonly configFolder: string;
   /** The value of the variable that `tokenEnv` names. */
@@ -80,7 +80,8 @@ export function previewSharingKey(source: SourceConfig, config: PullRequestConfi
 /** Creates the token source for a GitHub App. Reads no file and sends no request. */
 export function openGitHubApp(config: GitHubAppConfig, options: ForgeConnectionOptions): GitHubApp {
   const privateKeyFile = resolve(options.configFolder, config.privateKeyFile);
-  return new GitHubApp({ ...accessOf(config, options), appId: config.appId, privateKeyFile });
+  const app = { appId: config.appId, privateKeyFile, recordCredentials: options.recordCredentials };
+  return new GitHubApp({ ...accessOf(config, options), ...app });
 }
 
 function accessOf(
@@ -111,7 +112,7 @@ function tokenReader(
     return async () => await app.readToken();
   }
   if (tokenFile !== undefined) {
-    const file = new TokenFile(resolve(configFolder, tokenFile));
+    const file = new TokenFile(resolve(configFolder, tokenFile), options.recordCredentials);
     return async () => await file.read();
   }
   const trimmed = token?.trim() ?? "";

@@ -1,7 +1,7 @@
 import { createPrivateKey } from "node:crypto";
 import { ForgeError, SourceError } from "../../core/model/base/errors.ts";
 import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
-import { TokenFile } from "../files/secrets.ts";
+import { type RecordingOptions, TokenFile } from "../files/secrets.ts";
 import { type ForgeAccess, ForgeClient, type ForgeRequest, VALID_TOKEN } from "./client.ts";
 import { gitHubHeaders } from "./github.ts";
 
@@ -20,7 +20,7 @@ const ADVICE_BY_STATUS: ReadonlyMap<number, string> = new Map([
   [404, "install the app on the repository"],
 ]);
 
-interface AppAccess extends Omit<ForgeAccess, "readToken" | "headersOf"> {
+interface AppAccess extends Omit<ForgeAccess, "readToken" | "headersOf">, RecordingOptions {
   readonly appId: number;
   readonly privateKeyFile: string;
 }
@@ -66,7 +66,7 @@ export class GitHubApp {
   }
 
   async #requestToken(): Promise<string> {
-    const { api, repository, now } = this.#access;
+    const { api, repository, now, recordCredentials } = this.#access;
     const http = this.#openClient({
       ...this.#access,
       headersOf: gitHubHeaders,
@@ -76,6 +76,7 @@ export class GitHubApp {
       const installation = await this.#request(http, "GET", `/repos/${repository}/installation`);
       const path = `/app/installations/${numberAt(installation, "id") ?? 0}/access_tokens`;
       const token = textAt(await this.#request(http, "POST", path), "token");
+      recordCredentials?.([token ?? ""]);
       if (token !== undefined && VALID_TOKEN.test(token)) return token;
       // `bad-answer` is the error code for an invalid response.
       throw new ForgeError("bad-answer", `${api}: the response has no installation token`);
@@ -103,9 +104,13 @@ export class GitHubApp {
   }
 
   async #signJwt(): Promise<string> {
-    const { appId, privateKeyFile, now } = this.#access;
+    const { appId, privateKeyFile, now, recordCredentials } = this.#access;
     const { default: sign } = await import("universal-github-app-jwt");
-    const pem = await new TokenFile(privateKeyFile, "the GitHub App's private key").read();
+    const pem = await new TokenFile(
+      privateKeyFile,
+      recordCredentials,
+      "the GitHub App's private key",
+    ).read();
     try {
       // GitHub issues PKCS #1 keys, and the library signs with PKCS #8.
       const privateKey = String(createPrivateKey(pem).export({ type: "pkcs8", format: "pem" }));

@@ -2,7 +2,7 @@ import type { PullRequestConfig } from "../../core/config/agent-config.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import { ForgeError } from "../../core/model/base/errors.ts";
 import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
-import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
+import type { CommitStatus, ForgePort } from "../../ports/forge-port.ts";
 import type {
   CommitComparison,
   CommitPair,
@@ -100,7 +100,7 @@ export class PreviewApi implements PreviewForge {
   async ensureStatus(
     pull: OpenPullRequest,
     context: string,
-    status: PostedStatus,
+    status: Pick<CommitStatus, "state" | "description">,
   ): Promise<boolean> {
     const isGitLab = this.#forge === "gitlab";
     const isSuccess = status.state === "success";

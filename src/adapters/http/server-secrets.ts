@@ -5,6 +5,7 @@ import type { SecretRefs } from "../../core/manifests/render/settings.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { objectAt, parseJson, textAt } from "../../core/model/object/json.ts";
 import type { SecretReader } from "../../ports/secret-reader.ts";
+import type { RecordingOptions } from "../files/secrets.ts";
 import type { Certificates } from "./connections.ts";
 
 type SecretData = ReadonlyMap<string, string>;
@@ -12,11 +13,9 @@ type SecretData = ReadonlyMap<string, string>;
 const DOCKER_HUB = /^(?:index\.|registry-1\.)?docker\.io(?:\/v[12]\/?$)?/;
 const CERTIFICATE_KEYS = ["ca.crt", "caFile", "tls.crt", "certFile"];
 
-export interface SecretOptions {
+export interface SecretOptions extends RecordingOptions {
   /** Absent if there is no cluster. Requests are then sent without the Secrets' credentials. */
   readonly readSecret?: SecretReader | undefined;
-  /** Registers secret values, so that they are masked in all output. */
-  readonly maskSecrets?: ((values: readonly string[]) => void) | undefined;
 }
 
 /**
@@ -49,14 +48,11 @@ export class ServerSecrets {
       if (!/^[!-~]+$/.test(token)) {
         throw secretError(credentialsSecret, "has an invalid bearerToken");
       }
-      this.#options.maskSecrets?.([token]);
       return `Bearer ${token}`;
     }
     const userAndPassword = findUserAndPassword(credentialsSecret, data);
     if (userAndPassword === undefined) return undefined;
-    const encoded = Buffer.from(userAndPassword).toString("base64");
-    this.#options.maskSecrets?.([userAndPassword.slice(userAndPassword.indexOf(":") + 1), encoded]);
-    return `Basic ${encoded}`;
+    return `Basic ${Buffer.from(userAndPassword).toString("base64")}`;
   }
 
   /** The private key and the known hosts from `secretRef`, as the contents of ssh's files. */
@@ -71,7 +67,6 @@ export class ServerSecrets {
         "needs the keys identity and known_hosts for an SSH URL",
       );
     }
-    this.#options.maskSecrets?.([identity]);
     // ssh rejects a key without a final line break.
     return { identity: `${identity.trim()}\n`, known_hosts: knownHosts };
   }
@@ -89,7 +84,6 @@ export class ServerSecrets {
       if (secret === this.credentialsSecret) return undefined;
       throw secretError(secret, "has neither ca.crt nor tls.crt");
     }
-    this.#options.maskSecrets?.(key === undefined ? [] : [key]);
     const certificates = { origin, ca, cert, key };
     if (areValid(certificates)) return certificates;
     throw secretError(

@@ -5,11 +5,13 @@ import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
+import type { RecordingOptions } from "../files/secrets.ts";
 import { KubernetesCluster } from "./cluster.ts";
 import { CredentialCache } from "./credentials/cache.ts";
 import {
   type ContextPins,
   type CredentialSource,
+  type Credentials,
   loadCredentials,
 } from "./credentials/credentials.ts";
 import type { HostProcess } from "./credentials/exec-plugin.ts";
@@ -19,7 +21,7 @@ import { translateApiError } from "./http/api-errors.ts";
 import { ApiClient } from "./http/client.ts";
 import { KubernetesLease } from "./lease.ts";
 
-export interface ConnectOptions {
+export interface ConnectOptions extends RecordingOptions {
   readonly credentials: CredentialSource;
   /**
    * Remembers which context and API server each kubeconfig first selected. It outlives the
@@ -65,6 +67,7 @@ export function connectKubernetes(options: ConnectOptions): {
     const pluginOptions = { log, signal, host: options.host };
     const loaded = await (pinnedContexts?.load(source, pluginOptions) ??
       loadCredentials(source, pluginOptions));
+    options.recordCredentials?.(secretsOf(loaded));
     // Logged once, because a kubeconfig may select a cluster that the user does not expect.
     const { server, context } = loaded;
     if (!hasLoggedServer) log.info(`using the API server at ${server}`, context ? { context } : {});
@@ -100,6 +103,13 @@ export function connectKubernetes(options: ConnectOptions): {
     lease: new KubernetesLease({ client: client.forLeases(), manager, namespace, holder, clock }),
     findServer: async () => (await credentials.get()).server,
   };
+}
+
+/** The token or password, and the client key. */
+function secretsOf({ headers, tls }: Credentials): readonly string[] {
+  const [scheme, value = ""] = String(headers["authorization"] ?? "").split(" ");
+  const login = scheme === "Basic" ? String(Buffer.from(value, "base64")) : "";
+  return [value, login.replace(/^[^:]*:/, ""), String(tls.key ?? "")];
 }
 
 const ACCESS_REVIEWS_PATH = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";

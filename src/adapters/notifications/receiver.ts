@@ -12,7 +12,7 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { NotificationMetrics } from "../../ports/metrics-port.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
-import { requireVariable, TokenFile } from "../files/secrets.ts";
+import { type RecordingOptions, requireVariable, TokenFile } from "../files/secrets.ts";
 import { HttpClient } from "../http/client.ts";
 import type { NetworkSettings } from "../http/connections.ts";
 import type { HttpResponse } from "../http/response.ts";
@@ -23,7 +23,7 @@ const RETRY_DELAYS_MS = [1_000, 4_000, 15_000, 60_000];
 const RETRY_AFTER_MS_MAX = 60_000;
 const CLOSE_TIMEOUT_MS = 2_000;
 
-interface ReceiverOptions extends NetworkSettings {
+interface ReceiverOptions extends NetworkSettings, RecordingOptions {
   /** Names the receiver in the log, since its URL may be a secret. */
   readonly name: string;
   readonly cluster: string;
@@ -135,9 +135,9 @@ export class Receiver implements NotificationPort {
   }
 
   async #readSecret(file: string | undefined, variable = ""): Promise<string> {
-    const { configFolder, variables } = this.#options;
-    if (file !== undefined) return new TokenFile(resolve(configFolder, file), "the file").read();
-    return requireVariable(variable, variables[variable]);
+    const { configFolder, variables, recordCredentials } = this.#options;
+    if (file === undefined) return requireVariable(variable, variables[variable]);
+    return new TokenFile(resolve(configFolder, file), recordCredentials, "the file").read();
   }
 
   /**

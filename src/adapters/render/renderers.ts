@@ -75,7 +75,7 @@ export function openRenderers(
   ): { access: RemoteAccess; downloads: Downloads } {
     const server = chart && serverSettingsOf("helm.chart", chart.repository, chart, options);
     const access = new RemoteAccess(
-      { ...remotes, server },
+      { ...remotes, server, recordCredentials: options.recordCredentials },
       configFolder,
       variables,
       options.resolveHost,

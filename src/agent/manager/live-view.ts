@@ -3,6 +3,8 @@ import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { AgentError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
+import type { OutputMask } from "../../core/model/masking/output-mask.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { linksOf } from "../../core/report/messages/forge-urls.ts";
 import type {
@@ -35,7 +37,7 @@ export interface LiveViewStore {
   update(stack: Reconciler, outcome: PassOutcome | undefined): void;
 }
 
-export function openLiveViewStore(cluster: string): LiveViewStore {
+export function openLiveViewStore(cluster: string, mask: OutputMask): LiveViewStore {
   let views = new Map<string, PageStack>();
   let configs: ReadonlyMap<string, StackConfig> = new Map();
   const listeners = new Set<() => void>();
@@ -46,7 +48,7 @@ export function openLiveViewStore(cluster: string): LiveViewStore {
   function viewOf(config: StackConfig, root: StackConfig): PageStack {
     const previous = views.get(config.name);
     if (previous !== undefined && configs.get(config.name) === config) return previous;
-    return { ...initialView(config, root), passes: previous?.passes ?? [] };
+    return { ...initialView(config, root, mask), passes: previous?.passes ?? [] };
   }
   return {
     view: {
@@ -73,13 +75,13 @@ export function openLiveViewStore(cluster: string): LiveViewStore {
       const refusals = [{ id: "", code, message: `the stack cannot start: ${message}` }];
       views.set(name, {
         ...previous,
-        status: { ...initialStatus(configs.get(name) ?? { name }), refusals },
+        status: mask.apply({ ...initialStatus(configs.get(name) ?? { name }), refusals }),
       });
       notify();
     },
     update(stack, outcome) {
       const { config } = stack.setup;
-      const previous = views.get(config.name) ?? initialView(config, config);
+      const previous = views.get(config.name) ?? initialView(config, config, mask);
       views.set(config.name, {
         ...previous,
         status: stack.status,
@@ -97,17 +99,14 @@ export function openLiveViewStore(cluster: string): LiveViewStore {
   };
 }
 
-function initialStatus({
-  name,
-  parent,
-}: Pick<StackConfig, "name" | "parent">): PageStack["status"] {
+function initialStatus({ name, parent }: Pick<StackConfig, "name" | "parent">): StackStatus {
   return { ...emptyStatus(name), ...(parent && { parent: parent.name }) };
 }
 
-function initialView(config: StackConfig, root: StackConfig): PageStack {
+function initialView(config: StackConfig, root: StackConfig, mask: OutputMask): PageStack {
   const { mode, source } = config;
   return {
-    status: initialStatus(config),
+    status: mask.apply(initialStatus(config)),
     forge: linksOf(config, root).forge,
     mode,
     source: {

@@ -1,5 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
+import type { OutputMask } from "../../core/model/masking/output-mask.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
@@ -17,6 +18,7 @@ export interface ManagerPorts extends Pick<ManagedStackDeps, "clock" | "registry
   readonly lease: LeasePort;
   readonly log: LogPort;
   readonly digest: Digest;
+  readonly mask: OutputMask;
 }
 
 interface ManagerOptions extends ManagerPorts, Pick<ManagedStackDeps, "onStartError" | "onStatus"> {
@@ -72,7 +74,7 @@ export class StackManager {
     this.#options = options;
     this.#signal = AbortSignal.any([options.signal, this.#internalError.signal]);
     this.#allStacks = new ConfiguredStacks([], options.refresh);
-    this.#liveView = openLiveViewStore(options.clusterName);
+    this.#liveView = openLiveViewStore(options.clusterName, options.mask);
     this.#replica = new Replica({
       ...options,
       countReadableSources: () =>

@@ -1,5 +1,6 @@
 import { AgentError, ForgeError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { renderReview } from "../../core/report/diff/markdown.ts";
 import { reviewPlan, summarizeReview } from "../../core/report/diff/review.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
@@ -370,18 +371,18 @@ export class PreviewPublisher {
     { review = reviewPlan(emptyStatus("")), stacks }: FamilyResult,
     { comment, ...markerFields }: Marker & { readonly comment: ForgeComment | undefined },
   ): Promise<Marker> {
-    const { clusterName, config } = this.#stack.setup;
+    const { clusterName, config, mask } = this.#stack.setup;
     const { comments, forge } = this.#repository;
     const watchedStatus = await this.#postStatus(pull, {
       state: review.failures.length > 0 ? "failure" : "success",
-      description: summarizeReview(review).slice(0, forge.limits.description),
+      description: mask.apply(summarizeReview(review)).slice(0, forge.limits.description),
     });
     const marker = { ...markerFields, watchedStatus };
     const title = `Lockstep preview: ${markdownCode(config.name)} on ${markdownCode(clusterName)}`;
     const text = stacks ? renderStackReviews(title, review, stacks) : renderReview(title, review);
     const body = `${renderMarker(this.#statusContext, marker)}\n${text}\n<sub>Commit ${shortCommit(pull.headCommit)}, as if merged. Nothing was applied.</sub>`;
     try {
-      await this.#writeComment(pull.number, comment, body);
+      await this.#writeComment(pull.number, comment, mask.apply(body));
     } finally {
       comments.delete(String(pull.number));
     }
@@ -393,15 +394,17 @@ export class PreviewPublisher {
     pull: OpenPullRequest,
     status: PostedStatus,
   ): Promise<PostedStatus | undefined> {
-    if (this.#stack.setup.config.previews?.commitStatus === false) return undefined;
+    const { config, mask } = this.#stack.setup;
+    if (config.previews?.commitStatus === false) return undefined;
+    const masked = { ...status, description: mask.apply(status.description) };
     const { previews } = this.#repository.forge;
-    return (await previews.ensureStatus(pull, this.#statusContext, status)) ? status : undefined;
+    return (await previews.ensureStatus(pull, this.#statusContext, masked)) ? masked : undefined;
   }
 
   async #writeComment(
     number: number,
     comment: ForgeComment | undefined,
-    body: string,
+    body: Masked<string>,
   ): Promise<void> {
     const { forge } = this.#repository;
     if (comment === undefined) return forge.comment(number, body);

@@ -18,7 +18,8 @@ const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 120_000 };
 /** The longest time between two reads of an open pull request. */
 const POLL_MS_MAX = 30_000;
 
-export interface Proposal extends Pick<ProposalChange, "base" | "files" | "message"> {
+export interface Proposal extends Pick<ProposalChange, "base" | "files"> {
+  readonly message: string;
   readonly title: string;
   readonly body: string;
 }
@@ -182,6 +183,7 @@ export class BranchPullRequest {
     openPullRequest: PullRequest | undefined,
     { title, body, ...change }: Proposal,
   ): Promise<void> {
+    const { mask } = this.#deps.setup;
     const branch = branchOf(this.branch);
     const tip = await branch.findTip();
     if (tip?.isOurs === false) {
@@ -191,15 +193,16 @@ export class BranchPullRequest {
       throw takenBranchError(this.branch);
     }
     this.#assertMayWrite();
-    const { kind } = await branch.rebuild({ ...change, expected: tip?.commit });
+    const message = mask.apply(change.message);
+    const { kind } = await branch.rebuild({ ...change, message, expected: tip?.commit });
     if (kind === "empty") return;
     if (kind === "lost-race") {
       throw new SourceError("lost-race", "its branch changed during the update");
     }
     // Leave room for a user's draft prefix in the title, and for the closing note in the body.
     const content = {
-      title: truncate(title, forge.limits.title - 10),
-      body: truncate(body, forge.limits.body - 1_000),
+      title: mask.apply(truncate(title, forge.limits.title - 10)),
+      body: mask.apply(truncate(body, forge.limits.body - 1_000)),
     };
     this.#assertMayWrite();
     if (openPullRequest === undefined) {
@@ -207,7 +210,7 @@ export class BranchPullRequest {
       this.#recordPullRequest(
         await forge.createPullRequest({ head: this.branch, base: base.branch, ...content }),
       );
-    } else await updateTitleAndBody(forge, openPullRequest, content);
+    } else await updateTitleAndBody(forge, openPullRequest, content, mask);
   }
 
   /**
@@ -219,15 +222,17 @@ export class BranchPullRequest {
     openPullRequest: PullRequest,
     { comment }: { readonly comment: string },
   ): Promise<void> {
+    const { mask } = this.#deps.setup;
     const note = `> ${comment}\n\n`;
     this.#assertMayWrite();
     if (!openPullRequest.body.startsWith(note.trim())) {
-      const body = truncate(note + openPullRequest.body, forge.limits.body);
-      await forge.updatePullRequest(openPullRequest.number, { title: openPullRequest.title, body });
+      const title = mask.apply(openPullRequest.title);
+      const body = mask.apply(truncate(note + openPullRequest.body, forge.limits.body));
+      await forge.updatePullRequest(openPullRequest.number, { title, body });
     }
     await forge.closePullRequest(openPullRequest.number);
     this.#recordPullRequest({ ...openPullRequest, state: "closed" });
-    await forge.comment(openPullRequest.number, comment);
+    await forge.comment(openPullRequest.number, mask.apply(comment));
   }
 
   #recordPullRequest(found: PullRequest | undefined): void {

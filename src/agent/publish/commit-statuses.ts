@@ -134,7 +134,7 @@ export class CommitStatusPublisher {
 
   /** Sends one request: a read if the forge's status is unknown, and otherwise the update. */
   async #deliver(forge: ForgePort, { trackedCommit, desiredStatus }: Update): Promise<void> {
-    const { clusterName, config, ports } = this.#context.setup;
+    const { clusterName, config, mask, ports } = this.#context.setup;
     const context = `lockstep/${clusterName}/${config.name}`;
     const { commit, postedStatus } = trackedCommit;
     const { state, description } = desiredStatus;
@@ -148,7 +148,7 @@ export class CommitStatusPublisher {
       await forge.setCommitStatus(commit, {
         context,
         state,
-        description,
+        description: mask.apply(description),
         branch: config.source.branch,
       });
       trackedCommit.postedStatus = desiredStatus;

@@ -1,3 +1,4 @@
+import type { Masked } from "../../core/model/masking/output-mask.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -12,7 +13,7 @@ import type { StateStore } from "../state/store.ts";
  */
 export interface PublisherContext {
   readonly setup: StackSetup;
-  readonly currentStatus: () => StackStatus;
+  readonly currentStatus: () => Masked<StackStatus>;
   readonly source: Pick<
     SourceTracker,
     "tip" | "tipRevision" | "desired" | "pins" | "inputs" | "privateValues"

@@ -77,7 +77,8 @@ export async function recordEvents(
     });
   const allEvents = [...findIncidentEvents(previous, status), ...events];
   await Promise.all(
-    allEvents.slice(0, EVENTS_MAX).map(async ({ id, ...event }) => {
+    allEvents.slice(0, EVENTS_MAX).map(async ({ id, note, ...fields }) => {
+      const event = { ...fields, note: setup.mask.apply(note) };
       const objectPlan = plan.objects[positions.get(id) ?? -1];
       if (objectPlan !== undefined) {
         await recordEvent(setup, { regarding: regardingOf(objectPlan), ...event, mayWrite });

@@ -11,7 +11,11 @@ import {
   parseIndex,
 } from "../../core/report/history/branch-files.ts";
 import type { LinkedStack } from "../../core/report/messages/forge-urls.ts";
-import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
+import type { ReportBranchChange, ReportBranchPort } from "../../ports/report-branch-port.ts";
+
+interface Branch extends Pick<ReportBranchPort, "readFiles"> {
+  readonly commit: (change: ReportBranchChange) => Promise<string | undefined>;
+}
 
 /** The maximum number of pages in one read. */
 const READ_PAGES_MAX = 20;
@@ -21,10 +25,10 @@ const READ_PAGES_MAX = 20;
  * names the last page. Every method throws `SourceError`.
  */
 export class HistoryBranch {
-  readonly #branch: Pick<ReportBranchPort, "readFiles" | "commit">;
+  readonly #branch: Branch;
   readonly #location: HistoryLocation;
 
-  constructor(branch: Pick<ReportBranchPort, "readFiles" | "commit">, location: HistoryLocation) {
+  constructor(branch: Branch, location: HistoryLocation) {
     this.#branch = branch;
     this.#location = location;
   }

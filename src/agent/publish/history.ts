@@ -24,9 +24,15 @@ export interface HistoryContext extends Omit<PublisherContext, "currentStatus" |
   readonly rollouts: { readonly records: readonly RolloutRecord[] };
 }
 
-export function openHistoryBranch({ clusterName, config, ports }: StackSetup): HistoryBranch {
+export function openHistoryBranch({ clusterName, config, mask, ports }: StackSetup): HistoryBranch {
   const location = { path: config.reports.path, cluster: clusterName, stack: config.name };
-  return new HistoryBranch(ports.reportBranch, location);
+  return new HistoryBranch(
+    {
+      readFiles: async (paths) => ports.reportBranch.readFiles(paths),
+      commit: async (change) => ports.reportBranch.commit(mask.apply(change)),
+    },
+    location,
+  );
 }
 
 /**

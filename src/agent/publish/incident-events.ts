@@ -10,7 +10,10 @@ import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 
 /** An Event, with the id of its object. */
-export type ObjectEvent = Omit<ClusterEvent, "regarding"> & { readonly id: string };
+export type ObjectEvent = Omit<ClusterEvent, "regarding" | "note"> & {
+  readonly id: string;
+  readonly note: string;
+};
 
 /**
  * The Events for objects that a rollback has applied, and for hot-fixes that begin, are extended or end.

@@ -166,7 +166,7 @@ export class Notifier {
     this.#deadlineTimer.stop();
   }
 
-  #view(status = this.#deps.currentStatus()): StackView {
+  #view(status: StackStatus = this.#deps.currentStatus()): StackView {
     const { registry, rollouts, setup, state } = this.#deps;
     const nowMs = setup.ports.clock.now();
     const ancestorErrors = (setup.config.parent?.lineage ?? []).flatMap(

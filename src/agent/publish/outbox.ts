@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import { rootNameOf } from "../../core/config/children/tree.ts";
+import type { Masked } from "../../core/model/masking/output-mask.ts";
 import type { Notification } from "../../core/report/documents/notification.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
 import { pause, Timer } from "../runtime/timers.ts";
@@ -112,7 +113,7 @@ export class Outbox {
       ...(url !== undefined && { url }),
       ...(hasOutdatedAdvice && { next: `lockstep status ${setup.config.name}` }),
     };
-    await sendToAll(setup.ports.receivers ?? [], message, isLeftToNextLeader);
+    await sendToAll(setup.ports.receivers ?? [], setup.mask.apply(message), isLeftToNextLeader);
     this.#deliveries.delete(notification);
     // Keep the skipped notification, because this process may become the leader again.
     if (wasLeftToNextLeader) this.#unsent = [...this.#unsent, notification];
@@ -159,7 +160,7 @@ function keyOf({ time, event, summary, object }: Notification): string {
  */
 export async function sendToAll(
   receivers: readonly NotificationPort[],
-  notification: Notification,
+  notification: Masked<Notification>,
   isObsolete?: () => boolean,
 ): Promise<boolean> {
   const results = receivers.map(async (each) => each.send(notification, isObsolete));

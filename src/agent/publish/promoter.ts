@@ -223,11 +223,12 @@ export class Promoter {
     { head, branch: base, afterMs }: Target & { readonly head: string },
     commit: string,
   ): Promise<string> {
-    const { clusterName: cluster, config } = this.#deps.setup;
+    const { clusterName: cluster, config, mask } = this.#deps.setup;
     const stacks = [config, ...this.#requiredStacks].flatMap(({ name, parent }) =>
       parent === undefined ? [name] : [],
     );
-    const content = describePromotionRequest({ commit, cluster, stacks, afterMs });
+    const { title, body } = describePromotionRequest({ commit, cluster, stacks, afterMs });
+    const content = { title: mask.apply(title), body: mask.apply(body) };
     const existing = await forge.findPullRequest({ head, base });
     // Do not propose a commit twice, even if its pull request was closed.
     if (existing?.body.includes(commit) === true) return existing.url;

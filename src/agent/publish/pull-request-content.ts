@@ -1,5 +1,6 @@
 import { SourceError } from "../../core/model/base/errors.ts";
-import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
+import type { OutputMask } from "../../core/model/masking/output-mask.ts";
+import type { ForgePort, PullRequest, PullRequestText } from "../../ports/forge-port.ts";
 
 /**
  * The title prefixes that mark a draft. Gitea's defaults are `WIP:` and `[WIP]`.
@@ -12,10 +13,11 @@ const DRAFT = /^\s*(?:\[(?:draft|wip)\]|\(draft\)|(?:draft|wip):)\s*/i;
 export async function updateTitleAndBody(
   forge: ForgePort,
   current: PullRequest,
-  { title, body }: { readonly title: string; readonly body: string },
+  { title, body }: PullRequestText,
+  mask: OutputMask,
 ): Promise<boolean> {
   // Gitea and GitLab store the draft state in the title, so a prefix that a user added is kept.
-  const fullTitle = (DRAFT.exec(current.title)?.[0] ?? "") + title;
+  const fullTitle = mask.apply((DRAFT.exec(current.title)?.[0] ?? "") + title);
   if (current.title === fullTitle && current.body.trim() === body.trim()) return false;
   await forge.updatePullRequest(current.number, { title: fullTitle, body });
   return true;

@@ -197,7 +197,7 @@ export class ReportPublisher {
   }
 
   async #deleteFiles(runningDelivery: Promise<void> | undefined): Promise<void> {
-    const { config, ports } = this.#context.setup;
+    const { config, mask, ports } = this.#context.setup;
     await runningDelivery;
     await this.#history.flush();
     this.#isFlushing = true;
@@ -207,7 +207,9 @@ export class ReportPublisher {
       if (decision.kind === "commit" && this.#hasUnsentEntries) await this.#commit(decision);
       if (this.#files.size === 0) return;
       const files = new Map([...this.#files.keys()].map((path) => [path, null]));
-      await ports.reportBranch.commit({ files, message: removedReportMessage(this.#location) });
+      await ports.reportBranch.commit(
+        mask.apply({ files, message: removedReportMessage(this.#location) }),
+      );
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       ports.log.warn(`cannot delete the drift report of the removed stack: ${error.message}`, {
@@ -271,9 +273,10 @@ export class ReportPublisher {
 
   #maskDrift<Entry extends DriftStatus>(drift: Entry): Entry {
     const { setup, source } = this.#context;
-    return setup.config.reports.values
-      ? source.privateValues.hideInDrift(drift)
-      : hideValues(drift);
+    // Masked before the report is planned, so that the entry equals its copy on the branch.
+    return setup.mask.apply(
+      setup.config.reports.values ? source.privateValues.hideInDrift(drift) : hideValues(drift),
+    );
   }
 
   async #commit({
@@ -282,8 +285,8 @@ export class ReportPublisher {
     report,
     queue,
   }: Extract<ReportDecision, { kind: "commit" }>): Promise<void> {
-    const { config, ports } = this.#context.setup;
-    const commit = await ports.reportBranch.commit({ files, message });
+    const { config, mask, ports } = this.#context.setup;
+    const commit = await ports.reportBranch.commit(mask.apply({ files, message }));
     this.#setBranchReport(report);
     this.#files = files;
     this.#lastCommitAtMs = ports.clock.now();

@@ -131,7 +131,7 @@ export class Reconciler {
       queue,
       isLeader: () => this.elector.isLeader,
       calendar: registry.calendar,
-      secrets: { known: registry.secrets.knownSecrets, stack: setup.config.name },
+      secrets: registry.secrets.sharedWith(setup),
       checkOut: overrides.checkOut ?? checkOut,
       readManifests: overrides.readManifests ?? readManifests,
       ...registry.linkOf(setup, this),
@@ -140,7 +140,7 @@ export class Reconciler {
     this.otherStacks = new OtherStacks(setup, registry, planReadOnly);
     this.elector = this.#createElector();
     const { cache, elector, errors, otherStacks, requests, source, state } = this;
-    const currentStatus = (): StackStatus => this.#status.current;
+    const currentStatus = (): StatusTracker["current"] => this.#status.current;
     const base = { setup, registry, queue, requests, errors, elector, currentStatus };
     const deps = { ...base, cache, otherStacks, source, state };
     this.#dependencies = new StackDependencies(deps);
@@ -199,7 +199,7 @@ export class Reconciler {
     });
   }
 
-  get status(): StackStatus {
+  get status(): StatusTracker["current"] {
     return this.#status.current;
   }
 

@@ -179,7 +179,7 @@ export class Recorder {
     const changesAtStoredCommit = {
       ...changes,
       revision,
-      status: renderStatusText({ ...status, revision, tip: revision }),
+      status: renderStatusText(this.#deps.setup.mask.apply({ ...status, revision, tip: revision })),
     };
     return isSameStoredState({ ...stored, ...changesAtStoredCommit }, stored)
       ? changesAtStoredCommit

@@ -322,5 +322,6 @@ export class RolloutRecorder {
     return new Date(this.#deps.setup.ports.clock.now()).toISOString();
   }
 
-  readonly #mask = (text: string): string => this.#deps.source.inputs.secrets.mask(text);
+  readonly #mask = (text: string): string =>
+    this.#deps.source.inputs.secrets.mask(this.#deps.setup.mask.apply(text));
 }

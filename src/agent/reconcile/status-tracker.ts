@@ -1,4 +1,5 @@
 import { describeDeclined } from "../../core/drift/proposals/tracking.ts";
+import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { withHotfixes } from "../../core/plan/hotfixes/lifecycle.ts";
 import { lastWriteTimeOf } from "../../core/plan/inventory/agent-liveness.ts";
@@ -47,7 +48,7 @@ interface Deps {
 
 /**
  * Holds the status of a stack. The status object keeps its identity while nothing in it changes, so
- * readers can skip their work.
+ * readers can skip their work. It is masked when it is read.
  */
 export class StatusTracker {
   readonly #deps: Deps;
@@ -55,7 +56,7 @@ export class StatusTracker {
   readonly #summarizer: Pick<StatusSummarizer, "summarize">;
   #own: StackStatus;
   /**
-   * The cached result of `current`: `status` is `own` with the stack's parent and children added.
+   * The cached result of `#unmasked`: `status` is `own` with the stack's parent and children added.
    */
   #withFamily: { readonly own: StackStatus; readonly status: StackStatus } | undefined;
   /** The status that `clearInSyncForChildren` last produced. */
@@ -74,13 +75,17 @@ export class StatusTracker {
     this.#own = emptyStatus(deps.setup.config.name);
   }
 
-  get current(): StackStatus {
+  get current(): Masked<StackStatus> {
+    return this.#deps.source.inputs.secrets.maskMessages(this.#unmasked);
+  }
+
+  get #unmasked(): StackStatus {
     return this.#withFamily?.own === this.#own ? this.#withFamily.status : this.#updateWithFamily();
   }
 
   /** The status of the stack's own objects, without its children. */
-  get own(): StackStatus {
-    return this.#own;
+  get own(): Masked<StackStatus> {
+    return this.#deps.source.inputs.secrets.maskMessages(this.#own);
   }
 
   /**
@@ -88,14 +93,14 @@ export class StatusTracker {
    * @returns whether it has stopped being in sync.
    */
   clearInSyncForChildren(): boolean {
-    if (!this.current.inSync || this.#updateWithFamily().inSync) return false;
-    this.#clearedForChildren = this.current;
+    if (!this.#unmasked.inSync || this.#updateWithFamily().inSync) return false;
+    this.#clearedForChildren = this.#unmasked;
     return true;
   }
 
   /** Whether `clearInSyncForChildren` produced the current status. It returns true only once. */
   takeClearedForChildren(): boolean {
-    const isCleared = this.#clearedForChildren === this.current;
+    const isCleared = this.#clearedForChildren === this.#unmasked;
     this.#clearedForChildren = undefined;
     return isCleared;
   }
@@ -215,7 +220,6 @@ export class StatusTracker {
       now: this.#lastComparedAt,
     });
     const status = this.#withOtherSyncConditions(summarized, snapshot);
-    const { objects, lints } = status;
     const { suspendedInGit } = snapshot.rules;
     const refusals = status.refusals.map((each) =>
       markServiceAccountDenial(each, setup.config.serviceAccount),
@@ -228,8 +232,7 @@ export class StatusTracker {
       !plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
     this.#own = reuseIfEqual(this.#own, {
       ...status,
-      ...source.inputs.secrets.maskMessages({ refusals, lints }),
-      objects: source.inputs.secrets.maskEach(objects),
+      refusals,
       ...this.#describeProgress(rollout, isFullyObserved),
       ...this.#otherAgent,
       ...(suspendedInGit !== undefined && { suspendedInGit }),
@@ -257,9 +260,11 @@ export class StatusTracker {
 
   /** Adds the other reasons to be out of sync: unmet health checks, hot-fixes, manual repairs. */
   #withOtherSyncConditions(summarized: StackStatus, snapshot: Snapshot): StackStatus {
-    const { healthChecks, hotfixes, rollouts, source } = this.#deps;
-    const unmet = source.inputs.secrets.maskMessages(healthChecks.unmet);
-    const checked = withHealthChecks(withoutNeedlessManualSuspension(summarized), unmet);
+    const { healthChecks, hotfixes, rollouts } = this.#deps;
+    const checked = withHealthChecks(
+      withoutNeedlessManualSuspension(summarized),
+      healthChecks.unmet,
+    );
     const status = withHotfixes(checked, hotfixes.status);
     return rollouts.withManualRepairs(status, this.#own, snapshot);
   }

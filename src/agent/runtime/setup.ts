@@ -14,6 +14,8 @@ import type { IgnoreRule } from "../../core/drift/unmanaged/unmanaged-path.ts";
 import type { Cryptography } from "../../core/model/base/cryptography.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
+import { KnownCredentials } from "../../core/model/masking/known-credentials.ts";
+import { OutputMask } from "../../core/model/masking/output-mask.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
 import { applySetId } from "../../core/plan/inventory/apply-set.ts";
 import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
@@ -25,6 +27,7 @@ import { indexPodTemplatePaths, type RestartRules } from "../../core/rollout/res
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
+import type { CredentialsPort } from "../../ports/credentials-port.ts";
 import type { ExternalPort } from "../../ports/external-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { MetricsPort } from "../../ports/metrics-port.ts";
@@ -73,6 +76,9 @@ interface StackIds
  * The ports and settings of a stack. They are fixed while it runs; only the set of other stacks may change.
  */
 export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "ports" | "clusterAs"> {
+  readonly credentials: CredentialsPort;
+  /** Everything that the stack publishes passes through it. */
+  readonly mask: OutputMask;
   readonly ports: StackPorts;
   readonly cryptography: Cryptography;
   readonly policy: AccessPolicy;
@@ -125,6 +131,8 @@ interface SetupOptions {
   readonly version: string;
   /** The default is a fixed set of the stacks in the configuration. */
   readonly stacks?: ConfiguredStacks | undefined;
+  /** By default, no credential is known. */
+  readonly credentials?: CredentialsPort | undefined;
   /** SHA-256 of a text in base64url without padding. */
   readonly sha256: (text: string) => string;
   /**
@@ -164,6 +172,8 @@ export function createSetup(
   options: SetupOptions,
 ): StackSetup {
   const { stacks = new ConfiguredStacks(config.stacks) } = options;
+  const { credentials = { known: new KnownCredentials(), refresh: async () => undefined } } =
+    options;
   const latestConfig = {
     agent: config.agent,
     get stacks(): readonly StackConfig[] {
@@ -188,6 +198,8 @@ export function createSetup(
   }
   return {
     config: stack,
+    credentials,
+    mask: new OutputMask(credentials.known),
     policy: new AccessPolicy(latestConfig, stack),
     clusterFor,
     rules: compileRules(stack, config.agent, ids),

@@ -6,6 +6,7 @@ import {
 } from "../../core/config/secret-refs.ts";
 import type { SecretRef } from "../../core/manifests/render/settings.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import { credentialsInSecret } from "../../core/model/masking/secret-credentials.ts";
 import { objectAt, textAt } from "../../core/model/object/json.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { SecretReader } from "../../ports/secret-reader.ts";
@@ -13,6 +14,7 @@ import type { SecretReader } from "../../ports/secret-reader.ts";
 /** Reads a Secret at each use, so that a rotated one takes effect at once. */
 export function openSecretReader(
   clusterAs: (account: SecretRef["account"]) => Promise<Pick<ClusterPort, "read">>,
+  recordCredentials?: (values: readonly string[]) => void,
 ): SecretReader {
   return async (use) => {
     const { name, namespace, account } = use.ref;
@@ -30,6 +32,7 @@ export function openSecretReader(
     if (observation.kind !== "present") {
       throw new SourceError("not-found", `${describeSecretUse(use)} does not exist; will retry`);
     }
+    recordCredentials?.(credentialsInSecret(observation.object));
     const data = objectAt(observation.object, "data") ?? {};
     return new Map(
       Object.keys(data).map((key) => [key, String(Buffer.from(textAt(data, key) ?? "", "base64"))]),

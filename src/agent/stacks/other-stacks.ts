@@ -97,7 +97,7 @@ export class OtherStacks {
   }
 
   /**
-   * Collects the secret values of all stacks, so that they are masked in live values. A stack that
+   * Collects the credentials and the secret values of all stacks, so that they are masked in live values. A stack that
    * is still starting, or does not run in this process, is read once per commit of this stack.
    */
   async readSecrets(): Promise<void> {
@@ -107,6 +107,7 @@ export class OtherStacks {
         (each) => this.#reader.localOf(each)?.cache.rollouts === undefined,
       );
     }
+    await this.#setup.credentials.refresh();
     this.#registry.collectSecrets();
   }
 

@@ -1,9 +1,11 @@
 import { KnownSecrets } from "../../core/manifests/inputs/known-secrets.ts";
+import type { StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { kindKeyOf } from "../runtime/selections.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 
 /** The places in which a stack has secret values. */
 export interface SecretSources {
@@ -19,6 +21,11 @@ export class SecretCollector {
   readonly #secretsOf = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(({ id }) => kindKey(id) === "Secret"),
   );
+
+  /** What is masked in a stack's output, besides its own secret values. */
+  sharedWith({ config, credentials }: StackSetup): StackSecrets {
+    return { known: this.knownSecrets, credentials: credentials.known, stack: config.name };
+  }
 
   collect(stack: string, { values, manifests, watches }: SecretSources): void {
     this.knownSecrets.addValues(stack, values);

@@ -16,6 +16,7 @@ import {
   isWithinScope,
   unionScopes,
 } from "../../core/plan/inventory/apply-set.ts";
+import { maskStoredState } from "../../core/plan/inventory/masked-state.ts";
 import {
   activeSuspension,
   EMPTY_STORED_STATE,
@@ -254,8 +255,8 @@ export class StateStore {
     { live, content }: StateConfigMap,
     mayWrite: () => boolean,
   ): Promise<JsonObject | undefined> {
-    const { config, stateId, ports, rules, version } = this.#setup;
-    const body = renderStateConfigMap(content, {
+    const { config, stateId, mask, ports, rules, version } = this.#setup;
+    const body = renderStateConfigMap(maskStoredState(content, mask), {
       id: stateId,
       stack: config.name,
       applySetId: rules.applySetId,

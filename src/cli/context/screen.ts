@@ -1,3 +1,4 @@
+import type { OutputMask } from "../../core/model/masking/output-mask.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { choosePalette, PLAIN } from "../terminal/palette.ts";
 import type { Screen } from "./command-context.ts";
@@ -14,6 +15,10 @@ export function openScreen(
     rows: () => stream.rows,
     write: (text) => void stream.write(text),
   };
+}
+
+export function maskScreen(screen: Screen, mask: OutputMask): Screen {
+  return { ...screen, write: (text) => screen.write(mask.apply(text)) };
 }
 
 /**

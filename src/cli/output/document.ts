@@ -1,3 +1,4 @@
+import { escapeInvisibleInJson } from "../../core/model/base/text.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { View } from "../terminal/palette.ts";
@@ -18,18 +19,5 @@ export function showDocument<Document extends object>(
  * the data but cannot affect a terminal.
  */
 export function renderJson(document: object): string {
-  const text = JSON.stringify(document, null, 2).replaceAll(
-    // Characters below 0x20 are not matched. JSON.stringify has escaped those in strings, and the
-    // line breaks that it adds must stay.
-    /[\u007F-\u009F\p{Cf}\p{Co}\u2028\u2029]/gu,
-    escapeCharacter,
-  );
-  return `${text}\n`;
-}
-
-function escapeCharacter(character: string): string {
-  return character
-    .split("")
-    .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)
-    .join("");
+  return `${escapeInvisibleInJson(JSON.stringify(document, null, 2))}\n`;
 }

@@ -1,4 +1,5 @@
 import { takeFitting } from "../model/base/encoding.ts";
+import { escapeInvisibleInJson } from "../model/base/text.ts";
 import { isDeeperThan } from "../model/object/json.ts";
 import { type DriftReport, driftReportSchema } from "./documents/drift-report.ts";
 
@@ -19,15 +20,7 @@ export function renderReportItem(item: unknown): string {
 }
 
 function prettyJson(value: unknown): string {
-  const text = JSON.stringify(value, undefined, 2);
-  return text.replaceAll(/[\p{Cf}\p{Co}\u007f-\u009f\u2028\u2029]/gu, escapeCodeUnits);
-}
-
-function escapeCodeUnits(character: string): string {
-  return Array.from(
-    { length: character.length },
-    (_, index) => `\\u${character.charCodeAt(index).toString(16).padStart(4, "0")}`,
-  ).join("");
+  return escapeInvisibleInJson(JSON.stringify(value, undefined, 2));
 }
 
 const DEPTH_MAX = 64;

@@ -1,6 +1,7 @@
 import type { SourceRef } from "../config/git/ref.ts";
 import type { ForgeAddress } from "../config/values/forge-address.ts";
 import type { Mode } from "../model/base/mode.ts";
+import type { Masked } from "../model/masking/output-mask.ts";
 import type { GraphDocument } from "../rollout/graph/document.ts";
 import type { StackStatus } from "./documents/status-document.ts";
 
@@ -15,7 +16,7 @@ export interface PageDocument {
 }
 
 export interface PageStack {
-  readonly status: StackStatus;
+  readonly status: Masked<StackStatus>;
   readonly mode: Mode;
   readonly source: SourceRef & { readonly url: string; readonly path: string };
   /** The configured forge, for links. Without it, the forge is inferred from `source.url`. */

@@ -5,6 +5,8 @@ import type { StackPorts } from "../../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import type { StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
+import { KnownCredentials } from "../../../src/core/model/masking/known-credentials.ts";
+import { OutputMask } from "../../../src/core/model/masking/output-mask.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { PromotionPort } from "../../../src/ports/promotion-port.ts";
@@ -102,6 +104,7 @@ export function runFakeManager(
   };
 
   const manager = new StackManager({
+    mask: new OutputMask(new KnownCredentials()),
     clock,
     digest,
     lease,

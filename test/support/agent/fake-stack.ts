@@ -8,6 +8,7 @@ import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import type { StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { Memos } from "../../../src/core/model/base/memoize.ts";
+import type { CredentialsPort } from "../../../src/ports/credentials-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
 import type { PromotionPort } from "../../../src/ports/promotion-port.ts";
 import type { Renderer } from "../../../src/ports/renderer.ts";
@@ -48,6 +49,7 @@ export function openFakeStack(
     readonly promotion?: PromotionPort;
     /** Ports that replace the default ones. */
     readonly ports?: Partial<Pick<StackPorts, "reportBranch" | "proposals" | "receivers">>;
+    readonly credentials?: CredentialsPort;
     readonly renderers?: readonly Renderer[];
     /** A second stack in the configuration, with its repository. */
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
@@ -92,6 +94,7 @@ export function openFakeStack(
     },
     version: "0.0.0-test",
     memos: new Memos(),
+    credentials: options.credentials,
     sha256: (text) => createHash("sha256").update(text).digest("base64url"),
 
     openRenderers: () => options.renderers ?? PLAIN_RENDERERS,

@@ -1,4 +1,6 @@
 import { OutputPool } from "../../../src/agent/publish/children/outputs.ts";
+import { KnownCredentials } from "../../../src/core/model/masking/known-credentials.ts";
+import { OutputMask } from "../../../src/core/model/masking/output-mask.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Notification } from "../../../src/core/report/documents/notification.ts";
 import { keyFrom } from "../plan/snapshot-builder.ts";
@@ -36,7 +38,7 @@ export async function runReportingParent(
   const notifications: Notification[] = [];
   const receiver = { send: (each) => void notifications.push(each), close: async () => undefined };
   function connectOutputs({ clock, hooks, registry }: FakeManager): void {
-    const pool = new OutputPool(clock);
+    const pool = new OutputPool(clock, new OutputMask(new KnownCredentials()));
     hooks.portsOf = (stack) => ({
       proposals: stack.parent === undefined ? { forge, branch: forge } : undefined,
       ...pool.join(stack, registry.children.tree.byName.get("prod") ?? stack, () => ({

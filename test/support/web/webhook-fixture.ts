@@ -54,7 +54,7 @@ export async function openWebhookFixture(
     {
       configFolder: folder,
       read: () => undefined,
-      mask: (value) => records.masked.push(value),
+      recordCredentials: (values) => records.masked.push(...values),
     },
   );
   if (readSecret === undefined) throw new Error("a config with hooks has a secret");

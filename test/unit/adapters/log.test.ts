@@ -1,19 +1,20 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { createLog, type LogOptions, type MaskingLog } from "../../../src/adapters/log/log.ts";
+import { createLog, type Log, type LogOptions } from "../../../src/adapters/log/log.ts";
+import { KnownCredentials } from "../../../src/core/model/masking/known-credentials.ts";
 
 function openLog(options: Partial<LogOptions> = {}): {
-  readonly log: MaskingLog;
+  readonly log: Log;
+  readonly credentials: KnownCredentials;
   readonly lines: string[];
 } {
   const lines: string[] = [];
-  const log = createLog({
-    level: "info",
-    format: "text",
-    write: (line) => lines.push(line),
-    ...options,
-  });
-  return { log, lines };
+  const credentials = new KnownCredentials();
+  const log = createLog(
+    { level: "info", format: "text", write: (line) => lines.push(line), ...options },
+    credentials,
+  );
+  return { log, credentials, lines };
 }
 
 /** The line without its time. */
@@ -83,8 +84,8 @@ describe("masking", () => {
   });
 
   test("masks registered secrets in every encoding", () => {
-    const { log, lines } = openLog();
-    log.maskSecrets(["  hunter/2\n", "hunter/2longer"]);
+    const { log, credentials, lines } = openLog();
+    credentials.add(["  hunter/2\n", "hunter/2longer"]);
     log.info('hunter/2 hunter%2F2 aHVudGVyLzI= hunter/2longer {"a":"hunter/2"}');
     expect(lines.map(withoutTime)).toEqual([
       'info  (secret) (secret) (secret) (secret) {"a":"(secret)"}',
@@ -92,19 +93,19 @@ describe("masking", () => {
   });
 
   test("does not mask a value of three characters", () => {
-    const { log, lines } = openLog();
-    log.maskSecrets(["", "abc"]);
+    const { log, credentials, lines } = openLog();
+    credentials.add(["", "abc"]);
     log.info("abc");
     expect(lines.map(withoutTime)).toEqual(["info  abc"]);
   });
 
   test("masks any secret in messages and fields, in both formats", () => {
     // The delimiter `Q~` cannot occur in a log line by chance.
-    const secret = fc.string({ unit: "grapheme", maxLength: 30 }).map((text) => `Q~${text}~Q`);
+    const secret = fc.string({ unit: "grapheme", maxLength: 30 }).map((text) => `Q~Q~${text}~Q~Q`);
     fc.assert(
       fc.property(secret, fc.constantFrom("json", "text"), (value, format) => {
-        const { log, lines } = openLog({ format });
-        log.maskSecrets([value]);
+        const { log, credentials, lines } = openLog({ format });
+        credentials.add([value]);
         log.info(`<${value}>`, { x: value, y: [value], z: JSON.stringify({ value }) });
         expect(lines.join("")).not.toContain("Q~");
       }),

@@ -65,7 +65,7 @@ export function openTransport(
   limits: GitLimits,
   configuredUrl = source.url,
 ): GitTransport {
-  const { configFolder, token, githubApp, ...otherOptions } = options;
+  const { configFolder, token: _, githubApp, ...otherOptions } = options;
   const secrets = new ServerSecrets("source", configuredUrl, source, options);
   const transportOptions = { ...otherOptions, ...limits, secrets, url: source.url };
   const address = parseSshAddress(source.url);
@@ -84,18 +84,17 @@ export function openTransport(
     readToken:
       source.githubApp && githubApp
         ? async () => await githubApp.readGitToken()
-        : tokenReader(source, configFolder, token),
+        : tokenReader(source, options),
     caFile: source.caFile && resolve(configFolder, source.caFile),
   });
 }
 
 function tokenReader(
   source: SourceConfig,
-  configFolder: string,
-  token: string | undefined,
+  { configFolder, token, recordCredentials }: RepositoryOptions,
 ): (() => Promise<string>) | undefined {
   if (source.tokenFile !== undefined) {
-    const file = new TokenFile(resolve(configFolder, source.tokenFile));
+    const file = new TokenFile(resolve(configFolder, source.tokenFile), recordCredentials);
     return async () => await file.read();
   }
   const trimmed = token?.trim();

@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { errorCode } from "../../files/errors.ts";
+import type { CredentialRecorder } from "../../files/secrets.ts";
 import { parsePrivateKey } from "../keys/private-key.ts";
 import { sshMpint, sshString } from "../keys/ssh-wire.ts";
 import type { Committer, SignCommit } from "../store/commit-writer.ts";
@@ -27,9 +28,11 @@ const REASON_BY_ERROR_CODE: ReadonlyMap<unknown, string> = new Map([
  * This does not run `ssh-keygen`, because OpenSSH may not be installed, and the version in
  * Lockstep's container image (9.2) cannot load PKCS#8 Ed25519 keys.
  */
-export function openCommitSigner(path: string): SignCommit {
+export function openCommitSigner(path: string, record?: CredentialRecorder): SignCommit {
   return async (text) => {
-    const signature = signWithSsh(text, await readKey(path));
+    const keyText = await readText(path);
+    record?.([keyText]);
+    const signature = signWithSsh(text, parseKey(keyText, path));
     if (signature === undefined) {
       throw keyError(path, `has an unsupported type: ${CREATE_KEY_ADVICE}`);
     }
@@ -37,8 +40,8 @@ export function openCommitSigner(path: string): SignCommit {
   };
 }
 
-async function readKey(path: string): Promise<KeyObject> {
-  const parsed = parsePrivateKey(await readText(path));
+function parseKey(text: string, path: string): KeyObject {
+  const parsed = parsePrivateKey(text);
   switch (parsed.kind) {
     case "key":
       return parsed.key;
@@ -92,6 +95,7 @@ export function chooseAuthorship(
   { reports }: StackConfig,
   /** The folder of the config file. */
   configFolder: string,
+  record: CredentialRecorder,
 ): Authorship {
   const { author, trailers, signingKeyFile } = reports;
   const { name: agentName } = config.agent;
@@ -102,7 +106,7 @@ export function chooseAuthorship(
     sign:
       signingKeyFile === undefined
         ? undefined
-        : openCommitSigner(resolve(configFolder, signingKeyFile)),
+        : openCommitSigner(resolve(configFolder, signingKeyFile), record),
   };
 }
 

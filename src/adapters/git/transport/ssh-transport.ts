@@ -1,7 +1,7 @@
 import type { GitHttpRequest, GitHttpResponse, HttpClient } from "isomorphic-git";
 import type { SshAddress } from "../../../core/config/git/address.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import { readKeyFile } from "../../files/secrets.ts";
+import { type RecordingOptions, readKeyFile } from "../../files/secrets.ts";
 import type { AddressCheck } from "../../http/connections.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import type { ServerSecrets } from "../../http/server-secrets.ts";
@@ -11,7 +11,7 @@ import { PKT_FLUSH, renderPktLine } from "./pkt-line.ts";
 import { SshSession } from "./ssh-session.ts";
 import { bodyFrom, bytesOf, type GitTransport, type RequestLimits } from "./transport.ts";
 
-interface SshAccess {
+interface SshAccess extends RecordingOptions {
   readonly url: string;
   readonly address: SshAddress;
   /** The private key. If unset, ssh uses the user's own keys and agent. */
@@ -180,16 +180,23 @@ function sshArguments(
   return [...options.flatMap((option) => ["-o", option]), "--", host, command];
 }
 
-async function readFiles({ secrets, keyFile, knownHostsFile }: SshAccess): Promise<SshFiles> {
+async function readFiles({
+  secrets,
+  keyFile,
+  knownHostsFile,
+  recordCredentials,
+}: SshAccess): Promise<SshFiles> {
   const files = await secrets?.readSshFiles();
   if (files !== undefined) {
     return { ...files, identity: checkPrivateKey(files.identity, "identity", "source.secretRef") };
   }
   const setting = "source.sshKeyFile";
+  const identity =
+    keyFile &&
+    checkPrivateKey(await readKeyFile(keyFile, setting, "unauthorized"), keyFile, setting);
+  recordCredentials?.([identity ?? ""]);
   return {
-    identity:
-      keyFile &&
-      checkPrivateKey(await readKeyFile(keyFile, setting, "unauthorized"), keyFile, setting),
+    identity,
     known_hosts:
       knownHostsFile &&
       (await readKeyFile(knownHostsFile, "source.knownHostsFile", "host-key-rejected")),

@@ -13,7 +13,7 @@ import type {
 } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { hostOf, isPublicAddress } from "../../external/addresses.ts";
-import { TokenFile } from "../../files/secrets.ts";
+import { type RecordingOptions, TokenFile } from "../../files/secrets.ts";
 import type { PinnedAddress } from "../../http/connections.ts";
 import { type SecretOptions, ServerSecrets } from "../../http/server-secrets.ts";
 import type { EnvironmentVariables } from "../process/program.ts";
@@ -60,14 +60,14 @@ export function withApiHost(url: URL): URL {
 export class RemoteAccess {
   /** Called with each host that `check` refuses. */
   onDenied: ((host: string) => void) | undefined;
-  readonly #settings: RemoteSettings;
+  readonly #settings: RemoteSettings & RecordingOptions;
   readonly #configFolder: string;
   readonly #variables: EnvironmentVariables;
   readonly #resolveHost: HostResolver;
   readonly #server: Server | undefined;
 
   constructor(
-    settings: RemoteSettings & { readonly server?: Server | undefined },
+    settings: RemoteSettings & RecordingOptions & { readonly server?: Server | undefined },
     configFolder: string,
     variables: EnvironmentVariables,
     resolveHost: HostResolver = resolveWithSystem,
@@ -163,7 +163,10 @@ export class RemoteAccess {
   async tokenFor(url: URL): Promise<string | undefined> {
     const { tokenFile, tokenEnv } = this.credentialsFor(url) ?? {};
     if (tokenFile !== undefined) {
-      return new TokenFile(resolve(this.#configFolder, tokenFile)).read();
+      return new TokenFile(
+        resolve(this.#configFolder, tokenFile),
+        this.#settings.recordCredentials,
+      ).read();
     }
     return tokenEnv === undefined ? undefined : this.#variables[tokenEnv]?.trim();
   }

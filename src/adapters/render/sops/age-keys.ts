@@ -14,7 +14,7 @@ const IDENTITY = /^AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]+$/;
  */
 export async function readAgeKeys(
   ref: SecretRef,
-  { readSecret, maskSecrets }: SecretOptions,
+  { readSecret }: SecretOptions,
 ): Promise<string | undefined> {
   const secretUse = { key: "decryption.secretRef", ref };
   const data = await readSecret?.(secretUse);
@@ -22,7 +22,6 @@ export async function readAgeKeys(
   const lines = [...data]
     .filter(([name]) => name.endsWith(".agekey"))
     .flatMap(([, text]) => text.split("\n"));
-  maskSecrets?.(lines.flatMap(identitiesIn));
   const identities = lines
     .filter((line) => !line.trimStart().startsWith("#"))
     .flatMap(identitiesIn);

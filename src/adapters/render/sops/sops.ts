@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { access, constants, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { devNull } from "node:os";
 import { join } from "node:path";
 import { LRUCache } from "lru-cache";
@@ -128,9 +128,10 @@ export class Sops {
     if (ageKeys !== undefined) env["SOPS_AGE_KEY"] = `${env["SOPS_AGE_KEY"] ?? ""}\n${ageKeys}`;
     const keyFile = this.#settings?.ageKeyFile;
     if (keyFile !== undefined) {
-      await access(keyFile, constants.R_OK).catch(() => {
+      const keys = await readFile(keyFile, "utf8").catch(() => {
         throw decryptionError(where, `cannot read the key file ${keyFile}`);
       });
+      this.#options.recordCredentials?.([keys]);
       env["SOPS_AGE_KEY_FILE"] = keyFile;
     }
     const result = await withScratchFolder(scratchParents, async (cwd) => {

@@ -1,3 +1,4 @@
+import type { OutputMask } from "../../../core/model/masking/output-mask.ts";
 import type { Notification } from "../../../core/report/documents/notification.ts";
 import {
   groupNotifications,
@@ -28,11 +29,18 @@ export class ChildNotifications {
   readonly #rootName: string;
   readonly #clock: ClockPort;
   readonly #timer: Timer;
+  readonly #mask: OutputMask;
   readonly #receivers: () => readonly NotificationPort[];
   readonly #pending: Entry[] = [];
   #oldestPendingAtMs = 0;
 
-  constructor(rootName: string, clock: ClockPort, receivers: () => readonly NotificationPort[]) {
+  constructor(
+    rootName: string,
+    clock: ClockPort,
+    mask: OutputMask,
+    receivers: () => readonly NotificationPort[],
+  ) {
+    this.#mask = mask;
     this.#rootName = rootName;
     this.#clock = clock;
     this.#timer = new Timer(clock);
@@ -63,7 +71,10 @@ export class ChildNotifications {
       const last = notifications.at(-1);
       const result =
         last &&
-        sendToAll(this.#receivers(), mergeNotifications(this.#rootName, last, notifications));
+        sendToAll(
+          this.#receivers(),
+          this.#mask.apply(mergeNotifications(this.#rootName, last, notifications)),
+        );
       for (const { resolve } of group) resolve(result ?? false);
     }
   }

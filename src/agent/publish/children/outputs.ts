@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import type { OutputMask } from "../../../core/model/masking/output-mask.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { NotificationPort } from "../../../ports/notification-port.ts";
 import type { ReportBranchPort } from "../../../ports/report-branch-port.ts";
@@ -28,9 +29,11 @@ interface SharedOutputs {
 /** Gives a top-level stack and its descendants one report branch and one set of receivers. */
 export class OutputPool {
   readonly #clock: ClockPort;
+  readonly #mask: OutputMask;
   readonly #byRoot = new Map<string, SharedOutputs>();
 
-  constructor(clock: ClockPort) {
+  constructor(clock: ClockPort, mask: OutputMask) {
+    this.#mask = mask;
     this.#clock = clock;
   }
 
@@ -82,8 +85,13 @@ export class OutputPool {
     const shared: SharedOutputs = {
       settingsKey,
       receivers,
-      branch: new SharedReportBranch(reportBranch, this.#clock),
-      notifications: new ChildNotifications(root.name, this.#clock, () => shared.receivers),
+      branch: new SharedReportBranch(reportBranch, this.#clock, this.#mask),
+      notifications: new ChildNotifications(
+        root.name,
+        this.#clock,
+        this.#mask,
+        () => shared.receivers,
+      ),
       stackOutputs: new Set(),
     };
     this.#byRoot.set(root.name, shared);

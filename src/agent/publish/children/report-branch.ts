@@ -1,4 +1,5 @@
 import pLimit from "p-limit";
+import type { OutputMask } from "../../../core/model/masking/output-mask.ts";
 import { joinReportMessages } from "../../../core/report/messages/report-commits.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ReportBranchChange, ReportBranchPort } from "../../../ports/report-branch-port.ts";
@@ -18,12 +19,14 @@ interface Batch<Item, Result> {
  */
 export class SharedReportBranch implements ReportBranchPort {
   readonly #clock: ClockPort;
+  readonly #mask: OutputMask;
   readonly #queue = pLimit(1);
   #branch: ReportBranchPort;
   readonly #readBatches: Batch<readonly string[], ReadonlyMap<string, string>>[] = [];
   readonly #commitBatches: Batch<ReportBranchChange, string | undefined>[] = [];
 
-  constructor(branch: ReportBranchPort, clock: ClockPort) {
+  constructor(branch: ReportBranchPort, clock: ClockPort, mask: OutputMask) {
+    this.#mask = mask;
     this.#branch = branch;
     this.#clock = clock;
   }
@@ -51,10 +54,12 @@ export class SharedReportBranch implements ReportBranchPort {
   /** Commits the change together with those of other stacks. Each stack has its own files. */
   async commit(change: ReportBranchChange, waitMs = 0): Promise<string | undefined> {
     return this.#addToBatch(this.#commitBatches, { item: change, waitMs }, async (all) =>
-      this.#branch.commit({
-        files: new Map(all.flatMap(({ files }) => [...files])),
-        message: joinReportMessages(all.map(({ message }) => message)),
-      }),
+      this.#branch.commit(
+        this.#mask.apply({
+          files: new Map(all.flatMap(({ files }) => [...files])),
+          message: joinReportMessages(all.map(({ message }) => message)),
+        }),
+      ),
     );
   }
 

@@ -176,7 +176,7 @@ async function closePullRequest(
   pullRequestState.lastSeenKey = `${latest.number} closed`;
   // Schedule first, because posting the comment may fail.
   scheduleNextUpdate(context, pullRequestState.notes.closedAtMs);
-  await forge.comment(latest.number, CLOSING_COMMENT);
+  await forge.comment(latest.number, context.setup.mask.apply(CLOSING_COMMENT));
   return "changed";
 }
 
@@ -207,16 +207,19 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
   assertLeader(context.elector);
   const changes = { adoption, proposals: matchProposals(pullRequestState, adoption) };
   const content = await renderContent(context, ports.forge, { ...plannedEdits, ...changes });
-  const { clusterName, config } = context.setup;
+  const { clusterName, config, mask } = context.setup;
   const childChanges = renderChildChanges(changes);
-  const files = new Map([...reportFiles, ...adoption.files]);
+  const files = new Map([...mask.apply(reportFiles), ...adoption.files]);
   if (childChanges !== undefined) {
-    files.set(`${config.reports.path}/${clusterName}/${config.name}/children.md`, childChanges);
+    files.set(
+      `${config.reports.path}/${clusterName}/${config.name}/children.md`,
+      mask.apply(childChanges),
+    );
   }
   const pushResult = await pushBranch(update, {
     base: revision,
     files,
-    message: content.message,
+    message: mask.apply(content.message),
   });
   if (pushResult === "lost-race") return pushResult;
   if (pushResult === "empty") return await closePullRequest(context, ports.forge, latest);
@@ -288,19 +291,21 @@ async function pushBranch(
 }
 
 async function createOrUpdate(
-  { ports, latest, branches }: Update,
-  { title, body }: RenderedPullRequest,
+  { context, ports, latest, branches }: Update,
+  content: RenderedPullRequest,
 ): Promise<{ readonly pullRequest: PullRequest; readonly isChanged: boolean }> {
   const { forge } = ports;
+  const { mask } = context.setup;
+  const text = { title: mask.apply(content.title), body: mask.apply(content.body) };
   if (latest?.state !== "open") {
     return {
-      pullRequest: await forge.createPullRequest({ ...branches, title, body }),
+      pullRequest: await forge.createPullRequest({ ...branches, ...text }),
       isChanged: true,
     };
   }
   return {
     pullRequest: latest,
-    isChanged: await updateTitleAndBody(forge, latest, { title, body }),
+    isChanged: await updateTitleAndBody(forge, latest, text, mask),
   };
 }
 

@@ -103,7 +103,7 @@ export function withSecretGuard(tool: Tool): Tool {
     if (object.secrets === undefined) return mapping;
     const values = new SecretValues(object.secrets);
     if (mapping.type !== "stack") return values.maskMessages(mapping);
-    return { ...mapping, warnings: values.maskEach(mapping.warnings ?? []) };
+    return { ...mapping, warnings: values.maskMessages(mapping.warnings ?? []) };
   }
   return { ...tool, map };
 }

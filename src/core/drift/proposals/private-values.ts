@@ -2,6 +2,7 @@ import { type SecretValues, scalarStringsOf } from "../../manifests/inputs/secre
 import type { Manifest } from "../../manifests/manifest.ts";
 import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
 import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
+import { pointerSegments } from "../../model/object/pointer.ts";
 import { maskSetItem, redactStored } from "../../report/documents/redaction.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../../report/documents/status-document.ts";
@@ -49,6 +50,9 @@ export class PrivateValues {
     const strings = scalarStringsOf([live ?? null, desired ?? null]);
     if (strings.some((text) => this.#secrets.mask(text) !== text)) return "encrypted";
     if (this.#secrets.isPasted(live, desired)) return "credential";
+    if (pointerSegments(path).some((key) => this.#secrets.namesCredential(key))) {
+      return "credential";
+    }
     const manifest = this.#manifests[indexOfKey(this.#manifests, objectKey(id))];
     const computedFieldReason = manifest && findComputedFieldReason(manifest, path);
     const containedVariables = this.#variableValues.filter((value) =>

@@ -1,7 +1,7 @@
-import { dequal } from "dequal";
 import { WITHHELD } from "../../model/base/credential-names.ts";
 import { base64Of, decodeBase64Bytes } from "../../model/base/encoding.ts";
-import { memoize } from "../../model/base/memoize.ts";
+import { KnownCredentials } from "../../model/masking/known-credentials.ts";
+import { type Masked, OutputMask } from "../../model/masking/output-mask.ts";
 import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
 import { maskSetItem, redactStored } from "../../report/documents/redaction.ts";
@@ -39,6 +39,7 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
 /** The secrets known to the whole process, and the stack whose output is masked. */
 export interface StackSecrets {
   readonly known: KnownSecrets;
+  readonly credentials: KnownCredentials;
   readonly stack: string;
 }
 
@@ -48,10 +49,15 @@ export class SecretValues {
   readonly #fragmentLengths = new Set<number>();
   readonly #shortSecrets = new Set<string>();
   readonly #processSecrets: StackSecrets | undefined;
+  readonly #output: OutputMask;
 
   /** @param processSecrets The secrets of all stacks. They are masked only in live values and messages. */
   constructor(secrets: Iterable<string>, processSecrets?: StackSecrets) {
     this.#processSecrets = processSecrets;
+    this.#output = new OutputMask(
+      processSecrets?.credentials ?? new KnownCredentials(),
+      (text, field) => this.#maskField(text, field),
+    );
     for (const secret of new Set(secrets)) {
       const trimmed = secret.trim();
       if (trimmed.length >= SUBSTRING_LENGTH_MIN) {
@@ -79,6 +85,10 @@ export class SecretValues {
    */
   isPasted(live: Json | undefined, desired: Json | undefined): boolean {
     const inGit = scalarStringsOf(desired);
+    const keysInGit = keysOf(desired);
+    if (keysOf(live).some((key) => !keysInGit.includes(key) && this.namesCredential(key))) {
+      return true;
+    }
     return scalarStringsOf(live).some(
       (text) =>
         !inGit.includes(text) &&
@@ -87,6 +97,11 @@ export class SecretValues {
             (secret) => !inGit.some((each) => each.includes(secret)),
           )),
     );
+  }
+
+  /** Whether a map key, a field manager or a segment of a path contains one of the agent's credentials. */
+  namesCredential(name: string): boolean {
+    return (this.#processSecrets?.credentials.mask(name) ?? name) !== name;
   }
 
   /** Masks a live value into which a secret was pasted. */
@@ -115,13 +130,17 @@ export class SecretValues {
   /** Masks the secrets of all stacks in a live text. */
   maskValue(text: string): string {
     const secrets = this.#findProcessSecrets(text).toSorted((a, b) => b.length - a.length);
+    // A secret that was found in an encoded or wrapped text cannot be replaced in it.
+    if (secrets.some((secret) => !text.includes(secret))) return WITHHELD;
     return this.mask(
       secrets.reduce((partlyMasked, secret) => partlyMasked.replaceAll(secret, WITHHELD), text),
     );
   }
 
   #findProcessSecrets(text: string): readonly string[] {
-    return this.#processSecrets?.known.findIn(text, this.#processSecrets.stack) ?? [];
+    if (this.#processSecrets === undefined) return [];
+    const { known, credentials, stack } = this.#processSecrets;
+    return [...known.findIn(text, stack), ...credentials.findIn(text)];
   }
 
   mask(text: string): string {
@@ -136,42 +155,14 @@ export class SecretValues {
     return masked;
   }
 
-  /** A copy of plain data with its message fields masked. Ids and codes are unchanged. */
-  maskMessages<Data extends object>(data: Data): Data {
-    if (this.#hasNothingToMask()) return data;
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only strings are replaced, by strings
-    return this.#maskField(data, "") as Data;
+  /** Masks plain data for output. The stack's secrets are masked in its message fields. */
+  maskMessages<Data extends object>(data: Data): Masked<Data> {
+    return this.#output.apply(data);
   }
 
-  /** Like `maskMessages`, but memoised for each item and list. */
-  maskEach<Item extends object>(items: readonly Item[]): readonly Item[] {
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- masking keeps the type of each item
-    return this.#hasNothingToMask() ? items : (this.#maskList(items) as readonly Item[]);
-  }
-
-  #hasNothingToMask(): boolean {
-    return this.#fragments.size === 0 && this.#processSecrets?.known.isEmpty !== false;
-  }
-
-  readonly #maskList = memoize((items: readonly object[]): readonly object[] =>
-    items.map((each) => this.#maskItem(each)),
-  );
-
-  readonly #maskItem = memoize((item: object) => {
-    const masked = this.maskMessages(item);
-    return dequal(masked, item) ? item : masked;
-  });
-
-  #maskField(value: unknown, field: string): unknown {
-    if (typeof value === "string") {
-      if (!MESSAGE_FIELDS.has(field)) return value;
-      return this.mask(this.#processSecrets?.known.maskMessage(value) ?? value);
-    }
-    if (isJsonList(value)) return value.map((item) => this.#maskField(item, field));
-    if (!isJsonObject(value)) return value;
-    return Object.fromEntries(
-      Object.entries(value).map(([key, member]) => [key, this.#maskField(member, key)]),
-    );
+  #maskField(text: string, field: string): string {
+    if (!MESSAGE_FIELDS.has(field)) return text;
+    return this.mask(this.#processSecrets?.known.maskMessage(text) ?? text);
   }
 
   #containsSecret(text: string): boolean {
@@ -212,6 +203,12 @@ export function scalarStringsOf(value: Json | undefined): readonly string[] {
   return typeof value === "object"
     ? Object.values(value).flatMap(scalarStringsOf)
     : [String(value)];
+}
+
+function keysOf(value: Json | undefined): readonly string[] {
+  if (isJsonList(value)) return value.flatMap(keysOf);
+  if (!isJsonObject(value)) return [];
+  return Object.entries(value).flatMap(([key, member]) => [key, ...keysOf(member)]);
 }
 
 function encodingsOf(secret: string): ReadonlySet<string> {

@@ -37,6 +37,7 @@ function toJsonWithComma(item: unknown): string {
 
 /** The base64 of a string's UTF-8 bytes. Lone surrogates become U+FFFD. */
 export function base64Of(text: string): string {
+  if (!/[\u0080-\uffff]/.test(text)) return btoa(text);
   return btoa(Array.from(UTF8.encode(text), (byte) => String.fromCharCode(byte)).join(""));
 }
 

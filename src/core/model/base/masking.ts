@@ -36,6 +36,8 @@ const CREDENTIAL_PATTERNS: readonly { readonly pattern: RegExp; readonly replace
     pattern: /\b(?:gh[pousr]_|github_pat_|glpat-|xox[abprs]-)[\w-]{16}[\w-]*/g,
     replacement: MASK,
   },
+  // An age identity. Bech32 may be written in either case.
+  { pattern: /AGE-SECRET-KEY-(?:PQ-)?1[a-z\d]{8}[a-z\d]*/gi, replacement: MASK },
   // A JSON Web Token.
   { pattern: /\beyJ(?:(?!-eyJ)[\w-]){8,65536}\.[\w-]{8}[\w-]*\.[\w-]*/g, replacement: MASK },
   {

@@ -81,6 +81,19 @@ function escapeInvisible(character: string): string {
   return code.length > 4 ? `\\u{${code}}` : `\\u${code.padStart(4, "0")}`;
 }
 
+/**
+ * Escapes the same characters in JSON text, so that they stay in the data. JSON has already escaped
+ * those below 0x20 in strings, and its line breaks must stay.
+ */
+export function escapeInvisibleInJson(json: string): string {
+  return json.replaceAll(/[\u007f-\u009f\p{Cf}\p{Co}\u2028\u2029]/gu, (character) =>
+    character
+      .split("")
+      .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)
+      .join(""),
+  );
+}
+
 /** Shortens text to at most `lengthMax` UTF-16 units, including the ellipsis. */
 export function truncate(text: string, lengthMax: number): string {
   return text.length > lengthMax ? cutAt(text, lengthMax - 1) : text;

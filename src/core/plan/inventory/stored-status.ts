@@ -1,4 +1,5 @@
 import { utf8Size } from "../../model/base/encoding.ts";
+import type { Masked } from "../../model/masking/output-mask.ts";
 import { isDeeperThan, parseJson } from "../../model/object/json.ts";
 import { redactEntry } from "../../report/documents/redaction.ts";
 import { type StackStatus, statusDocumentSchema } from "../../report/documents/status-document.ts";
@@ -23,7 +24,7 @@ const OBJECT_BYTES_MIN = 140;
  * are dropped first, then the main lists. Returns "" if it still does not fit. The next pass
  * recomputes what was dropped, except for the times at which each state began.
  */
-export function renderStatusText(status: StackStatus): string {
+export function renderStatusText(status: Masked<StackStatus>): string {
   if (status.objects.length * OBJECT_BYTES_MIN <= STATUS_BYTES_MAX) {
     const fullText = serializeStatus(status);
     if (fitsLimit(fullText)) return fullText;

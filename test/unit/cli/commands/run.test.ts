@@ -4,6 +4,8 @@ import { type ExamplePaths, exampleHintLines } from "../../../../src/cli/command
 import { paintLine } from "../../../../src/cli/terminal/line.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { KnownCredentials } from "../../../../src/core/model/masking/known-credentials.ts";
+import { OutputMask } from "../../../../src/core/model/masking/output-mask.ts";
 import type { LeasePort } from "../../../../src/ports/lease-port.ts";
 import type { SchedulePort } from "../../../../src/ports/schedule-port.ts";
 import { fakeLease } from "../../../support/agent/fake-lease.ts";
@@ -78,7 +80,15 @@ async function runWithFailingStack(failingName: string): Promise<LockstepResult>
       watchConfig: () => () => undefined,
       serve: async () => async () => undefined,
       seedExample: async () => undefined,
-      openManagerPorts: async () => ({ clock, digest, lease, log, registry, schedule }),
+      openManagerPorts: async () => ({
+        clock,
+        digest,
+        lease,
+        log,
+        mask: new OutputMask(new KnownCredentials()),
+        registry,
+        schedule,
+      }),
       async openStack(_config, config, _preview, stacks) {
         if (config.name === failingName) throw new SourceError("unsupported", "no such scheme");
         if (stacks === undefined) throw new Error("`run` passes the other stacks");

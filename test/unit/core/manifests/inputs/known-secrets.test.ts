@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { KnownSecrets } from "../../../../../src/core/manifests/inputs/known-secrets.ts";
 import { SecretValues } from "../../../../../src/core/manifests/inputs/secret-values.ts";
+import { KnownCredentials } from "../../../../../src/core/model/masking/known-credentials.ts";
 import { secret } from "../../../../support/plan/restart-fixture.ts";
 
 const knownSecrets = new KnownSecrets();
@@ -10,10 +11,14 @@ knownSecrets.addSecret("billing", {
   stringData: { url: "mysql://app:inside-a-url@db.svc.cluster.local" },
 });
 knownSecrets.addValues("billing", new Set(["from/a/sops/file"]));
-const secrets = new SecretValues([], { known: knownSecrets, stack: "shop" });
+const secrets = new SecretValues([], {
+  known: knownSecrets,
+  credentials: new KnownCredentials(),
+  stack: "shop",
+});
 
 test("a stack without secrets masks those of other stacks in a list of statuses", () => {
-  expect(secrets.maskEach([{ version: { running: ["from/a/sops/file"] } }])).toEqual([
+  expect(secrets.maskMessages([{ version: { running: ["from/a/sops/file"] } }])).toEqual([
     { version: { running: ["(secret)"] } },
   ]);
 });

@@ -23,12 +23,12 @@ test("masks whole and truncated secrets in messages, and leaves ids unchanged", 
   expect(masked).toEqual([{ id: "p@ss/1", message: 'bad "(secret)…" and (secret)' }]);
 });
 
-test("maskEach returns an item without secrets as it is, and caches its results", () => {
+test("maskMessages returns an item without secrets as it is, and caches its results", () => {
   const values = new SecretValues(["hunter2-hunter2"]);
   const items = [{ message: "ready" }, { message: "bad hunter2-hunter2" }];
-  const masked = values.maskEach(items);
+  const masked = values.maskMessages(items);
   expect(masked).toEqual([{ message: "ready" }, { message: "bad (secret)" }]);
   expect(masked[0]).toBe(items[0]);
-  expect(values.maskEach(items)).toBe(masked);
-  expect(values.maskEach([...items])[1]).toBe(masked[1]);
+  expect(values.maskMessages(items)).toBe(masked);
+  expect(values.maskMessages([...items])[1]).toBe(masked[1]);
 });
