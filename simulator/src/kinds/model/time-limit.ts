@@ -31,7 +31,7 @@ export function withSharedTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX
 
 /**
  * Runs `compute` with a time limit. Use it where a user's schema or object controls the duration,
- * such as a pattern that backtracks in JavaScript but not in Go, or defaulting a huge list.
+ * such as matching a large pattern against long texts, or defaulting a huge list.
  * `compute` can be interrupted anywhere, so it must have no side effects.
  * @throws {StatusError} 504 if it exceeds `timeMsMax` or the rest of a shared limit. Errors of
  * `compute` pass through.

@@ -5,9 +5,6 @@ import { customStrategy } from "../../../src/kinds/custom-resources.ts";
 import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
 import { openClusterContext } from "../requests/cluster-context.ts";
 
-/** A short time limit, for the cases that exceed it. */
-const SHORT_LIMIT_MS = 100;
-
 const TIMEOUT_ERROR =
   "504 the embedded cluster gave up: this object, or a schema with such patterns or defaults, takes it too long";
 
@@ -33,10 +30,11 @@ const PATTERN = { type: "string", pattern: "^(a|a)*$" };
 test.each([
   ["aaa", undefined, '{"spec":"aaa"}'],
   ["ab", undefined, "invalid"],
-  // JavaScript backtracks 2^60 times, where Go takes linear time.
-  [`${"a".repeat(60)}!`, SHORT_LIMIT_MS, TIMEOUT_ERROR],
+  // Backtracking would take 2^60 steps.
+  [`${"a".repeat(60)}!`, undefined, "invalid"],
+  ["aaa", 0, TIMEOUT_ERROR],
 ])(
-  "validating %s against a pattern that can backtrack finishes or times out",
+  "validating %s against an ambiguous pattern, with the time limit %s",
   (value, timeMsMax, expected) => {
     expect(summarize(PATTERN, value, timeMsMax)).toBe(expected);
   },
