@@ -59,6 +59,7 @@ import type {
   OpenStackOptions,
 } from "./cli/context/command-context.ts";
 import { readEnvironment } from "./cli/context/environment.ts";
+import { watchForOverrun } from "./cli/context/overrun.ts";
 import { maskScreen, openLogScreen, openScreen } from "./cli/context/screen.ts";
 import { openPinned, previewOfOtherStack } from "./cli/context/stacks.ts";
 import { runCommand } from "./cli/dispatch.ts";
@@ -73,6 +74,7 @@ import {
 } from "./core/config/agent-config.ts";
 import { AgentError } from "./core/model/base/errors.ts";
 import type { Problem } from "./core/model/base/problem.ts";
+import { durationText } from "./core/model/base/text.ts";
 import { KnownCredentials } from "./core/model/masking/known-credentials.ts";
 import { OutputMask } from "./core/model/masking/output-mask.ts";
 import type { LeasePort } from "./ports/lease-port.ts";
@@ -163,6 +165,14 @@ export async function main(
   listenForSignals(command.name === "run" ? EXIT_CODES.success : EXIT_CODES.notInSync);
   // The clock's timers do not keep the process alive, so this one does while a command runs.
   const keepAlive = setInterval(() => undefined, 60_000);
+  const stopOverrunTimer = watchForOverrun(command, {
+    clock,
+    countRequests: () => connection?.cluster.requestCounts(),
+    onOverrun(timeoutMs) {
+      log.error(`timed out after ${durationText(timeoutMs)}, waiting for a request or a render`);
+      shutDown(EXIT_CODES.requestFailed);
+    },
+  });
   try {
     return await runCommand(command, createCommandContext(command, version));
   } catch (error) {
@@ -174,6 +184,7 @@ export async function main(
       // A failure to start has already been reported.
       () => undefined,
     );
+    stopOverrunTimer();
     clearInterval(keepAlive);
   }
 }
@@ -209,10 +220,15 @@ function listenForSignals(exitCode: number): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
       if (shutdown.signal.aborted) process.exit(EXIT_CODES.requestFailed);
-      shutdown.abort();
-      setTimeout(forceExit, SHUTDOWN_TIMEOUT_MS, exitCode).unref();
+      shutDown(exitCode);
     });
   }
+}
+
+/** Asks the command to stop, and exits with `exitCode` if it does not. */
+function shutDown(exitCode: number): void {
+  shutdown.abort();
+  setTimeout(forceExit, SHUTDOWN_TIMEOUT_MS, exitCode).unref();
 }
 
 /**

@@ -15,6 +15,7 @@ import type { RecordingOptions } from "../files/secrets.ts";
 import { HttpClient } from "../http/client.ts";
 import type { PinnedAddress } from "../http/connections.ts";
 import type { HttpResponse } from "../http/response.ts";
+import { timeoutSignal } from "../http/timeout-signal.ts";
 import { hostOf, includesAddress, isAllowedHost, isForbiddenAddress } from "./addresses.ts";
 import { type ExternalTargetAccess, parseExternalTargetSecret } from "./target-secret.ts";
 
@@ -44,9 +45,7 @@ const ADDRESSES_MAX = 8;
 export function createExternalClient(options: ExternalOptions): ExternalPort {
   return {
     async query(query) {
-      const timeout = AbortSignal.timeout(options.timeoutMs ?? TIMEOUT_MS);
-      const signal =
-        query.signal === undefined ? timeout : AbortSignal.any([timeout, query.signal]);
+      const signal = timeoutSignal(options.timeoutMs ?? TIMEOUT_MS, query.signal);
       try {
         return await queryTarget(query, { ...options, signal });
       } catch (error) {
