@@ -1,4 +1,4 @@
-import { gunzipSync, gzipSync } from "node:zlib";
+import { constants, gunzipSync, gzipSync } from "node:zlib";
 import { Header } from "tar/header";
 import { Parser } from "tar/parse";
 import { Pax } from "tar/pax";
@@ -130,18 +130,32 @@ function unpack(
       if (segments.includes("..")) throw new Error(`a path leaves the ${archiveKind}`);
       const chunks: Buffer[] = [];
       entry.on("end", () => {
-        if (entry.type === "File") files.set(segments.join("/"), Buffer.concat(chunks));
+        // A single chunk is a view of the archive, and needs no copy.
+        const [first] = chunks;
+        const bytes = chunks.length === 1 && first !== undefined ? first : Buffer.concat(chunks);
+        if (entry.type === "File") files.set(segments.join("/"), bytes);
       });
       entry.on("data", (chunk) => chunks.push(chunk));
     },
   });
-  const tar = gunzipSync(archive, { maxOutputLength: UNPACKED_MIB_MAX * 2 ** 20 });
+  const tar = gunzip(archive);
   // The parser would decompress a second gzip layer itself, without our size limit.
   if (tar[0] === 0x1f && tar[1] === 0x8b) throw new Error("it is compressed twice");
   // This parses the whole archive synchronously. Errors are thrown, because the parser has no error
   // listener.
   parser.end(tar);
   return files;
+}
+
+/**
+ * Unpacks into one buffer of the size that the gzip trailer states (RFC 1952), because joining
+ * smaller ones would need twice the memory. A wrong size only costs that copy.
+ */
+function gunzip(archive: Buffer): Buffer {
+  const maxOutputLength = UNPACKED_MIB_MAX * 2 ** 20;
+  const statedBytes = archive.length < 4 ? 0 : archive.readUInt32LE(archive.length - 4);
+  const chunkSize = Math.min(statedBytes, maxOutputLength) + constants.Z_DEFAULT_CHUNK;
+  return gunzipSync(archive, { maxOutputLength, chunkSize });
 }
 
 function archiveError(

@@ -13,8 +13,6 @@ import { readTreeBytes } from "./memory-use.ts";
 
 const OUTPUT_MIB_MAX = 64;
 const STDERR_LENGTH_MAX = 64 * 1024;
-/** From this share of the memory budget, a Go program collects its garbage instead of growing. */
-const GO_HEAP_SHARE = 0.7;
 /**
  * Limits the downloads and decryptions of all stacks together, so that memory does not grow with
  * the number of stacks. One that waits for a slow server gives up its slot.
@@ -92,10 +90,9 @@ async function runOnce(
   budget: MemoryBudget,
   hasTurn: boolean,
 ): Promise<ProgramResult> {
-  const { path, args, cwd, timeoutMs, where, signal } = invocation;
+  const { path, args, cwd, env, timeoutMs, where, signal } = invocation;
   signal?.throwIfAborted();
   const name = basename(path);
-  const env = { ...invocation.env, GOMEMLIMIT: String(Math.floor(budget.bytes * GO_HEAP_SHARE)) };
   const child = spawn(path, args, { cwd, env, stdio: ["ignore", "pipe", "pipe"], detached: true });
   const output: Buffer[] = [];
   let outputBytes = 0;
