@@ -3,6 +3,7 @@ import { maskSetItem } from "../../core/report/documents/redaction.ts";
 import type { Execution } from "../apply/executor.ts";
 import { UnwatchedSecrets } from "../cache/unwatched-secrets.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { OtherStacks } from "../stacks/other-stacks.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
@@ -10,6 +11,7 @@ import type { StatusTracker } from "./status-tracker.ts";
 
 interface Deps {
   readonly setup: StackSetup;
+  readonly requests: Pick<SlowRequests, "run">;
   readonly otherStacks: Pick<OtherStacks, "readSecrets">;
   readonly registry: Pick<StackRegistry, "secrets" | "collectSecrets">;
 }
@@ -28,6 +30,8 @@ export class PassSecretCollector {
   readonly #status: Pick<StatusTracker, "maskDrift">;
   readonly #unwatchedSecrets: UnwatchedSecrets;
   #hasRestoredDrift = false;
+  #isFirstPass = true;
+  #isReadingOtherStacks = false;
 
   constructor(deps: Deps, status: Pick<StatusTracker, "maskDrift">) {
     this.#deps = deps;
@@ -49,17 +53,22 @@ export class PassSecretCollector {
     { snapshot, index }: PlannedPass,
   ): Promise<ExecutionToReport> {
     const { plan, steps } = execution;
-    const { otherStacks, registry } = this.#deps;
+    const { registry } = this.#deps;
     const hasRestoredDrift = this.#hasRestoredDrift;
     this.#hasRestoredDrift = false;
+    const isStarting = this.#isFirstPass || hasRestoredDrift;
+    this.#isFirstPass = false;
     let reported: ExecutionToReport = execution;
     if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {
-      await otherStacks.readSecrets();
+      const areOtherStacksRead = await this.#readOtherStacks(isStarting);
       const { secrets, uncheckedEdits } = await this.#unwatchedSecrets.read(plan, snapshot, index);
       for (const secret of secrets) {
         registry.secrets.knownSecrets.addSecret(snapshot.rules.name, secret);
       }
-      if (uncheckedEdits.size > 0) reported = withholdEdits(execution, uncheckedEdits);
+      const unchecked = areOtherStacksRead
+        ? uncheckedEdits
+        : new Set(plan.active.flatMap(({ drifts }) => drifts));
+      if (unchecked.size > 0) reported = withholdEdits(execution, unchecked);
     } else if (
       steps.some(({ kind }) => kind === "refused") ||
       plan.active.some(({ cause, error, pending }) => (cause ?? error ?? pending) !== undefined)
@@ -69,6 +78,26 @@ export class PassSecretCollector {
     // The restored drift may be from a version of Lockstep that masked fewer values.
     if (hasRestoredDrift) this.#status.maskDrift();
     return reported;
+  }
+
+  /**
+   * Another stack's secrets are known only after its first render, which may take minutes. That must
+   * not delay the next revert, so only a starting stack waits, as all stacks render then.
+   * @returns whether the secrets of all stacks are known.
+   */
+  async #readOtherStacks(isStarting: boolean): Promise<boolean> {
+    const { otherStacks, registry, requests } = this.#deps;
+    const send = async (): Promise<void> => {
+      this.#isReadingOtherStacks = true;
+      try {
+        await otherStacks.readSecrets();
+      } finally {
+        this.#isReadingOtherStacks = false;
+      }
+    };
+    if (!this.#isReadingOtherStacks) await (isStarting ? send() : requests.run({ keys: [], send }));
+    if (this.#isReadingOtherStacks) registry.collectSecrets();
+    return !this.#isReadingOtherStacks;
   }
 }
 

@@ -1,0 +1,29 @@
+import { expect, test } from "vitest";
+import { pause } from "../../../../src/agent/runtime/timers.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const KEY = keyFrom("ConfigMap/web/settings");
+
+test("drift is reverted during another stack's slow first render, and reported without its value", async () => {
+  const agent = await runParent({ "apps/web/a.yaml": configMapText("settings", "git") });
+  agent.repository("prod").onRequest = async (line) => {
+    if (line === "blob") await pause(agent.clock, 60_000);
+  };
+  await agent.push({ "apps/db/a.yaml": configMapText("settings", "slow") });
+  const revertedValues = [];
+  for (const x of ["first-edit", "second-edit"]) {
+    const live = agent.cluster.objects.get(KEY) ?? {};
+    agent.cluster.put(editObject(live, "kubectl-edit", { data: { x } }));
+    await agent.clock.advance(4_000);
+    revertedValues.push(textAt(agent.cluster.objects.get(KEY), "data", "x"));
+  }
+  const state = JSON.stringify(agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web")));
+  await agent.clock.advance(120_000);
+  expect(revertedValues).toEqual(["git", "git"]);
+  expect(state).toContain("(secret)");
+  expect(state).not.toMatch(/first-edit|second-edit/);
+});
