@@ -29,6 +29,7 @@ import type { SourceLink } from "../source/tracker.ts";
 import { CommitRelay } from "./commit-relay.ts";
 import { DelayedCommits } from "./delayed-commits.ts";
 import { FamilyMember } from "./family-member.ts";
+import { findPredecessors } from "./predecessors.ts";
 import { PruneTotals } from "./prune-totals.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
@@ -347,6 +348,13 @@ export class ChildStacks {
     return children.every((each) => declaredNames.has(each.name))
       ? []
       : (declarations.unreadable ?? []);
+  }
+
+  /** See `findPredecessors`. Only a suspension makes them matter, so there are none without one. */
+  findPredecessors(child: StackConfig): readonly string[] {
+    const watch = this.#stateWatch;
+    if (watch === undefined || watch.suspendedNames.size === 0) return [];
+    return findPredecessors(child, watch.owners, this.#lookup);
   }
 
   /** For a removed child, why its removal is held; `undefined` if it is not. */

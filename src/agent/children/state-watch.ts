@@ -1,9 +1,9 @@
 import { dequal } from "dequal";
 import type { StateOwners } from "../../core/config/children/names.ts";
-import { setOrDelete } from "../../core/model/base/collections.ts";
+import { setMembership, setOrDelete } from "../../core/model/base/collections.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { stackObjectName } from "../../core/model/base/stack-object-name.ts";
-import type { JsonObject } from "../../core/model/object/json.ts";
+import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { isTerminating } from "../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
 import { type RecordedChild, readRecordedChild } from "../../core/plan/inventory/child-record.ts";
@@ -25,6 +25,7 @@ export class StateWatch {
   readonly endedJobs: EndedJobs;
   /** By stack name. `foreign` means that the ConfigMap exists, but is not the state of a child. */
   readonly #owners = new Map<string, RecordedChild | "foreign">();
+  readonly #suspendedNames = new Set<string>();
   readonly #namespace: string;
   readonly #watch: ResourceWatch;
   readonly #initialListWait = new AbortController();
@@ -61,6 +62,11 @@ export class StateWatch {
     return this.#owners;
   }
 
+  /** The stacks whose state has a suspension. It may have expired. */
+  get suspendedNames(): ReadonlySet<string> {
+    return this.#suspendedNames;
+  }
+
   /** Why `owners` may lack a removed child; `undefined` if it is complete. */
   get problem(): Problem | undefined {
     const { kind, reason, version } = this.#watch.state();
@@ -92,6 +98,11 @@ export class StateWatch {
   #updateOwner(name: string): boolean {
     const state = this.stateConfigMapOf(name);
     this.endedJobs.update(name, state);
+    setMembership(
+      this.#suspendedNames,
+      name,
+      textAt(state, "data", "suspendedSince") !== undefined,
+    );
     const owner =
       state === undefined || isTerminating(state)
         ? undefined

@@ -96,7 +96,10 @@ export async function readChildStatuses(
       manager: rules.manager,
       nowMs,
     });
-    statuses.push({ ...withSuspension(status, suspension ?? inheritedSuspension), watch });
+    // A former parent may not be among the listed stacks, so rely on what the agent has stored.
+    const formerSuspension = content.suspendedWith && storedStatus.suspended;
+    const suspended = suspension ?? inheritedSuspension ?? formerSuspension;
+    statuses.push({ ...withSuspension(status, suspended), watch });
   }
   return statuses;
 }

@@ -1,5 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
+import { declaresChildren, type StackTree } from "../../core/config/children/tree.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
@@ -20,7 +20,11 @@ import { readStateObject, StateStore } from "./store.ts";
 const REUSE_MS = 2_000;
 
 interface RunningStacks {
-  readonly children: { hasRendered(stack: StackConfig, commit: string): boolean };
+  readonly children: {
+    readonly tree: StackTree;
+    hasRendered(stack: StackConfig, commit: string): boolean;
+    findPredecessors(child: StackConfig): readonly string[];
+  };
   get(name: string): RunningStack | undefined;
 }
 
@@ -33,7 +37,8 @@ interface RunningStack {
 /**
  * A state store that also reports a stack as suspended when one of its ancestors is. The suspension
  * is not copied to the child's ConfigMap, so it also applies to children that are added later, and
- * on every replica.
+ * on every replica. A child that was moved or renamed also stays suspended with the stacks that it
+ * came from.
  */
 export class InheritingStateStore extends StateStore {
   readonly #setup: StackSetup;
@@ -43,6 +48,8 @@ export class InheritingStateStore extends StateStore {
    * suspension.
    */
   #lastKnownState: StoredState | undefined;
+  /** The children that this one seems to replace, until its first rollout begins. */
+  #predecessors: readonly string[] = [];
   readonly #fetchedAncestorStates = new Map<
     string,
     { readonly content: StoredState; readonly atMs: number }
@@ -58,10 +65,13 @@ export class InheritingStateStore extends StateStore {
     const ownSuspension = super.suspension;
     if (ownSuspension !== undefined) return ownSuspension;
     const { config, ports } = this.#setup;
-    for (const name of suspensionSourcesOf(config)) {
+    for (const name of this.#suspensionSources()) {
       const suspension = activeSuspension(this.#contentOf(name), ports.clock.now());
       if (suspension === undefined) continue;
-      return inheritSuspension(suspension, name, name === config.parent?.formerName);
+      if (config.parent?.lineage.includes(name) === true)
+        return inheritSuspension(suspension, name);
+      const isReplaced = name === config.parent?.formerName || this.#predecessors.includes(name);
+      return inheritSuspension(suspension, name, isReplaced ? "replaced" : "left");
     }
     return undefined;
   }
@@ -104,26 +114,32 @@ export class InheritingStateStore extends StateStore {
   }
 
   override async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
-    const isWritten = await super.write(change);
+    const isWritten = await super.write((newest) => {
+      const changes = change(newest);
+      return Object.keys(changes).length === 0 ? changes : { ...this.#movableState(), ...changes };
+    });
     if (this.current !== undefined) this.#onStateSeen(this.current.content);
     return isWritten;
   }
 
   /** Also false while a manual sync is awaited, or an ancestor's state is unknown. */
   override get allowsWrites(): boolean {
-    const names = suspensionSourcesOf(this.#setup.config);
     return (
       super.allowsWrites &&
       !this.awaitsSync &&
-      names.every((name) => this.#contentOf(name) !== undefined)
+      this.#suspensionSources().every((name) => this.#contentOf(name) !== undefined)
     );
   }
 
   override async read(): Promise<StateConfigMap> {
-    for (const name of suspensionSourcesOf(this.#setup.config)) await this.#readAncestor(name);
+    const { config } = this.#setup;
+    for (const name of config.parent?.lineage ?? []) await this.#readAncestor(name);
     const state = await super.read();
     this.#onStateSeen(state.content);
-    return state;
+    const isNewChild = config.parent !== undefined && state.content.rollouts === undefined;
+    this.#predecessors = isNewChild ? this.#runningStacks.children.findPredecessors(config) : [];
+    for (const name of this.#formerStacks(this.#predecessors)) await this.#readAncestor(name);
+    return this.current ?? state;
   }
 
   override onWatchUpdate(live: JsonObject): void {
@@ -137,15 +153,74 @@ export class InheritingStateStore extends StateStore {
     const previous = this.#lastKnownState;
     this.#lastKnownState = content;
     if (previous === content) return;
-    if (!declaresChildren(config) && config.parent?.isRemoved !== true) return;
+    const mayBeInherited =
+      declaresChildren(config) ||
+      config.parent?.isRemoved === true ||
+      (previous?.suspension ?? content.suspension) !== undefined;
+    if (!mayBeInherited) return;
     const [before, now] = [previous, content].map((each) =>
       JSON.stringify([each?.suspension, each?.requestedSync]),
     );
     if (previous !== undefined && before === now) return;
-    for (const each of stacks.current.all) {
-      if (!suspensionSourcesOf(each).includes(config.name)) continue;
-      this.#runningStacks.get(each.name)?.queue.requestPass();
+    for (const { name } of stacks.current.all) {
+      const { state, queue } = this.#runningStacks.get(name) ?? {};
+      if (!(state instanceof InheritingStateStore)) continue;
+      if (state.#suspensionSources().includes(config.name)) queue?.requestPass();
     }
+  }
+
+  /** The stacks whose suspension this one inherits. */
+  #suspensionSources(): readonly string[] {
+    const { lineage = [] } = this.#setup.config.parent ?? {};
+    return [...lineage, ...this.#formerStacks(this.#predecessors)];
+  }
+
+  /**
+   * The stacks that this child or an ancestor came from: former names, former parents and their
+   * ancestors. Each name is yielded before its state is used, so that the caller can read it first.
+   */
+  *#formerStacks(predecessors: readonly string[]): Generator<string> {
+    const { config, stacks } = this.#setup;
+    if (config.parent === undefined) return;
+    const currentNames = [...config.parent.lineage, config.name];
+    const names = new Set([...currentNames, ...predecessors]);
+    for (const name of names) {
+      const isOwn = name === config.name;
+      if (!currentNames.includes(name)) yield name;
+      const { child, suspendedWith = [] } =
+        (isOwn ? this.#lastKnownState : this.#contentOf(name)) ?? {};
+      const { formerName } = (isOwn ? config : stacks.current.get(name))?.parent ?? {};
+      // A configured stack takes its suspension along when it is renamed.
+      const { renamedFrom = [] } = stacks.current.get(currentNames[0] ?? "") ?? {};
+      for (const each of [formerName, child?.parent, ...suspendedWith]) {
+        if (each !== undefined && !renamedFrom.includes(each)) names.add(each);
+      }
+    }
+  }
+
+  /**
+   * What a child needs after a move or its removal. It is part of every write, because the same write
+   * replaces the recorded parent.
+   */
+  #movableState(): Pick<StoredState, "suspendedWith" | "keptBecause"> {
+    const { config, ports, stacks } = this.#setup;
+    if (config.parent === undefined) return {};
+    // Any other predecessor may turn out to be still declared.
+    const removed = this.#predecessors.filter(
+      (name) => stacks.current.get(name)?.parent?.isRemoved,
+    );
+    const suspended = [...this.#formerStacks(removed)].filter((name) => {
+      const content = this.#contentOf(name);
+      return content === undefined || activeSuspension(content, ports.clock.now()) !== undefined;
+    });
+    const suspendedWith = suspended.length === 0 ? undefined : suspended.toSorted();
+    const children = this.#runningStacks.children.tree.children.get(config.name);
+    if (config.parent.isRemoved === true || (children === undefined && declaresChildren(config))) {
+      return { suspendedWith };
+    }
+    const { pruneBan, suspension } =
+      children?.leftOut?.find(({ selfDeclaration }) => selfDeclaration)?.selfDeclaration ?? {};
+    return { suspendedWith, keptBecause: pruneBan ?? suspension };
   }
 
   #contentOf(ancestor: string): StoredState | undefined {
@@ -169,13 +244,4 @@ export class InheritingStateStore extends StateStore {
     const live = await readStateObject(ports.agentCluster, stateConfigMapId(name, agentNamespace));
     this.#fetchedAncestorStates.set(name, { content: readStoredState(live ?? {}), atMs });
   }
-}
-
-/**
- * The stacks whose suspension this one inherits: its ancestors, and its former name, so that a
- * rename does not resume it.
- */
-function suspensionSourcesOf({ parent }: StackConfig): readonly string[] {
-  const { lineage = [], formerName } = parent ?? {};
-  return formerName === undefined ? lineage : [...lineage, formerName];
 }

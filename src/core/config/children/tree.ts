@@ -251,7 +251,9 @@ class TreeBuilder {
     for (const recorded of this.#recordsOf(parent)) {
       if (!this.#names.claimUndeclared(recorded.name)) continue;
       if (children.isUndeclared(this.#input.memos.call(recordedDeclarationOf, recorded))) {
-        this.#add(asRemoved(this.#configureRecorded(recorded, parent), this.#children), children);
+        const removed = this.#configureRecorded(recorded, parent);
+        const renamedTo = this.#findSuccessorWithoutPrune(removed)?.name;
+        this.#add(asRemoved(removed, this.#children, renamedTo), children);
         continue;
       }
       const unread = unreadDeclarationOf(recorded);
@@ -264,6 +266,18 @@ class TreeBuilder {
       this.#add(child, children);
       if (lastGood !== undefined) this.#lastGood.set(child.name, lastGood);
     }
+  }
+
+  /** The stack, under any parent, that the removed child was renamed to, if that stack does not prune. */
+  #findSuccessorWithoutPrune(removed: ChildConfig): StackConfig | undefined {
+    if (!removed.prune.isEnabled) return undefined;
+    const findFormerName = indexFormerNames([removed], this.#input.states);
+    return this.#stacks.find(
+      (each) =>
+        !each.prune.isEnabled &&
+        (each.parent?.isRemoved ?? each.parent?.invalid) === undefined &&
+        findFormerName(each) !== undefined,
+    );
   }
 
   #add(child: ChildConfig, children: MutableChildren): void {
@@ -422,7 +436,8 @@ export function childConfigFromRecord(
     // Prune only if the parent prunes too. This matches Flux and Argo CD, where a parent that does
     // not prune keeps the child's Kustomization or Application, and so its objects.
     const { prune } = result.value;
-    const isEnabled = prune.isEnabled && parent.prune.isEnabled;
+    const isEnabled =
+      prune.isEnabled && parent.prune.isEnabled && recorded.keptBecause === undefined;
     return { ...result.value, prune: { ...prune, isEnabled } };
   }
   const child = placeholderChildOf(parent, declaration);

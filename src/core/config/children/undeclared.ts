@@ -21,19 +21,29 @@ export function isLeftOut(
  * that applied its objects.
  *
  * @param byParent The declared children of each parent.
+ * @param renamedTo The child's new name, if it does not prune under that name.
  */
 export function asRemoved(
   child: ChildConfig,
   byParent: ReadonlyMap<string, Siblings>,
+  renamedTo?: string,
 ): ChildConfig {
   const { chart: _, valuesFrom: __, ...helm } = child.helm;
-  const isEnabled = child.prune.isEnabled && !wouldToolKeepObjects(child, byParent);
+  const isEnabled =
+    child.prune.isEnabled && renamedTo === undefined && !wouldToolKeepObjects(child, byParent);
+  const { tool } = child.parent;
+  const keptBecause = renamedTo && `is now stack ${renamedTo}, which does not prune`;
   return {
     ...child,
     helm,
     substitute: undefined,
     prune: { ...child.prune, isEnabled },
-    parent: { ...child.parent, isRemoved: true, sharesCommit: true },
+    parent: {
+      ...child.parent,
+      ...(tool && keptBecause && { tool: { ...tool, keptBecause } }),
+      isRemoved: true,
+      sharesCommit: true,
+    },
   };
 }
 

@@ -22,6 +22,11 @@ export interface RecordedChild extends ChildRecord {
   readonly name: string;
   /** Whether the child has a Helm release. */
   readonly hasRelease: boolean;
+  /**
+   * Set if a Flux or Argo CD object among the child's own manifests forbids pruning. A removed child
+   * no longer reads those manifests.
+   */
+  readonly keptBecause?: string;
 }
 
 /** Reads a child's record. `undefined` unless the object is the state ConfigMap of a child stack. */
@@ -37,5 +42,7 @@ export function readRecordedChild(stateConfigMap: JsonObject): RecordedChild | u
   if (parent === undefined || root === undefined || !name.startsWith(prefix)) return undefined;
   const settings = textAt(stateConfigMap, "data", CHILD_SETTINGS_KEY) ?? "";
   const hasRelease = textAt(stateConfigMap, "data", "release") !== undefined;
-  return { name: name.slice(prefix.length), parent, root, settings, hasRelease };
+  const keptBecause = textAt(stateConfigMap, "data", "keptBecause");
+  const child = { name: name.slice(prefix.length), parent, root, settings, hasRelease };
+  return keptBecause === undefined ? child : { ...child, keptBecause };
 }

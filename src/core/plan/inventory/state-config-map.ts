@@ -49,6 +49,10 @@ export interface StoredState {
   readonly requestedSync?: string | undefined;
   /** Set while the stack is suspended. */
   readonly suspension: Suspension | undefined;
+  /** The former parents and names of a child that were suspended when it moved, and still are. */
+  readonly suspendedWith?: readonly string[] | undefined;
+  /** See `RecordedChild.keptBecause`. */
+  readonly keptBecause?: string | undefined;
   /** The outcomes of finished Jobs, by object key. */
   readonly endedJobs: ReadonlyMap<string, JobResult>;
   /** The revert history, from `renderFights`. It is empty if there is none. */
@@ -138,6 +142,9 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     requestedSync: { ...optionalText("requestedSync"), damage: "tolerated" },
     // Any start time suspends the stack, and an invalid end time never comes.
     suspension: { ...SUSPENSION_KEYS, damage: "tolerated" },
+    // A name without a state ConfigMap suspends nothing, and any text keeps the objects.
+    suspendedWith: { ...optionalList("suspendedWith"), damage: "tolerated" },
+    keptBecause: { ...optionalText("keptBecause"), damage: "tolerated" },
     endedJobs: {
       ...jobResults("endedJobs"),
       damage: { key: "endedJobs", isIntact: areJobResults, risk: "may run finished Jobs again" },

@@ -66,6 +66,26 @@ export function seemsToReplace(
   return orphans.filter((each) => findNamesakes(each).length > 0).length * 2 > orphans.length;
 }
 
+/**
+ * Like `seemsToReplace`, for a child of which only the ids are known. One identical id is enough.
+ * Cluster-scoped objects do not count, because unrelated stacks share Namespaces and CRDs.
+ */
+export function seemsToSucceed(
+  leaving: { readonly name: string; readonly ids: readonly ObjectId[] },
+  { byName }: Counterparts,
+): boolean {
+  const ids = leaving.ids.filter(({ namespace }) => namespace !== "");
+  const namesakes = ids.map((id) =>
+    nameVariantsOf(id, leaving.name)
+      .flatMap((each) => byName.get(each) ?? [])
+      .map(({ manifest }) => objectKey(manifest.id)),
+  );
+  return (
+    ids.some((id, index) => namesakes[index]?.includes(objectKey(id))) ||
+    namesakes.filter((each) => each.length > 0).length * 2 > ids.length
+  );
+}
+
 function isLongRunning(object: JsonObject): boolean {
   const family = workloadFamilyOf(object);
   return family !== "Job" && family !== "CronJob" && imagesKey(object) !== "";

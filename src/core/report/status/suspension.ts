@@ -22,15 +22,20 @@ export function manualSuspension({ name, parent }: StackConfig): SuspensionStatu
   return { reason, until: "", since: "", manual: true };
 }
 
-/** Rewords a suspension for a child that inherits it from an ancestor or from before a rename. */
+/**
+ * Rewords a suspension for a child that inherits it from an ancestor, from a stack that it replaces,
+ * or from a former ancestor.
+ */
 export function inheritSuspension(
   suspension: SuspensionStatus,
   stackName: string,
-  isFormerName = false,
+  relation: "above" | "replaced" | "left" = "above",
 ): SuspensionStatus {
-  const detail = suspension.reason === "" ? "" : ` (${suspension.reason})`;
-  const subject = isFormerName
-    ? `stack ${stackName}, which it replaces,`
-    : `stack ${stackName} above it`;
-  return { ...suspension, reason: `${subject} is suspended${detail}` };
+  const state = `is suspended${suspension.reason === "" ? "" : ` (${suspension.reason})`}`;
+  const clause = relation === "replaced" ? "which it replaces" : "from which it moved";
+  const reason =
+    relation === "above"
+      ? `stack ${stackName} above it ${state}`
+      : `stack ${stackName}, ${clause}, ${state}; run: lockstep resume ${stackName}`;
+  return { ...suspension, reason };
 }

@@ -228,6 +228,17 @@ test("names the rule that excludes a Kustomization's whole folder", async () => 
   ]);
 });
 
+test("a Kustomization that is renamed, moved and set to prune: false at once deletes nothing", async () => {
+  const agent = await runParent({ ...FILES, "web/old.yaml": configMapText("old", "1") }, SETTINGS);
+  await agent.push({
+    "team/web.yaml": null,
+    "web/old.yaml": null,
+    "apps/site.yaml": yaml(kustomization("site", { ...FROM_ORIGIN, path: "./web", prune: false })),
+  });
+  expect(agent.configOf("web")).toBeUndefined();
+  expect(agent.has("ConfigMap/shop/old")).toBe(true);
+});
+
 describe("a Stack child with a Kustomization of its own folder", () => {
   const DECLARATION = { source: { path: "team" }, children: { from: ["flux"] } };
   const OWN_FILES = {
@@ -243,6 +254,18 @@ describe("a Stack child with a Kustomization of its own folder", () => {
     expect(agent.statusOf("team")?.orphans).toMatchObject([
       { action: "keep", reason: expect.stringContaining("Kustomization flux-system/sync") },
     ]);
+  });
+
+  test.each([
+    ["renamed", stackDocument("crew", DECLARATION)],
+    ["removed", null],
+  ])("keeps its orphans when it is %s", async (_, declaration) => {
+    const agent = await runParent(OWN_FILES);
+    await agent.push({ "team/a.yaml": null });
+    await agent.restart({ "clusters/prod/team.yaml": declaration });
+    await agent.clock.advance(10_000);
+    expect(agent.configOf("team")).toBeUndefined();
+    expect(["a", "b"].filter((name) => agent.has(`ConfigMap/shop/${name}`))).toEqual(["a", "b"]);
   });
 
   test("obeys its suspend", async () => {

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import { ConfiguredStacks } from "../../../../src/agent/runtime/configured-stacks.ts";
 import { objectAt, textAt } from "../../../../src/core/model/object/json.ts";
@@ -111,4 +111,103 @@ test("a child that is renamed while it is suspended does not run its hook again"
   await agent.clock.advance(10_000);
   expect(agent.has("Job.batch/shop/migrate")).toBe(false);
   expect(agent.statusOf("prod")?.inSync).toBe(true);
+});
+
+describe("a suspension survives a move", () => {
+  const PARENT = { children: { from: ["lockstep"] } };
+  const OTHER_PARENT = {
+    "clusters/prod/other.yaml": stackDocument("other", { source: { path: "other" }, ...PARENT }),
+    "other/README.md": "",
+  };
+  const WITHOUT_DB = { "team/db.yaml": null, "team/README.md": "" };
+  const DB = { source: { path: "db" } };
+
+  /** Columns: title, the suspended stack, the commit, the stack that has the object afterwards. */
+  test.each<[string, string, Record<string, string | null>, string]>([
+    [
+      "of a child to another parent",
+      "team",
+      { ...WITHOUT_DB, "other/db.yaml": stackDocument("db", DB) },
+      "db",
+    ],
+    [
+      "of a child out of a parent that is removed",
+      "team",
+      { "clusters/prod/team.yaml": null, "other/db.yaml": stackDocument("db", DB) },
+      "db",
+    ],
+    [
+      "of a child with a rename",
+      "team",
+      { ...WITHOUT_DB, "other/db.yaml": stackDocument("pg", DB) },
+      "pg",
+    ],
+    [
+      "to another name and path",
+      "db",
+      {
+        "team/db.yaml": stackDocument("pg", { source: { path: "pg" } }),
+        "pg/db.yaml": configMapText("db", "2"),
+      },
+      "pg",
+    ],
+    [
+      "of the parent to another name",
+      "team",
+      { "clusters/prod/team.yaml": stackDocument("crew", { source: { path: "team" }, ...PARENT }) },
+      "db",
+    ],
+  ])("%s, and a restart", async (_, suspended, changes, successor) => {
+    const agent = await runParentWithChildren();
+    await agent.push(OTHER_PARENT);
+    await agent.setSuspension(suspended, SUSPENSION);
+    await agent.push({ "db/db.yaml": configMapText("db", "2"), ...changes });
+    await agent.restart();
+    await agent.clock.advance(10_000);
+    expect(agent.values()[2]).toBe("1");
+    expect(agent.statusOf(successor)?.suspended?.reason).toContain(`lockstep resume ${suspended}`);
+
+    await agent.setSuspension(suspended);
+    await agent.clock.advance(40_000);
+    expect(agent.values()[2]).toBe("2");
+    expect(agent.statusOf("prod")?.inSync).toBe(true);
+  });
+
+  test("of a child's own children, and of one that happens while the agent is stopped", async () => {
+    const agent = await runParentWithChildren();
+    const middle = stackDocument("middle", { source: { path: "middle" }, ...PARENT });
+    const nested = { "team/middle.yaml": middle, "middle/db.yaml": stackDocument("db", DB) };
+    await agent.push({ ...OTHER_PARENT, ...WITHOUT_DB, ...nested });
+    await agent.setSuspension("team", SUSPENSION);
+    await agent.restart({ ...CHANGES, "team/middle.yaml": null, "other/middle.yaml": middle });
+    await agent.clock.advance(10_000);
+    expect(agent.values()).toEqual(["2", "2", "1"]);
+  });
+
+  test("of a folder, whose objects are not created in the new namespace", async () => {
+    const agent = await runParentWithChildren();
+    await agent.setSuspension("a", SUSPENSION);
+    await agent.push({ "apps/a/a.yaml": null, "apps/b/a.yaml": configMapText("a", "1") });
+    expect(agent.has("ConfigMap/b/a")).toBe(false);
+    await agent.setSuspension("a");
+    await agent.clock.advance(10_000);
+    expect(["a/a", "b/a"].map((id) => agent.has(`ConfigMap/${id}`))).toEqual([false, true]);
+  });
+
+  test("but a later suspension of the former parent does not apply", async () => {
+    const agent = await runParentWithChildren();
+    await agent.setSuspension("team", SUSPENSION);
+    await agent.push({ ...OTHER_PARENT, ...WITHOUT_DB, "other/db.yaml": stackDocument("db", DB) });
+    await agent.setSuspension("team");
+    await agent.setSuspension("team", SUSPENSION);
+    await agent.push(CHANGES);
+    expect(agent.values()[2]).toBe("2");
+  });
+
+  test("but does not pass to a new copy of a child that stays", async () => {
+    const agent = await runParentWithChildren();
+    await agent.setSuspension("a", SUSPENSION);
+    await agent.push({ "apps/b/a.yaml": configMapText("a", "1") });
+    expect(agent.has("ConfigMap/b/a")).toBe(true);
+  });
 });
