@@ -29,7 +29,7 @@ export interface RunningStack {
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly state: Pick<
     InheritingStateStore,
-    "allowsWrites" | "awaitsSync" | "current" | "read" | "write"
+    "allowsWrites" | "awaitsSync" | "current" | "read" | "suspension" | "write"
   >;
   readonly cache: Pick<ClusterCache, "orphans" | "rollouts">;
   /** The method starts deleting the drift report, and returns whether the attempt has ended. */

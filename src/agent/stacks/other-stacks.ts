@@ -263,6 +263,7 @@ export class OtherStacks {
         ? this.#registry.memos.call(describeKeys, checkout.desired.manifests, tipCheckout)
         : { keys: undefined }),
       loadProblem: this.#findLoadProblem(stack),
+      isSuspended: localStack?.state.suspension !== undefined,
       rollouts,
       referring,
       pruneBlockersByOrphan,

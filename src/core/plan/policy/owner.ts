@@ -46,11 +46,19 @@ export interface OwnedObject {
 /**
  * Whether this stack takes an object over from the stack that owns it.
  * - `already-used`: the take-over annotation has worked once, and does not work again.
+ * - `awaits-resume`: the other stack has dropped the object, but is suspended.
  * - `needs-stack-check`: the other stack's repository has to be checked first.
  * - `needs-queries`: the manifests at these commits are needed first.
  */
 export type TakeOver =
-  | { readonly kind: "not-wanted" | "wanted" | "already-used" | "needs-stack-check" }
+  | {
+      readonly kind:
+        | "not-wanted"
+        | "wanted"
+        | "already-used"
+        | "awaits-resume"
+        | "needs-stack-check";
+    }
   | { readonly kind: "needs-queries"; readonly commits: readonly string[] };
 
 /**
@@ -92,7 +100,7 @@ function findMove(
   { id }: Manifest,
   partOf: string,
   { rules, otherStacks, stackChecks }: Snapshot,
-): "wanted" | "needs-stack-check" | "not-moving" {
+): "wanted" | "awaits-resume" | "needs-stack-check" | "not-moving" {
   if (rules.earlierApplySetIds.has(partOf)) return "wanted";
   // Objects of a renamed stack may still carry its earlier name.
   const otherStack = otherStacks
@@ -100,7 +108,9 @@ function findMove(
     .find((each) => each.applySetId === partOf || each.earlierApplySetIds.has(partOf));
   if (otherStack === undefined) return "not-moving";
   const key = objectKey(id);
-  if (otherStack.keys?.has(key) === false) return "wanted";
+  if (otherStack.keys?.has(key) === false) {
+    return otherStack.isSuspended === true ? "awaits-resume" : "wanted";
+  }
   return stackChecks.has(key) ? "not-moving" : "needs-stack-check";
 }
 

@@ -194,6 +194,20 @@ describe("a suspension survives a move", () => {
     expect(["a/a", "b/a"].map((id) => agent.has(`ConfigMap/${id}`))).toEqual([false, true]);
   });
 
+  test("of an object to a stack that is already running", async () => {
+    const agent = await runParentWithChildren();
+    await agent.setSuspension("db", SUSPENSION);
+    await agent.push({
+      "db/db.yaml": configMapText("other", "1"),
+      "clusters/prod/db.yaml": configMapText("db", "2"),
+    });
+    expect(agent.values()[2]).toBe("1");
+    expect(JSON.stringify(agent.statusOf("prod")?.objects)).toContain("suspension of db");
+    await agent.setSuspension("db");
+    await agent.clock.advance(10_000);
+    expect(agent.values()[2]).toBe("2");
+  });
+
   test("but a later suspension of the former parent does not apply", async () => {
     const agent = await runParentWithChildren();
     await agent.setSuspension("team", SUSPENSION);

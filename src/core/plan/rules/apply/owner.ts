@@ -1,3 +1,4 @@
+import type { TakeOver } from "../../policy/owner.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type ObjectSubject, selfBlocker } from "./subject.ts";
 
@@ -5,10 +6,14 @@ import { type ApplyCheck, blockWith, type ObjectSubject, selfBlocker } from "./s
 export function checkOwner({ item }: ObjectSubject): ApplyCheck {
   if (!item.isOwnedByOther || item.owner.kind !== "other") return PASS;
   const { name } = item.owner;
-  // The take-over annotation works only once, so it is not suggested again after it was used.
-  const want =
-    item.takeOver.kind === "already-used"
-      ? `its removal from ${name}: lockstep.dev/take-over was already used once, and ${name} has reclaimed it`
-      : `lockstep.dev/take-over: ${name} in Git, or its removal from that owner`;
+  const want = explainTakeOver(item.takeOver, name);
   return blockWith([selfBlocker(item, { reason: "OwnedByOther", want, have: name })], "event");
+}
+
+function explainTakeOver({ kind }: TakeOver, owner: string): string {
+  if (kind === "awaits-resume") return `the end of the suspension of ${owner}`;
+  // The take-over annotation works only once, so it is not suggested again after it was used.
+  return kind === "already-used"
+    ? `its removal from ${owner}: lockstep.dev/take-over was already used once, and ${owner} has reclaimed it`
+    : `lockstep.dev/take-over: ${owner} in Git, or its removal from that owner`;
 }
