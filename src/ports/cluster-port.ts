@@ -96,6 +96,8 @@ export interface WatchState {
    * version of the watch that covers the object.
    */
   readonly resourceVersionAt?: (id: ObjectId) => string;
+  /** Set if the list is complete only in these namespaces, although the selection is cluster-wide. */
+  readonly onlyNamespaces?: { readonly has: (namespace: string) => boolean };
   /** Increases with each change of `objects` or `kind`. */
   readonly version: number;
   /** Epoch milliseconds of the newest event or list. */

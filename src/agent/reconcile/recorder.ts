@@ -21,6 +21,7 @@ import { Timer } from "../runtime/timers.ts";
 import type { StateStore } from "../state/store.ts";
 import type { PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import type { RolloutRecorder } from "./rollout-recorder.ts";
+import { findUnlisted, scopeOfUnlisted } from "./unlisted-members.ts";
 
 /** The shortest time between two writes that change only the status, fights or publisher state. */
 const STATUS_EVERY_MS = 1_000;
@@ -36,7 +37,7 @@ const CONTESTED_MAX = 20;
 
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
   readonly state: StateStore;
-  readonly cache: Pick<ClusterCache, "mayHaveMembers" | "hasMembersWithEarlierName">;
+  readonly cache: Pick<ClusterCache, "mayHaveMembers" | "hasMembersWithEarlierName" | "watches">;
   readonly planning: Pick<PlannerState, "history" | "receipts">;
   readonly executor: Pick<Executor, "slowKeys">;
   readonly requests: SlowRequests;
@@ -128,7 +129,7 @@ export class Recorder {
     const { content, live } = await state.read();
     const revision = pass?.plan.revision ?? content.revision;
     const urgentFields = pass && {
-      scope: await this.#computeScope(pass, content.scope),
+      ...(await this.#computeInventory(pass, content)),
       endedJobs: history.endedJobs,
     };
     const fights = pass && history.fightsToStore;
@@ -204,6 +205,18 @@ export class Recorder {
       ...this.#deps.notifier.fieldsToStore,
       rollouts: this.#deps.rollouts.historyToStore(stored),
     };
+  }
+
+  /** The inventory shrinks only where a complete list shows that no member is left. */
+  async #computeInventory(
+    pass: RecordedPass,
+    stored: StoredState,
+  ): Promise<Pick<StoredState, "scope" | "unlisted">> {
+    const { previous, index } = pass;
+    const watches = this.#deps.cache.watches.all;
+    const unlisted = findUnlisted({ stored: stored.unlisted, previous, index, watches });
+    const scope = await this.#computeScope(pass, stored.scope);
+    return { scope: unionScopes(scope, scopeOfUnlisted(unlisted, stored.scope)), unlisted };
   }
 
   /**

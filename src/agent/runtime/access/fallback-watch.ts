@@ -78,6 +78,7 @@ export class FallbackWatch implements ResourceWatch {
       version,
       resourceVersion: "",
       resourceVersionAt: this.#resourceVersionAt,
+      onlyNamespaces: this.#partWatches,
     };
   }
 

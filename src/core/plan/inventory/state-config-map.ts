@@ -86,6 +86,8 @@ export interface StoredState {
    * child has left in the cluster.
    */
   readonly keptSecrets?: readonly string[] | undefined;
+  /** Kinds and namespaces that stay in `scope`, because their list is incomplete (`findUnlisted`). */
+  readonly unlisted?: readonly string[] | undefined;
   /** The latest rollouts (`parseRollouts`). */
   readonly rollouts?: string | undefined;
   /** The newest rollout that the report branch has (`reportedRolloutsMarkerOf`). */
@@ -181,6 +183,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     child: { ...CHILD_KEYS, damage: "tolerated" },
     target: { ...optionalText("target"), damage: "tolerated" },
     firstPath: { ...optionalText("firstPath"), damage: "tolerated" },
+    // A forgotten orphan is left in place.
+    unlisted: { ...optionalList("unlisted"), damage: "tolerated" },
     // The inputs Secret and the live objects also show the release.
     release: { ...text("release"), damage: "tolerated" },
     // Losing these costs a dry run, a count, an entry of the history or a repeated message.

@@ -4,6 +4,9 @@ import { InputHistory } from "../../../../src/agent/source/input-history.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../../src/core/model/object/live-object.ts";
+import type { ApplySetScope } from "../../../../src/core/plan/inventory/apply-set.ts";
+import type { ObjectSelection } from "../../../../src/ports/cluster-port.ts";
+import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -80,6 +83,79 @@ describe("a forbidden read", () => {
       expect((await search()).readFailures).toEqual(["IAM says no"]);
     },
   );
+});
+
+describe("an inventory under roles for single namespaces", () => {
+  const IN_SHOP = { "a.yaml": configMapText("a", "1") };
+  const IN_BANK = {
+    "b.yaml": configMapText("b", "1").replace("name: b", "name: b, namespace: bank"),
+  };
+  const SECRET = {
+    "s.yaml": "{apiVersion: v1, kind: Secret, metadata: {name: s, namespace: bank}}",
+  };
+
+  /** Restarts the agent. It may list `kind` only in `namespaces`. */
+  function restart(earlier: FakeStack, kind: string, namespaces: readonly string[]): FakeStack {
+    const { cluster } = earlier;
+    function isDenied(selection: ObjectSelection): boolean {
+      const isMember = selection.kind === kind && selection.labelSelector !== "";
+      return isMember && !namespaces.includes(selection.namespace);
+    }
+    cluster.list = async (selection) => {
+      if (isDenied(selection)) throw new ClusterError("forbidden", "IAM says no");
+      return FakeCluster.prototype.list.call(cluster, selection);
+    };
+    cluster.watch = (selection, onChange) => {
+      const watch = FakeCluster.prototype.watch.call(cluster, selection, onChange);
+      if (!isDenied(selection)) return watch;
+      watch.stop();
+      const denial = { kind: "unreadable", code: "forbidden", objects: new Map() } as const;
+      return {
+        selection,
+        state: () => ({ ...watch.state(), ...denial }),
+        relist: () => undefined,
+        stop: () => undefined,
+      };
+    };
+    return openFakeStack({ reuseFrom: earlier });
+  }
+
+  async function sync(fake: FakeStack): Promise<ApplySetScope> {
+    for (let count = 0; count < 3; count += 1) await pass(fake);
+    const { content } = await fake.reconciler.state.read();
+    await fake.reconciler.close();
+    return content.scope;
+  }
+
+  async function openWith(files: Record<string, string>): Promise<FakeStack> {
+    const fake = openFakeStack();
+    fake.cluster.namespaces.add("bank");
+    fake.source.commit(files);
+    await sync(fake);
+    return fake;
+  }
+
+  test.each([
+    ["ConfigMap", "ConfigMap/bank/b", IN_BANK],
+    ["Secret", "Secret/bank/s", SECRET],
+  ])("keeps a dropped %s that cannot be listed, and prunes it later", async (kind, id, files) => {
+    const first = await openWith({ ...IN_SHOP, ...files });
+    first.source.commit(IN_SHOP);
+    const expected = { kinds: expect.arrayContaining([kind]), namespaces: ["bank", "shop"] };
+    expect(await sync(restart(first, kind, ["shop"]))).toEqual(expected);
+    expect(await sync(restart(first, kind, ["shop"]))).toEqual(expected);
+    expect(await sync(restart(first, kind, ["shop", "bank"]))).toEqual({
+      kinds: ["ConfigMap"],
+      namespaces: ["shop"],
+    });
+    expect(first.cluster.objects.has(keyFrom(id))).toBe(false);
+  });
+
+  test("drops a kind that is forbidden only where the stack never had it", async () => {
+    const first = await openWith({ ...IN_SHOP, ...SECRET });
+    first.source.commit(IN_SHOP);
+    expect((await sync(restart(first, "Secret", ["bank"]))).kinds).toEqual(["ConfigMap"]);
+  });
 });
 
 describe("damage to the state ConfigMap", () => {
