@@ -35,6 +35,10 @@ export interface Profile {
   readonly substitution: "by-field" | "as-flux";
   /** Whether `${NAME:=default}` and `$$` are expanded even if no variable is defined. */
   readonly substitutesWithoutVariables: boolean;
+  /** Whether drifted objects are applied after the pre-hooks even without self-healing, as a sync or upgrade does. */
+  readonly appliesAllAfterHooks: boolean;
+  /** Whether a chart's existing CRDs stay as they are if Helm's last revision used client-side apply. */
+  readonly crdsFollowApplyMethod: boolean;
   /**
    * How a range chooses among Git and OCI tags. Source: version/version.go and git/gogit/clone.go in
    * github.com/fluxcd/pkg, and util/versions in github.com/argoproj/argo-cd.
@@ -63,6 +67,8 @@ export const PROFILES = {
     forceMark: undefined,
     substitution: "by-field",
     substitutesWithoutVariables: true,
+    appliesAllAfterHooks: false,
+    crdsFollowApplyMethod: false,
     tags: { versions: "strict", ties: "highest-build-metadata" },
     chartRanges: "helm",
   },
@@ -79,6 +85,8 @@ export const PROFILES = {
     forceMark: "flux",
     substitution: "as-flux",
     substitutesWithoutVariables: false,
+    appliesAllAfterHooks: false,
+    crdsFollowApplyMethod: false,
     tags: { versions: "three-numbers", ties: "newest" },
     chartRanges: "tags",
   },
@@ -95,6 +103,8 @@ export const PROFILES = {
     forceMark: undefined,
     substitution: "as-flux",
     substitutesWithoutVariables: false,
+    appliesAllAfterHooks: true,
+    crdsFollowApplyMethod: true,
     tags: { versions: "three-numbers", ties: "newest" },
     chartRanges: "tags",
   },
@@ -111,6 +121,8 @@ export const PROFILES = {
     forceMark: "argocd",
     substitution: "by-field",
     substitutesWithoutVariables: true,
+    appliesAllAfterHooks: true,
+    crdsFollowApplyMethod: false,
     tags: { versions: "any", ties: "first-name" },
     chartRanges: "tags",
   },

@@ -5,6 +5,7 @@ import type { ObjectState } from "../desired/object-state.ts";
 import type { DriftDecision } from "../drift/detection.ts";
 import { decideHotfix } from "../drift/hotfix.ts";
 import { findDriftToRevert, isWritable } from "../drift/revert.ts";
+import { modeOf, NO_SELF_HEAL } from "../model/mode.ts";
 import { findPause } from "./pause.ts";
 
 /**
@@ -26,15 +27,16 @@ export function withHookPause(
   if (objects !== "all" && !objects.has(item.key) && !isChanged) return item;
   const hookPause = { stage, isDrifted, endsAtMs };
   if (stage !== "apply") return { ...item, hookPause };
+  const applied = withSelfHeal(item, context);
   const hasDriftToRestore = mayBeDrifted(
     item,
     drift && decideHotfix(item, drift, context.snapshot).drift,
   );
   const willBeApplied =
-    isWritable(item) &&
-    item.skipStatus.skip === undefined &&
-    (isChanged || (item.selfHeals !== false && hasDriftToRestore));
-  return willBeApplied ? { ...item, hookPause } : item;
+    isWritable(applied) &&
+    applied.skipStatus.skip === undefined &&
+    (isChanged || (applied.selfHeals !== false && hasDriftToRestore));
+  return willBeApplied ? { ...applied, hookPause } : item;
 }
 
 function mayBeDrifted(item: ObjectState, drift: DriftDecision | undefined): boolean {
@@ -45,4 +47,11 @@ function mayBeDrifted(item: ObjectState, drift: DriftDecision | undefined): bool
 
 function isAlwaysEnforced({ manifest }: ObjectState): boolean {
   return isSecurityKind(manifest.id) || manifest.hook?.isTask === true;
+}
+
+/** Restores what a hook changed despite `apply.selfHeal: false`, if the stack's tool would. */
+function withSelfHeal(item: ObjectState, { snapshot: { rules } }: PlanContext): ObjectState {
+  if (item.selfHeals !== false || !rules.profile.appliesAllAfterHooks) return item;
+  const mode = item.mode.mark === NO_SELF_HEAL ? modeOf(item.manifest, rules) : item.mode;
+  return { ...item, selfHeals: true, mode };
 }

@@ -8,6 +8,7 @@ import {
   hookJob,
   runnerAccount,
 } from "../../../support/manifests/hook-manifests.ts";
+import { statefulSet } from "../../../support/manifests/immutable-objects.ts";
 import {
   addressIn,
   configMapManifest,
@@ -99,6 +100,41 @@ describeReal("hook order", () => {
       { subresource: "status" },
     );
     expect(await stack.sync()).toEqual(["+configmaps/app"]);
+  });
+});
+
+describeReal("a pre-hook's work", () => {
+  test.concurrent("a Deployment and a StatefulSet that it deletes return with their new immutable fields", async (context) => {
+    const stack = await HookStack.open(context);
+    const worker = deployment("worker");
+    function workloadsWith(version: string): readonly JsonObject[] {
+      const labels = { app: "web", version };
+      const template = {
+        metadata: { labels },
+        spec: { containers: [{ name: "web", image: "web:1" }] },
+      };
+      const web = deployment("web", { spec: { selector: { matchLabels: labels }, template } });
+      return [web, statefulSet("db", { serviceName: `db-${version}` })];
+    }
+    const [web = {}, db = {}] = workloadsWith("1");
+    await stack.commit(web, db, worker);
+    await stack.sync();
+    const stop = hookJob("stop", helmHook("pre-upgrade"), SUSPENDED);
+    await stack.commit(stop, ...workloadsWith("2"), worker);
+    await runPasses(stack.agent, 2);
+    await stack.delete(web);
+    await admin().delete(addressIn(stack.agent.namespace, db), { propagationPolicy: "Orphan" });
+    await stack.patch(worker, { spec: { replicas: 0 } });
+    await stack.restart();
+    await passUntil(stack.agent, "all three are reported", ({ drift }) => drift.length === 3);
+    expect(await stack.writes()).toEqual(["+jobs/stop"]);
+    await stack.patch(stop, RESUMED);
+    expect((await stack.sync()).toSorted()).toEqual([
+      "+deployments/web",
+      "+statefulsets/db",
+      "~deployments/worker",
+    ]);
+    expect(await stack.find(web)).toHaveProperty("spec.selector.matchLabels.version", "2");
   });
 });
 

@@ -2,6 +2,9 @@ import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { explainOutcome } from "../../../../src/core/report/messages/outcomes.ts";
+import { runApplication } from "../../../support/agent/argocd-parent.ts";
+import { live } from "../../../support/agent/child-removal.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import {
   argoHook,
@@ -22,6 +25,9 @@ const DEADLINE_MS = 600_000;
 const UNFINISHED = { spec: { suspend: true } };
 const STOP = hookJob("stop", helmHook("pre-upgrade"), UNFINISHED);
 const OTHER = configMapManifest("other", { version: "1" });
+const PULL_REQUESTS = [
+  "reports: { people: [admin], pullRequest: { forge: gitea, tokenFile: token } }",
+];
 const EDIT = { data: { version: "edited" } };
 
 function app(version: number, annotations: JsonObject = {}): JsonObject {
@@ -175,10 +181,7 @@ describe("what a pre-hook edits or deletes", () => {
   });
 
   test("is not proposed, unlike an edit after the rollout", async () => {
-    const config = [
-      "reports: { people: [admin], pullRequest: { forge: gitea, tokenFile: token } }",
-    ];
-    const stack = await startUpgrade([app(1), OTHER], [STOP, app(2), OTHER], config);
+    const stack = await startUpgrade([app(1), OTHER], [STOP, app(2), OTHER], PULL_REQUESTS);
     for (const each of [app(1), OTHER]) stack.patch(each, EDIT);
     await stack.passes(2);
     expect(stack.reconciler.pullRequests.proposalsToStore).not.toContain("edited");
@@ -247,6 +250,49 @@ describe("the pause ends", () => {
     stack.patch(OTHER, EDIT);
     expect(await stack.sync(OUT_OF_SYNC)).toEqual(["~configmaps/other"]);
   });
+});
+
+describe("an Application", () => {
+  function filesOf(...objects: readonly JsonObject[]): Record<string, string> {
+    return { "web/all.yaml": objects.map((each) => JSON.stringify(each)).join("\n---\n") };
+  }
+
+  test("without self-healing gets back what its pre-hook deleted, as after a sync of Argo CD", async () => {
+    const agent = await runApplication({ syncPolicy: { automated: {} } }, filesOf(app(1), OTHER));
+    await agent.push(filesOf(STOP, app(2), OTHER));
+    agent.cluster.remove("ConfigMap/shop/other");
+    await agent.clock.advance(10_000);
+    expect(agent.has("ConfigMap/shop/other")).toBe(false);
+    const status = { conditions: [{ type: "Complete", status: "True" }] };
+    agent.cluster.put({ ...live(agent, "Job.batch/shop/stop"), status });
+    await agent.clock.advance(10_000);
+    expect(agent.has("ConfigMap/shop/other")).toBe(true);
+  });
+});
+
+test("with allowSkip: false, the configured deadline ends a grandchild's pause, whatever the children set", async () => {
+  const gates = { progressDeadline: "24h" };
+  const agent = await runParent(
+    {
+      "clusters/prod/team.yaml": stackDocument("team", {
+        source: { path: "team" },
+        gates,
+        children: { from: ["lockstep"] },
+      }),
+      "team/web.yaml": stackDocument("web", { source: { path: "web" }, gates, namespace: "shop" }),
+      "web/app.yaml": JSON.stringify(app(1)),
+    },
+    { allowSkip: false, gates: { progressDeadline: "1m" } },
+  );
+  await agent.push({
+    "web/app.yaml": JSON.stringify(app(2)),
+    "web/stop.yaml": JSON.stringify(STOP),
+  });
+  agent.cluster.remove("ConfigMap/shop/app");
+  await agent.clock.advance(40_000);
+  expect(agent.has("ConfigMap/shop/app")).toBe(false);
+  await agent.clock.advance(20_000);
+  expect(agent.has("ConfigMap/shop/app")).toBe(true);
 });
 
 describe("a change of an immutable field", () => {

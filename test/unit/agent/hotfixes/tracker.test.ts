@@ -7,6 +7,7 @@ import { FakePullRequests } from "../../../support/agent/fake-pull-requests.ts";
 import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { applyObject, editObject } from "../../../support/agent/server-side-apply.ts";
+import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { secret } from "../../../support/plan/restart-fixture.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { consumer } from "../../../support/restarts/fake-restart-stack.ts";
@@ -414,4 +415,18 @@ describe("the pull request of a hot-fix", () => {
     await shop.wait(HOUR_MS);
     expect(shop.data()).toEqual({ x: "fix", w: "git" });
   });
+});
+
+test("a hot-fix opens no pull request until a running pre-hook has completed", async () => {
+  const shop = await openShop([PULL_REQUEST_CONFIG]);
+  const hook = JSON.stringify(hookJob("stop", helmHook("pre-upgrade")));
+  await shop.commit({ ...filesWith({ x: "git", w: "git" }, { x: "new" }), "stop.yaml": hook });
+  shop.edit("kubectl-edit", withHotfixAnnotation("1h INC-43", { x: "fix" }));
+  await shop.wait(MINUTE_MS);
+  expect(shop.pulls.branches.size).toBe(0);
+  const status = { conditions: [{ type: "Complete", status: "True" }] };
+  shop.fake().cluster.put({ ...shop.live("Job.batch/shop/stop"), status });
+  await shop.wait(MINUTE_MS);
+  expect(shop.data()).toEqual({ x: "fix", w: "git" });
+  expect(shop.status().hotfixes).toMatchObject([{ pullRequest: { number: 1 } }]);
 });
