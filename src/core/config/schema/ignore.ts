@@ -49,7 +49,7 @@ export const ignoreConfig = section({
   driftOnly: z
     .boolean()
     .optional()
-    .describe("If `true`, a commit that changes the value at `pointer` is applied."),
+    .describe("If `true`, a commit that changes an ignored value is applied."),
   manager: text(checkManagerPattern)
     .optional()
     .describe("Ignore the path only while this field manager owns it."),
@@ -58,10 +58,6 @@ export const ignoreConfig = section({
   .refine(({ path, pointer }) => (path === undefined) !== (pointer === undefined), {
     message: "has both path and pointer, or neither",
     params: { expected: "one of them, such as path: /spec/replicas" },
-  })
-  .refine(({ driftOnly, pointer }) => driftOnly !== true || pointer !== undefined, {
-    message: "has driftOnly without pointer",
-    params: { expected: "a pointer instead of the path" },
   })
   .refine(({ path, manager }) => path !== ANY_FIELD || manager !== undefined, {
     path: ["path"],

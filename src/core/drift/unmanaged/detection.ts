@@ -1,4 +1,10 @@
-import { isJsonList, isJsonObject, type Json, type JsonObject } from "../../model/object/json.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../model/object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { itemsByName } from "../ownership/fields/atomic-values.ts";
 import {
@@ -12,9 +18,9 @@ import {
 } from "../ownership/fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { shapeOf } from "../ownership/fields/merge-shape.ts";
-import { formatPath } from "../ownership/fields/path.ts";
+import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern, matchesSegment } from "../ownership/fields/pattern.ts";
-import { resolvePath } from "../ownership/fields/resolution.ts";
+import { resolvePath, valueIn } from "../ownership/fields/resolution.ts";
 import { canOwnManifestFields, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import { matchesManager } from "../ownership/rules/field-managers.ts";
 import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
@@ -133,11 +139,11 @@ function unmanagedPathsOf(
   const { rules, controllerPaths } = objectInputs;
   const entries = object.live === undefined ? [] : readManagerEntries(object.live).entries;
   const ignored = rules.flatMap((rule) => {
-    if (rule.isPointer !== true) return pathsIgnoredBy(rule, rule.path, entries);
+    if (rule.isPointer !== true) return pathsIgnoredBy(rule, rule.path, { object, entries });
     if (ignoresWholeObject(rule)) return [];
     const shape = shapeOf(entries.map(({ fields }) => fields));
     return resolvePointer(rule.path, [object.body, object.live ?? {}], shape).flatMap((path) =>
-      pathsIgnoredBy(rule, path, entries),
+      pathsIgnoredBy(rule, path, { object, entries }),
     );
   });
   const owned = entries.map((entry) => entry.fields).reduce(unionSets, EMPTY_SET);
@@ -210,12 +216,15 @@ function findAutoscaled(
 
 /**
  * The paths that an ignore rule covers. A rule with a manager covers only the exact paths that the
- * manager owns.
+ * manager owns. With `driftOnly`, those whose value Git has changed are left out.
  */
 function pathsIgnoredBy(
   rule: IgnoreRule,
   path: string,
-  entries: readonly ManagerEntry[],
+  {
+    object,
+    entries,
+  }: { readonly object: DesiredLiveAndApplied; readonly entries: readonly ManagerEntry[] },
 ): readonly UnmanagedPath[] {
   const { manager } = rule;
   const ignoreCause = {
@@ -236,9 +245,20 @@ function pathsIgnoredBy(
         if (!matchesPattern(path, pointer)) return [];
         const node = nodeAt(fields, ownedPath);
         const kind = node !== undefined && isLeaf(node) ? "path" : "node-only";
-        return [{ kind, path: pointer, ...ignoreCause }];
+        const isChanged =
+          rule.driftOnly === true && kind === "path" && isChangedInGit(ownedPath, object);
+        return isChanged ? [] : [{ kind, path: pointer, ...ignoreCause }];
       }),
     );
+}
+
+function isChangedInGit(path: FieldPath, { body, appliedBody }: DesiredLiveAndApplied): boolean {
+  const value = valueIn(body, path);
+  return (
+    value !== undefined &&
+    appliedBody !== undefined &&
+    !isJsonEqual(value, valueIn(appliedBody, path))
+  );
 }
 
 /**

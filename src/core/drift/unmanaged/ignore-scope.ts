@@ -2,6 +2,7 @@ import { Regex } from "../../model/base/regex.ts";
 import {
   isJsonEqual,
   isJsonList,
+  isJsonObject,
   type Json,
   type JsonObject,
   objectAt,
@@ -10,7 +11,8 @@ import {
 } from "../../model/object/json.ts";
 import { parseLabelSelector } from "../../model/object/label-selector.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
-import { pointerSegments } from "../../model/object/pointer.ts";
+import { escapedSegments, pointerSegments } from "../../model/object/pointer.ts";
+import { namedItem } from "../ownership/fields/atomic-values.ts";
 import { elementOf } from "../ownership/fields/diff.ts";
 import type { MergeShape } from "../ownership/fields/merge-shape.ts";
 import { formatPath, type PathElement } from "../ownership/fields/path.ts";
@@ -39,24 +41,55 @@ export function selectsObject(
 }
 
 /**
- * Whether a `driftOnly` ignore rule is suspended, because Git has changed the value at its path and
- * that change is still to be applied.
+ * Whether a `driftOnly` ignore rule is suspended, because Git has changed a value that it covers and
+ * that change is still to be applied. A rule with a manager is narrowed field by field instead.
  */
 export function isSuspendedByGitChange(
-  { driftOnly, path }: IgnoreRule,
+  { driftOnly, path, isPointer, manager }: IgnoreRule,
   {
     body,
     appliedBody,
   }: { readonly body: JsonObject; readonly appliedBody?: JsonObject | undefined },
 ): boolean {
-  if (driftOnly !== true || appliedBody === undefined) return false;
+  if (driftOnly !== true || appliedBody === undefined || manager !== undefined) return false;
   const [before = null, after = null] = [appliedBody, body].map((object) =>
-    pointerSegments(path).reduce<Json | undefined>(
-      (value, segment) => (isJsonList(value) ? value[Number(segment)] : valueAt(value, segment)),
-      object,
-    ),
+    isPointer === true ? valueAtPointer(object, path) : pickMatches(object, escapedSegments(path)),
   );
   return !isJsonEqual(before, after);
+}
+
+function valueAtPointer(object: Json, pointer: string): Json | undefined {
+  return pointerSegments(pointer).reduce<Json | undefined>(
+    (value, segment) => (isJsonList(value) ? value[Number(segment)] : valueAt(value, segment)),
+    object,
+  );
+}
+
+/** The parts of a value that a pattern matches, by path segment. Named list items may be in any order. */
+function pickMatches(value: Json, [segment, ...rest]: readonly string[]): Json | undefined {
+  if (segment === undefined) return value;
+  const matches = listChildren(value).flatMap(([name, child]) => {
+    // Only a name identifies an item here, so a selector with other keys matches every item.
+    const selectsAll = isJsonList(value) && !segment.startsWith("[name=");
+    const picked =
+      selectsAll || matchesSegment(segment, name) ? pickMatches(child, rest) : undefined;
+    return picked === undefined ? [] : [[name, picked] as const];
+  });
+  return matches.length === 0 ? undefined : Object.fromEntries(matches);
+}
+
+/** The fields of a map or the items of a list, each with its path segment. */
+function listChildren(value: Json): readonly (readonly [string, Json])[] {
+  if (isJsonList(value)) {
+    return value.map((item, index) => {
+      const name = textAt(item, "name");
+      return [name === undefined ? String(index) : formatPath([namedItem(name)]).slice(1), item];
+    });
+  }
+  return Object.entries(isJsonObject(value) ? value : {}).map(([name, child]) => [
+    formatPath([{ kind: "field", name }]).slice(1),
+    child,
+  ]);
 }
 
 function matchesAny(patterns: readonly string[], value: string): boolean {

@@ -129,7 +129,7 @@ export interface IgnoreRule {
   readonly path: string;
   readonly isPointer?: true;
   /**
-   * Ignore only drift: if Git changes the value at the pointer, the change is applied, as in the
+   * Ignore only drift: if Git changes a value that the rule covers, the change is applied, as in the
    * upgrade of a Flux HelmRelease.
    */
   readonly driftOnly?: boolean | undefined;

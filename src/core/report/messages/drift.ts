@@ -33,6 +33,10 @@ export function explainAction({
 export function explainDriftWithValues(drift: DriftStatus): string {
   const path = readablePath(drift.path);
   const who = describeWriter(drift);
+  if (mayComeFromGit(drift)) {
+    const live = drift.class === "removed" ? "not set" : valueText(drift.live);
+    return `${path} is ${live}, but Git says ${valueText(drift.desired)}`;
+  }
   switch (drift.class) {
     case "changed":
       return `${who} changed ${path} from ${valueText(drift.desired)} to ${valueText(drift.live)}`;
@@ -52,6 +56,16 @@ export function explainDriftWithValues(drift: DriftStatus): string {
     default:
       return `${drift.class} ${path} by ${who}`;
   }
+}
+
+/**
+ * Whether an ignored value differs without a known writer. The cause may be a commit that was
+ * not applied, instead of an edit.
+ */
+function mayComeFromGit({ action, attribution, class: kind }: DriftStatus): boolean {
+  return (
+    action === "ignored" && attribution === "unknown" && (kind === "changed" || kind === "removed")
+  );
 }
 
 /** Says where the desired value comes from. Lockstep's labels and annotations are not in Git. */
@@ -80,7 +94,9 @@ export function explainCertainty(drift: DriftStatus): string {
     case "shared":
       return "shared: several field managers own the field, and which one set it first is unknown";
     default:
-      return `unknown: ${explainUnknown(drift)}`;
+      return mayComeFromGit(drift)
+        ? "unknown: the field is ignored, so a change in Git may not have been applied"
+        : `unknown: ${explainUnknown(drift)}`;
   }
 }
 
@@ -116,6 +132,7 @@ export function explainDriftWithoutValues(drift: DriftStatus): string {
   if (kind !== "changed" && kind !== "added" && kind !== "removed") {
     return explainDriftWithValues(drift);
   }
+  if (mayComeFromGit(drift)) return `${readablePath(path)} differs from Git, and is ignored`;
   const isNamed = manager !== "" && attribution !== "unknown";
   const who = isNamed ? [manager, ...sharedWith].join(" or ") : "an unknown field manager";
   return `${who} ${kind} ${readablePath(path)}`;

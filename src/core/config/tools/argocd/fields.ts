@@ -87,7 +87,7 @@ export const APPLICATION_FIELDS: FieldTable = {
     honoured("ignore"),
   ),
   "spec.ignoreDifferences.jqPathExpressions": honoured(
-    "ignore; only paths, with [] and select(.name == …), whose matches are set only on create",
+    "ignore; only paths, with [] and select(.name == …)",
   ),
   "spec.info": NO_EFFECT,
   "spec.project": honoured("allow.projects"),

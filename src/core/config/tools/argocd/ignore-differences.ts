@@ -18,8 +18,8 @@ const NEVER_APPLIED_KINDS = /^(?:Application|ApplicationSet|AppProject)\.argopro
 /**
  * Converts an entry of `ignoreDifferences` to rules of `ignore`.
  *
- * @param isRespected Whether `RespectIgnoreDifferences=true` is set. If not, `pointer` rules ignore
- * only drift, and changes in Git are still applied. `path` rules do not support `driftOnly`.
+ * @param isRespected Whether `RespectIgnoreDifferences=true` is set. If not, the rules ignore
+ * only drift, and changes in Git are still applied.
  */
 export function mapIgnoreDifferences(
   entry: Json,
@@ -50,7 +50,7 @@ export function mapIgnoreDifferences(
     .map((each) => ({
       ...selector,
       ...each,
-      ...(!isRespected && "pointer" in each && { driftOnly: true }),
+      ...(!isRespected && { driftOnly: true }),
     }));
 }
 

@@ -6,6 +6,11 @@ test.each([
   [{}, "kubectl-edit changed spec.replicas"],
   [{ class: "added", sharedWith: ["helm"] }, "kubectl-edit or helm added spec.replicas"],
   [{ class: "removed", manager: "" }, "an unknown field manager removed spec.replicas"],
+  [
+    { action: "ignored", manager: "", attribution: "unknown" },
+    "spec.replicas differs from Git, and is ignored",
+  ],
+  [{ action: "ignored" }, "kubectl-edit changed spec.replicas"],
   [{ class: "missing", manager: "", path: "" }, "an unknown field manager deleted it"],
   [{ class: "coowned" }, "kubectl-edit owns spec.replicas too"],
 ])("the drift %j is described without its values: %s", (overrides, sentence) => {

@@ -8,6 +8,8 @@ import {
 } from "../../../../../support/agent/argocd-parent.ts";
 import { live } from "../../../../../support/agent/child-removal.ts";
 import { configMapText } from "../../../../../support/agent/fake-stack.ts";
+import { editObject } from "../../../../../support/agent/server-side-apply.ts";
+import { configMapManifest, deployment } from "../../../../../support/manifests/kube-manifests.ts";
 
 const WEB_FILES = { "web/a.yaml": configMapText("a", "1") };
 const WITH_FINALIZER = { finalizers: ["resources-finalizer.argocd.argoproj.io"] };
@@ -238,6 +240,42 @@ describe("ignoreDifferences", () => {
       expect(agent.values()).toEqual({ a: expectedValue });
     },
   );
+
+  test.each([
+    [[], "512Mi"],
+    [["RespectIgnoreDifferences=true"], "128Mi"],
+  ])(
+    "with the options %j and a jq wildcard, a new image runs with %s",
+    async (options, expected) => {
+      function filesWith(image: string, memory: string): Record<string, string> {
+        const containers = [{ name: "web", image, resources: { limits: { memory } } }];
+        return { "web/web.yaml": JSON.stringify(deployment("web", { pod: { containers } })) };
+      }
+      const jqPathExpressions = [".spec.template.spec.containers[].resources"];
+      const ignoreDifferences = [{ group: "apps", kind: "Deployment", jqPathExpressions }];
+      const agent = await runApplication(
+        { ...withOptions(...options), ignoreDifferences },
+        filesWith("web:1", "128Mi"),
+      );
+      await agent.push(filesWith("web:2", "512Mi"));
+      expect(live(agent, "Deployment.apps/shop/web")).toHaveProperty(
+        "spec.template.spec.containers",
+        [{ name: "web", image: "web:2", resources: { limits: { memory: expected } } }],
+      );
+    },
+  );
+
+  test("a commit to a field of an ignored manager is applied, and its other fields stay", async () => {
+    function filesWith(x: string): Record<string, string> {
+      return { "web/a.yaml": JSON.stringify(configMapManifest("a", { x, y: "1" })) };
+    }
+    const ignoreDifferences = [{ kind: "ConfigMap", managedFieldsManagers: ["tuner"] }];
+    const agent = await runApplication({ ignoreDifferences }, filesWith("1"));
+    const data = { x: "9", y: "9", z: "9" };
+    agent.cluster.put(editObject(live(agent, "ConfigMap/shop/a") ?? {}, "tuner", { data }));
+    await agent.push(filesWith("2"));
+    expect(live(agent, "ConfigMap/shop/a")?.["data"]).toEqual({ ...data, x: "2" });
+  });
 
   test("an entry for Argo CD's own kinds is dropped", async () => {
     const entry = { group: "argoproj.io", kind: "Application", jqPathExpressions: ["del(.a)"] };
