@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import type { SelectedFile } from "../../../core/manifests/files/selection.ts";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
+import type { CrdPolicy } from "../../../core/manifests/manifest.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import {
   gitUrlOf,
@@ -121,7 +122,14 @@ async function prepare(
   };
   const chartKey = inputs.digest([...args, ...serializeNonArgumentSettings(context.helm)]);
   return {
-    key: sha256Hex(JSON.stringify([chartKey, capabilities.kubeVersion, capabilities.apiVersions])),
+    key: sha256Hex(
+      JSON.stringify([
+        chartKey,
+        capabilities.kubeVersion,
+        capabilities.apiVersions,
+        context.helm.crds,
+      ]),
+    ),
     chartKey,
     // The caller treats a Chart.yaml in `includedPaths` as part of this render, and skips that
     // chart. Omit this chart's own Chart.yaml: it may be a symlink into another chart, which must
@@ -159,11 +167,26 @@ function serializeNonArgumentSettings(settings: HelmSettings): readonly string[]
   const text = JSON.stringify({
     postRenderers,
     postRenderStrategy,
-    crds,
+    // `serverSide` changes no object, so it starts no new revision.
+    crds: crds && { ...crds, serverSide: undefined },
     templateOnly,
     versionCounter,
   });
   return text === "{}" ? [] : [text];
+}
+
+/**
+ * Flux upgrades with the apply method of the last revision, and updates CRDs only with server-side apply.
+ * Lockstep's own revisions are server-side.
+ *
+ * Source: `Upgrade` and `applyCRDs` in internal/action in github.com/fluxcd/helm-controller.
+ */
+function chooseCrdPolicy(
+  { revision, clientSideRevision = -1 }: Release,
+  { crds }: HelmSettings,
+): CrdPolicy | undefined {
+  const isClientSide = revision <= clientSideRevision + 1 && crds?.serverSide !== true;
+  return crds?.[revision > 1 ? "upgrade" : "install"] ?? (isClientSide ? "create" : undefined);
 }
 
 async function render(
@@ -174,7 +197,7 @@ async function render(
 ): Promise<readonly RenderedFile[]> {
   // The counter is the 4 in `1.2.3+4`, kept from the last release that Flux made.
   if (settings.versionCounter === true) addVersionCounter(build, release.counter ?? 1, settings);
-  const crdPolicy = settings.crds?.[release.revision > 1 ? "upgrade" : "install"];
+  const crdPolicy = chooseCrdPolicy(release, settings);
   const args = build.args.filter((each) => each !== "--include-crds" || crdPolicy !== "skip");
   // When Helm is connected to a server for `lookup`, it also takes the API versions from there. So
   // overriding `apiVersions` disables lookups.

@@ -1,4 +1,5 @@
 import { gunzipSync } from "node:zlib";
+import { profileOf } from "../../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
 import { parseFile } from "../../../core/manifests/parsing/file.ts";
@@ -21,6 +22,8 @@ export interface HelmRecord {
    * `helm.versionCounter`.
    */
   readonly counter?: number | undefined;
+  /** Equals `revision` if Helm used client-side apply, and the stack's tool then leaves CRDs as they are. */
+  readonly clientSideRevision?: number | undefined;
 }
 
 /**
@@ -52,9 +55,13 @@ export async function readHelmRecord(
   // With `helm.versionSuffix`, a hash precedes the counter: `1.2.3+<hash>.4`.
   const [, counter] = /\+(?:\w+\.)?(\d{1,9})$/.exec(version) ?? [];
   const hasCounter = stack.helm.versionCounter === true && counter !== undefined;
+  // Helm 3 records no method, and always applies on the client side.
+  const keepsCrds =
+    profileOf(stack).crdsFollowApplyMethod && textAt(release, "apply_method") !== "ssa";
   return {
     revision: newest.revision,
     ids: readIds(release),
+    ...(keepsCrds && { clientSideRevision: newest.revision }),
     ...(hasCounter && { counter: Number(counter) }),
   };
 }

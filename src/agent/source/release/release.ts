@@ -20,6 +20,8 @@ export interface StoredRelease {
    * Lockstep took over the release.
    */
   readonly counter?: number | undefined;
+  /** See `Release.clientSideRevision`. */
+  readonly clientSideRevision?: number | undefined;
   /** See `releaseIdOf`. */
   readonly id?: string | undefined;
   /** A digest of the charts and their values. */
@@ -33,6 +35,7 @@ export interface StoredRelease {
 export const releaseSchema = z.object({
   revision: z.int().positive(),
   counter: z.int().optional(),
+  clientSideRevision: z.int().optional(),
   id: z.string().optional(),
   key: z.string(),
   outputDigest: z.string().optional(),

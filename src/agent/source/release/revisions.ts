@@ -81,12 +81,13 @@ export class HelmRevisions {
       key,
       revision,
       counter: baseline.counter,
+      clientSideRevision: this.#isMissing ? undefined : baseline.clientSideRevision,
       lookups: new Lookups(options, [], String(this.#createdCount)),
     });
   }
 
   restore(stored: StoredRelease): ReleaseRevision {
-    const { revision, counter, key, outputDigest, lookups } = stored;
+    const { revision, counter, clientSideRevision, key, outputDigest, lookups } = stored;
     const options = {
       reader: this.#reader,
       where: this.#stack.source.path,
@@ -95,6 +96,7 @@ export class HelmRevisions {
     return {
       revision,
       counter,
+      clientSideRevision,
       key,
       outputDigest,
       lookups: lookups && new Lookups(options, lookups),

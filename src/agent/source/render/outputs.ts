@@ -169,7 +169,7 @@ async function runCached(
   const release = job.chartKey === undefined ? undefined : await getRelease();
   const inputKey = [job.key, ...secrets].join("\n");
   const key = release
-    ? `${inputKey} ${release.revision} ${release.counter} ${release.lookups?.id}`
+    ? `${inputKey} ${release.revision} ${release.counter} ${release.clientSideRevision} ${release.lookups?.id}`
     : inputKey;
   return cache.renders.get(path, key, async () => {
     const files = await cache.failures.attempt(key, now, async () => job.run(release));

@@ -65,6 +65,10 @@ export const helmRenderKeys = {
       .optional()
       .describe("`create`, `replace` or `skip`: the policy for `crds/` in the first revision."),
     upgrade: crdPolicy.optional().describe("The same for later revisions."),
+    serverSide: z
+      .boolean()
+      .optional()
+      .describe("If true, a HelmRelease updates CRDs even after a client-side revision of Helm."),
     skipOtherKinds: z
       .boolean()
       .optional()

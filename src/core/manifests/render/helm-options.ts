@@ -25,6 +25,7 @@ export interface HelmOptions {
     | {
         readonly install?: CrdPolicy | undefined;
         readonly upgrade?: CrdPolicy | undefined;
+        readonly serverSide?: boolean | undefined;
         readonly skipOtherKinds?: boolean | undefined;
       }
     | undefined;

@@ -53,8 +53,16 @@ export function findSharedCrd(
     : undefined;
 }
 
-function leaveExisting(manifest: Manifest, live: JsonObject, { memos }: Snapshot): SharedCrd {
-  const reason = "the chart's copy differs; to apply it, set helm.crds to replace";
+function leaveExisting(
+  manifest: Manifest,
+  live: JsonObject,
+  { memos, rules }: Snapshot,
+): SharedCrd {
+  const setting =
+    rules.tools?.helmRelease === undefined
+      ? "helm.crds to replace"
+      : "spec.upgrade.crds of the HelmRelease to CreateReplace";
+  const reason = `the chart's copy differs; to apply it, set ${setting}`;
   return asReadOnly(manifest, memos.call(areEquivalent, live, manifest.body) ? undefined : reason);
 }
 

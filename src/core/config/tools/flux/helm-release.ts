@@ -105,7 +105,8 @@ function helmKeysOf({ object: { id }, spec }: FluxDeployable<HelmReleaseSpec>): 
 /**
  * Converts the CRD policies. With server-side apply, which is Flux's default, `Create` also updates
  * existing CRDs. It then maps to Lockstep's default, which updates a CRD unless another owner
- * installed it and the update would remove something from it.
+ * installed it and the update would remove something from it. With `auto`, the record of Helm's last
+ * revision decides when the chart is rendered.
  */
 function crdPoliciesOf({ install, upgrade }: HelmReleaseSpec): JsonObject {
   const { serverSideApply: installUsesServerSideApply = true } = install;
@@ -121,6 +122,7 @@ function crdPoliciesOf({ install, upgrade }: HelmReleaseSpec): JsonObject {
       upgrade.crds === "Create" && upgradeUsesServerSideApply
         ? undefined
         : CRD_POLICIES[upgrade.crds],
+    serverSide: trueIfAny(method === "enabled"),
     skipOtherKinds: true,
   });
 }

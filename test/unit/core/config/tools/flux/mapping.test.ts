@@ -446,6 +446,15 @@ describe("a HelmRelease", () => {
     expect(spec["helm"]).toMatchObject({ crds: { install: "create", upgrade: "create" } });
   });
 
+  test.each([
+    ["auto", {}],
+    ["enabled", { serverSide: true }],
+    ["disabled", { upgrade: "create" }],
+  ])("with upgrade.serverSideApply: %s has the CRD settings %j", (serverSideApply, crds) => {
+    const { spec } = mapToStack(release({ upgrade: { serverSideApply } }), repository);
+    expect(spec["helm"]).toHaveProperty("crds", { ...crds, skipOtherKinds: true });
+  });
+
   test("reads a chart and its values files from Git", () => {
     const chart = {
       chart: "./charts/web",
