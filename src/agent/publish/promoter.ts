@@ -2,7 +2,6 @@ import { dequal } from "dequal";
 import type { PromoteConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { AgentError, SourceError } from "../../core/model/base/errors.ts";
-import { maskCredentials } from "../../core/model/base/masking.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { formatTime } from "../../core/model/base/time.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
@@ -163,7 +162,7 @@ export class Promoter {
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
       this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: clock.now(), error });
-      return { state: "failed", reason: maskCredentials(error.message) };
+      return { state: "failed", reason: error.message };
     }
   }
 

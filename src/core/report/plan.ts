@@ -1,5 +1,4 @@
 import { takeFitting } from "../model/base/encoding.ts";
-import { maskCredentials } from "../model/base/masking.ts";
 import { readablePath } from "../model/object/pointer.ts";
 import { renderGraph } from "../rollout/graph/diagram.ts";
 import { describeGraph } from "../rollout/graph/document.ts";
@@ -11,7 +10,6 @@ import {
   withoutRevertTime,
 } from "./documents/drift-entries.ts";
 import type { DriftReport, HeldObject, ReportEntry } from "./documents/drift-report.ts";
-import { maskBlocker } from "./documents/redaction.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "./documents/status-document.ts";
 import { renderReportItem, renderReportJson, truncateReport } from "./json-report.ts";
 import { renderReportMarkdown, summarizeReport } from "./markdown-report.ts";
@@ -172,18 +170,14 @@ function skippedOf({ objects }: ReportInput["status"]): Pick<DriftReport, "skipp
 function orphansOf(status: ReportInput["status"]): Pick<DriftReport, "orphans"> {
   const orphans = status.orphans.filter(({ hook }) => hook !== true);
   if (orphans.length === 0) return {};
-  const maskedOrphans = orphans.map(({ id, action, reason }) => ({
-    id,
-    action,
-    reason: maskCredentials(reason),
-  }));
-  return { orphans: maskedOrphans.toSorted((a, b) => (a.id < b.id ? -1 : 1)) };
+  const entries = orphans.map(({ id, action, reason }) => ({ id, action, reason }));
+  return { orphans: entries.toSorted((a, b) => (a.id < b.id ? -1 : 1)) };
 }
 
 function overridesOf({ objects }: ReportInput["status"]): Pick<DriftReport, "overrides"> {
   const overrides = objects.flatMap(({ id, conditions }) =>
     conditions.flatMap(({ type, message }) =>
-      type === "VersionOverridden" ? [{ id, message: maskCredentials(message) }] : [],
+      type === "VersionOverridden" ? [{ id, message }] : [],
     ),
   );
   return overrides.length === 0 ? {} : { overrides };
@@ -198,7 +192,7 @@ function listHeldObjects({ objects }: ReportInput["status"]): readonly HeldObjec
       // The drift report stores only a blocker's text fields, without its flags.
       blockers: blockers.map(
         ({ denied: _denied, anyVersion: _any, unreportedVersion: _unreported, ...blocker }) =>
-          maskBlocker(blocker),
+          blocker,
       ),
       ...deadlockOf(conditions),
     }))
@@ -207,7 +201,7 @@ function listHeldObjects({ objects }: ReportInput["status"]): readonly HeldObjec
 
 function deadlockOf(conditions: ObjectStatus["conditions"]): Pick<HeldObject, "deadlock"> {
   const deadlock = conditions.find(({ type }) => type === "Deadlock");
-  return deadlock === undefined ? {} : { deadlock: maskCredentials(deadlock.message) };
+  return deadlock === undefined ? {} : { deadlock: deadlock.message };
 }
 
 function renderFiles(

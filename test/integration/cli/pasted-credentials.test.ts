@@ -31,7 +31,7 @@ test("the agent's credentials are in no output after they are pasted into a Conf
     name: "shop",
     namespace: "default",
     source: { url, caFile: server.caFile, username: "bot", tokenFile: "token" },
-    decryption: { ageKeyFile: "age.key", secretRef: { name: "login" } },
+    decryption: { ageKeyFile: "age.key", secretRef: { namespace: "default", name: "login" } },
     notifications: [{ type: "slack", urlEnv: "SLACK_URL" }],
   };
   async function configure(mode: string): Promise<void> {

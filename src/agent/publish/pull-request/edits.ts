@@ -22,6 +22,7 @@ import {
 } from "../../../core/drift/proposals/storage.ts";
 import { dropProposals } from "../../../core/drift/proposals/tracking.ts";
 import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
+import { WITHHELD } from "../../../core/model/base/credential-names.ts";
 import { takeFitting } from "../../../core/model/base/encoding.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
@@ -257,6 +258,8 @@ export function findWithholdReason(
   { setup, source }: Pick<PullRequestContext, "setup" | "source">,
   drift: ProposedDrift,
 ): UnadoptedReason | undefined {
+  // A proposal is masked when it is stored, and the mask must not be committed after a restart.
+  if (JSON.stringify([drift.path, drift.live]).includes(WITHHELD)) return "credential";
   const reason = source.privateValues.findPrivateReason(drift);
   return reason ?? (setup.config.reports.values ? undefined : "values-off");
 }

@@ -50,9 +50,9 @@ export class PrivateValues {
     const strings = scalarStringsOf([live ?? null, desired ?? null]);
     if (strings.some((text) => this.#secrets.mask(text) !== text)) return "encrypted";
     if (this.#secrets.isPasted(live, desired)) return "credential";
-    if (pointerSegments(path).some((key) => this.#secrets.namesCredential(key))) {
-      return "credential";
-    }
+    // Unlike a Secret's value, one of the agent's credentials is private even if Git shows it.
+    const texts = [...pointerSegments(path), ...strings];
+    if (texts.some((text) => this.#secrets.containsCredential(text))) return "credential";
     const manifest = this.#manifests[indexOfKey(this.#manifests, objectKey(id))];
     const computedFieldReason = manifest && findComputedFieldReason(manifest, path);
     const containedVariables = this.#variableValues.filter((value) =>

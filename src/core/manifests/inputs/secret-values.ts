@@ -86,7 +86,7 @@ export class SecretValues {
   isPasted(live: Json | undefined, desired: Json | undefined): boolean {
     const inGit = scalarStringsOf(desired);
     const keysInGit = keysOf(desired);
-    if (keysOf(live).some((key) => !keysInGit.includes(key) && this.namesCredential(key))) {
+    if (keysOf(live).some((key) => !keysInGit.includes(key) && this.containsCredential(key))) {
       return true;
     }
     return scalarStringsOf(live).some(
@@ -99,9 +99,9 @@ export class SecretValues {
     );
   }
 
-  /** Whether a map key, a field manager or a segment of a path contains one of the agent's credentials. */
-  namesCredential(name: string): boolean {
-    return (this.#processSecrets?.credentials.mask(name) ?? name) !== name;
+  /** Whether a text contains one of the agent's credentials, other than a common word. */
+  containsCredential(text: string): boolean {
+    return (this.#processSecrets?.credentials.mask(text) ?? text) !== text;
   }
 
   /** Masks a live value into which a secret was pasted. */

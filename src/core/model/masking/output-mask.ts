@@ -18,7 +18,7 @@ export type Masked<Output> = Output & MaskedBrand;
 /** Fields with an id, a name, a commit or a code. Lockstep and other programs read them back. */
 const IDENTIFIER_FIELDS: ReadonlySet<string> = new Set(
   `id to name parent stack cluster object consumers cycles movingTo revision tip commit
-  appliedRevision appliedDigest confirm context branch head base
+  appliedDigest confirm context branch head base
   type code phase action class state mode rollout event`.split(/\s+/),
 );
 
@@ -26,7 +26,7 @@ const IDENTIFIER_FIELDS: ReadonlySet<string> = new Set(
 const VALUE_FIELDS: ReadonlySet<string> = new Set(["live", "desired", "before", "after", "value"]);
 
 /** Fields that quote a server or a controller, and so may hold a credential that nobody recorded. */
-const QUOTING_FIELDS: ReadonlySet<string> = new Set(["message", "want", "have", "note"]);
+const QUOTING_FIELDS: ReadonlySet<string> = new Set(["message", "reason", "want", "have", "note"]);
 
 const TIME = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 

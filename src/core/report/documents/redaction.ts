@@ -138,12 +138,6 @@ interface DriftValues {
   readonly live: RedactedValue;
 }
 
-interface BlockerTexts {
-  readonly want: string;
-  readonly have: string;
-  readonly note?: string;
-}
-
 /** Redacts a stored drift entry by the current rules. Older Lockstep versions masked less. */
 export function redactEntry<Entry extends DriftValues>(entry: Entry): Entry {
   const { path, desired, live } = entry;
@@ -153,26 +147,4 @@ export function redactEntry<Entry extends DriftValues>(entry: Entry): Entry {
     desired: redactStored(maskValue(path, desired)),
     live: redactStored(maskValue(path, live)),
   };
-}
-
-/**
- * Masks credentials in a blocker. It quotes the target's status, which may contain a URL with a
- * password.
- */
-export function maskBlocker<Entry extends BlockerTexts>(entry: Entry): Entry {
-  const { want, have, note } = entry;
-  return {
-    ...entry,
-    want: maskCredentials(want),
-    have: maskCredentials(have),
-    ...(note === undefined ? {} : { note: maskCredentials(note) }),
-  };
-}
-
-/**
- * Masks credentials in a message from a server or controller, which may quote a URL with a
- * password.
- */
-export function maskMessage<Entry extends { readonly message: string }>(entry: Entry): Entry {
-  return { ...entry, message: maskCredentials(entry.message) };
 }

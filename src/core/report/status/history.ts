@@ -2,7 +2,6 @@ import { objectKey } from "../../model/object/object-id.ts";
 import type { Condition } from "../../plan/model/plan.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
-import { maskBlocker, maskMessage } from "../documents/redaction.ts";
 import {
   type BlockerStatus,
   type ConditionStatus,
@@ -13,7 +12,7 @@ import {
   type StackStatus,
 } from "../documents/status-document.ts";
 
-/** Redacts a blocker, and keeps its `since` from the previous status. `now` is RFC 3339. */
+/** A blocker with its `since` from the previous status. `now` is RFC 3339. */
 export function toBlockerStatus(
   blocker: Blocker,
   before: ObjectStatus | undefined,
@@ -23,17 +22,17 @@ export function toBlockerStatus(
   const previousEntry = before?.blockers.find(
     (each) => each.to === to && each.gate === blocker.gate && each.reason === blocker.reason,
   );
-  return { ...maskBlocker(blocker), to, since: previousEntry?.since ?? now };
+  return { ...blocker, to, since: previousEntry?.since ?? now };
 }
 
-/** Redacts a condition, and keeps its `since` from the previous status. */
+/** A condition with its `since` from the previous status. */
 export function toConditionStatus(
   condition: Condition,
   before: ObjectStatus | undefined,
   now: string,
 ): ConditionStatus {
   const previousEntry = before?.conditions.find((each) => each.type === condition.type);
-  return { ...maskMessage(condition), since: previousEntry?.since ?? now };
+  return { ...condition, since: previousEntry?.since ?? now };
 }
 
 /** Returns the unresolved drift, followed by a bounded history of resolved drift, newest first. */

@@ -26,7 +26,7 @@ import { CONFLICTS_MAX, type WriteError } from "../../plan/model/snapshot.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
 import { diffManifests } from "../diff/change.ts";
 import { driftIdentity, withoutRevertTime } from "../documents/drift-entries.ts";
-import { maskMessage, maskSetItem } from "../documents/redaction.ts";
+import { maskSetItem } from "../documents/redaction.ts";
 import type {
   DeclinedStatus,
   DriftStatus,
@@ -146,9 +146,7 @@ function summarizeStack(
   const currentDrift = [...drift, ...findUncheckedDrift(pass)];
   const stillContested = findStillContested(pass.previous.drift, currentDrift, pass.fights);
   const objectErrors = pass.plan.active.flatMap((each) => errorsOf(each, pass));
-  const errors = withPermissionErrors([...pass.refusals, ...objectErrors], pass.plan.active).map(
-    maskMessage,
-  );
+  const errors = withPermissionErrors([...pass.refusals, ...objectErrors], pass.plan.active);
   const status: StackStatus = {
     name: pass.previous.name,
     revision: pass.plan.revision,
@@ -234,7 +232,7 @@ function summarizeOrphan(orphan: OrphanPlan, pass: PassSummaryInput): OrphanStat
   return {
     id,
     action: "hold",
-    reason: maskMessage(result.error).message,
+    reason: result.error.message,
     ...mode,
     ...hook,
     ...dataLossField,
@@ -292,7 +290,7 @@ function summarizeObject(
   pass: PassSummaryInput,
 ): ObjectStatus {
   const id = objectKey(plan.ref.id);
-  const status: ObjectStatus = {
+  return {
     id,
     tier: plan.tier,
     phase: phaseOf(plan, pass),
@@ -310,10 +308,8 @@ function summarizeObject(
     appliedRevision: appliedRevisionOf(plan, pass),
     ...digestOfDeleted(plan),
     ...(plan.takesOver.length > 0 ? { takesOver: plan.takesOver } : {}),
-    ...(plan.cause === undefined ? {} : { cause: maskMessage(plan.cause) }),
+    ...(plan.cause === undefined ? {} : { cause: plan.cause }),
   };
-  const hasMessages = plan.cause !== undefined || plan.conditions.length + plan.blockers.length > 0;
-  return hasMessages ? (pass.secrets?.maskMessages(status) ?? status) : status;
 }
 
 /**

@@ -12,7 +12,7 @@ const TOKEN = "5f1c9ae7b24d08c3f6a1e9b7d2c4f8a0b3e6d9aa";
 const MANIFEST = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: admin\ndata:\n  x: git\n";
 
 /** Edits a ConfigMap of a running stack, and returns the text of each output. */
-async function publishEdit(patch: JsonObject, manager = "kubectl-edit") {
+async function publishEdit(patch: JsonObject, manager = "kubectl-edit", valueInGit = "git") {
   const known = new KnownCredentials();
   const pulls = new FakePullRequests({ url: "https://git.example/team/stack", branch: "main" });
   const notifications: Notification[] = [];
@@ -27,7 +27,7 @@ async function publishEdit(patch: JsonObject, manager = "kubectl-edit") {
     credentials: { known, refresh: async () => known.add([TOKEN, "admin"]) },
   });
   const { clock, cluster, forge, reconciler, reportBranch, source } = fake;
-  source.commit({ "a.yaml": MANIFEST });
+  source.commit({ "a.yaml": `${MANIFEST}  y: ${valueInGit}\n` });
   runFakeStack(fake);
   await clock.advance(5_000);
   const live = cluster.objects.get(keyFrom("ConfigMap/shop/admin")) ?? {};
@@ -72,6 +72,12 @@ test.each<[string, JsonObject, string?]>([
   expect(namesWith(TOKEN.slice(0, 12), outputs)).toEqual([]);
   expect(namesWith(btoa(TOKEN).slice(0, 12), outputs)).toEqual([]);
   expect(namesWith("(secret)", outputs)).toContain("status");
+});
+
+test("an edit beside a token that Git already shows is not proposed, because it is stored masked", async () => {
+  const outputs = await publishEdit({ data: { y: `${TOKEN} edited` } }, "kubectl-edit", TOKEN);
+  expect(outputs["commits"]).not.toContain("edited");
+  expect(namesWith(TOKEN, outputs)).toEqual([]);
 });
 
 test("a password that is a common word is withheld as a value, and changes no name", async () => {

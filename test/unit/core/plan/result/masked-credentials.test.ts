@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { KnownCredentials } from "../../../../../src/core/model/masking/known-credentials.ts";
+import { OutputMask } from "../../../../../src/core/model/masking/output-mask.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import {
   blockerOf,
@@ -20,7 +22,7 @@ test("credentials in messages from controllers and the API server are masked", (
   const writeError = { code: "invalid", message: MESSAGE, retry: "after-change" } as const;
   const results = resultsOf({ [ID]: { kind: "refused", error: writeError } });
   const { status } = summarizePass(passResultOf(planOf(plan), { results }));
-  const text = JSON.stringify(status);
+  const text = JSON.stringify(new OutputMask(new KnownCredentials()).apply(status));
   expect(text).not.toContain("hunter2");
   // Three in the blocker, and one each in the condition, the cause and the error.
   expect(text.match(/postgres:\/\/\(credentials\)@db\.example/g)).toHaveLength(6);
