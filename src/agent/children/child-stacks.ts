@@ -252,6 +252,14 @@ export class ChildStacks {
         this.#findRunningStack(config.name) === stack
           ? (config.parent?.lineage ?? []).map((name) => this.#relays.get(name)?.pin ?? {})
           : undefined,
+      hasDeclarationChanged: async () => {
+        const names = [...(config.parent?.lineage ?? []), config.name];
+        const changes = names.slice(1).map(async (name, index) => {
+          const { active, pins } = this.#findRunningStack(names[index] ?? "")?.source ?? {};
+          return active && pins?.upgradeHold.changesDeclarationOf(name, active);
+        });
+        return (await Promise.all(changes)).includes(true);
+      },
       compareChildren: async (before, after, options) =>
         declaresChildren(config)
           ? this.relayOf(config.name).compare(before, after, options, ports.source)

@@ -18,6 +18,7 @@ import type { PullRequestPublisher } from "../publish/pull-request/publisher.ts"
 import type { ReportPublisher } from "../publish/reports.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
+import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
 import type { PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import type { RolloutRecorder } from "./rollout-recorder.ts";
@@ -37,6 +38,7 @@ const CONTESTED_MAX = 20;
 
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
   readonly state: StateStore;
+  readonly source: Pick<SourceTracker, "pins">;
   readonly cache: Pick<ClusterCache, "mayHaveMembers" | "hasMembersWithEarlierName" | "watches">;
   readonly planning: Pick<PlannerState, "history" | "receipts">;
   readonly executor: Pick<Executor, "slowKeys">;
@@ -90,6 +92,7 @@ export class Recorder {
       });
     }
     if (isLeader()) await this.#store(pass, isLeader);
+    if (status.inSync) await this.#deps.source.pins.upgradeHold.end();
     const isRenamed = state.applySetIds.length > 1;
     if (isRenamed && status.inSync && state.allowsWrites && !cache.hasMembersWithEarlierName()) {
       await state.deleteEarlierStates(isLeader);

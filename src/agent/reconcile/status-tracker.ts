@@ -270,12 +270,12 @@ export class StatusTracker {
   }
 
   /**
-   * Sets the `rollback` and `window` fields, which show what pins the stack to an earlier revision.
-   * Until a revision has been chosen, both keep their restored values.
+   * Sets the fields that show what pins the stack to an earlier revision, such as `rollback`.
+   * Until a revision has been chosen, they keep their restored values.
    */
   #withPins(status: StackStatus): StackStatus {
     const { pins } = this.#deps.source;
-    const { rollback: _, window: __, ...otherFields } = status;
+    const { rollback: _, window: __, heldAfterUpgrade: ___, ...otherFields } = status;
     return pins.hasChosen ? { ...otherFields, ...pins.status } : status;
   }
 

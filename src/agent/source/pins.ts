@@ -25,6 +25,7 @@ import type { InputOptions, RenderedInputs, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer, RenderedCheckout } from "./release-renderer.ts";
 import { digestContent } from "./revision-content.ts";
 import { type DeclarationsOrigin, originOf, RollbackReview } from "./rollback-review.ts";
+import { UpgradeHold, type UpgradeHoldDeps } from "./upgrade-hold.ts";
 import { decideWindow, type WindowDecision } from "./window-hold.ts";
 
 /** How long to wait before retrying a pinned revision that failed to render. */
@@ -52,7 +53,7 @@ export interface PinForChildren {
   readonly origin?: DeclarationsOrigin | undefined;
 }
 
-export interface PinDeps {
+export interface PinDeps extends UpgradeHoldDeps {
   readonly state: Pick<
     InheritingStateStore,
     "ancestorRollouts" | "current" | "read" | "readStatus" | "suspension" | "write"
@@ -85,16 +86,18 @@ interface Choice {
   };
   readonly rollback?: StoredRollback;
   readonly window?: WindowDecision;
+  readonly heldAfterUpgrade?: true;
 }
 
 const NO_CHOICE: Choice = {};
 
 /**
- * Chooses an earlier revision over the tip, for a rollback or outside a window. Async methods throw
- * `ClusterError`.
+ * Chooses an earlier revision over the tip: for a rollback, outside a window, or after an upgrade of
+ * the agent. Async methods throw `ClusterError`.
  */
 export class Pins {
   readonly comparer: Comparer;
+  readonly upgradeHold: UpgradeHold;
   readonly #setup: StackSetup;
   readonly #deps: PinDeps;
   readonly #loader: Loader;
@@ -114,6 +117,7 @@ export class Pins {
     this.#deps = deps;
     this.#loader = loader;
     this.comparer = new Comparer(setup, { ...loader, compareChildren: deps.compareChildren });
+    this.upgradeHold = new UpgradeHold(setup, deps, loader);
     this.#rollbackReview = new RollbackReview(setup, {
       ...deps,
       ...loader,
@@ -182,11 +186,16 @@ export class Pins {
     return window?.kind === "held" && window.difference === "pending";
   }
 
-  get status(): Pick<StackStatus, "rollback" | "window"> {
+  get status(): Pick<StackStatus, "rollback" | "window" | "heldAfterUpgrade"> {
+    const { heldAfterUpgrade } = this.#choice;
     const { rollback, window } = this.#pinForChildren;
     const isHeldByOwnWindow = this.#choice.window?.kind === "held";
     const isHeld = window !== undefined && (isHeldByOwnWindow || window.stacks.has(this.#name));
-    return { ...(rollback && { rollback }), ...(isHeld && { window: window.status }) };
+    return {
+      ...(rollback && { rollback }),
+      ...(isHeld && { window: window.status }),
+      ...(heldAfterUpgrade && { heldAfterUpgrade }),
+    };
   }
 
   get warnings(): Checkout["warnings"] {
@@ -221,30 +230,53 @@ export class Pins {
   }
 
   /**
-   * Decides whether a rollback or a window pins a revision, and loads it.
+   * Decides whether a revision is pinned, and loads it.
    * @param active Reused if it is the revision to pin.
+   * @param isTip Whether `newest` is the tip, with inputs that are known for certain.
    */
   async choose(
+    newest: LoadedRevision | undefined,
+    active: LoadedRevision | undefined,
+    isTip: boolean,
+  ): Promise<Choice> {
+    const { upgradeHold } = this;
+    const choice = await this.#chooseRollbackOrWindow(newest, active);
+    if (choice.pin !== undefined && choice.pin.loaded?.commit !== upgradeHold.pinnedCommit) {
+      await upgradeHold.review(choice.pin.loaded, false);
+    } else await upgradeHold.review(isTip ? newest : undefined, true);
+    if (choice.pin !== undefined) return choice;
+    const commit = upgradeHold.pinnedCommit;
+    if (newest === undefined || commit === undefined || commit === newest.commit) {
+      this.#loadFailure = undefined;
+      this.#deps.errors.clear("pin");
+      return choice;
+    }
+    const commitWithInputs = { commit, inputs: await this.#loader.inputs.idOf(newest.inputs) };
+    const loaded = await this.#load(commitWithInputs, active, "upgrade");
+    return { heldAfterUpgrade: true, pin: { commitWithInputs, loaded } };
+  }
+
+  async #chooseRollbackOrWindow(
     newest: LoadedRevision | undefined,
     active: LoadedRevision | undefined,
   ): Promise<Choice> {
     const rollback = this.#requestedRollback;
     if (rollback !== undefined) {
       const commitWithInputs = { commit: rollback.to, inputs: rollback.toInputs };
-      const pin = { commitWithInputs, loaded: await this.#load(commitWithInputs, active, true) };
+      const loaded = await this.#load(commitWithInputs, active, "rollback");
+      const pin = { commitWithInputs, loaded };
       const window = rollback.seen?.isHeld === true ? await this.#decideWindow(newest) : undefined;
       return { rollback, pin, ...(window?.kind === "held" && { window }) };
     }
     const window = await this.#decideWindow(newest);
     if (window?.kind !== "held" || window.begunRollout === undefined) {
-      this.#loadFailure = undefined;
-      this.#deps.errors.clear("pin");
+      if (window?.kind === "held") this.#deps.errors.clear("pin");
       return { ...(window && { window }), ...(window?.kind === "held" && { pin: {} }) };
     }
     const commitWithInputs = window.begunRollout;
     return {
       window,
-      pin: { commitWithInputs, loaded: await this.#load(commitWithInputs, active, false) },
+      pin: { commitWithInputs, loaded: await this.#load(commitWithInputs, active, "window") },
     };
   }
 
@@ -384,8 +416,9 @@ export class Pins {
   async #load(
     commitWithInputs: CommitWithInputs,
     active: LoadedRevision | undefined,
-    isRollback: boolean,
+    cause: "rollback" | "window" | "upgrade",
   ): Promise<LoadedRevision | undefined> {
+    const isRollback = cause === "rollback";
     const { errors } = this.#deps;
     const { clock } = this.#setup.ports;
     const key = `${commitWithInputs.commit} ${commitWithInputs.inputs}`;
@@ -402,9 +435,10 @@ export class Pins {
       if (!(error instanceof SourceError)) throw error;
       this.#loadFailure = { key, untilMs: clock.now() + LOAD_RETRY_MS };
       const commit = shortCommit(commitWithInputs.commit);
+      const end = cause === "window" ? "a window opens" : "the stack changes in Git";
       const message = isRollback
         ? `cannot roll back to ${commit}, so nothing is applied: ${error.message}. Choose another commit, or run: lockstep resume ${this.#name}`
-        : `cannot stay at ${commit}, so nothing is applied until a window opens: ${error.message}`;
+        : `cannot stay at ${commit}, so nothing is applied until ${end}: ${error.message}`;
       errors.set("pin", { code: error.code, message });
       return undefined;
     }

@@ -34,7 +34,10 @@ const FIRST_RENDER_MS = 10_000;
 
 /** How a stack's source is connected to its parent and its children. */
 export interface SourceLink
-  extends Pick<PinDeps, "parentPin" | "ancestorPins" | "compareChildren"> {
+  extends Pick<
+    PinDeps,
+    "parentPin" | "ancestorPins" | "compareChildren" | "hasDeclarationChanged"
+  > {
   readonly findTip: SourcePort["findTip"];
   readonly awaitsParentCommit: () => boolean;
   readonly onTipMoved: () => void;
@@ -408,6 +411,7 @@ export class SourceTracker {
     const choice = await this.pins.choose(
       this.#newestValid,
       mustRecheckKindScopes ? undefined : this.#active,
+      this.#isNewestFinal,
     );
     if (wasPinned && choice.pin === undefined && epoch === this.#epoch) {
       // The pin has ended. Render the tip again, because its Helm revision must be numbered after the
@@ -442,6 +446,14 @@ export class SourceTracker {
     if (this.#newestValid === undefined && !this.pins.isRollbackRequested) {
       await this.#loadFallback();
     }
+  }
+
+  /** Whether the newest valid revision is the tip, with its present declaration and chart version. */
+  get #isNewestFinal(): boolean {
+    const { commit, inputs } = this.#newestValid ?? {};
+    const isChartFinal = !this.chart.isProvisional && !this.#deps.errors.has("chart");
+    const isDeclared = this.#setup.config.parent?.invalid === undefined;
+    return commit === this.#tip && inputs === this.inputs.current && isChartFinal && isDeclared;
   }
 
   async #loadFallback(): Promise<void> {

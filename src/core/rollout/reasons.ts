@@ -228,7 +228,22 @@ export const REASONS = {
     isWholeSentence: true,
     message: ({ have, want }) => `belongs to ${have}; managing it here requires ${want}`,
   },
+  HeldAfterUpgrade: {
+    cause: "The agent was upgraded, and its new rules would change, create or run the object.",
+    nextStep: "Read `lockstep plan`. The stack's next change in Git applies the difference.",
+    endsBy: "user",
+    failsPreview: "never",
+    becomesStalled: false,
+    isPublic: true,
+    isWholeSentence: true,
+    message: ({ have }) => `is held: ${explainUpgradeHold(have)}`,
+  },
 } as const satisfies Record<string, Reason & Documentation>;
+
+/** @param action What the agent would do: "change it". */
+export function explainUpgradeHold(action: string): string {
+  return `the upgraded agent would ${action}, which waits for the stack's next change in Git`;
+}
 
 /** The fallback for an unknown code, which a newer version of Lockstep may have stored. */
 const UNKNOWN_REASON: Reason = {

@@ -318,6 +318,7 @@ export class PlannerState {
       isSuspended: state.suspension !== undefined,
       hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans),
       isRollback,
+      upgrade: this.#deps.source.pins.upgradeHold.forPlanner,
       sourcePaths: { first: content.firstPath ?? path, current: path },
       otherStacks: otherStacks.describe(cache.orphans),
       stackWaits: this.#deps.dependencies.beginPass(desired, isRollback),

@@ -11,6 +11,7 @@ import { earliest, type ObjectPlan } from "../model/plan.ts";
 import { type Decision, NOTHING_DECIDED } from "../result/decision.ts";
 import { findBackoff } from "../rules/apply/backoff.ts";
 import { HOOK_RULES } from "../rules/apply/order.ts";
+import { upgradeBlocker } from "../rules/apply/upgrade.ts";
 import { runRules } from "../rules/rule.ts";
 import { decideGates } from "./gates.ts";
 import { completePlan, decideObject } from "./object.ts";
@@ -53,6 +54,9 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
   if (status === "managed" || item.mode.mode === "off") return decideObject(item, context);
   if (status === "pending") return planPendingRun(item, context);
   const plan = completePlan(item, context, NOTHING_DECIDED);
+  if (item.hook?.isHeldAfterUpgrade === true) {
+    return { ...plan, phase: "DelayingChanges", blockers: [upgradeBlocker(item, "run it")] };
+  }
   if (item.jobOutcome !== "failed") {
     // A hook Job or Pod has no drift, so keep only the conditions that say what its pod waits for.
     return { ...plan, conditions: plan.conditions.filter(({ type }) => type === "Waiting") };

@@ -14,6 +14,7 @@ import { decideWithRollbackProtection } from "../desired/rollback.ts";
 import { type DriftDecision, decideDrift, NO_DRIFT } from "../drift/detection.ts";
 import { decideFights } from "../drift/fights.ts";
 import { decideHotfix, withKeptEdits } from "../drift/hotfix.ts";
+import { findRenderDifference } from "../drift/render-difference.ts";
 import {
   findDriftToRevert,
   isRevertRequested,
@@ -64,6 +65,8 @@ function planObject(item: ObjectState, context: PlanContext): ObjectPlan {
       ? NO_DRIFT
       : decideDrift(item, item.live, context);
   requestQueries(context, drift.queries);
+  const renderedDifferently = findRenderDifference(item, drift, context.snapshot);
+  if (renderedDifferently !== undefined) return planObject(renderedDifferently, context);
   return planWithDrift(withHookPause(item, drift, context), drift, context);
 }
 

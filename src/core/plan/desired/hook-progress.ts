@@ -16,6 +16,8 @@ export interface HookProgress {
   readonly isInstall?: boolean;
   /** A Job or Pod that counts as complete, although Lockstep has not run it. */
   readonly isNotRun?: boolean;
+  /** A Job or Pod that would run, but for an upgrade of the agent. Nothing waits for it. */
+  readonly isHeldAfterUpgrade?: boolean;
   /** When the hook's delete policy or TTL removes the live object. 0 means at once. */
   readonly deleteAtMs?: number | undefined;
 }

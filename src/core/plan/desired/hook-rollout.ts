@@ -21,6 +21,7 @@ import {
   findStateWithoutHooks,
   hasChange,
   isReadOnly,
+  isRunHeldAfterUpgrade,
   type ObjectStates,
   skipsHooks,
 } from "./hook-runs.ts";
@@ -99,7 +100,11 @@ function describeHooks(
 ): readonly ObjectState[] {
   const tasks = hooks
     .filter(({ manifest }) => manifest.hook?.isTask === true)
-    .map((item) => describeTask(item, state.runs.get(item.key), snapshot));
+    .map((item) =>
+      isRunHeldAfterUpgrade(item, state, snapshot)
+        ? asDone(item, { status: "idle", isHeldAfterUpgrade: true })
+        : describeTask(item, state.runs.get(item.key), snapshot),
+    );
   const unfinishedTasks = tasks.filter(({ jobOutcome }) => jobOutcome !== "complete");
   const context = {
     state,

@@ -15,6 +15,7 @@ import { annotationOf, idOf, uidOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey } from "../../model/object/object-id.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
+import { isHeldAfterUpgrade } from "../policy/upgrade.ts";
 import { digestsOf, serializeManifest, shortDigest } from "./content-digests.ts";
 import { mayHaveOutlivedRemoval } from "./installation.ts";
 import { isDesiredApplied, isStoredAs, isSyncedExternally } from "./live-match.ts";
@@ -38,6 +39,7 @@ interface RunInputs {
   readonly operation: HookOperation;
   /** The content or the retry annotation has changed, so failed hooks run again. */
   readonly isRetry: boolean;
+  readonly isRetryRequested: boolean;
 }
 
 /** Kinds that people create by hand before an install. */
@@ -62,8 +64,9 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
     retryAnnotation === undefined
       ? (recordedState?.retryDigest ?? "-")
       : shortDigest(snapshot, retryAnnotation);
-  const isRetry = !isSameContent || recordedState.retryDigest !== retryDigest;
-  const context = { snapshot, states, recordedState, operation, isRetry };
+  const isRetryRequested = recordedState?.retryDigest !== retryDigest;
+  const isRetry = !isSameContent || isRetryRequested;
+  const context = { snapshot, states, recordedState, operation, isRetry, isRetryRequested };
   const runs = new Map<string, Run>();
   for (const item of states.hooks) {
     const { hook } = item.manifest;
@@ -164,7 +167,33 @@ function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undef
     return lastRun?.status === "complete" ? lastRun : undefined;
   }
   if (skipsHooks(context.snapshot, context.operation)) return skipRun(item, lastRun, context);
+  if (keepsRunAfterUpgrade(item, lastRun, context)) return lastRun;
   return findRunByOtherTool(item, lastRun, context) ?? keepOrAddRun(item, lastRun, context);
+}
+
+/** An upgrade of the agent starts no run. A reinstall does, and so does a retry of a failed run. */
+function keepsRunAfterUpgrade(
+  { key }: ObjectState,
+  lastRun: Run | undefined,
+  { snapshot, recordedState, isRetryRequested }: RunInputs,
+): boolean {
+  if (!isHeldAfterUpgrade(key, snapshot) || recordedState?.isResetting === true) return false;
+  return !(isRetryRequested && hasFailed(lastRun));
+}
+
+/** Whether a hook would run now, if the agent had not just been upgraded. */
+export function isRunHeldAfterUpgrade(
+  item: ObjectState,
+  { operation, runs }: HookState,
+  snapshot: Snapshot,
+): boolean {
+  if (!isHeldAfterUpgrade(item.key, snapshot) || isReadOnly(item)) return false;
+  const run = runs.get(item.key);
+  return (
+    item.manifest.hook?.operations.includes(operation) === true &&
+    (run === undefined || run.status === "complete") &&
+    run?.contentDigest !== contentDigestOf(item.manifest, snapshot)
+  );
 }
 
 /** Whether hooks are skipped. A rollback skips them, unless it has to install the stack. */

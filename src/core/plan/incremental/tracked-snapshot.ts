@@ -203,8 +203,9 @@ function commonFields(snapshot: Snapshot): Partial<Snapshot> {
     memos,
     isSuspended = false,
     isRollback = false,
+    upgrade,
   } = snapshot;
-  return { nowMs, desired, rules, digest, memos, isSuspended, isRollback };
+  return { nowMs, desired, rules, digest, memos, isSuspended, isRollback, upgrade };
 }
 
 function settingsOf(snapshot: Snapshot): readonly unknown[] {
@@ -213,6 +214,7 @@ function settingsOf(snapshot: Snapshot): readonly unknown[] {
     snapshot.digest,
     snapshot.isSuspended,
     snapshot.isRollback,
+    snapshot.upgrade,
     new Set(fieldsOf(snapshot)),
   ];
 }

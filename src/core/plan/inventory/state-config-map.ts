@@ -30,6 +30,7 @@ import {
 import { areHotfixesIntact } from "./stored-hotfixes.ts";
 import { parseRollback } from "./stored-rollback.ts";
 import { isSameStatusText } from "./stored-status.ts";
+import { migrateUpgrade, NO_UPGRADE, parseUpgrade } from "./stored-upgrade.ts";
 
 /** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
 export interface StoredState {
@@ -100,6 +101,8 @@ export interface StoredState {
   readonly hotfixes?: string | undefined;
   /** What notifications have already reported, so that no message is sent twice. */
   readonly notified?: string | undefined;
+  /** What an upgrade of the agent holds (`parseUpgrade`). */
+  readonly upgrade: string;
 }
 
 /** The maximum length of the reason for a suspension. */
@@ -128,6 +131,20 @@ const CHILD_KEYS: Codec<ChildRecord | undefined> = {
   },
   write: (child) => (child === undefined ? {} : { [CHILD_SETTINGS_KEY]: child.settings }),
   isSame: dequal,
+};
+
+/** A state from earlier rules is migrated when it is read, before its status is overwritten. */
+const UPGRADE_KEY: Codec<string> = {
+  ...requiredText("upgrade"),
+  read(live) {
+    const stored = textOf(live, "upgrade");
+    if (stored === NO_UPGRADE || parseUpgrade(stored) !== undefined) return stored;
+    return migrateUpgrade({
+      revision: textOf(live, "revision"),
+      status: textOf(live, "status.json"),
+      childSettings: textOf(live, CHILD_SETTINGS_KEY),
+    });
+  },
 };
 
 /** The inventory (`scope`) is not in `data`, but in the annotations of the ApplySet. */
@@ -183,6 +200,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     child: { ...CHILD_KEYS, damage: "tolerated" },
     target: { ...optionalText("target"), damage: "tolerated" },
     firstPath: { ...optionalText("firstPath"), damage: "tolerated" },
+    upgrade: { ...UPGRADE_KEY, damage: "tolerated" },
     // A forgotten orphan is left in place.
     unlisted: { ...optionalList("unlisted"), damage: "tolerated" },
     // The inputs Secret and the live objects also show the release.
@@ -221,6 +239,7 @@ export const EMPTY_STORED_STATE: StoredState = {
   hooks: "",
   release: "",
   receipts: "",
+  upgrade: NO_UPGRADE,
 };
 
 /** The label on the state ConfigMap that names its stack, for `kubectl get configmap -l`. */

@@ -232,6 +232,14 @@ export interface Snapshot {
   readonly isSuspended?: boolean;
   /** The revision is a rollback: it runs no hooks, and deletes nothing that holds data. */
   readonly isRollback?: boolean;
+  /** Set from an upgrade of the agent until the stack is in sync. See `StoredHold`. */
+  readonly upgrade?:
+    | {
+        readonly isHeld: boolean;
+        readonly pending: ReadonlySet<string>;
+        readonly done: ReadonlySet<string>;
+      }
+    | undefined;
   /** The stack's first recorded path and its current one (`describeSourcePath`). */
   readonly sourcePaths?: { readonly first: string; readonly current: string };
   readonly hotfixes?: HotfixView;

@@ -161,7 +161,9 @@ function unprotectedConditions(
 ): readonly Condition[] {
   const isHeldOrFailed = blockers.length > 0 || error !== undefined;
   if (lastApplied.kind !== "lost" || mode.mode !== "enforce" || !isHeldOrFailed) return [];
-  const message = `edits are not reverted until its pending change is applied, because its last applied state cannot be rebuilt from commit ${shortCommit(lastApplied.revision)}; if that commit was removed, push it again`;
+  const isUpgrade = blockers.some(({ reason }) => reason === "HeldAfterUpgrade");
+  const advice = isUpgrade ? "" : "; if that commit was removed, push it again";
+  const message = `edits are not reverted until its pending change is applied, because its last applied state cannot be rebuilt from commit ${shortCommit(lastApplied.revision)}${advice}`;
   return [{ type: "Unprotected", message }];
 }
 

@@ -3,7 +3,11 @@ import { shortCommit } from "../../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findHold } from "../../report/documents/holds.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
-import { isSettled, withoutReady } from "../../report/documents/status-predicates.ts";
+import {
+  hasUpgradeHold,
+  isSettled,
+  withoutReady,
+} from "../../report/documents/status-predicates.ts";
 import { createObjectNamer } from "../../report/messages/objects.ts";
 import { isQuiescent } from "../../report/status/quiescence.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
@@ -22,7 +26,11 @@ export function assessRollout(status: StackStatus): NonNullable<StackStatus["rol
     status.refusals.some(({ id }) => id !== "") ||
     (status.problems.length > 0 && status.tip === status.revision);
   if (hasErrors || (status.healthChecks ?? status.manualRepairs) !== undefined) return "incomplete";
-  if (!withoutReady(status.objects).every(isSettled)) return "incomplete";
+  // An upgrade of the agent leaves a finished rollout finished, so that dependent stacks go on.
+  const isFinished = withoutReady(status.objects).every(
+    (each) => isSettled(each) || hasUpgradeHold(each),
+  );
+  if (!isFinished) return "incomplete";
   return status.orphans.every(({ action }) => action === "keep") ? "complete" : "pruning";
 }
 
@@ -59,7 +67,8 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
     return createStackWait(status.name, "Stalled", "it is rolled back");
   }
   if (status.window !== undefined) return createStackWait(status.name, ...WINDOW_EXPLANATION);
-  const rollout = status.revision === tip ? rolloutOf(status) : undefined;
+  const assessedCommit = status.heldAfterUpgrade === true ? status.tip : status.revision;
+  const rollout = assessedCommit === tip ? rolloutOf(status) : undefined;
   if (rollout === "complete" || rollout === "pruning") return undefined;
   if (rollout === undefined) return createStackWait(status.name, ...explainNotStarted(dependency));
 

@@ -65,9 +65,10 @@ function hasWorkLeft(stack: StackStatus): boolean {
 }
 
 /**
- * Whether the stack's own rollback or window, not an inherited one, keeps it at an earlier revision
- * than its newest commit.
+ * Whether the stack's own rollback, window or upgrade hold, not an inherited one, keeps it at
+ * another revision than its newest commit.
  */
-export function isPinned({ rollback, window }: StackStatus): boolean {
+export function isPinned({ heldAfterUpgrade, rollback, window }: StackStatus): boolean {
+  if (heldAfterUpgrade === true) return true;
   return [rollback, window].some((each) => each !== undefined && each.inheritedFrom === undefined);
 }

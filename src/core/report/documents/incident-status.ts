@@ -68,6 +68,8 @@ export const incidentFields = {
   rollback: rollbackSchema.exactOptional(),
   /** Set while a window holds a change. */
   window: windowHoldSchema.exactOptional(),
+  /** Set while the stack stays at `revision`, because only the upgraded agent resolves its ref to `tip`. */
+  heldAfterUpgrade: z.literal(true).exactOptional(),
   /** Only from `status` and `plan`: set while no rollout may begin, even if no change waits. */
   closedWindow: windowHoldSchema.pick({ opensAt: true }).exactOptional(),
   hotfixes: z.array(hotfixSchema).exactOptional(),

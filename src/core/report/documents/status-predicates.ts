@@ -67,6 +67,11 @@ export function findChangedObjects(
 export const withoutReady: (objects: readonly ObjectStatus[]) => readonly ObjectStatus[] =
   memoizeScan((objects) => objects.filter((each) => each.phase !== "Ready" || !isSettled(each)));
 
+/** Whether the object stays as the previous version of the agent left it. */
+export function hasUpgradeHold({ blockers }: ObjectStatus): boolean {
+  return blockers.some(({ reason }) => reason === "HeldAfterUpgrade");
+}
+
 export function isDeadlocked({ conditions }: ObjectStatus): boolean {
   return conditions.some(({ type }) => type === "Deadlock");
 }

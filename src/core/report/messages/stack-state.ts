@@ -1,7 +1,9 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
+import { explainUpgradeHold } from "../../rollout/reasons.ts";
 import { countOnHold, findHold, findOwnHold, waitsForOtherWindow } from "../documents/holds.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
+  hasUpgradeHold,
   isDeadlocked,
   isOpenDrift,
   isSettled,
@@ -49,8 +51,22 @@ function findSevereState(stack: StackStatus): StateSummary | undefined {
     findStall(stack) ??
     findErrors(stack) ??
     findUnmetHealthCheck(stack) ??
-    findManualRepair(stack)
+    findManualRepair(stack) ??
+    findUpgradeHold(stack)
   );
+}
+
+function findUpgradeHold(stack: StackStatus): StateSummary | undefined {
+  const { heldAfterUpgrade, objects, revision, tip } = stack;
+  const count = withoutReady(objects).filter(hasUpgradeHold).length;
+  if (heldAfterUpgrade !== true && count === 0) return undefined;
+  const action = heldAfterUpgrade
+    ? `move it to ${shortCommit(tip)}`
+    : `apply ${countText(count, "object")} differently`;
+  return {
+    text: `on hold at ${shortCommit(revision)}: ${explainUpgradeHold(action)}`,
+    tone: "wait",
+  };
 }
 
 /**

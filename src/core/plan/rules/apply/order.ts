@@ -29,6 +29,7 @@ import type {
 import { checkTerminating } from "./terminating.ts";
 import { checkUnknownDependents } from "./unknown-dependents.ts";
 import { checkUnreadableConfigSources } from "./unreadable-sources.ts";
+import { checkUpgradeHold } from "./upgrade.ts";
 import { checkVersionSkew } from "./version-skew.ts";
 
 /** Checked first. A hold here stops every write of the object, and its drift check. */
@@ -55,7 +56,7 @@ export const HOOK_RULES: RuleList<ObjectSubject, ApplyHold> = {
 /** Checked for each change or revert, before its gates. */
 export const WRITE_RULES: RuleList<WriteSubject, ApplyHold> = {
   stopAt: ["hold"],
-  rules: [checkClaimTemplates, checkCrdRevert, checkWriteBackoff],
+  rules: [checkUpgradeHold, checkClaimTemplates, checkCrdRevert, checkWriteBackoff],
 };
 
 /**

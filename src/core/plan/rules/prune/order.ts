@@ -16,6 +16,7 @@ import { checkStackRollouts } from "./stack-rollouts.ts";
 import type { PruneHold, PruneSubject } from "./subject.ts";
 import { checkUnparsedFiles } from "./unparsed-files.ts";
 import { checkUnreadableObjects } from "./unreadable-objects.ts";
+import { checkUpgradeHold } from "./upgrade.ts";
 
 /**
  * Checked for each orphan that is not kept. The first hold gives the reported reason. Rules that
@@ -24,6 +25,7 @@ import { checkUnreadableObjects } from "./unreadable-objects.ts";
 export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
   stopAt: ["hold"],
   rules: [
+    checkUpgradeHold,
     checkFailedLists,
     checkUnparsedFiles,
     checkUnreadableObjects,

@@ -34,6 +34,7 @@ describe("the state ConfigMap", () => {
       hooks: "",
       release: "",
       receipts: "",
+      upgrade: fc.constant(EMPTY_STORED_STATE.upgrade),
       restarts: "",
       suspension: undefined,
     };

@@ -1,0 +1,219 @@
+import { dequal } from "dequal";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
+import { describeRef, rangeOf } from "../../core/config/git/ref.ts";
+import { hasFloatingVersion } from "../../core/manifests/render/published-chart.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import {
+  parseUpgrade,
+  type StoredHold,
+  type StoredUpgrade,
+} from "../../core/plan/inventory/stored-upgrade.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { StateStore } from "../state/store.ts";
+import type { Checkout } from "./checkout.ts";
+import type { InputOptions, RenderedInputs, StackInputs } from "./inputs.ts";
+import type { ReleaseRenderer } from "./release-renderer.ts";
+import { findChildrenWithChangedDeclaration, haveSameContent } from "./revision-content.ts";
+
+export interface UpgradeHoldDeps {
+  readonly state: Pick<StateStore, "current" | "write">;
+  readonly isLeader: () => boolean;
+  /** Whether Git has changed the declaration of the stack, or of an ancestor, since the upgrade. */
+  readonly hasDeclarationChanged: () => Promise<boolean>;
+}
+
+interface Loader {
+  readonly inputs: Pick<StackInputs, "current">;
+  readonly renderer: Pick<ReleaseRenderer, "checkOutToCompare">;
+}
+
+type Setup = Pick<StackSetup, "config" | "ports">;
+
+type Revision = RenderedInputs & { readonly commit: string };
+
+/** `unknown`: the earlier commit cannot be rendered for now. */
+type Comparison = "same" | "changed" | "unknown";
+
+/**
+ * Keeps an upgrade of the agent from deploying anything. The earlier rules are not kept. Instead,
+ * whatever the new rules would do differently is held until Git or an input changes the stack.
+ * Async methods throw `ClusterError`.
+ */
+export class UpgradeHold {
+  readonly #setup: Setup;
+  readonly #deps: UpgradeHoldDeps;
+  readonly #loader: Loader;
+  readonly #toSnapshot = memoize(toSnapshot);
+  #stored: { readonly text: string; readonly record?: StoredUpgrade | undefined } = { text: "" };
+  /** The record after the last review. Only the leader stores it. */
+  #record: StoredUpgrade | undefined;
+  /** The revision for which `#record` is up to date. */
+  #reviewed: Revision | undefined;
+  #changedChildren: { readonly commit: string; readonly names: Promise<string[]> } | undefined;
+
+  constructor(setup: Setup, deps: UpgradeHoldDeps, loader: Loader) {
+    this.#setup = setup;
+    this.#deps = deps;
+    this.#loader = loader;
+  }
+
+  get forPlanner(): Snapshot["upgrade"] {
+    const hold = this.#record?.hold;
+    return hold && this.#toSnapshot(hold);
+  }
+
+  /** The commit at which the stack stays, because its ref may now resolve to another. */
+  get pinnedCommit(): string | undefined {
+    return this.#record?.hold?.runs;
+  }
+
+  /**
+   * Ends the hold if this revision changes the stack.
+   * @param revision `undefined` while the revision to apply is not known for certain.
+   * @param isTip False if a rollback or a window has chosen the revision.
+   */
+  async review(revision: Revision | undefined, isTip: boolean): Promise<void> {
+    this.#readStored();
+    const record = this.#record;
+    if (record?.hold?.isReleased === true) this.#reviewed = revision;
+    if (record?.hold !== undefined && revision !== this.#reviewed) {
+      const hold = revision && (await this.#assess(record.hold, revision, isTip));
+      this.#reviewed = hold && revision;
+      this.#record = hold ? { ...record, hold } : record;
+    }
+    await this.#store();
+  }
+
+  /** Call it when the stack is in sync: there is no difference left to hold. */
+  async end(): Promise<void> {
+    if (this.#record?.hold === undefined || this.#reviewed === undefined) return;
+    this.#record = withHold(this.#record, undefined);
+    await this.#store();
+  }
+
+  /** Whether Git has changed a child's declaration between the upgrade and the active revision. */
+  async changesDeclarationOf(child: string, active: Checkout): Promise<boolean> {
+    const commit = active.desired.revision;
+    const { from = commit } = this.#record ?? {};
+    if (from === commit) return false;
+    if (this.#changedChildren?.commit !== commit) {
+      const names = this.#render(from, this.#loader.inputs.current).then((before) =>
+        typeof before === "string" ? [] : [...findChildrenWithChangedDeclaration(before, active)],
+      );
+      this.#changedChildren = { commit, names };
+      names.catch(() => {
+        this.#changedChildren = undefined;
+      });
+    }
+    return (await this.#changedChildren.names).includes(child);
+  }
+
+  #readStored(): void {
+    const text = this.#deps.state.current?.content.upgrade ?? this.#stored.text;
+    if (text === this.#stored.text) return;
+    const record = parseUpgrade(text);
+    this.#stored = { text, record };
+    if (dequal(record, this.#record)) return;
+    const hold = record?.hold && this.#narrow(record.hold);
+    this.#record = record && withHold(record, hold);
+    this.#reviewed = undefined;
+  }
+
+  async #store(): Promise<void> {
+    const { isLeader, state } = this.#deps;
+    const { text, record } = this.#stored;
+    if (dequal(record, this.#record) || !isLeader()) return;
+    const upgrade = JSON.stringify(this.#record);
+    await state.write((newest) => (isLeader() && newest.upgrade === text ? { upgrade } : {}));
+    this.#readStored();
+  }
+
+  /**
+   * Drops what the changed rules cannot affect. For a configured stack, they only change how
+   * version ranges are read.
+   */
+  #narrow({ runs, ...hold }: StoredHold): StoredHold | undefined {
+    const { helm, parent } = this.#setup.config;
+    if (parent?.isRemoved === true) return undefined;
+    if (runs !== undefined && mayResolveDifferently(this.#setup.config, hold))
+      return { ...hold, runs };
+    return parent !== undefined || hasFloatingVersion(helm.chart) ? hold : undefined;
+  }
+
+  /** The hold after this revision; `undefined` if that cannot be decided yet. */
+  async #assess(
+    hold: StoredHold,
+    revision: Revision,
+    isTip: boolean,
+  ): Promise<StoredHold | undefined> {
+    const { runs, ...unpinned } = hold;
+    const { commit } = revision;
+    // The new rules may change a child's settings too. So those of the first render are the
+    // baseline, unless Git has changed them since the upgrade.
+    const isFirst = hold.settings === undefined;
+    const { config, ports } = this.#setup;
+    const declared = config.parent?.record.settings ?? describeRef(config.source);
+    const settings = ports.digest(`${revision.inputsId} ${declared}`).slice(-16);
+    const released = { ...unpinned, isReleased: true } as const;
+    if (isFirst ? await this.#deps.hasDeclarationChanged() : hold.settings !== settings) {
+      return released;
+    }
+    const comparison = await this.#compare(hold.commit, revision, runs !== undefined);
+    if (comparison === "unknown") return undefined;
+    // The first commit that such a ref resolves to may be the choice of the new rules.
+    if (isFirst && isTip && runs !== undefined) {
+      return { ...(comparison === "same" ? unpinned : hold), commit, settings };
+    }
+    return comparison === "same" ? { ...hold, commit, settings } : released;
+  }
+
+  async #compare(earlier: string, revision: Revision, isPinned: boolean): Promise<Comparison> {
+    if (earlier === revision.commit) return "same";
+    // The pin also keeps the children at their commit, and any commit may change one of them.
+    if (isPinned && declaresChildren(this.#setup.config)) return "changed";
+    const before = await this.#render(earlier, revision.inputs);
+    const after = await this.#render(revision.commit, revision.inputs);
+    if (typeof before === "string") return before;
+    if (typeof after === "string") return after;
+    return haveSameContent(before, after) ? "same" : "changed";
+  }
+
+  /** `changed`: the commit is invalid, or a force-push has removed it. */
+  async #render(
+    commit: string,
+    inputs: InputOptions,
+  ): Promise<Checkout | Exclude<Comparison, "same">> {
+    try {
+      const result = await this.#loader.renderer.checkOutToCompare(commit, inputs);
+      if (result.ok) return result.value;
+      return result.retryAtMs === undefined ? "changed" : "unknown";
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      return error.code === "lost-commit" ? "changed" : "unknown";
+    }
+  }
+}
+
+/** Whether the ref is a version range, or a `HEAD` that no longer means the parent's branch. */
+function mayResolveDifferently(
+  { source, parent }: StackConfig,
+  { sharedCommit }: Pick<StoredHold, "sharedCommit">,
+): boolean {
+  if (parent?.sharesCommit === true) return false;
+  if (source.revision === "HEAD") return sharedCommit;
+  return (rangeOf(source) ?? source.artifact?.semver) !== undefined;
+}
+
+function withHold(
+  { hold: _, ...record }: StoredUpgrade,
+  hold: StoredHold | undefined,
+): StoredUpgrade {
+  return hold === undefined ? record : { ...record, hold };
+}
+
+function toSnapshot({ isReleased, pending, done }: StoredHold): Snapshot["upgrade"] {
+  return { isHeld: isReleased !== true, pending: new Set(pending), done: new Set(done) };
+}

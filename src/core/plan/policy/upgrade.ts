@@ -1,0 +1,10 @@
+import type { ObjectKey } from "../../model/object/object-id.ts";
+import type { Snapshot } from "../model/snapshot.ts";
+
+/**
+ * Whether a change of the object must wait for the stack's next change in Git. The previous version
+ * of the agent had no such change to make, so it can only come from the new version's rules.
+ */
+export function isHeldAfterUpgrade(key: ObjectKey, { upgrade }: Snapshot): boolean {
+  return upgrade?.isHeld === true && !upgrade.pending.has(key);
+}

@@ -1,0 +1,26 @@
+import type { Blocker } from "../../../rollout/verdict.ts";
+import type { ObjectState } from "../../desired/object-state.ts";
+import { isHeldAfterUpgrade } from "../../policy/upgrade.ts";
+import { PASS } from "../rule.ts";
+import { type ApplyCheck, blockWith, selfBlocker, type WriteSubject } from "./subject.ts";
+
+/**
+ * After an upgrade of the agent, holds the changes that only its new rules ask for. Reverts and
+ * restarts go on. Whether a hook Job or Pod runs is decided with its run.
+ */
+export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyCheck {
+  const { snapshot } = context;
+  if (!isHeldAfterUpgrade(item.key, snapshot) || item.manifest.hook?.isTask === true) return PASS;
+  const wasDone = snapshot.upgrade?.done.has(item.key) === true;
+  if (item.live === undefined) {
+    const isRestored = write.kind === "revert" || item.hook?.isInstall === true;
+    return isRestored && !wasDone ? PASS : blockWith([upgradeBlocker(item, "create it")], "event");
+  }
+  if (write.kind === "revert" || write.why === "restart") return PASS;
+  return blockWith([upgradeBlocker(item, "change it")], "event");
+}
+
+/** @param action What the new rules would do: "change it". */
+export function upgradeBlocker(item: ObjectState, action: string): Blocker {
+  return selfBlocker(item, { reason: "HeldAfterUpgrade", want: "a change in Git", have: action });
+}

@@ -1,0 +1,253 @@
+import { describe, expect, test } from "vitest";
+import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
+import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
+import { CHART_RENDERER, SOURCE_WITH_CHARTS } from "../../../support/agent/chart-renderer.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+import { kustomization } from "../../../support/stack/flux-objects.ts";
+
+function job(name, annotations = {}) {
+  const spec = { restartPolicy: "Never", containers: [{ name, image: "job:1.0.0" }] };
+  const metadata = { name, annotations };
+  return JSON.stringify({
+    apiVersion: "batch/v1",
+    kind: "Job",
+    metadata,
+    spec: { template: { spec } },
+  });
+}
+
+/** Stops the agent, and leaves the state as a version with earlier rules would have stored it. */
+async function stopEarlierVersion(agent) {
+  await agent.uninstall();
+  for (const { data = {} } of agent.cluster.objects.values()) delete data.upgrade;
+}
+
+/** Starts the agent, and returns its writes to the applications. */
+async function start(agent) {
+  const writes = [];
+  agent.cluster.onRequest = (line) => {
+    if (/^(?:apply|create|delete) \S+\/shop\//.test(line)) writes.push(line);
+  };
+  await agent.install({ prod: agent.prod });
+  return writes;
+}
+
+/**
+ * Upgrades to an agent that reads the running commit as if it had the changes `reading`. The commit
+ * `meanwhile` is pushed while no agent runs.
+ */
+async function upgrade(agent, reading, meanwhile = {}) {
+  await stopEarlierVersion(agent);
+  const earlier = agent.repository("prod").tip;
+  const commit = agent.commit(reading);
+  for (const [key, object] of agent.cluster.objects) {
+    agent.cluster.objects.set(key, JSON.parse(JSON.stringify(object).replaceAll(earlier, commit)));
+  }
+  agent.commit(meanwhile);
+  return start(agent);
+}
+
+function heldIn(agent, stack) {
+  const { objects, orphans } = agent.statusOf(stack);
+  return [
+    ...objects.filter(({ blockers }) => blockers[0]?.reason === "HeldAfterUpgrade"),
+    ...orphans.filter(({ reason }) => reason.includes("upgraded agent")),
+  ].map(({ id }) => id);
+}
+
+function live(agent, name, namespace = "shop") {
+  return agent.cluster.objects.get(keyFrom(`ConfigMap/${namespace}/${name}`));
+}
+
+async function finishJobs(agent) {
+  for (const each of agent.cluster.objects.values()) {
+    if (each.kind !== "Job" || each.status !== undefined) continue;
+    agent.cluster.put({ ...each, status: { conditions: [{ type: "Complete", status: "True" }] } });
+  }
+  await agent.clock.advance(10_000);
+}
+
+describe("a Kustomization that the new rules render differently", () => {
+  const DIFFERENCE = { "web/a.yaml": configMapText("a", "new") };
+
+  async function runFlux(files = {}) {
+    const all = {
+      "clusters/prod/web.yaml": JSON.stringify(kustomization("web")),
+      "clusters/prod/mail.yaml": JSON.stringify(
+        kustomization("mail", { dependsOn: [{ name: "web" }] }),
+      ),
+      "web/a.yaml": configMapText("a", "old"),
+      "web/b.yaml": configMapText("b", "1"),
+      "mail/m.yaml": configMapText("m", "1"),
+      ...files,
+    };
+    return runParent(all, { children: { from: ["flux"] } });
+  }
+
+  test.each([
+    ["a changed value", DIFFERENCE, "ConfigMap/shop/a"],
+    ["a new object", { "web/c.yaml": configMapText("c", "1") }, "ConfigMap/shop/c"],
+    ["a dropped object", { "web/a.yaml": null }, "ConfigMap/shop/a"],
+  ])("holds and names %s until the stack changes in Git", async (_, reading, id) => {
+    const agent = await runFlux();
+    const writes = await upgrade(agent, reading);
+    await agent.push({
+      "README.md": "unrelated",
+      "web/b.yaml": `# A comment\n${configMapText("b", "1")}`,
+    });
+    await agent.restart();
+    expect(writes).toEqual([]);
+    expect(heldIn(agent, "web")).toEqual([id]);
+    expect(agent.statusOf("web")).toMatchObject({ inSync: false, drift: [] });
+
+    await agent.push({ "web/b.yaml": configMapText("b", "2") });
+    expect(writes.map((line) => line.split(" ")[1])).toContain(id);
+    expect(agent.statusOf("web")).toMatchObject({ inSync: true, drift: [] });
+  });
+
+  test("says so in its summary, reverts drift, and lets a dependent stack roll out", async () => {
+    const agent = await runFlux();
+    await upgrade(agent, DIFFERENCE);
+    expect(describeState(agent.statusOf("web")).text).toMatch(/^on hold at .* upgraded agent/);
+    agent.cluster.put(editObject(live(agent, "b"), "kubectl-edit", { data: { x: "edited" } }));
+    await agent.push({ "mail/m.yaml": configMapText("m", "2") });
+    expect(["a", "b", "m"].map((name) => live(agent, name).data.x)).toEqual(["old", "1", "2"]);
+    agent.cluster.remove("ConfigMap/shop/b");
+    await agent.clock.advance(10_000);
+    expect(agent.has("ConfigMap/shop/b")).toBe(true);
+  });
+
+  test.each([
+    ["its files", { "web/b.yaml": configMapText("b", "2") }, "new"],
+    [
+      "its declaration",
+      { "clusters/prod/web.yaml": JSON.stringify(kustomization("web", { timeout: "3m" })) },
+      "new",
+    ],
+    ["another stack", { "clusters/prod/agent.yaml": configMapText("agent", "2") }, "old"],
+  ])("after a commit to %s during the upgrade", async (_, meanwhile, value) => {
+    const agent = await runFlux();
+    await upgrade(agent, DIFFERENCE, meanwhile);
+    expect(live(agent, "a").data.x).toBe(value);
+  });
+
+  test("finishes a change that was waiting at the upgrade", async () => {
+    const agent = await runFlux();
+    await agent.editState("web", { suspendedSince: "2026-01-01T00:00:00Z" });
+    await agent.push({ "web/b.yaml": configMapText("b", "2") });
+    await upgrade(agent, DIFFERENCE);
+    await agent.editState("web", { suspendedSince: "" });
+    expect([live(agent, "a").data.x, live(agent, "b").data.x]).toEqual(["old", "2"]);
+  });
+
+  test("does not create a Job that was a hook, and was deleted by its policy", async () => {
+    const agent = await runFlux({ "web/job.yaml": job("migrate") });
+    await finishJobs(agent);
+    await stopEarlierVersion(agent);
+    agent.cluster.remove("Job.batch/shop/migrate");
+    delete agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web")).data.endedJobs;
+    expect(await start(agent)).toEqual([]);
+    expect(heldIn(agent, "web")).toEqual(["Job.batch/shop/migrate"]);
+  });
+
+  test("a stack without a difference keeps no hold", async () => {
+    const agent = await runFlux();
+    expect(await upgrade(agent, {})).toEqual([]);
+    expect(agent.statusOf("prod").inSync).toBe(true);
+    const { data } = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
+    expect(JSON.parse(data.upgrade)).not.toHaveProperty("hold");
+  });
+});
+
+test("a hook that the new rules make due runs with the next change, not at the upgrade", async () => {
+  const agent = await runArgoParent({
+    "clusters/prod/web.yaml": application("web"),
+    "web/a.yaml": configMapText("a", "1"),
+    "web/job.yaml": job("migrate", { "helm.sh/hook": "pre-install" }),
+  });
+  await finishJobs(agent);
+  const reading = { "web/job.yaml": job("migrate", { "helm.sh/hook": "pre-install,pre-upgrade" }) };
+  const writes = await upgrade(agent, reading);
+  await agent.restart();
+  expect(writes).toEqual([]);
+  expect(heldIn(agent, "web")).toEqual(["Job.batch/shop/migrate"]);
+
+  await agent.push({ "web/a.yaml": configMapText("a", "2") });
+  expect(agent.values()).toEqual({ a: "1" });
+  await finishJobs(agent);
+  expect(agent.values()).toEqual({ a: "2" });
+  expect(agent.statusOf("web").inSync).toBe(true);
+});
+
+test("values that the new rules read differently are held until they change", async () => {
+  function declare(x) {
+    const source = { repoURL: "registry.example/charts", chart: "db", targetRevision: "1.0.0" };
+    return {
+      "clusters/prod/db.yaml": application("db", {
+        source: { ...source, helm: { valuesObject: { x } } },
+      }),
+    };
+  }
+  const manager = runFakeManager();
+  manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
+  const settings = { source: SOURCE_WITH_CHARTS, children: { from: ["argocd"] } };
+  const agent = await runParent(declare("false"), settings, manager);
+  const writes = await upgrade(agent, declare("off"));
+  await agent.restart();
+  expect(writes).toEqual([]);
+  expect(heldIn(agent, "db")).toEqual(["ConfigMap/shop/db"]);
+  agent.cluster.put(editObject(live(agent, "db"), "kubectl-edit", { data: { x: "edited" } }));
+  await agent.clock.advance(10_000);
+  expect(live(agent, "db").data.x).toBe("false");
+  await agent.push(declare("on"));
+  expect(live(agent, "db").data.x).toBe("on");
+});
+
+describe("a ref that resolves to another commit after the upgrade", () => {
+  const FILES = {
+    "clusters/prod/a.yaml": configMapText("a", "1"),
+    "apps/web/b.yaml": configMapText("b", "1"),
+  };
+  const OTHER = {
+    "clusters/prod/a.yaml": configMapText("a", "2"),
+    "apps/web/b.yaml": null,
+    "apps/new/c.yaml": configMapText("c", "1"),
+  };
+
+  async function upgradeWithRef(ref) {
+    const source = { url: "https://git.example/team/prod", path: "clusters/prod", ...ref };
+    const agent = await runParent(FILES, { source });
+    agent.cluster.namespaces.add("new");
+    return { agent, writes: await upgrade(agent, {}, OTHER) };
+  }
+
+  test("a version range stays, with its children, until it moves again", async () => {
+    const { agent, writes } = await upgradeWithRef({ semver: ">=1.0.0-0" });
+    await agent.restart();
+    expect(writes).toEqual([]);
+    const status = agent.statusOf("prod");
+    expect(status).toMatchObject({
+      inSync: false,
+      heldAfterUpgrade: true,
+      revision: agent.firstCommit,
+    });
+    expect(describeState(status).text).toContain(`would move it to ${status.tip.slice(0, 7)}`);
+    agent.cluster.put(editObject(live(agent, "a"), "kubectl-edit", { data: { x: "edited" } }));
+    await agent.clock.advance(10_000);
+    expect(live(agent, "a").data.x).toBe("1");
+
+    await agent.push({ "apps/new/c.yaml": configMapText("c", "2") });
+    expect([live(agent, "a").data.x, live(agent, "c", "new").data.x]).toEqual(["2", "2"]);
+    expect(agent.statusOf("prod").heldAfterUpgrade).toBeUndefined();
+  });
+
+  test("a branch is followed", async () => {
+    const { agent } = await upgradeWithRef({ branch: "main" });
+    expect([live(agent, "a").data.x, live(agent, "c", "new").data.x]).toEqual(["2", "1"]);
+  });
+});
