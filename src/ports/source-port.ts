@@ -24,6 +24,11 @@ export interface SourcePort {
   /** Resolves the tip and fetches it if it is new. Returns the commit's id. */
   findTip(): Promise<string>;
   /**
+   * The branch that the server's `HEAD` named at the last `findTip`. `undefined` if there is no server,
+   * as for a work tree, or if that branch does not exist.
+   */
+  findDefaultBranch?(): Promise<string | undefined>;
+  /**
    * All entries of the commit's tree under the stack's path. A commit that is not in the clone is
    * fetched by its id.
    */

@@ -264,6 +264,12 @@ export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePor
   }
   return {
     findTip: async () => folder.findTip(),
+    // A working tree can be checked without access to its server.
+    findDefaultBranch: async () =>
+      source.findDefaultBranch?.().catch((error: unknown) => {
+        if (error instanceof SourceError) return undefined;
+        throw error;
+      }),
     readTree: async (id) => sourceFor(id).readTree(id),
     readRepositoryTree: async (id) => sourceFor(id).readRepositoryTree(id),
     findFile: async (id, path) => sourceFor(id).findFile(id, path),

@@ -25,6 +25,7 @@ export function cloneSettingsOf(config: SourceConfig): object {
     ...config,
     path: undefined,
     conventions: undefined,
+    defaultBranch: undefined,
     ignore: undefined,
     allowHosts: undefined,
     credentials: undefined,
@@ -140,6 +141,7 @@ class SharedRepository {
     this.#callbacksPerStack.add(callbacks);
     return {
       findTip: async () => this.#findTip(),
+      findDefaultBranch: async () => repository.findDefaultBranch?.(),
       readTree: async (commit) => repository.readTree(commit, path),
       readRepositoryTree: async (commit) => repository.readRepositoryTree(commit),
       findFile: async (commit, file) => repository.findFile(commit, file),

@@ -305,6 +305,7 @@ function areSameDeclarations(a: Declarations | undefined, b: Declarations | unde
   if (a === undefined || b === undefined) return a === b;
   return (
     a.isComplete === b.isComplete &&
+    a.defaultBranch === b.defaultBranch &&
     dequal([a.unparsed, a.problems], [b.unparsed, b.problems]) &&
     haveSameItems(a.toolObjects ?? [], b.toolObjects ?? []) &&
     haveSameItems(a.dataObjects ?? [], b.dataObjects ?? []) &&

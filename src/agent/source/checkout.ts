@@ -2,6 +2,7 @@ import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
+import { needsDefaultBranch } from "../../core/config/git/default-branch.ts";
 import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { Digests } from "../../core/manifests/inputs/render-digest.ts";
@@ -34,6 +35,7 @@ import {
   NO_CONTENT,
   type ParsedContent,
   readContent,
+  readDefaultBranch,
 } from "./render/content.ts";
 import {
   findProjectViolations,
@@ -152,6 +154,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const declarations = {
     ...options.cache.declarations.read(content.children, options, secretValues),
     ...options.cache.declarations.readDataObjects(content.objects, options),
+    defaultBranch: await readDefaultBranch(options),
     isComplete: unreadable.length + content.children.problems.length === 0,
     // `unparsed` (the declaration files that cannot be parsed) tells which children may be
     // affected. Any other unreadable input could affect any child, so `unparsed` is then left out.
@@ -277,6 +280,7 @@ export function checkOutSettingsOf(
     namespaceMetadata: config.namespaceMetadata,
     directory: config.source.directory,
     children: config.children,
+    needsDefaultBranch: needsDefaultBranch(config),
     allow: config.allow,
     topLevelStack: config.parent === undefined ? config : undefined,
     applicationSetStack: isApplicationSetStack(config) ? config : undefined,

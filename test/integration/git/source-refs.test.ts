@@ -106,6 +106,21 @@ describe.each([
     expect(await source.findTip()).toBe(commit);
   });
 
+  test("the default branch follows the repository's HEAD, and is unknown while that names no commit", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    await commitFiles(folder, { files: { version: "1" } });
+    const source = fixture.openSource(url);
+    async function findDefaultBranch(): Promise<string | undefined> {
+      await source.findTip();
+      return source.findDefaultBranch?.();
+    }
+    expect(await findDefaultBranch()).toBe("main");
+    await git(folder, ["symbolic-ref", "HEAD", "refs/heads/team/develop"]);
+    expect(await findDefaultBranch()).toBeUndefined();
+    await git(folder, ["branch", "team/develop", "main"]);
+    expect(await findDefaultBranch()).toBe("team/develop");
+  });
+
   test("a missing tag is an error, and the last good commit can still be read", async () => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitAndTag(folder, "v1.0.0");
@@ -164,4 +179,16 @@ test("a new matching tag in a local repository triggers the watch", async () => 
   await vi.waitFor(() => expect(onChange).toHaveBeenCalledTimes(1), { timeout: 20_000 });
   await git(folder, ["tag", "v1.1.0", commit]);
   await vi.waitFor(() => expect(onChange).toHaveBeenCalledTimes(2), { timeout: 20_000 });
+});
+
+test("during an outage, the default branch is the one that an earlier process saw, or else an error", async () => {
+  const fixture = await makeServedFixture();
+  onTestFinished(async () => fixture.close());
+  const { folder, url } = await fixture.makeRepository();
+  await commitFiles(folder, { files: { version: "1" } });
+  const workDir = join(fixture.root, "work");
+  await fixture.openSource(url, { workDir }).findDefaultBranch?.();
+  fixture.server.intercept = (_, response) => Boolean(response.writeHead(503).end());
+  expect(await fixture.openSource(url, { workDir }).findDefaultBranch?.()).toBe("main");
+  await expect(fixture.openSource(url).findDefaultBranch?.()).rejects.toThrow("HTTP 503");
 });

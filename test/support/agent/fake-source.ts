@@ -16,6 +16,7 @@ export type FakeEntry =
  */
 export class FakeSource implements SourcePort {
   tip = "";
+  defaultBranch: string | undefined;
   /** While set, every request fails with this error. */
   error: SourceError | undefined;
   /** The relation reported for any two commits. */
@@ -49,6 +50,10 @@ export class FakeSource implements SourcePort {
   /** Removes a commit, as a force-push or a replaced repository would. */
   removeCommit(commit: string): void {
     this.#trees.delete(commit);
+  }
+
+  async findDefaultBranch(): Promise<string | undefined> {
+    return Promise.resolve(this.defaultBranch);
   }
 
   async findTip(): Promise<string> {

@@ -1,4 +1,4 @@
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import type { SourceRef } from "../../../core/config/git/ref.ts";
 import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
@@ -12,7 +12,7 @@ import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
 import { findRef, missingRefError, peelRef, readCommitTimeIn } from "../store/refs.ts";
 import { expandCommit, shortCommitOf } from "../store/short-commit.ts";
 import { findGitdir } from "./gitdir.ts";
-import { BROKEN_REF_ID, listLocalRefs } from "./ref-files.ts";
+import { BROKEN_REF_ID, listLocalRefs, readRef, readTextOrEmpty } from "./ref-files.ts";
 import { RefWatcher } from "./ref-watcher.ts";
 
 interface LocalRepositoryOptions {
@@ -53,6 +53,15 @@ export class LocalRepository implements SourcePort {
       await this.readCommit(tip);
     }
     return tip;
+  }
+
+  /** Only a bare repository has one. The `HEAD` of a work tree is whatever is checked out. */
+  async findDefaultBranch(): Promise<string | undefined> {
+    const { gitdir } = (this.#openedStore ?? (await this.#open())).store;
+    if (gitdir !== this.#options.folder || basename(gitdir) === ".git") return undefined;
+    const [, branch] =
+      /^ref: refs\/heads\/(\S+)/.exec(await readTextOrEmpty(join(gitdir, "HEAD"))) ?? [];
+    return (await readRef(gitdir, "HEAD")) === undefined ? undefined : branch;
   }
 
   async readTree(commit: string, path: string = this.#options.path): Promise<readonly TreeEntry[]> {

@@ -14,6 +14,16 @@ export async function findRemoteTip(remote: Remote, branch: string): Promise<str
   return refs.find(({ ref }) => ref === `${HEADS}${branch}`)?.oid;
 }
 
+/**
+ * The branch that the remote's `HEAD` names, or `undefined` if that branch does not exist. If the server
+ * names no branch, the result is `HEAD` itself.
+ */
+export async function findRemoteDefaultBranch({ url, http }: Remote): Promise<string | undefined> {
+  const request = { http, url: isomorphicGitUrl(url), prefix: "HEAD", symrefs: true };
+  const head = (await listServerRefs(request)).find(({ ref }) => ref === "HEAD");
+  return head && (head.target?.slice(HEADS.length) ?? head.ref);
+}
+
 export async function listRemoteRefs(
   remote: Remote,
   prefix: string,

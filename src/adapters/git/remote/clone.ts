@@ -28,7 +28,13 @@ import {
 } from "../store/refs.ts";
 import { expandCommit, shortCommitOf } from "../store/short-commit.ts";
 import { type GitTransport, isomorphicGitUrl } from "../transport/transport.ts";
-import { findRemoteTip, listRemoteRefs, withHeadSymref } from "./advertised-refs.ts";
+import {
+  findRemoteDefaultBranch,
+  findRemoteTip,
+  listRemoteRefs,
+  withHeadSymref,
+} from "./advertised-refs.ts";
+import { DefaultBranch } from "./default-branch.ts";
 import { fetchIfExists, translateGitError } from "./errors.ts";
 import type { GitLimits } from "./limits.ts";
 import { type PushOutcome, pushCommit } from "./push.ts";
@@ -60,6 +66,7 @@ interface CloneOptions {
  */
 export class RemoteClone {
   readonly store: ObjectStore;
+  readonly defaultBranch: DefaultBranch;
   readonly #options: CloneOptions;
   readonly #queue = pLimit(1);
   /**
@@ -85,6 +92,9 @@ export class RemoteClone {
   constructor(options: CloneOptions) {
     this.#options = options;
     this.store = new ObjectStore(options.gitdir);
+    this.defaultBranch = new DefaultBranch(`${options.gitdir}.head`, async () =>
+      this.#exclusively(async () => findRemoteDefaultBranch(this.#remoteForListingRefs())),
+    );
   }
 
   /**
@@ -107,6 +117,7 @@ export class RemoteClone {
         : ((await this.#localCommitOf(found)) ?? (await this.#fetchTip(found.ref)));
       return this.#lastTip;
     });
+    await this.defaultBranch.refresh();
     const prefix = shortCommitOf(ref.revision);
     if (tip !== undefined || prefix === undefined) return tip;
     return await this.withRepair(async () =>

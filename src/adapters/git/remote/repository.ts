@@ -36,6 +36,10 @@ export class RemoteRepository implements SourcePort {
     return tip;
   }
 
+  async findDefaultBranch(): Promise<string | undefined> {
+    return await this.#clone.defaultBranch.find();
+  }
+
   async readTree(commit: string, path: string = this.#path): Promise<readonly TreeEntry[]> {
     return await this.#readVerified(commit, async () => await this.#reader.readTree(commit, path));
   }

@@ -82,6 +82,7 @@ export async function openMergedSources(
   }
   return (path) => ({
     findTip: async () => head,
+    findDefaultBranch: async () => source.findDefaultBranch?.(),
     readRepositoryTree,
     async readTree(commit) {
       const folder = normalizeFolder(path);

@@ -1,6 +1,7 @@
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { scanUnreadDeclaration } from "../../../core/config/children/declarations.ts";
+import { withDefaultBranch } from "../../../core/config/git/default-branch.ts";
 import { skipsSubfolders } from "../../../core/config/tools/argocd/own-application.ts";
 import type { DirectorySettings } from "../../../core/manifests/files/argocd-directory.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
@@ -54,6 +55,7 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
   readonly createNamespace?: boolean | undefined;
   readonly namespaceMetadata?: CommonMetadata | undefined;
   readonly isChartOnly?: boolean | undefined;
+  readonly needsDefaultBranch?: boolean | undefined;
   /** The stack's own configuration, unless it is a child. */
   readonly topLevelStack?: StackConfig | undefined;
   /** Set if the stack runs the generators of an ApplicationSet instead of selecting files. */
@@ -164,6 +166,11 @@ export async function readContent(
   };
 }
 
+/** @throws {SourceError} */
+export async function readDefaultBranch(options: ContentOptions): Promise<string | undefined> {
+  return options.needsDefaultBranch === true ? options.source.findDefaultBranch?.() : undefined;
+}
+
 async function readApplicationSetContent(
   commit: string,
   stack: ApplicationSetStack,
@@ -252,7 +259,11 @@ async function ownApplicationSkipsSubfolders(
     options,
     variables,
   );
-  return skipsSubfolders(stack, parsed.flatMap(objectsOf));
+  const manifests = parsed.flatMap(objectsOf);
+  // An Application that turns out to read another branch does not add the subfolders to the stack.
+  return [stack, withDefaultBranch(stack, await readDefaultBranch(options))].some((each) =>
+    skipsSubfolders(each, manifests),
+  );
 }
 
 /**

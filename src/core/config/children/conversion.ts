@@ -6,6 +6,7 @@ import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { StackConfig, ToolOrigin } from "../agent-config.ts";
+import { withDefaultBranch } from "../git/default-branch.ts";
 import { describeFinding, type FieldFinding } from "../tools/fields.ts";
 import { sourceKeysOf } from "../tools/repositories.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../tools/tool.ts";
@@ -74,16 +75,22 @@ function conversionCacheOf(declaration: Declaration): { last: Conversion } {
 /** Fills in the `spec` of each declaration that is a Flux or Argo CD object. */
 export function convertDeclarations(
   declarations: Declarations,
-  parent: StackConfig,
+  configuredParent: StackConfig,
   objects: ToolObjectIndex,
   memos: Memos,
 ): ConvertedDeclarations {
-  const { toolObjects: siblings = [] } = declarations;
+  const { toolObjects: siblings = [], defaultBranch } = declarations;
   if (siblings.length === 0) return declarations;
+  const parent = memos.call(withDefaultBranch, configuredParent, defaultBranch);
   const results = declarations.children.map((declaration): Conversion => {
     const { object } = declaration;
     if (object === undefined) return { declaration, warnings: [] };
-    const result = convert(declaration, object, { parent, siblings, objects, memos });
+    const result = convert({ ...declaration, defaultBranch }, object, {
+      parent,
+      siblings,
+      objects,
+      memos,
+    });
     const cache = memos.call(conversionCacheOf, declaration);
     if (!dequal(cache.last, result)) cache.last = result;
     return cache.last;

@@ -24,6 +24,8 @@ export interface Declaration {
   readonly object?: ToolObject;
   /** Set once `object` has been converted. */
   readonly tool?: ToolOrigin;
+  /** The parent's `Declarations.defaultBranch`, with which `object` was converted. */
+  readonly defaultBranch?: string | undefined;
   /** Set if `object` refers to an object that was not found, while some stacks have not been read yet. */
   readonly isWaiting?: true;
 }
@@ -33,6 +35,8 @@ export interface Declarations {
   readonly children: readonly Declaration[];
   /** The objects of Flux or Argo CD, including those that declare no stack. */
   readonly toolObjects?: readonly ToolObject[];
+  /** The branch that `HEAD` names in the parent's repository, if Applications need it and it is known. */
+  readonly defaultBranch?: string | undefined;
   /** The ConfigMaps and Secrets among the parent's manifests, which children may take inputs from. */
   readonly dataObjects?: readonly DataObject[];
   /** False if a file could not be read. A child that is absent from `children` may then still be declared. */

@@ -12,6 +12,7 @@ import {
   toolChildDefaultsOf,
 } from "../agent-config.ts";
 import { parseSshAddress } from "../git/address.ts";
+import { withDefaultBranch } from "../git/default-branch.ts";
 import { describeRef, withTagRules } from "../git/ref.ts";
 import { withSecretAccount } from "../secret-refs.ts";
 import { repositoryOrFolderKey } from "../values/git.ts";
@@ -38,8 +39,9 @@ export function setsKey({ declaration }: ParsedDeclaration, ...path: readonly st
  * describe the parent's own files, such as `helm` and `kustomize`, are not inherited.
  * `permissions.ts` decides whether the result is allowed.
  */
-export function inherit(parent: StackConfig, declared: ParsedDeclaration): ChildConfig {
+export function inherit(configuredParent: StackConfig, declared: ParsedDeclaration): ChildConfig {
   const { declaration } = declared;
+  const parent = withDefaultBranch(configuredParent, declaration.defaultBranch);
   const own = withSecretAccount(declared.own, parent.serviceAccount);
   const inherited = inheritableSettingsOf(parent, declaration);
   function ownOrInherited<Key extends keyof StackConfig>(key: Key): StackConfig[Key] {

@@ -42,15 +42,20 @@ function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
   // An artifact's host must be in `source.allowHosts`, like a chart's.
   if (child.parent.sharesCommit || child.source.artifact !== undefined) return undefined;
   if (hasSameRepositoryAndRef(child.source, toolChildDefaultsOf(parent).source)) return undefined;
-  const url = withoutGitSuffix(child.source.url);
-  const isAllowed =
-    !url.split(/[/:]/).includes("..") &&
-    parent.children?.allow.repositories.some((each) => matchesUrl(each, url)) === true;
-  if (isAllowed) return undefined;
+  if (isListedRepository(child.source.url, parent.children?.allow.repositories ?? []))
+    return undefined;
+  const { revision, defaultBranch } = child.source;
+  const headSuffix =
+    revision === "HEAD" && defaultBranch !== undefined ? `: HEAD is branch ${defaultBranch}` : "";
   return {
-    what: "spec.source names another repository or ref than the parent's",
+    what: `spec.source names another repository or ref than the parent's${headSuffix}`,
     expected: "its URL in children.allow.repositories, in the agent's configuration",
   };
+}
+
+export function isListedRepository(url: string, patterns: readonly string[]): boolean {
+  const name = withoutGitSuffix(url);
+  return !name.split(/[/:]/).includes("..") && patterns.some((each) => matchesUrl(each, name));
 }
 
 /**
@@ -63,7 +68,7 @@ function matchesUrl(pattern: string, url: string): boolean {
   );
 }
 
-function withoutGitSuffix(url: string): string {
+export function withoutGitSuffix(url: string): string {
   return url.replace(/\/$/, "").replace(/\.git$/, "");
 }
 

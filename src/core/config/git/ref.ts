@@ -33,6 +33,8 @@ export interface SourceRef {
   readonly revision?: string | undefined;
   /** An OCI artifact to read instead of the Git repository. */
   readonly artifact?: Artifact | undefined;
+  /** The branch that the server's `HEAD` names, if a parent has asked. It selects no commit. */
+  readonly defaultBranch?: string | undefined;
   /** Set if a range follows the rules of Flux or Argo CD. */
   readonly tagRules?: TagRules | undefined;
 }

@@ -52,8 +52,13 @@ function isSameRef(wanted: JsonObject, source: SourceConfig): boolean {
   const revision = textAt(wanted, "revision");
   // A local checkout is taken to match whichever branch the object names.
   const isLocal = repositoryKey(source.url) === undefined;
-  // Only the server knows a remote's `HEAD`. Assume that it matches a source on `main` or `master`.
-  const matchesViaHead = revision === "HEAD" && (isLocal || DEFAULT_BRANCHES.has(source.branch));
+  // Without the server's answer, as offline, `HEAD` is taken to match a source on `main` or `master`.
+  const { branch, defaultBranch } = source;
+  const isOnDefaultBranch =
+    defaultBranch === undefined
+      ? isLocal || DEFAULT_BRANCHES.has(branch)
+      : defaultBranch === branch;
+  const matchesViaHead = revision === "HEAD" && isOnDefaultBranch;
   // Argo CD's `revision` may be a tag. Treat it as a branch only if it is `main` or `master`, and
   // the source also follows one of those two.
   const wantsBranch =
