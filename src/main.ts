@@ -69,6 +69,7 @@ import { choosePalette } from "./cli/terminal/palette.ts";
 import {
   type AgentConfig,
   forgeOf,
+  forgeSectionOf,
   type PullRequestConfig,
   type StackConfig,
 } from "./core/config/agent-config.ts";
@@ -263,7 +264,8 @@ function createCommandContext(
     openSource: (config, stack, preview = {}) =>
       sourceOf(stack, sourceOptionsOf(config, stack, configFolder), preview),
     inspect: async (config) => (await connectOnce({ config, configFolder, version })).inspector,
-    openForge: (forge) => openForge(forge, { ...environment, configFolder, token: tokenOf(forge) }),
+    openForge: (forge, section) =>
+      openForge(forge, { section, ...environment, configFolder, token: tokenOf(forge) }),
     locateSource: async (argument, folders) =>
       locateSource(argument, folders, {
         ...environment,
@@ -443,7 +445,7 @@ function openPreviewPorts(
       workDir: resolve(workDir, "previews", each.parent?.lineage[0] ?? each.name),
     };
   }
-  const section = stack.reports.pullRequest === undefined ? "previews" : "reports.pullRequest";
+  const section = forgeSectionOf(stack);
   return {
     repositories: previewRepositories,
     localStacks: registry,

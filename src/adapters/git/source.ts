@@ -18,6 +18,10 @@ export interface SourceOptions extends RepositoryOptions {
   readonly seedFolder?: string | undefined;
   /** The allowed hosts and their credentials, if the source is an OCI artifact. */
   readonly remotes?: RemoteSettings | undefined;
+  /** Where the server may redirect to, if a child chose the repository. */
+  readonly childLimits?:
+    | (Pick<RemoteSettings, "allowHosts"> & { readonly repositories: readonly string[] })
+    | undefined;
 }
 
 /**
@@ -68,7 +72,16 @@ export function resolveSourceOptions(
   const workDir = join(resolve(configFolder, config.agent.workDir), "stacks", stack.name);
   const seedFolder = locateExample(config, stack, configFolder)?.manifests;
   const remotes = stack.source.artifact && stack.remotes;
-  return { ...base, workDir, configFolder, seedFolder, remotes };
+  // The administrator chose the top-level stack's repository, so its redirects are trusted.
+  const root = config.stacks.find(({ name }) => name === stack.parent?.lineage[0]);
+  const childLimits =
+    stack.parent === undefined || stack.source.url === root?.source.url
+      ? undefined
+      : {
+          allowHosts: stack.remotes.allowHosts,
+          repositories: stack.children?.allow.repositories ?? [],
+        };
+  return { ...base, workDir, configFolder, seedFolder, remotes, childLimits };
 }
 
 /**

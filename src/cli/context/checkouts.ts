@@ -108,8 +108,8 @@ async function withSourceErrorsAsProblems(
         ? new SourceError(error.code, `${parent.file}: ${error.message}`, error)
         : error;
     }
-    const expected = isMissing ? "a folder in Git" : "";
-    const problem = { where: parent.file, what: error.message, expected };
+    // The message has its own advice.
+    const problem = { where: parent.file, what: error.message, expected: "" };
     return { ok: false, problems: [problem], skippedInputs: [] };
   });
   if (result.ok || parent === undefined) return result;

@@ -86,7 +86,8 @@ export interface CommandContext {
   ) => SourcePort;
   /** Opens a connection to the cluster only, without a repository. */
   readonly inspect: (config: AgentConfig) => Promise<ClusterInspector>;
-  readonly openForge: (config: PullRequestConfig) => ForgePort;
+  /** `section` is where the configuration has the forge's keys, for messages. */
+  readonly openForge: (config: PullRequestConfig, section: string) => ForgePort;
   readonly locateSource: SourceLocator;
   /** @throws {SourceError} when the stack's credentials may not push. */
   readonly checkPush: (config: AgentConfig, stack: StackConfig) => Promise<void>;

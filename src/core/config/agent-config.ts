@@ -296,6 +296,13 @@ export function forgeOf({ reports, onFailure }: StackConfig): PullRequestConfig 
   return reports.pullRequest ?? onFailure?.forge;
 }
 
+/** Where a stack's configuration has the keys of its forge, for messages. */
+export function forgeSectionOf({ previews, reports }: StackConfig): string {
+  return previews !== undefined && reports.pullRequest === undefined
+    ? "previews"
+    : "reports.pullRequest";
+}
+
 /** `source.githubApp`, with the repository on which the app is installed. */
 export type GitHubAppConfig = Immutable<NonNullable<ConfigFileStack["source"]["githubApp"]>> &
   Pick<PullRequestConfig, "api" | "repository" | "caFile">;

@@ -129,7 +129,15 @@ export class HttpTransport implements GitTransport {
     requestLimits: RequestLimits,
   ): Promise<GitHttpResponse> {
     if (response.status !== 200) {
-      throw statusError(response.status, await this.#readErrorText(response), this.#access);
+      const serverText = await this.#readErrorText(response);
+      const { origin } = response.url;
+      if (origin === this.#origin) throw statusError(response.status, serverText, this.#access);
+      const url = `${this.#access.url} redirects to ${origin}`;
+      if (![401, 203].includes(response.status)) {
+        throw statusError(response.status, serverText, { ...this.#access, url });
+      }
+      const message = `${url}: authentication required (HTTP ${response.status}); credentials are not sent across a redirect, so use the new URL`;
+      throw new SourceError("unauthorized", message);
     }
     const chunks = await response.readChunks(requestLimits.responseBytesMax);
     if (chunks === undefined) {

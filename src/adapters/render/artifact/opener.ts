@@ -5,6 +5,7 @@ import type { RepositorySource } from "../../git/source-pool.ts";
 import type { EnvironmentVariables } from "../process/program.ts";
 import { RemoteAccess, serverSettingsOf } from "../remote/access.ts";
 import { Downloader } from "../remote/downloader.ts";
+import { checkRedirectsOf } from "../remote/git-redirects.ts";
 import { Registry } from "../remote/registry.ts";
 import { ArtifactSource } from "./source.ts";
 
@@ -18,7 +19,9 @@ export function openArtifactOrRepository(
   variables: EnvironmentVariables,
 ): RepositorySource {
   const { artifact, path } = config;
-  if (artifact === undefined) return openSource(config, options);
+  if (artifact === undefined) {
+    return openSource(config, { ...options, ...checkRedirectsOf(config.url, options) });
+  }
   const { workDir, configFolder, httpsProxy, noProxy, extraCaFile } = options;
   const { remotes = { allowHosts: [], credentials: [] } } = options;
   const server = serverSettingsOf(CONFIG_KEY, artifact.url, artifact, options);

@@ -2,7 +2,12 @@ import { stringify } from "yaml";
 import { hasAllPermissionsOfRole } from "../../../agent/operations/install/grants.ts";
 import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
 import { readOrElse } from "../../../agent/runtime/reads.ts";
-import { type AgentConfig, forgeOf, type StackConfig } from "../../../core/config/agent-config.ts";
+import {
+  type AgentConfig,
+  forgeOf,
+  forgeSectionOf,
+  type StackConfig,
+} from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { installName } from "../../../core/config/install/manifests.ts";
@@ -216,10 +221,10 @@ async function checkRepository(
     const message = `drift reports cannot be pushed: ${push.message}`;
     findings.push(push.result === "ok" ? push : { ...push, result: "warning", message });
   }
-  const forgeConfig = forgeOf(stack);
+  const forgeConfig = forgeOf(stack) ?? stack.previews;
   if (forgeConfig === undefined) return findings;
   const forge = await runCheck({ check: "forge", stack: name }, async () => {
-    const api = commandContext.openForge(forgeConfig);
+    const api = commandContext.openForge(forgeConfig, forgeSectionOf(stack));
     try {
       await api.findPullRequest({ head: forgeConfig.branch, base: source.branch });
     } finally {
