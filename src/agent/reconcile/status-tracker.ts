@@ -194,6 +194,7 @@ export class StatusTracker {
       problems: source.problems,
       warnings: [
         ...(source.active?.warnings ?? []),
+        ...this.#deps.planning.overrideWarnings,
         ...explainListForbidden(snapshot.listForbidden.keys()),
         ...source.pins.warnings,
         ...this.#configWarnings,

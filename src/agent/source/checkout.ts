@@ -274,6 +274,7 @@ export function checkOutSettingsOf(
 > {
   return {
     profile: profileOf(config),
+    isChartLast: config.parent?.tool?.sourceOrder?.isChartLast,
     kustomize: config.kustomize,
     commonMetadata: config.commonMetadata,
     createNamespace: config.createNamespace,

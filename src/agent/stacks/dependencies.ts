@@ -19,6 +19,7 @@ import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { OtherStacks } from "./other-stacks.ts";
 import type { StackRegistry } from "./registry.ts";
 import { RollbackOrder } from "./rollback-order.ts";
+import { SourceOverrides } from "./source-overrides.ts";
 
 /** How long the result of a dependency check is cached. A held stack checks again at this interval. */
 const RESULT_TTL_MS = 2_000;
@@ -35,7 +36,10 @@ const PROJECT_WAIT_MS = 120_000;
 interface Deps {
   readonly setup: StackSetup;
   readonly requests: SlowRequests;
-  readonly otherStacks: Pick<OtherStacks, "readStatus" | "plan" | "findTip" | "progressKey">;
+  readonly otherStacks: Pick<
+    OtherStacks,
+    "readSource" | "readStatus" | "plan" | "findTip" | "progressKey"
+  >;
   readonly registry: Pick<StackRegistry, "children" | "get">;
   readonly currentStatus: () => StackStatus;
 }
@@ -50,6 +54,7 @@ interface CheckResult {
 
 /** Decides whether the stacks of `dependsOn` have rolled out. */
 export class StackDependencies {
+  readonly overrides: SourceOverrides;
   readonly #deps: Deps;
   #dependencies: readonly StackConfig[] = [];
   #result: CheckResult | undefined;
@@ -63,12 +68,14 @@ export class StackDependencies {
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.overrides = new SourceOverrides(deps.setup, deps.otherStacks);
     this.#rollbackOrder = new RollbackOrder(deps.setup, (name) => deps.registry.get(name)?.status);
     this.#startedAtMs = deps.setup.ports.clock.now();
   }
 
+  /** The stacks whose progress calls for another pass. */
   get awaitedStacks(): readonly string[] {
-    return this.#waits.map(({ blocker }) => blocker.to.name);
+    return [...this.#waits.map(({ blocker }) => blocker.to.name), ...this.overrides.stackNames];
   }
 
   /** Whether the stack is held by something that is expected to end by itself. */
@@ -109,6 +116,7 @@ export class StackDependencies {
     const knownWaits = [
       ...findDependsOnErrors(config, this.#dependencies, stacks.current),
       ...this.#findProjectWaits(),
+      ...this.overrides.waits,
     ];
     if (this.#dependencies.length === 0 || knownWaits.length > 0) {
       this.#waits = knownWaits;

@@ -4,6 +4,7 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { keysOf, type OtherStack, type OtherStackLists } from "../../core/plan/model/snapshot.ts";
+import { withoutOverriddenKeys } from "../../core/plan/stacks/overrides.ts";
 import type { LoadProblem, StackWithLoadProblem } from "../../core/plan/stacks/possible-scope.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
@@ -16,7 +17,7 @@ import type { Checkout } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 import { findLoadFailure, UNKNOWN_CHILDREN } from "./load-failures.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
-import { StackReader } from "./stack-reader.ts";
+import { type SourceView, StackReader } from "./stack-reader.ts";
 
 const NO_MANIFESTS: OtherStack["manifests"] = [];
 const EMPTY_MAP: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
@@ -86,6 +87,22 @@ export class OtherStacks {
     const { config } = this.#setup;
     const stacks = [...this.#reader.list(), ...(declaresChildren(config) ? [config] : [])];
     await Promise.all(stacks.map(async (each) => this.#readPossibleScope(each)));
+  }
+
+  /**
+   * What is known about a stack's source; `undefined` if there is no such stack. It fetches only a
+   * stack that does not run in this process and has no current checkout.
+   */
+  async readSource(name: string): Promise<SourceView | undefined> {
+    const find = (): StackConfig | undefined =>
+      this.#reader.list().find((each) => each.name === name);
+    const known = find();
+    const view = known && this.#reader.cachedViewOf(known);
+    const isLocal = this.#registry.get(name) !== undefined || this.#registry.isInTransition(name);
+    if (isLocal || view?.isAtTip === true) return view;
+    await this.#reader.refresh((each) => each.name === name);
+    const stack = find();
+    return stack && this.#reader.cachedViewOf(stack);
   }
 
   /** The names of the Namespaces that this stack's ancestors have in Git. */
@@ -259,14 +276,29 @@ export class OtherStacks {
       earlierApplySetIds,
       associations,
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
-      ...(areKeysKnown
-        ? this.#registry.memos.call(describeKeys, checkout.desired.manifests, tipCheckout)
-        : { keys: undefined }),
+      ...(areKeysKnown ? this.#describeKeys(stack, checkout, tipCheckout) : { keys: undefined }),
       loadProblem: this.#findLoadProblem(stack),
       isSuspended: localStack?.state.suspension !== undefined,
       rollouts,
       referring,
       pruneBlockersByOrphan,
+    };
+  }
+
+  /** The objects that this stack overrides are left out, so that it takes them over. */
+  #describeKeys(
+    { parent }: StackConfig,
+    { desired }: Checkout,
+    tipCheckout: Checkout | undefined,
+  ): ReturnType<typeof describeKeys> {
+    const { memos } = this.#registry;
+    const { name } = this.#setup.config;
+    const described = memos.call(describeKeys, desired.manifests, tipCheckout);
+    if (parent?.tool?.sourceOrder?.laterStacks.includes(name) !== true) return described;
+    const own = this.#registry.get(name)?.source.desired?.manifests ?? NO_MANIFESTS;
+    return {
+      ...described,
+      keys: described.keys && memos.call(withoutOverriddenKeys, described.keys, own),
     };
   }
 

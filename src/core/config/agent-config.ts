@@ -245,6 +245,15 @@ export interface ToolOrigin {
   readonly keptBecause?: string | undefined;
   /** Set while the object is suspended in Git: a sentence that names the suspending field. */
   readonly suspension?: string | undefined;
+  readonly sourceOrder?: SourceOrder | undefined;
+}
+
+/** The place of a stack among the `sources` of an Application. A later source overrides an earlier one. */
+export interface SourceOrder {
+  /** The stacks of the later sources, in order. */
+  readonly laterStacks: readonly string[];
+  /** Whether the stack's chart comes after the folder that shares the stack. */
+  readonly isChartLast: boolean;
 }
 
 export interface SourceConfig

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { describeSourcePath } from "../../../core/config/agent-config.ts";
 import { RETRY_HOOKS_ANNOTATION } from "../../../core/manifests/hooks/state.ts";
-import type { Manifest } from "../../../core/manifests/manifest.ts";
+import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
 import { memoizeScan } from "../../../core/model/base/memoize.ts";
@@ -144,6 +144,11 @@ export class PlannerState {
     return this.#builder.history;
   }
 
+  /** Names the objects that are left to a later source of the Application. */
+  get overrideWarnings(): readonly Warning[] {
+    return this.#deps.dependencies.overrides.warnings;
+  }
+
   get isQuerying(): boolean {
     return this.#isQuerying;
   }
@@ -181,7 +186,7 @@ export class PlannerState {
         if (plan.queries.some(({ type }) => type === "stacks")) {
           snapshot = {
             ...snapshot,
-            stackWaits: await this.#deps.dependencies.read(active.desired, options.isSinglePass),
+            stackWaits: await this.#deps.dependencies.read(snapshot.desired, options.isSinglePass),
           };
         }
         const isPreview = options.isSinglePass && !options.mayWrite;
@@ -265,7 +270,15 @@ export class PlannerState {
     const path = describeSourcePath(config);
     const { isRollback } = this.#deps.source.pins;
     const rules = await this.otherAgent.beginPass();
-    const { desired, unknownKinds } = active;
+    const { unknownKinds } = active;
+    if (active.desired.revision !== this.#lastRevision || stacks.current !== this.#lastStackSet) {
+      this.#lastRevision = active.desired.revision;
+      this.#lastStackSet = stacks.current;
+      this.#builder.forgetStackChecks();
+      otherStacks.invalidate();
+      await otherStacks.closeOutdated();
+    }
+    const desired = await this.#deps.dependencies.overrides.apply(active.desired);
     const observed = await cache.observe(desired, {
       unknownKinds,
       watchByName: this.#watchedByName(),
@@ -278,13 +291,6 @@ export class PlannerState {
       ...requests.backgroundKeys,
       ...slowWriteKeys,
     ]);
-    if (desired.revision !== this.#lastRevision || stacks.current !== this.#lastStackSet) {
-      this.#lastRevision = desired.revision;
-      this.#lastStackSet = stacks.current;
-      this.#builder.forgetStackChecks();
-      otherStacks.invalidate();
-      await otherStacks.closeOutdated();
-    }
     this.history.mergeEndedJobs(family.findMovedJobResults(desired));
     const { content, live } = await state.read();
     const { changedKeys, ...clusterState } = observed;

@@ -1,4 +1,4 @@
-import type { CheckOutResult } from "../../../agent/source/checkout.ts";
+import { type CheckOutResult, checkOutSettingsOf } from "../../../agent/source/checkout.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { buildDependsOnCheck } from "../../../core/config/children/dependencies.ts";
 import { rootNameOf } from "../../../core/config/children/tree.ts";
@@ -8,6 +8,7 @@ import { mergeRepeatedWarnings } from "../../../core/manifests/repeated-warnings
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
+import { applyOverrides } from "../../../core/plan/stacks/overrides.ts";
 import type { LeftOutStatus } from "../../../core/report/documents/status-document.ts";
 import { describeSkippedFiles } from "../../../core/report/entries/skipped-files.ts";
 import {
@@ -122,7 +123,10 @@ async function validateStacks(
 ): Promise<number> {
   const { config, stacks, preview } = loaded;
   const { apiVersions } = command;
-  const checkouts = await checkOutAllOffline(stacks, config, context, { preview, apiVersions });
+  const checkouts = withOverrides(
+    stacks,
+    await checkOutAllOffline(stacks, config, context, { preview, apiVersions }),
+  );
   const checkDependencies = buildDependsOnCheck(config.stacks, loaded.children);
   const results = stacks.flatMap((stack, index): StackResult | [] => {
     const checkout = checkouts[index];
@@ -166,6 +170,31 @@ async function validateStacks(
     }
   }
   return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
+}
+
+/** Leaves each object that several sources of an Application define to the last of them. */
+function withOverrides(
+  stacks: readonly StackConfig[],
+  checkouts: readonly CheckOutResult[],
+): readonly CheckOutResult[] {
+  const byName = new Map(stacks.map(({ name }, index) => [name, checkouts[index]]));
+  return checkouts.map((checkout, index) => {
+    const stack = stacks[index];
+    const names = stack?.parent?.tool?.sourceOrder?.laterStacks;
+    if (!checkout.ok || stack === undefined || names === undefined) return checkout;
+    const laterSources = names.flatMap((name) => {
+      const later = byName.get(name);
+      return later?.ok === true ? { name, desired: later.value.desired } : [];
+    });
+    const { value } = checkout;
+    const { desired, warnings } = applyOverrides(
+      value.desired,
+      laterSources,
+      checkOutSettingsOf(stack),
+    );
+    const allWarnings = [...value.warnings, ...mergeRepeatedWarnings(warnings)];
+    return { ok: true, value: { ...value, desired, warnings: allWarnings } };
+  });
 }
 
 /**

@@ -212,12 +212,13 @@ function buildConversion(
 
 function toolOriginOf({ id, tool: name }: ToolObject, mapping: Mapping): ToolOrigin {
   if (mapping.type !== "stack") return { name, id, prunesOnRemoval: false };
-  const { keptBecause, prunesOnRemoval, suspendedBy } = mapping;
+  const { keptBecause, prunesOnRemoval, sourceOrder, suspendedBy } = mapping;
   return {
     name,
     id,
     prunesOnRemoval,
     ...(keptBecause && { keptBecause }),
+    ...(sourceOrder && { sourceOrder }),
     ...(suspendedBy && { suspension: `${describeToolObject(id)} is suspended by ${suspendedBy}` }),
   };
 }

@@ -25,6 +25,7 @@ const toolSchema = z.object({
   id: z.object({ group: z.string(), kind: z.string(), namespace: z.string(), name: z.string() }),
   prunesOnRemoval: z.boolean(),
   keptBecause: z.string().max(200).optional(),
+  sourceOrder: z.object({ laterStacks: z.array(z.string()), isChartLast: z.boolean() }).optional(),
 });
 
 /**

@@ -4,7 +4,7 @@ import type { Memos } from "../../model/base/memoize.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
-import type { StackConfig } from "../agent-config.ts";
+import type { SourceOrder, StackConfig } from "../agent-config.ts";
 import type { FieldFinding, FieldTable } from "./fields.ts";
 
 /** A kind whose objects become child stacks. */
@@ -94,6 +94,7 @@ interface MappedStack {
   readonly keptBecause?: string;
   /** The setting that suspends the object. */
   readonly suspendedBy?: string | undefined;
+  readonly sourceOrder?: SourceOrder | undefined;
   readonly warnings?: readonly Warning[];
 }
 

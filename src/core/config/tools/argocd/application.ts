@@ -15,7 +15,7 @@ import { mapIgnoreDifferences } from "./ignore-differences.ts";
 import { projectId, projectNameOf, resolveProjectLimits } from "./project.ts";
 import { isNamespaceManagedBySibling } from "./shared-namespace.ts";
 import { mapSources } from "./source-settings.ts";
-import { splitIntoStacks } from "./sources.ts";
+import { findSourceOrder, splitIntoStacks } from "./sources.ts";
 import {
   findReasonToKeepObjects,
   findSuspendingSetting,
@@ -89,6 +89,7 @@ export function mapApplication(
     spec,
     ...removalPolicyOf(findReasonToKeepObjects(body)),
     suspendedBy: findSuspendingSetting(body),
+    sourceOrder: findSourceOrder(stack, stacks, body),
     warnings,
   };
 }

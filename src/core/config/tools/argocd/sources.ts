@@ -7,6 +7,7 @@ import {
   textAt,
   textsAt,
 } from "../../../model/object/json.ts";
+import type { SourceOrder } from "../../agent-config.ts";
 import { repositoryOrFolderKey } from "../../values/git.ts";
 import { toStackName } from "../stack-name.ts";
 import type { ToolObject } from "../tool.ts";
@@ -95,6 +96,19 @@ export function splitIntoStacks({
     );
     return { name, source, folder: source === chart ? folder : undefined };
   });
+}
+
+/** `undefined` if no source of the Application can override one of this stack, except its folder. */
+export function findSourceOrder(
+  stack: StackSources,
+  stacks: readonly StackSources[],
+  application: JsonObject,
+): SourceOrder | undefined {
+  const sources = sourcesOf(application);
+  const laterStacks = stacks.slice(stacks.indexOf(stack) + 1).map(({ name }) => name);
+  const isChartLast =
+    stack.folder !== undefined && sources.indexOf(stack.folder) < sources.indexOf(stack.source);
+  return laterStacks.length > 0 || isChartLast ? { laterStacks, isChartLast } : undefined;
 }
 
 /**
