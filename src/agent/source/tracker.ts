@@ -1,4 +1,5 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
+import { needsDefaultBranch } from "../../core/config/git/default-branch.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
@@ -98,6 +99,7 @@ export class SourceTracker {
   #backgroundRender: TipRender | undefined;
   /** Whether to check out the tip again: a Helm `lookup` may be stale, or a checkout threw. */
   #mustRerenderTip = false;
+  #defaultBranch: string | undefined;
   #tip = "";
   #lastSeenTip = "";
   #fetchedAtMs: number | undefined;
@@ -249,12 +251,24 @@ export class SourceTracker {
     this.recheckLookups();
     try {
       const tip = await this.#deps.findTip();
+      await this.#recheckDefaultBranch();
       return epoch === this.#epoch && this.observeTip(tip);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       this.#deps.errors.set("source", error);
       return false;
     }
+  }
+
+  /** Requests a render if the server's `HEAD` names another branch now, which needs no commit. */
+  async #recheckDefaultBranch(): Promise<void> {
+    const { config, ports } = this.#setup;
+    if (!needsDefaultBranch(config)) return;
+    const branch = await ports.source.findDefaultBranch?.();
+    if (branch === this.#defaultBranch) return;
+    this.#defaultBranch = branch;
+    this.#mustRerenderTip = true;
+    this.#deps.queue.requestPass();
   }
 
   get looksUpForeignObjects(): boolean {

@@ -11,6 +11,7 @@ import { configMapText } from "./fake-stack.ts";
  */
 export const CHART_RENDERER: Renderer = {
   markers: ["Chart.yaml"],
+  resolveVersion: async ({ version }) => `${version}@sha256:${"0".repeat(64)}`,
   async prepare({ path, published }, { entries, helm, source }) {
     const { addedTemplate, valuesFolder = "." } = published ?? {};
     const valuesPaths = helm.valuesFiles.map((each) => valuesPath(valuesFolder, each));
@@ -19,7 +20,7 @@ export const CHART_RENDERER: Renderer = {
       Object.assign(values, parse(Buffer.from(await source.readBytes(oid)).toString()));
     }
     Object.assign(values, helm.values);
-    const x = values.x.replace(/^\{\{(\w+)\}\}$/, (_, key) => helm.chart?.[key]);
+    const x = values.x.replace(/^\{\{(\w+)\}\}$/, (_, key) => helm.chart?.[key].split("@")[0]);
     const templates = [
       { path: "templates/a.yaml", text: configMapText(helm.releaseName, x) },
       ...(addedTemplate

@@ -41,3 +41,21 @@ test("HEAD on another branch is followed if the repository is allowed", async ()
     expect(agent.statusOf(name)?.inSync).toBe(true);
   }
 });
+
+test("when the default branch changes without a commit, a child that may not follow it keeps its objects", async () => {
+  const agent = await runAtHead("main", "main");
+  const repository = agent.repository("prod");
+  repository.defaultBranch = "develop";
+  await agent.push({});
+  expect(agent.configOf("web")?.parent?.invalid?.problems).toMatchObject([
+    {
+      what: expect.stringContaining("HEAD is branch develop"),
+      expected: expect.stringContaining("children.allow.repositories"),
+    },
+  ]);
+  await agent.restart();
+  expect([agent.deletes(), agent.has("ConfigMap/shop/web")]).toEqual([[], true]);
+  repository.defaultBranch = "main";
+  await agent.push({});
+  expect(agent.statusOf("web")?.inSync).toBe(true);
+});
