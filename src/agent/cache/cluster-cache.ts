@@ -501,7 +501,12 @@ export class ClusterCache {
     watches: readonly ResourceWatch[],
   ): boolean {
     const memberWatches = watches.filter(({ selection }) => isMemberSelection(selection));
-    const namedWatches = watches.filter(({ selection }) => selection.name !== "");
+    // Only the Namespace of `createNamespace` is in Git without a member watch. The role `admin` may
+    // read its own Namespace but not watch it, so that is left to a GET.
+    const needsNoWatch = gitRef !== undefined && memberWatches.length === 0;
+    const namedWatches = watches.filter(
+      (each) => each.selection.name !== "" && !(needsNoWatch && isForbidden(each.state())),
+    );
     const ref = gitRef ?? this.#namedRefs.get(key);
     const observed =
       ref &&

@@ -76,13 +76,14 @@ function indexManifests(
   { rules, stateId }: Setup,
 ): Omit<RevisionIndex, "unmanagedTargets" | "versionGatedKeys"> {
   const associations = indexAssociations(rules.associations);
-  const kinds = manifests.map(({ id, apiVersion }) => ({ apiVersion, kind: id.kind }));
+  // An implicit manifest is the Namespace that the `createNamespace` setting adds. It is never a member.
+  const members = manifests.filter(({ isImplicit }) => isImplicit !== true);
+  const kinds = members.map(({ id, apiVersion }) => ({ apiVersion, kind: id.kind }));
   return {
     refs: new Map(manifests.map(({ id, apiVersion }) => [objectKey(id), { id, apiVersion }])),
     kinds: uniqueBy(kinds, ({ apiVersion, kind }) => `${apiVersion}/${kind}`),
-    // An implicit manifest is the Namespace that the `createNamespace` setting adds. It is never a member.
     scope: scopeOf(
-      manifests.filter(({ isImplicit }) => isImplicit !== true).map(({ id }) => id),
+      members.map(({ id }) => id),
       stateId.namespace,
     ),
     namespaces: namespacesOf(manifests.map(({ id }) => id)),

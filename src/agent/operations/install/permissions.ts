@@ -186,11 +186,14 @@ function objectAccess(manifest: Manifest, stack: StackConfig): readonly AccessRu
   const deletes = manifest.isImplicit === true ? [] : deleteVerbs(id, { ...stack, mode });
   const writes = [...(mode === "off" ? [] : APPLY), ...deletes];
   const isLimitedByName = ["Namespace", kindKey(CRD)].includes(kindKey(id));
-  return [
+  const rules = [
     ...readAccess(id),
     { ...id, name: isLimitedByName ? id.name : "", verbs: writes },
     { ...parseKind("Event"), namespace: id.namespace || "default", verbs: APPLY, isOptional: true },
   ];
+  // A tenant's namespace usually exists, and then it is only read.
+  if (manifest.isImplicit !== true || stack.serviceAccount === undefined) return rules;
+  return [{ ...id, verbs: ["get"] }, ...rules.map((each) => ({ ...each, isOptional: true }))];
 }
 
 /** An object's effective mode. */

@@ -36,7 +36,7 @@ import {
   rejectUnexpectedDeclarations,
 } from "./declarations.ts";
 import { type SourceSelection, selectSource } from "./files.ts";
-import { withNamespace } from "./namespace.ts";
+import { findNamespaceWarnings, withNamespace } from "./namespace.ts";
 import { type RenderOptions, type RenderOutputs, renderFiles } from "./outputs.ts";
 import { mayUseVariables, parseRendered } from "./parsing.ts";
 
@@ -140,7 +140,7 @@ export async function readContent(
       problems: brokenDeclarations.flatMap(({ problems }) => problems),
     },
     footprint: footprintOf(options, rendered, sourceSelection),
-    objects: options.createNamespace === true ? withNamespace(objects, options) : objects,
+    objects: withNamespace(objects, options),
     problems: [
       ...sourceSelection.problems.filter(({ where }) => !reportedPaths.has(where)),
       ...rendered.problems,
@@ -150,6 +150,7 @@ export async function readContent(
     ],
     warnings: [
       ...sourceSelection.warnings,
+      ...findNamespaceWarnings(objects, options),
       ...warnings,
       ...validFiles.flatMap(({ value }) => value.warnings),
     ],

@@ -1,5 +1,5 @@
 import type { CommonMetadata } from "../../../core/manifests/inputs/common-metadata.ts";
-import type { ParsedManifest } from "../../../core/manifests/manifest.ts";
+import type { ParsedManifest, Warning } from "../../../core/manifests/manifest.ts";
 import { kindKey } from "../../../core/model/object/object-id.ts";
 import type { SourceCache } from "./source-cache.ts";
 
@@ -7,20 +7,20 @@ type ObjectsByFile = readonly (readonly ParsedManifest[])[];
 
 interface Options {
   readonly defaultNamespace: string;
+  readonly createNamespace?: boolean | undefined;
   readonly namespaceMetadata?: CommonMetadata | undefined;
   readonly cache: SourceCache;
 }
 
 /**
- * Adds the Namespace for `createNamespace`, unless Git defines it. A revision without objects gets
- * none, so that it still counts as empty and its prune needs a confirmation.
+ * Adds the Namespace for `createNamespace` or `namespaceMetadata`, unless Git defines it. A revision
+ * without objects gets none, so that it still counts as empty and its prune needs a confirmation.
  */
 export function withNamespace(objects: ObjectsByFile, options: Options): ObjectsByFile {
   const { defaultNamespace: name, namespaceMetadata, cache } = options;
-  const isInGit = objects.some((file) =>
-    file.some(({ id }) => id.name === name && kindKey(id) === "Namespace"),
-  );
-  if (isInGit || objects.every((file) => file.length === 0)) return objects;
+  const isWanted = options.createNamespace ?? namespaceMetadata !== undefined;
+  if (!isWanted || isInGit(objects, name) || objects.every((file) => file.length === 0))
+    return objects;
   // The API server sets this label anyway. Without a field to own, the apply would leave
   // `managedFields` empty, and a later apply would assign the fields to `before-first-apply`.
   const labels = { ...namespaceMetadata?.labels, "kubernetes.io/metadata.name": name };
@@ -40,4 +40,25 @@ export function withNamespace(objects: ObjectsByFile, options: Options): Objects
   ];
   cache.namespaces.set(key, file);
   return [...objects, file];
+}
+
+/** Warns if `withNamespace` does not apply `namespaceMetadata`. */
+export function findNamespaceWarnings(
+  objects: ObjectsByFile,
+  options: Options,
+): readonly Warning[] {
+  const { defaultNamespace: name, createNamespace, namespaceMetadata } = options;
+  if (namespaceMetadata === undefined) return [];
+  if (createNamespace !== false && !isInGit(objects, name)) return [];
+  const cause =
+    createNamespace === false
+      ? "createNamespace is false"
+      : `Git has a manifest of Namespace ${name}`;
+  return [{ where: "namespaceMetadata", what: `it has no effect, because ${cause}` }];
+}
+
+function isInGit(objects: ObjectsByFile, name: string): boolean {
+  return objects.some((file) =>
+    file.some(({ id }) => id.name === name && kindKey(id) === "Namespace"),
+  );
 }

@@ -1,5 +1,6 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { CONTROL_KEYS } from "../../../../src/core/model/base/control-keys.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { labelOf } from "../../../../src/core/model/object/live-object.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -60,4 +61,45 @@ test("a child that has created its namespace needs no permission to list Namespa
   const spec = { source: { path: "apps/a" }, createNamespace: false };
   await agent.restart({ "clusters/prod/a.yaml": stackDocument("a", spec) });
   expect(agent.statusOf("a")).toMatchObject({ inSync: true, lints: [] });
+});
+
+test("a child that may read its existing namespace, but not list or watch it, syncs and prunes", async () => {
+  const agent = await runParent({ "clusters/prod/own.yaml": configMapText("own", "1") });
+  const status = { phase: "Active" };
+  agent.cluster.put({ apiVersion: "v1", kind: "Namespace", metadata: { name: "a" }, status });
+  agent.cluster.namespaces.add("a");
+  agent.cluster.unlistableKinds.add("Namespace");
+  await agent.push({ ...FILES, "apps/a/b.yaml": configMapText("b", "1") });
+  await agent.push({ "apps/a/b.yaml": null });
+  expect(["a", "b"].map((name) => agent.has(`ConfigMap/a/${name}`))).toEqual([true, false]);
+  expect(agent.statusOf("a")).toMatchObject({ inSync: true, lints: [], refusals: [] });
+  expect(agent.cluster.writes()).not.toContain("apply Namespace/a");
+});
+
+describe("namespaceMetadata", () => {
+  async function runWith(spec: JsonObject, files: Record<string, string> = {}) {
+    const namespaceMetadata = { labels: { team: "a" } };
+    const declaration = { source: { path: "a" }, namespace: "a", namespaceMetadata, ...spec };
+    const agent = await runParent({
+      "clusters/prod/a.yaml": stackDocument("a", declaration),
+      "a/a.yaml": configMapText("a", "1"),
+      ...files,
+    });
+    const label = labelOf(agent.cluster.objects.get(keyFrom("Namespace/a")) ?? {}, "team");
+    return { label, warnings: agent.statusOf("a")?.lints.map(({ what }) => what) };
+  }
+
+  test("applies without createNamespace", async () => {
+    expect(await runWith({})).toEqual({ label: "a", warnings: [] });
+  });
+
+  test.each<[string, JsonObject, Record<string, string>]>([
+    ["createNamespace is false", { createNamespace: false }, {}],
+    ["Git has a manifest of Namespace a", {}, { "a/namespace.yaml": NAMESPACE_MANIFEST }],
+  ])("gives a warning if %s", async (cause, spec, files) => {
+    expect(await runWith(spec, files)).toEqual({
+      label: undefined,
+      warnings: [`it has no effect, because ${cause}`],
+    });
+  });
 });
