@@ -96,6 +96,7 @@ export class StackRegistry {
   readonly #referringStacks = new Set<string>();
   /** By waiter, then by awaited stack: the progress that last requeued the waiter. */
   readonly #notifiedProgress = new Map<string, Map<string, string>>();
+  readonly #notifiedHandovers = new WeakMap<RegisteredStack, string>();
   readonly #runningPlans = new Map<string, Promise<StackStatus>>();
   readonly #inTransition = new Set<string>();
 
@@ -206,6 +207,7 @@ export class StackRegistry {
     const stack = this.#stacks.get(name);
     stack?.pullRequests.exchange.onPassEnded();
     if (stack?.cache.crossStackReferrerKeys.size === 0) this.#referringStacks.delete(name);
+    if (stack !== undefined) this.#requeueNamespaceHeirs(stack);
     const waiters = this.#waiters.get(name);
     if (stack === undefined || waiters.size === 0) return;
     const { source, status, cache } = stack;
@@ -223,6 +225,18 @@ export class StackRegistry {
         this.#stacks.get(waiter)?.queue.requestPass();
       }
     }
+  }
+
+  /** A stack that shares a Namespace waits for nothing, so it is told when the owner drops it. */
+  #requeueNamespaceHeirs(stack: RegisteredStack): void {
+    const { orphans, revision, suspended } = stack.ownStatus;
+    const heirs = orphans.flatMap(({ id, movingTo }) =>
+      id.startsWith("Namespace/") ? (movingTo ?? []) : [],
+    );
+    const handover = JSON.stringify([revision, suspended === undefined, heirs]);
+    if (this.#notifiedHandovers.get(stack) === handover) return;
+    this.#notifiedHandovers.set(stack, handover);
+    for (const heir of heirs) this.#stacks.get(heir)?.queue.requestPass();
   }
 
   #setWaits(name: string, waits: StackWaits | undefined): void {

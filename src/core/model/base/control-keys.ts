@@ -41,7 +41,8 @@ export const CONTROL_KEYS = {
   filledBy: "lockstep.dev/filled-by",
   /**
    * Annotation on a chart's CRD that someone else installed. Lockstep does not prune such a CRD,
-   * and does not apply an update that removes or restricts a part of it.
+   * and does not apply an update that removes or restricts a part of it. It also keeps a Namespace
+   * that its previous stack protected.
    */
   shared: "lockstep.dev/shared",
   /** Label on every applied object: the ApplySet's id. */

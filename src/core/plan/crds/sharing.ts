@@ -1,7 +1,7 @@
 import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
 import { fieldPath } from "../../drift/ownership/fields/path.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
-import { fileAndLine, type Manifest, type Warning } from "../../manifests/manifest.ts";
+import { fileAndLine, type Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isCrd } from "../../model/object/kind-family.ts";
@@ -10,25 +10,15 @@ import { objectKey } from "../../model/object/object-id.ts";
 import { findFieldOwners } from "../inventory/membership.ts";
 import type { Snapshot, StackRules } from "../model/snapshot.ts";
 import type { OwnedObject, TakeOver } from "../policy/owner.ts";
+import type { Sharing } from "../policy/shared-namespace.ts";
 import { findNarrowing } from "./narrowing.ts";
-
-/**
- * How a stack treats a chart's CRD that someone else installed or changed. No write may remove or
- * restrict any part of such a CRD.
- */
-export interface SharedCrd {
-  /** The stack uses the live CRD as it is, and neither writes it nor reports its drift. */
-  readonly isReadOnly: boolean;
-  /** Whether to set `lockstep.dev/shared`. `managedFields` cannot show who installed the CRD. */
-  readonly isMarked: boolean;
-  readonly warnings: readonly Warning[];
-}
 
 type ExistingObject = OwnedObject & { readonly live: JsonObject };
 
 /**
  * Decides what happens to an existing CRD of a chart. Helm never updates one from `crds/`. By
  * default, Lockstep does if no other tool installed or changed it, or if the update only adds to it.
+ * No write may remove or restrict any part of a CRD that someone else installed or changed.
  *
  * @returns `undefined` if the object is managed like any other.
  */
@@ -36,7 +26,7 @@ export function findSharedCrd(
   manifest: Manifest,
   subject: OwnedObject & { readonly takeOver: TakeOver },
   snapshot: Snapshot,
-): SharedCrd | undefined {
+): Sharing | undefined {
   const { live, owner, takeOver } = subject;
   const { rendering } = manifest;
   if (rendering?.isInRelease !== true || !isCrd(manifest.id)) return undefined;
@@ -53,11 +43,7 @@ export function findSharedCrd(
     : undefined;
 }
 
-function leaveExisting(
-  manifest: Manifest,
-  live: JsonObject,
-  { memos, rules }: Snapshot,
-): SharedCrd {
+function leaveExisting(manifest: Manifest, live: JsonObject, { memos, rules }: Snapshot): Sharing {
   const setting =
     rules.tools?.helmRelease === undefined
       ? "helm.crds to replace"
@@ -74,7 +60,7 @@ function shareWithStack(
   manifest: Manifest,
   { live, stack }: { readonly live: JsonObject; readonly stack: string },
   { memos }: Snapshot,
-): SharedCrd | undefined {
+): Sharing | undefined {
   if (memos.call(areEquivalent, live, manifest.body)) return asReadOnly(manifest);
   const reason = `stack ${stack} manages it, and the chart's copy differs; change it there, or set helm.skipCrds there to move it to this stack`;
   return manifest.rendering?.isChartCrd === true ? asReadOnly(manifest, reason) : undefined;
@@ -84,7 +70,7 @@ function guardAgainstNarrowing(
   manifest: Manifest,
   subject: ExistingObject,
   { rules, memos }: Snapshot,
-): SharedCrd | undefined {
+): Sharing | undefined {
   const { live, owner } = subject;
   const isOurs = wasAppliedByStack(subject, rules);
   const hasSharedAnnotation = annotationOf(live, CONTROL_KEYS.shared) !== undefined;
@@ -105,7 +91,7 @@ function areEquivalent(a: JsonObject, b: JsonObject): boolean {
   return (findNarrowing(a, b) ?? findNarrowing(b, a)) === undefined;
 }
 
-function asReadOnly({ id, location }: Manifest, reason?: string): SharedCrd {
+function asReadOnly({ id, location }: Manifest, reason?: string): Sharing {
   const where = fileAndLine(location);
   const warnings =
     reason === undefined ? [] : [{ where, what: `${objectKey(id)} is left as it is: ${reason}` }];

@@ -273,9 +273,14 @@ function wasRolledOutByOtherTool({ snapshot, states, operation }: RunInputs): bo
 
 /**
  * Whether the object can show that another tool has applied the current content. Hooks and the
- * Namespace of `createNamespace` cannot. Nor can a chart's `crds/`, which Helm never updates.
+ * Namespace of `createNamespace` cannot. Nor can a chart's `crds/`, which Helm never updates, or
+ * a Namespace that another stack owns.
  */
-function canShowRollout({ manifest: { hook, isImplicit, rendering } }: ObjectState): boolean {
+function canShowRollout({
+  manifest: { hook, isImplicit, rendering },
+  sharing,
+}: ObjectState): boolean {
+  if (sharing?.isReadOnly === true) return false;
   return hook === undefined && isImplicit !== true && rendering?.isChartCrd !== true;
 }
 

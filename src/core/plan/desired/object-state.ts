@@ -20,7 +20,7 @@ import {
   objectKey,
 } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
-import { findSharedCrd, type SharedCrd } from "../crds/sharing.ts";
+import { findSharedCrd } from "../crds/sharing.ts";
 import { isMember, isOwnPath, metadataPath } from "../inventory/membership.ts";
 import { type ChosenMode, LEFT_DELETED, modeOf } from "../model/mode.ts";
 import type { Query } from "../model/plan.ts";
@@ -42,6 +42,7 @@ import {
   type TakeOver,
 } from "../policy/owner.ts";
 import { findRevertRequest, type RevertRequest } from "../policy/revert-request.ts";
+import { findSharedNamespace, type Sharing } from "../policy/shared-namespace.ts";
 import {
   type DesiredObject,
   findDataWriters,
@@ -91,14 +92,14 @@ export interface ObjectState {
   /** Flux or Argo CD may apply the same manifest. */
   readonly isSharedWithTool?: boolean;
   readonly takeOver: TakeOver;
-  /** Set for a chart's CRD that someone else installed or changed. */
-  readonly sharedCrd: SharedCrd | undefined;
+  /** Set for a chart's CRD that someone else installed or changed, and for a shared Namespace. */
+  readonly sharing: Sharing | undefined;
   /** The desired state, built from the manifest in the active revision. */
   readonly wanted: DesiredObject;
   readonly lastApplied: LastApplied;
   /** The fields that are left to a controller or ignored by a rule. */
   readonly unmanaged: UnmanagedPaths;
-  /** Warnings about unmanaged paths and shared CRDs. */
+  /** Warnings about unmanaged paths and shared objects. */
   readonly warnings: DesiredWithoutUnmanaged["warnings"];
   /** Our Apply entry still owns unmanaged paths. */
   readonly ownsUnmanagedPaths: boolean;
@@ -203,16 +204,14 @@ export function buildObjectState(
   const owner = ownerOf(key, { live, history: storedHistory }, snapshot);
   const chosenMode = modeOf(manifest, snapshot.rules);
   const takeOver = findTakeOver(manifest, { live, owner, history: storedHistory }, snapshot);
-  const sharedCrd = findSharedCrd(
-    manifest,
-    { live, owner, history: storedHistory, takeOver },
-    snapshot,
-  );
+  const subject = { live, owner, history: storedHistory, takeOver };
+  const sharing =
+    findSharedCrd(manifest, subject, snapshot) ?? findSharedNamespace(manifest, subject, snapshot);
   const revision = findAppliedRevision({ live, owner, history: storedHistory }, snapshot);
   const digest = readAppliedDigest(live, storedHistory, snapshot.rules);
   const applied = findAppliedManifest(manifest, { live, revision, digest }, snapshot);
   const { wanted, lastApplied, unmanaged, warnings, ownsUnmanagedPaths } = buildDesiredObjects(
-    { manifest, applied, live, sharedCrd },
+    { manifest, applied, live, sharing },
     snapshot,
     inputs,
   );
@@ -243,7 +242,7 @@ export function buildObjectState(
       owner.kind === "other" && takeOver.kind !== "wanted" && manifest.isImplicit !== true,
     isSharedWithTool: snapshot.rules.tools !== undefined,
     takeOver,
-    sharedCrd,
+    sharing,
     wanted,
     lastApplied: lastApplied ?? { kind: "none" },
     unmanaged,
@@ -252,7 +251,7 @@ export function buildObjectState(
     jobOutcome,
     isPending:
       jobOutcome === undefined &&
-      needsApply(wanted, { manifest, live, lastApplied, mode, sharedCrd }),
+      needsApply(wanted, { manifest, live, lastApplied, mode, sharing }),
     isRecreated: history.uid !== "" && (live === undefined || uidOf(live) !== history.uid),
     history,
     watchedEdits: findWatchedEdits(key, live, snapshot),
@@ -295,7 +294,7 @@ interface DesiredObjects
 }
 
 function buildDesiredObjects(
-  object: Pick<ObjectState, "manifest" | "live" | "sharedCrd"> & {
+  object: Pick<ObjectState, "manifest" | "live" | "sharing"> & {
     readonly applied: AppliedManifest | undefined;
   },
   snapshot: Snapshot,
@@ -303,8 +302,8 @@ function buildDesiredObjects(
 ): DesiredObjects {
   const { rules, digest, memos } = snapshot;
   const { revision } = snapshot.desired;
-  const { manifest, applied, live, sharedCrd } = object;
-  const needsSharedMark = sharedCrd?.isMarked === true;
+  const { manifest, applied, live, sharing } = object;
+  const needsSharedMark = sharing?.isMarked === true;
   const appliedBody = applied?.kind === "known" ? applied.manifest.body : undefined;
   const dataWriters = findDataWriters(
     { live, manifestBody: manifest.body, applied: appliedBody },
@@ -323,7 +322,7 @@ function buildDesiredObjects(
       needsSharedMark,
     ),
     unmanaged,
-    warnings: sharedCrd === undefined ? warnings : [...warnings, ...sharedCrd.warnings],
+    warnings: sharing === undefined ? warnings : [...warnings, ...sharing.warnings],
     ownsUnmanagedPaths,
   };
   if (applied?.kind !== "known") return { lastApplied: applied, ...fromGit };
@@ -379,7 +378,7 @@ function ownerOf(
 /** Whether the object is missing, or a change from Git or a restart is still to be applied. */
 export function needsApply(
   wanted: DesiredObject,
-  item: Pick<ObjectState, "manifest" | "live" | "mode" | "sharedCrd"> &
+  item: Pick<ObjectState, "manifest" | "live" | "mode" | "sharing"> &
     Pick<DesiredObjects, "lastApplied">,
 ): boolean {
   return (
@@ -390,16 +389,16 @@ export function needsApply(
 
 /**
  * Whether a live object is treated like one outside the stack, because Lockstep never updates it.
- * That applies in mode `create-only` or `off`, to a read-only shared CRD, and to the Namespace of
+ * That applies in mode `create-only` or `off`, to a read-only shared object, and to the Namespace of
  * `createNamespace`. Gates use its live state, and do not wait for its pending change.
  */
 export function isTreatedAsExternal({
   manifest,
   live,
   mode,
-  sharedCrd,
-}: Pick<ObjectState, "manifest" | "live" | "mode" | "sharedCrd">): boolean {
-  if (sharedCrd?.isReadOnly === true) return true;
+  sharing,
+}: Pick<ObjectState, "manifest" | "live" | "mode" | "sharing">): boolean {
+  if (sharing?.isReadOnly === true) return true;
   const isNeverUpdated =
     manifest.isImplicit === true || mode.mode === "create-only" || mode.mode === "off";
   return live !== undefined && isNeverUpdated;

@@ -128,7 +128,7 @@ export function decideDrift(
     isReportable(each, {
       isNew: item.lastApplied.kind === "none",
       isVerified: result === "verified",
-      isSharedCrd: item.sharedCrd !== undefined,
+      isSharedCrd: item.sharing !== undefined,
     }),
   );
   const isChecked = result === "verified" || dryRunApplied !== undefined;

@@ -63,10 +63,11 @@ function explainKeptByRules(object: JsonObject, rules: Snapshot["rules"]): strin
   if (isCrd(id) && rules.skipsCrds === true) {
     return "no CRD is pruned while helm.skipCrds is set, or helm.crds has skip";
   }
-  if (isCrd(id) && annotationOf(object, CONTROL_KEYS.shared) !== undefined) {
-    return "someone else installed it";
-  }
   const kind = kindKey(id);
+  if (annotationOf(object, CONTROL_KEYS.shared) !== undefined) {
+    if (isCrd(id)) return "someone else installed it";
+    if (kind === "Namespace") return "its previous stack protected it; delete it by hand";
+  }
   if (isProtectedKind(id) && !rules.prune.unprotected.has(kind)) {
     return `a ${id.kind} is only pruned when prune.allowKinds lists ${kind}`;
   }

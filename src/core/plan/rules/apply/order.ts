@@ -17,7 +17,7 @@ import { checkReadable } from "./readable.ts";
 import { checkReplacement } from "./replacement.ts";
 import { checkRestartLimit } from "./restart-limit.ts";
 import { checkRevertibleDrift } from "./revertible-drift.ts";
-import { checkCrdRevert, checkSharedCrd } from "./shared-crd.ts";
+import { checkCrdRevert, checkSharedObject } from "./shared-object.ts";
 import { checkStackDependencies } from "./stack-dependencies.ts";
 import type {
   ApplyHold,
@@ -41,7 +41,7 @@ export const OBJECT_RULES: RuleList<ObjectSubject, ApplyHold> = {
     checkKindServed,
     checkReadable,
     checkImplicitNamespace,
-    checkSharedCrd,
+    checkSharedObject,
     checkOwner,
     checkTerminating,
   ],
