@@ -26,6 +26,7 @@ import { parseFailure, updateFailure } from "../../../src/core/plan/inventory/st
 import { readFights, renderFights } from "../../../src/core/plan/inventory/stored-fights.ts";
 import { parseRollback } from "../../../src/core/plan/inventory/stored-rollback.ts";
 import { readStatus, renderStatusText } from "../../../src/core/plan/inventory/stored-status.ts";
+import { parseUpgrade } from "../../../src/core/plan/inventory/stored-upgrade.ts";
 import { redactEntry } from "../../../src/core/report/documents/redaction.ts";
 import {
   appendRollouts,
@@ -206,6 +207,16 @@ describeParser("a rollback", {
     ...ROLLBACK,
     toInputs: "a",
     seen: { commit: "b", baseline: { inputs: "c", declared: "d" } },
+  }),
+});
+
+describeParser("an upgrade of the agent", {
+  parse: parseUpgrade,
+  write: JSON.stringify,
+  samples: jsonSamples({
+    edition: 2,
+    from: "a",
+    hold: { commit: "b", settings: "c", runs: "a", sharedCommit: true, pending: [ID], done: [ID] },
   }),
 });
 

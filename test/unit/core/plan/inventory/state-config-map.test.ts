@@ -34,7 +34,7 @@ describe("the state ConfigMap", () => {
       hooks: "",
       release: "",
       receipts: "",
-      upgrade: fc.constant(EMPTY_STORED_STATE.upgrade),
+      upgrade: EMPTY_STORED_STATE.upgrade,
       restarts: "",
       suspension: undefined,
     };
@@ -52,7 +52,7 @@ describe("the state ConfigMap", () => {
             applyset.kubernetes.io/tooling: lockstep/1.2.3
             applyset.kubernetes.io/contains-group-kinds: ConfigMap,Deployment.apps
             applyset.kubernetes.io/additional-namespaces: bar,shop
-        data: { revision: c0ffee, status.json: "{}" }`),
+        data: { revision: c0ffee, status.json: "{}", upgrade: '{"edition":2}' }`),
     );
   });
 
@@ -73,6 +73,7 @@ describe("the state ConfigMap", () => {
       hooks: fc.string(),
       release: fc.string(),
       receipts: fc.string(),
+      upgrade: fc.constant(EMPTY_STORED_STATE.upgrade),
       restarts: fc.string(),
       endedJobs: fc
         .dictionary(
