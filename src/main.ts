@@ -42,6 +42,7 @@ import { Receiver } from "./adapters/notifications/receiver.ts";
 import { openArtifactOrRepository } from "./adapters/render/artifact/opener.ts";
 import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
+import { Shutdown } from "./adapters/runtime/shutdown.ts";
 import { tuneV8 } from "./adapters/runtime/v8-flags.ts";
 import { PreviewPublisher, type PublisherPorts } from "./agent/previews/publisher.ts";
 import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
@@ -91,7 +92,6 @@ const environment = { ...readEnvironment(process.env), recordCredentials };
 
 const clock = createSystemClock();
 const metrics = createMetrics();
-const shutdown = new AbortController();
 /** Prints errors and progress to stderr. With `--log-format json`, they go to the log instead. */
 let screen = maskScreen(openScreen(process.stderr, environment), mask);
 const logSink = createLogSink((text) => {
@@ -105,12 +105,7 @@ const log = createLog(
   },
   credentials.known,
 );
-
-/**
- * The time from the first signal to a forced exit. Supervisors usually wait at least ten seconds
- * before they send SIGKILL.
- */
-const SHUTDOWN_TIMEOUT_MS = 4_000;
+const shutdown = new Shutdown(process, log);
 
 const OFFLINE_COMMANDS: ReadonlySet<string> = new Set(["graph", "init", "validate"]);
 
@@ -163,7 +158,8 @@ export async function main(
   process.once("exit", abortRenders);
   // A signal is the normal way to stop `run`. For any other command it means that the work is
   // incomplete.
-  listenForSignals(command.name === "run" ? EXIT_CODES.success : EXIT_CODES.notInSync);
+  const exitCodeOnSignal = command.name === "run" ? EXIT_CODES.success : EXIT_CODES.notInSync;
+  shutdown.listenForSignals(exitCodeOnSignal, EXIT_CODES.requestFailed);
   // The clock's timers do not keep the process alive, so this one does while a command runs.
   const keepAlive = setInterval(() => undefined, 60_000);
   const stopOverrunTimer = watchForOverrun(command, {
@@ -171,7 +167,7 @@ export async function main(
     countRequests: () => connection?.cluster.requestCounts(),
     onOverrun(timeoutMs) {
       log.error(`timed out after ${durationText(timeoutMs)}, waiting for a request or a render`);
-      shutDown(EXIT_CODES.requestFailed);
+      shutdown.start(EXIT_CODES.requestFailed);
     },
   });
   try {
@@ -214,31 +210,6 @@ function handleError(error: unknown, command: Parameters<typeof showApiError>[0]
   }
   log.error(`internal error; please report it: ${stackTraceOf(error)}`);
   return EXIT_CODES.internalError;
-}
-
-/** The first signal starts a graceful shutdown. A second signal, or the time-out, exits at once. */
-function listenForSignals(exitCode: number): void {
-  for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    process.on(signal, () => {
-      if (shutdown.signal.aborted) process.exit(EXIT_CODES.requestFailed);
-      shutDown(exitCode);
-    });
-  }
-}
-
-/** Asks the command to stop, and exits with `exitCode` if it does not. */
-function shutDown(exitCode: number): void {
-  shutdown.abort();
-  setTimeout(forceExit, SHUTDOWN_TIMEOUT_MS, exitCode).unref();
-}
-
-/**
- * Exits without waiting for pending requests. That is safe, because all state is in the cluster and
- * the repository, and the Lease expires.
- */
-function forceExit(exitCode: number): void {
-  log.warn("shutdown timed out; abandoning pending requests");
-  process.exit(exitCode);
 }
 
 function createCommandContext(

@@ -114,6 +114,17 @@ export function parseHookState(text: string): HookState | undefined {
   };
 }
 
+/** Whether the text has a header, and each line after it has the status of a run or is the pause. */
+export function isHookStateIntact(text: string): boolean {
+  const lines = text.trimEnd().split("\n").slice(1);
+  return (
+    parseHookState(text) !== undefined &&
+    lines.every(
+      (line) => line.startsWith("pause ") || STATUSES.some((each) => line.includes(` ${each} `)),
+    )
+  );
+}
+
 function readPause([, stageText, start, end, ...keyTexts]: readonly string[]):
   | RecordedPause
   | undefined {

@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { parseHookState } from "../../manifests/hooks/state.ts";
+import { isHookStateIntact } from "../../manifests/hooks/state.ts";
 import { utf8Size } from "../../model/base/encoding.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { hasTrailer } from "../../model/base/trailer.ts";
@@ -172,7 +172,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
       ...text("hooks"),
       damage: {
         key: "hooks",
-        isIntact: (hooks) => parseHookState(hooks) !== undefined,
+        isIntact: isHookStateIntact,
         risk: "may run finished hooks again",
       },
     },

@@ -76,14 +76,56 @@ describe("a forbidden read", () => {
         cluster: fake.cluster,
         sha256: () => "",
       };
-      const search = async () =>
-        findOrphans(fake.reconciler.setup.config, { manifests: [] }, options);
+      async function search() {
+        return findOrphans(fake.reconciler.setup.config, { manifests: [] }, options);
+      }
       expect((await search()).readFailures).toEqual([]);
       forbid(fake, request);
       expect((await search()).readFailures).toEqual(["IAM says no"]);
     },
   );
 });
+
+/** Restarts the agent. It may list `kind` only in `namespaces`. */
+function restart(earlier: FakeStack, kind: string, namespaces: readonly string[]): FakeStack {
+  const { cluster } = earlier;
+  function isDenied(selection: ObjectSelection): boolean {
+    const isMember = selection.kind === kind && selection.labelSelector !== "";
+    return isMember && !namespaces.includes(selection.namespace);
+  }
+  cluster.list = async (selection) => {
+    if (isDenied(selection)) throw new ClusterError("forbidden", "IAM says no");
+    return FakeCluster.prototype.list.call(cluster, selection);
+  };
+  cluster.watch = (selection, onChange) => {
+    const watch = FakeCluster.prototype.watch.call(cluster, selection, onChange);
+    if (!isDenied(selection)) return watch;
+    watch.stop();
+    const denial = { kind: "unreadable", code: "forbidden", objects: new Map() } as const;
+    return {
+      selection,
+      state: () => ({ ...watch.state(), ...denial }),
+      relist: () => undefined,
+      stop: () => undefined,
+    };
+  };
+  return openFakeStack({ reuseFrom: earlier });
+}
+
+async function sync(fake: FakeStack): Promise<ApplySetScope> {
+  for (let count = 0; count < 3; count += 1) await pass(fake);
+  const { content } = await fake.reconciler.state.read();
+  await fake.reconciler.close();
+  return content.scope;
+}
+
+async function openWith(files: Record<string, string>): Promise<FakeStack> {
+  const fake = openFakeStack();
+  fake.cluster.namespaces.add("bank");
+  fake.source.commit(files);
+  await sync(fake);
+  return fake;
+}
 
 describe("an inventory under roles for single namespaces", () => {
   const IN_SHOP = { "a.yaml": configMapText("a", "1") };
@@ -93,47 +135,6 @@ describe("an inventory under roles for single namespaces", () => {
   const SECRET = {
     "s.yaml": "{apiVersion: v1, kind: Secret, metadata: {name: s, namespace: bank}}",
   };
-
-  /** Restarts the agent. It may list `kind` only in `namespaces`. */
-  function restart(earlier: FakeStack, kind: string, namespaces: readonly string[]): FakeStack {
-    const { cluster } = earlier;
-    function isDenied(selection: ObjectSelection): boolean {
-      const isMember = selection.kind === kind && selection.labelSelector !== "";
-      return isMember && !namespaces.includes(selection.namespace);
-    }
-    cluster.list = async (selection) => {
-      if (isDenied(selection)) throw new ClusterError("forbidden", "IAM says no");
-      return FakeCluster.prototype.list.call(cluster, selection);
-    };
-    cluster.watch = (selection, onChange) => {
-      const watch = FakeCluster.prototype.watch.call(cluster, selection, onChange);
-      if (!isDenied(selection)) return watch;
-      watch.stop();
-      const denial = { kind: "unreadable", code: "forbidden", objects: new Map() } as const;
-      return {
-        selection,
-        state: () => ({ ...watch.state(), ...denial }),
-        relist: () => undefined,
-        stop: () => undefined,
-      };
-    };
-    return openFakeStack({ reuseFrom: earlier });
-  }
-
-  async function sync(fake: FakeStack): Promise<ApplySetScope> {
-    for (let count = 0; count < 3; count += 1) await pass(fake);
-    const { content } = await fake.reconciler.state.read();
-    await fake.reconciler.close();
-    return content.scope;
-  }
-
-  async function openWith(files: Record<string, string>): Promise<FakeStack> {
-    const fake = openFakeStack();
-    fake.cluster.namespaces.add("bank");
-    fake.source.commit(files);
-    await sync(fake);
-    return fake;
-  }
 
   test.each([
     ["ConfigMap", "ConfigMap/bank/b", IN_BANK],
@@ -162,6 +163,7 @@ describe("damage to the state ConfigMap", () => {
   test.each([
     ["rollback", '{"to":"c0ffee","fr'],
     ["hooks", "upgrad 1 2"],
+    ["hooks", "upgrade 1 2\nJob.batch/shop/migrate compl"],
     ["hotfixes", '{"records":[{"id":7}],"requests":[]}'],
     ["endedJobs", "Job.batch/shop/migrate compl"],
     ["keptSecrets", "db password"],
