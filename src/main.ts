@@ -76,7 +76,6 @@ import {
 } from "./core/config/agent-config.ts";
 import { AgentError } from "./core/model/base/errors.ts";
 import type { Problem } from "./core/model/base/problem.ts";
-import { durationText } from "./core/model/base/text.ts";
 import { KnownCredentials } from "./core/model/masking/known-credentials.ts";
 import { OutputMask } from "./core/model/masking/output-mask.ts";
 import type { LeasePort } from "./ports/lease-port.ts";
@@ -165,10 +164,8 @@ export async function main(
   const stopOverrunTimer = watchForOverrun(command, {
     clock,
     countRequests: () => connection?.cluster.requestCounts(),
-    onOverrun(timeoutMs) {
-      log.error(`timed out after ${durationText(timeoutMs)}, waiting for a request or a render`);
-      shutdown.start(EXIT_CODES.requestFailed);
-    },
+    log,
+    onOverrun: () => shutdown.start(EXIT_CODES.requestFailed),
   });
   try {
     return await runCommand(command, createCommandContext(command, version));

@@ -1,8 +1,10 @@
 // The last line of defence for `--timeout`. Each command ends its own wait on time, but a server
 // that never answers can also hold it before or after that wait.
 
+import { durationText } from "../../core/model/base/text.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
 import type { Command } from "../arguments/command.ts";
 
 /** The time for the requests before and after a command's wait. */
@@ -17,13 +19,14 @@ interface OverrunOptions {
   readonly clock: ClockPort;
   /** `undefined` before the cluster is connected. */
   readonly countRequests: () => ReturnType<ClusterPort["requestCounts"]> | undefined;
-  readonly onOverrun: (timeoutMs: number) => void;
+  readonly log: Pick<LogPort, "error">;
+  readonly onOverrun: () => void;
 }
 
 /** Calls back if a command runs well past its `--timeout`. @returns a function that cancels this. */
 export function watchForOverrun(
   command: Command,
-  { clock, countRequests, onOverrun }: OverrunOptions,
+  { clock, countRequests, log, onOverrun }: OverrunOptions,
 ): () => void {
   if (!("timeoutMs" in command)) return () => undefined;
   const { name, timeoutMs } = command;
@@ -34,7 +37,10 @@ export function watchForOverrun(
     if (name === "release" && (writes > 0 || reads > lastReads)) {
       lastReads = reads;
       cancel = clock.after(GRACE_MS, check);
-    } else onOverrun(timeoutMs);
+      return;
+    }
+    log.error(`timed out after ${durationText(timeoutMs)}, waiting for a request or a render`);
+    onOverrun();
   }
   const planMs = name === "rollback" ? rollbackPlanTimeoutMs(timeoutMs) : 0;
   let cancel = clock.after(planMs + timeoutMs + GRACE_MS, check);

@@ -10,7 +10,7 @@ import {
   parseKind,
 } from "../../../core/model/object/object-id.ts";
 import { ANY_KIND } from "../../../core/plan/inventory/apply-set.ts";
-import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
+import { hasInventory, readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
 import { failedRelease, releaseObject } from "../../apply/release.ts";
@@ -173,7 +173,9 @@ async function findKinds(
   const { cluster } = stack.ports;
   const recordedKinds = stateConfigMaps.flatMap((live) => readStoredState(live).scope.kinds);
   const isInventoryComplete =
-    stateConfigMaps.length > 0 && !recordedKinds.some((kind) => parseKind(kind).kind === ANY_KIND);
+    stateConfigMaps.length > 0 &&
+    stateConfigMaps.every(hasInventory) &&
+    !recordedKinds.some((kind) => parseKind(kind).kind === ANY_KIND);
   if (isInventoryComplete) return [...new Set(recordedKinds)].toSorted();
   const applySetIds = [stack.applySetId, ...stack.earlierApplySetIds];
   const labelSelector = `${CONTROL_KEYS.partOf} in (${applySetIds.join(",")})`;

@@ -8,11 +8,12 @@ function watch(commandLine: string) {
   if (!parsed.ok) throw new Error(`not a command: ${commandLine}`);
   const clock = new FakeClock();
   const counts = { reads: 0, writes: 0, watches: 0 };
-  const overruns: number[] = [];
+  const overruns: string[] = [];
   const stop = watchForOverrun(parsed.value, {
     clock,
     countRequests: () => counts,
-    onOverrun: (timeoutMs) => overruns.push(timeoutMs),
+    log: { error: (message) => overruns.push(message.split(",")[0] ?? "") },
+    onOverrun: () => overruns.push("stopped"),
   });
   return { clock, counts, overruns, stop };
 }
@@ -28,7 +29,7 @@ test.each([
   await clock.advance(afterMs - 1);
   expect(overruns).toEqual([]);
   await clock.advance(1);
-  expect(overruns).toEqual([20_000]);
+  expect(overruns).toEqual(["timed out after 20s", "stopped"]);
 });
 
 test("a command that has ended, or has no timeout, is not stopped", async () => {
@@ -48,5 +49,5 @@ test("`release` goes on while it reads, and once it has written", async () => {
   await reading.clock.advance(16_000);
   expect(reading.overruns).toEqual([]);
   for (const { clock } of [reading, writing]) await clock.advance(600_000);
-  expect([reading.overruns, writing.overruns]).toEqual([[1_000], []]);
+  expect([reading.overruns, writing.overruns]).toEqual([["timed out after 1s", "stopped"], []]);
 });
