@@ -237,14 +237,14 @@ function createCommandContext(
     locateSource: async (argument, folders) =>
       locateSource(argument, folders, {
         ...environment,
-        workDir: await temporaryFolder(),
+        workDir: await temporaryFolder(process),
         configFolder: process.cwd(),
         token: tokenOf(argument),
       }),
     checkPush: async (config, stack) =>
       checkPushAccess(stack.source, sourceOptionsOf(config, stack, configFolder)),
     createFile: createConfigFile,
-    temporaryFolder,
+    temporaryFolder: async () => temporaryFolder(process),
     sha256: sha256Base64Url,
     isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
     version,
@@ -265,7 +265,7 @@ function createCommandContext(
       const { runDemoActs } = await import("../simulator/src/demo/runner.ts");
       // The folder is removed only when the process exits, even by force. The embedded cluster
       // in it has stopped by then.
-      const folder = await temporaryFolder("lockstep-demo-");
+      const folder = await temporaryFolder(process, "lockstep-demo-");
       return runDemoActs(options, openDemoEnvironment(folder), context);
     },
     // Starts the HTTP servers for probes, the status page and webhooks.

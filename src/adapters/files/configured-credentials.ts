@@ -3,7 +3,7 @@ import pLimit from "p-limit";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { listSecretUses } from "../../core/config/secret-refs.ts";
 import { isCredentialName } from "../../core/model/base/credential-names.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
+import { AgentError } from "../../core/model/base/errors.ts";
 import type { KnownCredentials } from "../../core/model/masking/known-credentials.ts";
 import type { CredentialsPort } from "../../ports/credentials-port.ts";
 import type { SecretReader } from "../../ports/secret-reader.ts";
@@ -78,7 +78,10 @@ export class ConfiguredCredentials implements CredentialsPort {
     for (const [key, read] of this.#secretReads) {
       if (read === "started") continue;
       this.#secretReads.set(key, "started");
-      const reading = this.#limit(read).catch(skipUnreadable);
+      const reading = this.#limit(read).catch((error: unknown) => {
+        skipUnreadable(error);
+        if (error.code === "unreachable") this.#secretReads.set(key, read);
+      });
       this.#secretsRead = Promise.all([this.#secretsRead, reading]).then(() => undefined);
     }
     const fileReads = [...this.#files.values()].map(async (file) =>
@@ -108,6 +111,6 @@ function credentialSettingsOf(stack: StackConfig): readonly (object | undefined)
 }
 
 /** The code that needs a credential reports why it cannot be read. */
-function skipUnreadable(error: unknown): void {
-  if (!(error instanceof SourceError)) throw error;
+function skipUnreadable(error: unknown): asserts error is AgentError {
+  if (!(error instanceof AgentError)) throw error;
 }

@@ -19,9 +19,12 @@ async function makeTemporaryFolder(prefix: string): Promise<string> {
 }
 
 /** A folder that is removed when the process exits. */
-export async function temporaryFolder(prefix = "lockstep-"): Promise<string> {
+export async function temporaryFolder(
+  host: Pick<NodeJS.Process, "once">,
+  prefix = "lockstep-",
+): Promise<string> {
   const folder = await makeTemporaryFolder(prefix);
   // An exit handler must be synchronous.
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+  host.once("exit", () => rmSync(folder, { recursive: true, force: true }));
   return folder;
 }

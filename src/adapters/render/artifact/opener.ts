@@ -22,10 +22,14 @@ export function openArtifactOrRepository(
   if (artifact === undefined) {
     return openSource(config, { ...options, ...checkRedirectsOf(config.url, options) });
   }
-  const { workDir, configFolder, httpsProxy, noProxy, extraCaFile } = options;
+  const { workDir, configFolder, httpsProxy, noProxy, extraCaFile, recordCredentials } = options;
   const { remotes = { allowHosts: [], credentials: [] } } = options;
   const server = serverSettingsOf(CONFIG_KEY, artifact.url, artifact, options);
-  const access = new RemoteAccess({ ...remotes, server }, configFolder, variables);
+  const access = new RemoteAccess(
+    { ...remotes, server, recordCredentials },
+    configFolder,
+    variables,
+  );
   const http = new Downloader(access, { httpsProxy, noProxy, extraCaFile, timeoutMs: TIMEOUT_MS });
   const url = access.registryUrl(new URL(artifact.url.replace(/^oci:/, "https:")));
   function openRegistry(): Registry {
