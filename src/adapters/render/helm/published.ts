@@ -58,8 +58,9 @@ export async function resolveVersion(
   { downloadsFrom, repositories, profile }: ChartSources,
 ): Promise<string> {
   if (!hasFloatingVersion(chart)) return chart.version;
-  if (gitUrlOf(chart.repository) !== undefined)
+  if (gitUrlOf(chart.repository) !== undefined) {
     return resolveGitVersion(chart, repositories, profile.tags);
+  }
   const downloads = downloadsFrom(chart.repository);
   if (!chart.repository.startsWith("oci:")) return resolveInIndex(chart, downloads, profile);
   const tagged = { ...chart, version: await chooseTag(chart, downloads, profile) };
@@ -76,8 +77,8 @@ async function chooseTag(
   // A tag such as `1.2`, `20260101` or `1.2-alpine` also parses as a range.
   const mayBeTag = parseLooseVersion(version) !== undefined;
   const prefersTag = profile.chartRanges === "helm" && !/^v?\d+(?:\.\d+)?$/.test(version);
-  if ((mayBeTag && (followTag === true || prefersTag)) || parseVersionRange(version) === undefined)
-    return version;
+  const isTag = mayBeTag && (followTag === true || prefersTag);
+  if (isTag || parseVersionRange(version) === undefined) return version;
   try {
     return await findHighestTag(chart, downloads, profile);
   } catch (error) {

@@ -39,6 +39,8 @@ export interface Profile {
   readonly appliesAllAfterHooks: boolean;
   /** Whether a chart's existing CRDs stay as they are if Helm's last revision used client-side apply. */
   readonly crdsFollowApplyMethod: boolean;
+  /** What a Git source without a ref follows: a branch, or `HEAD`, the server's default branch. */
+  readonly defaultRef: "main" | "master" | "HEAD";
   /**
    * How a range chooses among Git and OCI tags. Source: version/version.go and git/gogit/clone.go in
    * github.com/fluxcd/pkg, and util/versions in github.com/argoproj/argo-cd.
@@ -69,6 +71,7 @@ export const PROFILES = {
     substitutesWithoutVariables: true,
     appliesAllAfterHooks: false,
     crdsFollowApplyMethod: false,
+    defaultRef: "main",
     tags: { versions: "strict", ties: "highest-build-metadata" },
     chartRanges: "helm",
   },
@@ -87,6 +90,7 @@ export const PROFILES = {
     substitutesWithoutVariables: false,
     appliesAllAfterHooks: false,
     crdsFollowApplyMethod: false,
+    defaultRef: "master",
     tags: { versions: "three-numbers", ties: "newest" },
     chartRanges: "tags",
   },
@@ -105,6 +109,7 @@ export const PROFILES = {
     substitutesWithoutVariables: false,
     appliesAllAfterHooks: true,
     crdsFollowApplyMethod: true,
+    defaultRef: "master",
     tags: { versions: "three-numbers", ties: "newest" },
     chartRanges: "tags",
   },
@@ -123,6 +128,7 @@ export const PROFILES = {
     substitutesWithoutVariables: true,
     appliesAllAfterHooks: true,
     crdsFollowApplyMethod: false,
+    defaultRef: "HEAD",
     tags: { versions: "any", ties: "first-name" },
     chartRanges: "tags",
   },

@@ -52,10 +52,7 @@ export function inherit(configuredParent: StackConfig, declared: ParsedDeclarati
   const info = buildChildInfo(parent, declared, sharesCommit);
   const source = sharesCommit
     ? parent.source
-    : withTagRules(
-        withSecretRefs(buildSeparateSource(inherited, own.source), own.source),
-        declaration.tool?.name ?? own.source.conventions,
-      );
+    : separateSourceOf(inherited, own.source, declaration);
   return {
     ...inherited,
     name: own.name,
@@ -173,12 +170,21 @@ function sharesRepositoryAndRef(parentSource: SourceConfig, declared: ParsedDecl
   );
 }
 
+function separateSourceOf(
+  inherited: StackConfig,
+  own: SourceConfig,
+  { tool }: Declaration,
+): SourceConfig {
+  const source = withSecretRefs(withInheritedAccess(inherited, own), own);
+  return withTagRules(source, tool?.name ?? own.conventions);
+}
+
 /**
  * The source of a child in another repository or ref. With the inherited URL, it keeps all
  * inherited credentials. Another SSH URL gets the inherited SSH key. Another HTTP(S) URL gets its
  * host's entry in `source.credentials`, or else the inherited token if the server is the same.
  */
-function buildSeparateSource({ source, remotes }: StackConfig, own: SourceConfig): SourceConfig {
+function withInheritedAccess({ source, remotes }: StackConfig, own: SourceConfig): SourceConfig {
   const { url, branch, tag, semver, commit, revision, artifact, path } = own;
   const location = { url, branch, tag, semver, commit, revision, artifact, path };
   const verification = { verify: source.verify };

@@ -42,9 +42,8 @@ function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
   // An artifact's host must be in `source.allowHosts`, like a chart's.
   if (child.parent.sharesCommit || child.source.artifact !== undefined) return undefined;
   if (hasSameRepositoryAndRef(child.source, toolChildDefaultsOf(parent).source)) return undefined;
-  if (isListedRepository(child.source.url, parent.children?.allow.repositories ?? []))
-    return undefined;
-  const { revision, defaultBranch } = child.source;
+  const { url, revision, defaultBranch } = child.source;
+  if (isListedRepository(url, parent.children?.allow.repositories ?? [])) return undefined;
   const headSuffix =
     revision === "HEAD" && defaultBranch !== undefined ? `: HEAD is branch ${defaultBranch}` : "";
   return {

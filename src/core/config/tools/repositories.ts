@@ -52,13 +52,7 @@ function isSameRef(wanted: JsonObject, source: SourceConfig): boolean {
   const revision = textAt(wanted, "revision");
   // A local checkout is taken to match whichever branch the object names.
   const isLocal = repositoryKey(source.url) === undefined;
-  // Without the server's answer, as offline, `HEAD` is taken to match a source on `main` or `master`.
-  const { branch, defaultBranch } = source;
-  const isOnDefaultBranch =
-    defaultBranch === undefined
-      ? isLocal || DEFAULT_BRANCHES.has(branch)
-      : defaultBranch === branch;
-  const matchesViaHead = revision === "HEAD" && isOnDefaultBranch;
+  const matchesViaHead = revision === "HEAD" && isOnDefaultBranch(source, isLocal);
   // Argo CD's `revision` may be a tag. Treat it as a branch only if it is `main` or `master`, and
   // the source also follows one of those two.
   const wantsBranch =
@@ -70,6 +64,12 @@ function isSameRef(wanted: JsonObject, source: SourceConfig): boolean {
   const prefix = key === "tag" ? "refs/tags/" : "refs/heads/";
   const name = revision ?? textAt(wanted, key);
   return name === ref[key] || name === `${prefix}${textAt(ref, key)}`;
+}
+
+/** Without the server's answer, `main`, `master` and any local branch count as the default. */
+function isOnDefaultBranch({ branch, defaultBranch }: SourceConfig, isLocal: boolean): boolean {
+  if (defaultBranch !== undefined) return defaultBranch === branch;
+  return isLocal || DEFAULT_BRANCHES.has(branch);
 }
 
 function refOf({ branch, tag, semver, commit, revision }: SourceConfig): JsonObject {

@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { PROFILES } from "../../../catalogue/profiles/profiles.ts";
 import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import { GIT_PREFIX } from "../../../manifests/render/published-chart.ts";
 import { withoutTrailing } from "../../../model/base/text.ts";
@@ -142,7 +143,7 @@ function chartOf(source: JsonObject): JsonObject {
   const url = withoutTrailing(textAt(source, "repoURL") ?? "", "/");
   if (!isPublishedChart(source)) {
     const name = normalizeFolder(textAt(source, "path") ?? "");
-    const version = nonEmptyAt(source, "targetRevision") ?? "HEAD";
+    const version = nonEmptyAt(source, "targetRevision") ?? PROFILES.Application.defaultRef;
     return { repository: GIT_PREFIX + url, name, version };
   }
   const revision = nonEmptyAt(source, "targetRevision") ?? "*";

@@ -1,3 +1,4 @@
+import { PROFILES } from "../../../catalogue/profiles/profiles.ts";
 import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import {
   isJsonObject,
@@ -40,7 +41,7 @@ export function isPublishedChart(source: JsonObject): boolean {
 
 /** Converts an Argo CD Git source to a stack's `source.url` and `source.revision`. */
 export function urlAndRevisionOf(source: JsonObject): JsonObject {
-  const revision = nonEmptyAt(source, "targetRevision") ?? "HEAD";
+  const revision = nonEmptyAt(source, "targetRevision") ?? PROFILES.Application.defaultRef;
   return { url: textAt(source, "repoURL") ?? "", revision };
 }
 
@@ -127,7 +128,7 @@ function canShareStackWithChart(source: JsonObject, references: readonly JsonObj
 
 function repositoryAndRevisionOf(source: JsonObject): string {
   const repository = repositoryOrFolderKey(textAt(source, "repoURL") ?? "");
-  return `${repository} ${nonEmptyAt(source, "targetRevision") ?? "HEAD"}`;
+  return `${repository} ${nonEmptyAt(source, "targetRevision") ?? PROFILES.Application.defaultRef}`;
 }
 
 function shortNameOf(source: JsonObject): string {

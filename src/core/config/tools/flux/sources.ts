@@ -1,3 +1,4 @@
+import { PROFILES } from "../../../catalogue/profiles/profiles.ts";
 import { isWithin, normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import { splitDigest } from "../../../manifests/render/published-chart.ts";
 import type { Parsed } from "../../../model/base/problem.ts";
@@ -108,7 +109,7 @@ function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
 
 /** The ref that Flux follows. Source: `clone` in git/gogit/client.go of github.com/fluxcd/pkg. */
 function gitRefOf({ ref }: SourceSpec): JsonObject | undefined {
-  const { commit, name, tag, semver, branch = "master" } = ref;
+  const { commit, name, tag, semver, branch = PROFILES.Kustomization.defaultRef } = ref;
   if (commit !== undefined) return { commit };
   if (name !== undefined) {
     const [, type, short] = /^refs\/(heads|tags)\/(.+)$/.exec(name) ?? [];

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { PROFILES } from "../../../../catalogue/profiles/profiles.ts";
 import {
   ancestorsOf,
   folderOf,
@@ -57,7 +58,7 @@ export class GitGenerators {
 
   async run(git: GitGeneratorSpec): Promise<readonly Parameters[]> {
     const prefix = git.pathParamPrefix ?? "";
-    if (!this.#commit.matchesSource(git.repoURL, git.revision || "HEAD")) {
+    if (!this.#commit.matchesSource(git.repoURL, git.revision || PROFILES.Application.defaultRef)) {
       throw new GeneratorError(
         "a Git generator names another repository or revision than the set reads",
         "one repository and revision in each set; if it is a template, the parent stack's",

@@ -1,3 +1,4 @@
+import { PROFILES } from "../../../../catalogue/profiles/profiles.ts";
 import type { Problem } from "../../../../model/base/problem.ts";
 import {
   type Json,
@@ -78,7 +79,7 @@ function findSource(
     .flatMap((entry) => [entry, ...nestedGeneratorsOf(entry)])
     .map((entry) => ({
       url: textAt(entry, "git", "repoURL") ?? "",
-      revision: textAt(entry, "git", "revision") || "HEAD",
+      revision: textAt(entry, "git", "revision") || PROFILES.Application.defaultRef,
     }))
     .find(({ url, revision }) => url !== "" && !(url + revision).includes("{{"));
 }
