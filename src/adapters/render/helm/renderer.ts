@@ -109,27 +109,20 @@ async function prepare(
     return path !== undefined && inputs.repositoryPaths().has(path) ? path + line : undefined;
   }
   const chartYamlPath = inputs.repositoryPathOf(`${chartBuildPath}/Chart.yaml`);
-  const isOffline = clusterCapabilities === undefined;
   const build = {
     where,
     inputs,
     buildPath: chartBuildPath,
     args,
     capabilities,
-    isOffline,
+    isOffline: clusterCapabilities === undefined,
     pathOf,
     locate,
   };
   const chartKey = inputs.digest([...args, ...serializeNonArgumentSettings(context.helm)]);
+  const { kubeVersion, apiVersions } = capabilities;
   return {
-    key: sha256Hex(
-      JSON.stringify([
-        chartKey,
-        capabilities.kubeVersion,
-        capabilities.apiVersions,
-        context.helm.crds,
-      ]),
-    ),
+    key: sha256Hex(JSON.stringify([chartKey, kubeVersion, apiVersions, context.helm.crds])),
     chartKey,
     // The caller treats a Chart.yaml in `includedPaths` as part of this render, and skips that
     // chart. Omit this chart's own Chart.yaml: it may be a symlink into another chart, which must

@@ -1,13 +1,16 @@
 import type { JsonObject } from "../../model/object/json.ts";
+import { diffJson } from "./fields/diff.ts";
 import {
   type FieldSet,
   fieldSetOf,
   filterSet,
   isEmptySet,
+  nodeAt,
   sortedNodes,
   unionAll,
 } from "./fields/field-set.ts";
 import type { ManagerEntry } from "./fields/manager-entry.ts";
+import { shapeOf } from "./fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "./fields/path.ts";
 import { resolvePath, setsPath } from "./fields/resolution.ts";
 
@@ -72,5 +75,20 @@ export function findOwnedAppliedPaths(
     mainResourceEntries.map(({ fields }) =>
       filterSet(fields, (path) => resolvePath(applied, path).kind === "found" && !isExempt(path)),
     ),
+  );
+}
+
+/** The live fields that a commit removes and that no manager owns. An apply alone would leave them. */
+export function findOwnerlessDroppedPaths(
+  entries: readonly ManagerEntry[],
+  { before, after, live }: Readonly<Record<"before" | "after" | "live", JsonObject>>,
+): FieldSet {
+  const fieldSets = entries.map(({ fields }) => fields);
+  const owned = unionAll(fieldSets);
+  return fieldSetOf(
+    diffJson(before, after, shapeOf(fieldSets))
+      .filter((each) => each.after === undefined && nodeAt(owned, each.path) === undefined)
+      .map(({ path }) => path)
+      .filter((path) => resolvePath(live, path).kind === "found"),
   );
 }

@@ -2,6 +2,7 @@ import { findCoOwners } from "../../drift/ownership/co-owners.ts";
 import {
   findEmptiedCollections,
   findOwnedAppliedPaths,
+  findOwnerlessDroppedPaths,
   findRemovedPaths,
   isInDroppedSection,
 } from "../../drift/ownership/dropped-paths.ts";
@@ -172,6 +173,7 @@ function planOwnershipTransfers(
   const pathsToClaim = unionAll([
     drift.unownedPaths,
     ownerlessPaths,
+    findDroppedIgnoredPaths(item, write, snapshot),
     differenceSets(blockingDefaults, filterUnmanaged(blockingDefaults, unmanagedPaths)),
   ]);
   const { apiVersion } = item.ref;
@@ -190,6 +192,19 @@ function planOwnershipTransfers(
     retainedFields: describeRetainedPaths(id, live, coOwners.retainedPaths),
     releases: leavesOf(ownedUnmanagedPaths).map(formatPath),
   };
+}
+
+/** Lockstep does not own what a `driftOnly` rule covers, so it must claim a field to remove it. */
+function findDroppedIgnoredPaths(
+  { lastApplied }: ObjectState,
+  { desired, live }: CandidateWrite & { readonly live: JsonObject },
+  { rules }: Snapshot,
+): FieldSet {
+  if (lastApplied.kind !== "known" || !rules.ignore.some(({ driftOnly }) => driftOnly === true)) {
+    return EMPTY_SET;
+  }
+  const bodies = { before: lastApplied.desired.body, after: desired.body, live };
+  return findOwnerlessDroppedPaths(readManagerEntries(live).entries, bodies);
 }
 
 /**

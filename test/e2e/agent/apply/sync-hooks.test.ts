@@ -103,19 +103,20 @@ describeReal("hook order", () => {
   });
 });
 
+function workloadsWith(version: string): readonly JsonObject[] {
+  const labels = { app: "web", version };
+  const template = {
+    metadata: { labels },
+    spec: { containers: [{ name: "web", image: "web:1" }] },
+  };
+  const web = deployment("web", { spec: { selector: { matchLabels: labels }, template } });
+  return [web, statefulSet("db", { serviceName: `db-${version}` })];
+}
+
 describeReal("a pre-hook's work", () => {
   test.concurrent("a Deployment and a StatefulSet that it deletes return with their new immutable fields", async (context) => {
     const stack = await HookStack.open(context);
     const worker = deployment("worker");
-    function workloadsWith(version: string): readonly JsonObject[] {
-      const labels = { app: "web", version };
-      const template = {
-        metadata: { labels },
-        spec: { containers: [{ name: "web", image: "web:1" }] },
-      };
-      const web = deployment("web", { spec: { selector: { matchLabels: labels }, template } });
-      return [web, statefulSet("db", { serviceName: `db-${version}` })];
-    }
     const [web = {}, db = {}] = workloadsWith("1");
     await stack.commit(web, db, worker);
     await stack.sync();

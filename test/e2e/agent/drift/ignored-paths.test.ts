@@ -64,6 +64,26 @@ describeReal("Ignored paths", () => {
     expect(ownersOf(live, imagePath)).toEqual(["kubectl-set Update"]);
   });
 
+  test("with driftOnly, commits change and remove the values that a wildcard covers", async () => {
+    const stack = await openTestStack({
+      config: ['ignore: [{ path: "/spec/template/spec/containers/*/resources", driftOnly: true }]'],
+    });
+    for (const resources of [
+      { limits: { memory: "128Mi" } },
+      { limits: { memory: "512Mi", cpu: "1" } },
+      { limits: { memory: "512Mi" } },
+      undefined,
+    ]) {
+      const containers = [{ name: "web", image: "web:1.0.0", ...(resources && { resources }) }];
+      await stack.commit(manifestFiles(deployment("web", { pod: { containers } })));
+      await passUntilInSync(stack);
+      const live = await admin().get(addressIn(stack.namespace, web()));
+      expect(live).toHaveProperty("spec.template.spec.containers.0.resources", resources ?? {});
+      // The next pass gives up ownership of the values.
+      await passUntilInSync(stack);
+    }
+  });
+
   test("a rule with a manager ignores only that manager's fields", async () => {
     const stack = await openTestStack({
       config: ['ignore: [{ path: "/metadata/annotations/*", manager: "tuner*" }]'],

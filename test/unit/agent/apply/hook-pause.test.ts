@@ -201,14 +201,14 @@ test.each(["post-upgrade", "Sync"])("a %s hook pauses nothing", async (event) =>
   expect(await stack.sync(OUT_OF_SYNC)).toEqual(["~configmaps/app"]);
 });
 
-describe("the pause ends", () => {
-  async function startWithDeletion(after: readonly JsonObject[], config: readonly string[] = []) {
-    const stack = await startUpgrade([app(1), OTHER], [...after, OTHER], config);
-    stack.delete(app(1));
-    expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
-    return stack;
-  }
+async function startWithDeletion(after: readonly JsonObject[], config: readonly string[] = []) {
+  const stack = await startUpgrade([app(1), OTHER], [...after, OTHER], config);
+  stack.delete(app(1));
+  expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+  return stack;
+}
 
+describe("the pause ends", () => {
   test.each([
     ["fails", (stack: FakeHookStack) => finish(stack, STOP, "Failed")],
     ["is deleted", (stack: FakeHookStack) => stack.delete(STOP)],
@@ -252,11 +252,11 @@ describe("the pause ends", () => {
   });
 });
 
-describe("an Application", () => {
-  function filesOf(...objects: readonly JsonObject[]): Record<string, string> {
-    return { "web/all.yaml": objects.map((each) => JSON.stringify(each)).join("\n---\n") };
-  }
+function filesOf(...objects: readonly JsonObject[]): Record<string, string> {
+  return { "web/all.yaml": objects.map((each) => JSON.stringify(each)).join("\n---\n") };
+}
 
+describe("an Application", () => {
   test("without self-healing gets back what its pre-hook deleted, as after a sync of Argo CD", async () => {
     const agent = await runApplication({ syncPolicy: { automated: {} } }, filesOf(app(1), OTHER));
     await agent.push(filesOf(STOP, app(2), OTHER));
@@ -295,6 +295,10 @@ test("with allowSkip: false, the configured deadline ends a grandchild's pause, 
   expect(agent.has("ConfigMap/shop/app")).toBe(true);
 });
 
+function phaseOfWeb({ reconciler }: FakeHookStack): string | undefined {
+  return reconciler.status.objects.find(({ id }) => id.endsWith("/web"))?.phase;
+}
+
 describe("a change of an immutable field", () => {
   const web = deployment("web");
   const renamedWeb = deployment("web", { spec: { selector: { matchLabels: { name: "web" } } } });
@@ -314,10 +318,6 @@ describe("a change of an immutable field", () => {
     await stack.passes(3);
     expect(stack.writes()).toEqual(["+deployments/web", "+jobs/stop"]);
     return stack;
-  }
-
-  function phaseOfWeb({ reconciler }: FakeHookStack): string | undefined {
-    return reconciler.status.objects.find(({ id }) => id.endsWith("/web"))?.phase;
   }
 
   test("waits for the pre-hook that deletes the object, and is then created", async () => {

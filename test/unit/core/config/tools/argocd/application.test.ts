@@ -187,6 +187,15 @@ describe("sync options", () => {
   });
 });
 
+function deploymentFiles(image: string, memory: string): Record<string, string> {
+  const containers = [{ name: "web", image, resources: { limits: { memory } } }];
+  return { "web/web.yaml": JSON.stringify(deployment("web", { pod: { containers } })) };
+}
+
+function configMapFiles(x: string): Record<string, string> {
+  return { "web/a.yaml": JSON.stringify(configMapManifest("a", { x, y: "1" })) };
+}
+
 describe("ignoreDifferences", () => {
   test.each([
     [{ jsonPointers: ["/spec/ports/0", "/status"] }, { pointer: "/spec/ports/0" }],
@@ -247,17 +256,13 @@ describe("ignoreDifferences", () => {
   ])(
     "with the options %j and a jq wildcard, a new image runs with %s",
     async (options, expected) => {
-      function filesWith(image: string, memory: string): Record<string, string> {
-        const containers = [{ name: "web", image, resources: { limits: { memory } } }];
-        return { "web/web.yaml": JSON.stringify(deployment("web", { pod: { containers } })) };
-      }
       const jqPathExpressions = [".spec.template.spec.containers[].resources"];
       const ignoreDifferences = [{ group: "apps", kind: "Deployment", jqPathExpressions }];
       const agent = await runApplication(
         { ...withOptions(...options), ignoreDifferences },
-        filesWith("web:1", "128Mi"),
+        deploymentFiles("web:1", "128Mi"),
       );
-      await agent.push(filesWith("web:2", "512Mi"));
+      await agent.push(deploymentFiles("web:2", "512Mi"));
       expect(live(agent, "Deployment.apps/shop/web")).toHaveProperty(
         "spec.template.spec.containers",
         [{ name: "web", image: "web:2", resources: { limits: { memory: expected } } }],
@@ -266,14 +271,11 @@ describe("ignoreDifferences", () => {
   );
 
   test("a commit to a field of an ignored manager is applied, and its other fields stay", async () => {
-    function filesWith(x: string): Record<string, string> {
-      return { "web/a.yaml": JSON.stringify(configMapManifest("a", { x, y: "1" })) };
-    }
     const ignoreDifferences = [{ kind: "ConfigMap", managedFieldsManagers: ["tuner"] }];
-    const agent = await runApplication({ ignoreDifferences }, filesWith("1"));
+    const agent = await runApplication({ ignoreDifferences }, configMapFiles("1"));
     const data = { x: "9", y: "9", z: "9" };
     agent.cluster.put(editObject(live(agent, "ConfigMap/shop/a") ?? {}, "tuner", { data }));
-    await agent.push(filesWith("2"));
+    await agent.push(configMapFiles("2"));
     expect(live(agent, "ConfigMap/shop/a")?.["data"]).toEqual({ ...data, x: "2" });
   });
 
