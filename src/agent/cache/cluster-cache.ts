@@ -504,9 +504,8 @@ export class ClusterCache {
     // Only the Namespace of `createNamespace` is in Git without a member watch. The role `admin` may
     // read its own Namespace but not watch it, so that is left to a GET.
     const needsNoWatch = gitRef !== undefined && memberWatches.length === 0;
-    const namedWatches = watches.filter(
-      (each) => each.selection.name !== "" && !(needsNoWatch && isForbidden(each.state())),
-    );
+    const usable = needsNoWatch ? watches.filter((each) => !isForbidden(each.state())) : watches;
+    const namedWatches = usable.filter(({ selection }) => selection.name !== "");
     const ref = gitRef ?? this.#namedRefs.get(key);
     const observed =
       ref &&

@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { confirmsPrune } from "../../core/plan/inventory/state-config-map.ts";
-import type { FamilyPrunes } from "../../core/plan/model/family.ts";
+import type { AwaitedReplacement, FamilyPrunes } from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { countPlannedPrunes, exceedsLimit } from "../../core/plan/prune/limit.ts";
@@ -52,6 +52,8 @@ export class PruneTotals {
   readonly #counts = new WeakMap<RunningStack, PruneCount>();
   /** The stacks that seem to replace the orphans of each stack, as of its last pass. */
   readonly #replacements = new WeakMap<StackConfig, readonly string[]>();
+  /** The replacement that each stack's last plan waited for. */
+  readonly #awaited = new WeakMap<RunningStack, AwaitedReplacement | undefined>();
   readonly #waiters = new Map<string, Waiter>();
 
   constructor(lookup: StackLookup) {
@@ -95,6 +97,8 @@ export class PruneTotals {
       members: members.size,
     };
     this.#counts.set(stack, plannedCount);
+    this.#retryReplacement(stack);
+    this.#awaited.set(stack, family?.replacement);
     const isWaiting =
       family?.removal !== undefined || plan.orphans.some(({ action }) => action === "hold");
     this.#waiters.delete(config.name);
@@ -128,6 +132,15 @@ export class PruneTotals {
         waiter.fingerprint = fingerprint;
       }
     }
+  }
+
+  /** Once an orphan that its replacement needed is gone, nothing serves until that stack writes again. */
+  #retryReplacement(stack: RunningStack): void {
+    const { stack: name = "", neededKeys = [] } = this.#awaited.get(stack) ?? {};
+    if (neededKeys.every((key) => stack.cache.orphans.has(key))) return;
+    const replacement = this.#lookup.running(name);
+    replacement?.planning.history.endBackoffs();
+    replacement?.queue.requestPass();
   }
 
   #fingerprintOf(

@@ -31,6 +31,7 @@ export interface RunningStack {
     InheritingStateStore,
     "allowsWrites" | "awaitsSync" | "current" | "read" | "suspension" | "write"
   >;
+  readonly planning: { readonly history: { endBackoffs(): void } };
   readonly cache: Pick<ClusterCache, "orphans" | "rollouts">;
   /** The method starts deleting the drift report, and returns whether the attempt has ended. */
   readonly reports: { removeReportInBackground(): boolean };

@@ -20,7 +20,8 @@ import { PossibleScopeReader } from "./possible-scope-reader.ts";
 import { SecretCollector } from "./secrets.ts";
 
 /** What the stacks of one process see of each other. */
-export interface RegisteredStack extends Pick<RunningStack, "health" | "reports" | "rollouts"> {
+export interface RegisteredStack
+  extends Pick<RunningStack, "health" | "planning" | "reports" | "rollouts"> {
   readonly setup: StackSetup;
   readonly source: Pick<
     SourceTracker,

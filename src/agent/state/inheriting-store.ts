@@ -1,5 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { declaresChildren, type StackTree } from "../../core/config/children/tree.ts";
+import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
@@ -68,8 +68,9 @@ export class InheritingStateStore extends StateStore {
     for (const name of this.#suspensionSources()) {
       const suspension = activeSuspension(this.#contentOf(name), ports.clock.now());
       if (suspension === undefined) continue;
-      if (config.parent?.lineage.includes(name) === true)
+      if (config.parent?.lineage.includes(name) === true) {
         return inheritSuspension(suspension, name);
+      }
       const isReplaced = name === config.parent?.formerName || this.#predecessors.includes(name);
       return inheritSuspension(suspension, name, isReplaced ? "replaced" : "left");
     }
@@ -184,18 +185,22 @@ export class InheritingStateStore extends StateStore {
     if (config.parent === undefined) return;
     const currentNames = [...config.parent.lineage, config.name];
     const names = new Set([...currentNames, ...predecessors]);
+    // A configured stack takes its suspension along when it is renamed.
+    const { renamedFrom = [] } = stacks.current.get(rootNameOf(config)) ?? {};
     for (const name of names) {
-      const isOwn = name === config.name;
       if (!currentNames.includes(name)) yield name;
-      const { child, suspendedWith = [] } =
-        (isOwn ? this.#lastKnownState : this.#contentOf(name)) ?? {};
-      const { formerName } = (isOwn ? config : stacks.current.get(name))?.parent ?? {};
-      // A configured stack takes its suspension along when it is renamed.
-      const { renamedFrom = [] } = stacks.current.get(currentNames[0] ?? "") ?? {};
-      for (const each of [formerName, child?.parent, ...suspendedWith]) {
-        if (each !== undefined && !renamedFrom.includes(each)) names.add(each);
-      }
+      for (const each of this.#originsOf(name)) if (!renamedFrom.includes(each)) names.add(each);
     }
+  }
+
+  /** A stack's former name, its recorded parent, and the stacks that it is recorded as suspended with. */
+  #originsOf(name: string): readonly string[] {
+    const { config, stacks } = this.#setup;
+    const isOwn = name === config.name;
+    const { child, suspendedWith = [] } =
+      (isOwn ? this.#lastKnownState : this.#contentOf(name)) ?? {};
+    const { formerName } = (isOwn ? config : stacks.current.get(name))?.parent ?? {};
+    return [formerName, child?.parent, ...suspendedWith].filter((each) => each !== undefined);
   }
 
   /**

@@ -62,6 +62,15 @@ export class ObjectHistoryStore {
     );
   }
 
+  /** Ends the backoff of each rejected write, because another stack has freed what it may need. */
+  endBackoffs(): void {
+    for (const [key, entry] of this.#nonTrivialEntries) {
+      const { refused } = entry;
+      if (refused === undefined) continue;
+      this.set(key, { ...entry, refused: { ...refused, attempts: 0, retryAtMs: 0 } });
+    }
+  }
+
   /** Records when the last plan was made. Retries that were due by then have been attempted. */
   markPlanned(atMs: number): void {
     this.#plannedAtMs = atMs;

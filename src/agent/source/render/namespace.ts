@@ -19,8 +19,9 @@ interface Options {
 export function withNamespace(objects: ObjectsByFile, options: Options): ObjectsByFile {
   const { defaultNamespace: name, namespaceMetadata, cache } = options;
   const isWanted = options.createNamespace ?? namespaceMetadata !== undefined;
-  if (!isWanted || isInGit(objects, name) || objects.every((file) => file.length === 0))
+  if (!isWanted || isInGit(objects, name) || objects.every((file) => file.length === 0)) {
     return objects;
+  }
   // The API server sets this label anyway. Without a field to own, the apply would leave
   // `managedFields` empty, and a later apply would assign the fields to `before-first-apply`.
   const labels = { ...namespaceMetadata?.labels, "kubernetes.io/metadata.name": name };

@@ -76,19 +76,19 @@ test("a child that may read its existing namespace, but not list or watch it, sy
   expect(agent.cluster.writes()).not.toContain("apply Namespace/a");
 });
 
-describe("namespaceMetadata", () => {
-  async function runWith(spec: JsonObject, files: Record<string, string> = {}) {
-    const namespaceMetadata = { labels: { team: "a" } };
-    const declaration = { source: { path: "a" }, namespace: "a", namespaceMetadata, ...spec };
-    const agent = await runParent({
-      "clusters/prod/a.yaml": stackDocument("a", declaration),
-      "a/a.yaml": configMapText("a", "1"),
-      ...files,
-    });
-    const label = labelOf(agent.cluster.objects.get(keyFrom("Namespace/a")) ?? {}, "team");
-    return { label, warnings: agent.statusOf("a")?.lints.map(({ what }) => what) };
-  }
+async function runWith(spec: JsonObject, files: Record<string, string> = {}) {
+  const namespaceMetadata = { labels: { team: "a" } };
+  const declaration = { source: { path: "a" }, namespace: "a", namespaceMetadata, ...spec };
+  const agent = await runParent({
+    "clusters/prod/a.yaml": stackDocument("a", declaration),
+    "a/a.yaml": configMapText("a", "1"),
+    ...files,
+  });
+  const label = labelOf(agent.cluster.objects.get(keyFrom("Namespace/a")) ?? {}, "team");
+  return { label, warnings: agent.statusOf("a")?.lints.map(({ what }) => what) };
+}
 
+describe("namespaceMetadata", () => {
   test("applies without createNamespace", async () => {
     expect(await runWith({})).toEqual({ label: "a", warnings: [] });
   });

@@ -169,6 +169,17 @@ describe("a renamed folder whose Service needs the node port of the old one", ()
     ]);
   });
 
+  test("creates the new Service at once, however long it was rejected", async () => {
+    const agent = await rename("9");
+    await agent.wait(200_000);
+    agent.commit({ "apps/new/web.yaml": workload("web", "2") }, CONFIRMATION);
+    for (let seconds = 0; seconds < 30 && agent.has("Service/old/web"); seconds += 1) {
+      await agent.wait(1_000);
+    }
+    await agent.wait(2_000);
+    expect(agent.has("Service/new/web")).toBe(true);
+  });
+
   test("keeps the old Service while the new workload cannot start", async () => {
     expect((await rename("9")).deletes()).toEqual([]);
   });

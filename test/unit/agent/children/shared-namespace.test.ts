@@ -52,8 +52,8 @@ describe("two stacks with the same Namespace", () => {
     const owners = new Set<string | undefined>();
     agent.cluster.onRequest = async (line) => {
       if (agent.has("Namespace/team")) owners.add(ownerOf(agent));
-      if (line === "apply Namespace/team")
-        await new Promise<void>((done) => agent.clock.after(500, done));
+      if (line !== "apply Namespace/team") return;
+      await new Promise<void>((done) => agent.clock.after(500, done));
     };
     await agent.push({ ...sharer("a"), ...sharer("b") });
     expect(agent.statusOf("prod")?.inSync).toBe(true);
