@@ -38,7 +38,10 @@ interface Deps {
   readonly healthChecks: Pick<HealthChecks, "unmet">;
   readonly errors: Pick<StackErrors, "list">;
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
-  readonly planning: Pick<PlannerState, "history" | "hasSlowObjects" | "otherAgent">;
+  readonly planning: Pick<
+    PlannerState,
+    "history" | "hasSlowObjects" | "otherAgent" | "overrideWarnings"
+  >;
   readonly hotfixes: Pick<HotfixTracker, "status">;
   readonly failures: Pick<FailureResponder, "status">;
   readonly rollouts: Pick<RolloutRecorder, "withManualRepairs">;
@@ -194,7 +197,7 @@ export class StatusTracker {
       problems: source.problems,
       warnings: [
         ...(source.active?.warnings ?? []),
-        ...this.#deps.planning.overrideWarnings,
+        ...planning.overrideWarnings,
         ...explainListForbidden(snapshot.listForbidden.keys()),
         ...source.pins.warnings,
         ...this.#configWarnings,

@@ -43,8 +43,9 @@ export function findMarkWarnings(
   return (["annotations", "labels"] as const).flatMap((field) =>
     Object.entries(objectAt(body, "metadata", field) ?? {}).flatMap(([key, value]) => {
       if (typeof value !== "string") return [];
-      if (key === FLUX_FORCE_KEY && profile.forceMark === "flux" && FORCE_VALUE.test(value))
+      if (key === FLUX_FORCE_KEY && profile.forceMark === "flux" && FORCE_VALUE.test(value)) {
         return [];
+      }
       const isForcedOptions =
         key === SYNC_OPTIONS_KEY && profile.forceMark === "argocd" && isForced;
       const what = findWarning(

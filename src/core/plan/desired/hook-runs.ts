@@ -143,8 +143,8 @@ function findOperation(
 export function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   const object = findLive(key, snapshot);
   if (object === undefined) return false;
-  if (isProtectedKind(idOf(object)) || hookEventsOf(object, snapshot.rules.profile).length > 0)
-    return false;
+  if (isProtectedKind(idOf(object))) return false;
+  if (hookEventsOf(object, snapshot.rules.profile).length > 0) return false;
   if (mayHaveOutlivedRemoval(idOf(object), snapshot)) return false;
   // For a HelmRelease, Lockstep sets Helm's release-name annotation itself, so on a member it is
   // not evidence of an earlier install.

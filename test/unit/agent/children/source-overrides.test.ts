@@ -26,8 +26,9 @@ test("an object passes to a later source and back without being deleted", async 
   await agent.clock.advance(10_000);
   const writes: string[] = [];
   agent.cluster.onRequest = (line) => {
-    if (/^(?:apply|delete) ConfigMap\/shop\/shared$/.test(line))
+    if (/^(?:apply|delete) ConfigMap\/shop\/shared$/.test(line)) {
       writes.push(line.split(" ")[0] ?? "");
+    }
   };
   await agent.push({ ...OVERRIDE, "base/shared.yaml": configMapText("shared", "overridden") });
   await agent.clock.advance(10_000);

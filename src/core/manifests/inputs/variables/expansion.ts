@@ -91,14 +91,9 @@ function findClosingBrace(template: string, start: number): number | undefined {
 function evaluate(expression: string, scope: Scope): Expansion {
   const { lookup, depth, isExact } = scope;
   if (depth > DEPTH_MAX) return invalid(`variables are nested more than ${DEPTH_MAX} levels deep`);
-  const [, lengthSign, name = "", operation = ""] = /^(#?)(\w+)(.*)$/s.exec(expression) ?? [];
-  const isValidName = isExact ? name !== "" : VARIABLE_NAME.test(name);
-  if (!isValidName || (lengthSign === "#" && operation !== "")) {
-    return invalid("a variable expression has no valid name");
-  }
-  // Flux takes `:?` and `:+` as defaults too.
-  const [, fallback] =
-    (isExact ? /^(?::[-=?+]|=)(.*)$/s : /^(?::[-=]|=)(.*)$/s).exec(operation) ?? [];
+  const parts = splitExpression(expression, isExact);
+  if (parts === undefined) return invalid("a variable expression has no valid name");
+  const { name, isLength, operation, fallback } = parts;
   const value = lookup(name, fallback !== undefined);
   if (fallback !== undefined) {
     return value === undefined || value === "" ? expandArgument(fallback, scope) : literal(value);
@@ -107,11 +102,29 @@ function evaluate(expression: string, scope: Scope): Expansion {
     const expected = `a value in substitute.vars or substitute.from, a default as in \${${name}:=value}, \${${name}:=} for an empty one, or ${ESCAPE_HINT}`;
     return { text: "", errors: [{ what: `variable ${name} is not set`, expected }] };
   }
-  if (lengthSign === "#") return literal(String(utf8Size(value)));
+  if (isLength) return literal(String(utf8Size(value)));
   const result = operation.startsWith("/")
     ? replace(value, operation, scope)
     : transform(value, operation, scope);
   return result ?? invalid(`variable ${name} is used with an unsupported operator`);
+}
+
+interface ExpressionParts {
+  readonly name: string;
+  readonly isLength: boolean;
+  /** The text after the name. */
+  readonly operation: string;
+  readonly fallback: string | undefined;
+}
+
+function splitExpression(expression: string, isExact: boolean): ExpressionParts | undefined {
+  const [, lengthSign, name = "", operation = ""] = /^(#?)(\w+)(.*)$/s.exec(expression) ?? [];
+  const isLength = lengthSign === "#";
+  const isValidName = isExact ? name !== "" : VARIABLE_NAME.test(name);
+  if (!isValidName || (isLength && operation !== "")) return undefined;
+  // Flux takes `:?` and `:+` as defaults too.
+  const defaultOperation = isExact ? /^(?::[-=?+]|=)(.*)$/s : /^(?::[-=]|=)(.*)$/s;
+  return { name, isLength, operation, fallback: defaultOperation.exec(operation)?.[1] };
 }
 
 function expandArgument(

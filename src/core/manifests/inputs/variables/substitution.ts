@@ -94,11 +94,8 @@ export function substitute(
   }
   function expandString(template: string, path: readonly PathSegment[]): string {
     if (!template.includes("$")) return template;
-    const { secrets, ...expansion } = expandWithSecrets(
-      template,
-      variables,
-      isExact,
-      (name, hasDefault) => lookup(name, hasDefault, path, template),
+    const { secrets, ...expansion } = expandWithSecrets(template, variables, isExact, (...input) =>
+      lookup(...input, path, template),
     );
     flags.usesSecret ||= secrets.length > 0;
     if (secrets.some((each) => each !== "")) secretFields.push({ path, secrets });
@@ -118,9 +115,7 @@ export function substitute(
     );
   }
   function visit(value: Json, path: readonly PathSegment[]): Json {
-    if (isJsonList(value)) {
-      return value.map((item, index) => visit(item, [...path, index]));
-    }
+    if (isJsonList(value)) return value.map((item, index) => visit(item, [...path, index]));
     if (isJsonObject(value)) return visitObject(value, path);
     if (typeof value !== "string") return value;
     const text = expandString(value, path);
@@ -129,10 +124,9 @@ export function substitute(
     const parsedValue = parseSubstitutedValue(scalarText, isStringField(object, path));
     // If the field holds a secret, its parsed form is secret too.
     if (parsedValue !== text && secretFields.at(-1)?.path === path) {
-      const secrets =
-        typeof parsedValue === "number" ? [String(parsedValue)] : stringsIn(parsedValue);
-      secretFields.push({ path, secrets });
+      secretFields.push({ path, secrets: textsOf(parsedValue) });
     }
+    if (scalarText.length < text.trim().length) unintendedChanges.push({ cause: "comment", path });
     if (isChangedByParsing(scalarText, parsedValue, path)) {
       unintendedChanges.push({ cause: "changed-type", path });
     }
@@ -234,6 +228,10 @@ function expressionsIn(object: JsonObject): readonly string[] {
   const encoded = object["kind"] === "Secret" ? stringsIn(objectAt(object, "data") ?? {}) : [];
   const texts = [...stringsIn(object), ...encoded.map((text) => decodeBase64Bytes(text) ?? "")];
   return texts.flatMap((text) => text.match(/\$?\$\{[A-Za-z_]\w*/g) ?? []);
+}
+
+function textsOf(value: Json): readonly string[] {
+  return typeof value === "number" ? [String(value)] : stringsIn(value);
 }
 
 function stringsIn(value: Json): readonly string[] {

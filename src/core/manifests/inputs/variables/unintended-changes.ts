@@ -17,6 +17,8 @@ const MESSAGES = {
     `variable substitution replaces what may be a shell variable with its default in ${fields}; to keep it, write $\${…}`,
   "line-break": (fields) =>
     `variable substitution removes the line breaks from a value in ${fields}; to keep them, encode the value in base64`,
+  comment: (fields) =>
+    `variable substitution drops the text from "#" on in ${fields}, as a YAML comment; to keep it, put quotes into the variable's value`,
   "changed-type": (fields) =>
     `variable substitution reads the value of ${fields} as a number or boolean with different text; to keep a string, put quotes into the variable's value`,
 } as const satisfies Record<string, (fields: string) => string>;

@@ -259,3 +259,10 @@ test("a pattern with many stars does not backtrack", () => {
   const { value } = substitute({ field: `\${A##${"*a".repeat(400)}b}` }, variables);
   expect(value["field"]).toHaveLength(100_000);
 });
+
+test("a value that loses its end as a comment gets a warning, and a trimmed one does not", () => {
+  const object = { note: "${NOTE}", padded: "${PADDED}" };
+  expect(substitute(object, FLUX_VARIABLES, PROFILES.Kustomization).warnings).toEqual([
+    { path: ["note"], what: expect.stringContaining("in note, as a YAML comment") },
+  ]);
+});
