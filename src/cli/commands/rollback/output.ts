@@ -152,8 +152,24 @@ export function renderOutcome(document: RollbackDocument, view: View): string {
   const { name, outcome, stacks } = document;
   const showsStatus = ["rolled-back", "failed", "in-progress"].includes(outcome);
   const shown = showsStatus ? stacks.filter(({ revision }) => revision !== "") : [];
-  const lines = [...warnOfActiveHooks(document, shown), [`${name}: ${explainOutcome(document)}`]];
+  const lines = [
+    ...warnOfActiveHooks(document, shown),
+    [`${name}: ${explainOutcome(document)}`],
+    ...adviseOnDependents(shown),
+  ];
   return `\n${renderStatus({ stacks: shown }, view)}${paintLines(lines, view.palette)}`;
+}
+
+/** A newer dependent outside these stacks holds the rollback until someone acts on it. */
+function adviseOnDependents(stacks: readonly StackStatus[]): readonly Line[] {
+  const objects = stacks.flatMap((stack) => stack.objects);
+  const ownIds = new Set(objects.map(({ id }) => id));
+  const dependent = objects
+    .flatMap(({ blockers }) => blockers)
+    .find(({ reason, to }) => reason === "VersionAhead" && !ownIds.has(to));
+  return dependent === undefined
+    ? []
+    : [[`  ${dependent.to} depends on the newer version; roll back its stack too`]];
 }
 
 function explainOutcome({ name, outcome, rollback, stacks }: RollbackDocument): string {

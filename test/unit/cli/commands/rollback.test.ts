@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { renderPreview } from "../../../../src/cli/commands/rollback/output.ts";
+import { renderOutcome, renderPreview } from "../../../../src/cli/commands/rollback/output.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
@@ -10,6 +10,11 @@ import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+import {
+  blockerStatus,
+  objectStatus,
+  stackStatus,
+} from "../../../support/documents/status-builder.ts";
 import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -181,4 +186,19 @@ test("`--timeout` ends the wait for a rollback, even while a request hangs", asy
     code: 1,
     stdout: expect.stringContaining("stopped waiting"),
   });
+});
+
+test.each([
+  ["Deployment.apps/api/api", true],
+  ["Deployment.apps/shop/web", false],
+])("a rollback held by the dependent %s advises rolling that back: %s", (to, isAdvised) => {
+  const blockers = [blockerStatus(to, { reason: "VersionAhead" })];
+  const objects = [
+    objectStatus("StatefulSet.apps/shop/db", { phase: "DelayingChanges", blockers }),
+    objectStatus("Deployment.apps/shop/web"),
+  ];
+  const stacks = [stackStatus({ objects })];
+  const document = { name: "shop", outcome: "in-progress", rollback: { to: "c0ffee" }, stacks };
+  const text = renderOutcome(document, { nowMs: 0, palette: PLAIN });
+  expect(text.includes(`${to} depends on the newer version; roll back its stack`)).toBe(isAdvised);
 });
