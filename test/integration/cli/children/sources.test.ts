@@ -74,7 +74,7 @@ test("each child reads a range among the same tags by the rules of its own tool"
   const repository = {
     apiVersion: "source.toolkit.fluxcd.io/v1",
     kind: "GitRepository",
-    metadata: { name: "git", namespace: "flux-system" },
+    metadata: { name: "git", namespace: "shop" },
     spec: { url, ref: { semver: ">=3.0.0, <4.0.0" } },
   };
   const files = {
@@ -92,7 +92,11 @@ test("each child reads a range among the same tags by the rules of its own tool"
     each.name,
     /from-\w/.exec(JSON.stringify(each))?.[0],
   ]);
-  expect(Object.fromEntries(names)).toEqual({ own: "from-a", flux: "from-b", argo: "from-c" });
+  expect(Object.fromEntries(names)).toEqual({
+    own: "from-a",
+    "shop-flux": "from-b",
+    argo: "from-c",
+  });
 });
 
 test("a child's Git server may redirect only to an allowed repository or host", async () => {
