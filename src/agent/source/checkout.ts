@@ -2,7 +2,7 @@ import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
-import { needsDefaultBranch } from "../../core/config/git/default-branch.ts";
+import { needsDefaultBranch } from "../../core/config/children/default-branch.ts";
 import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { Digests } from "../../core/manifests/inputs/render-digest.ts";

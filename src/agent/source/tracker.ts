@@ -1,5 +1,5 @@
+import { needsDefaultBranch } from "../../core/config/children/default-branch.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
-import { needsDefaultBranch } from "../../core/config/git/default-branch.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";

@@ -1,7 +1,7 @@
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { scanUnreadDeclaration } from "../../../core/config/children/declarations.ts";
-import { withDefaultBranch } from "../../../core/config/git/default-branch.ts";
+import { withDefaultBranch } from "../../../core/config/children/default-branch.ts";
 import { skipsSubfolders } from "../../../core/config/tools/argocd/own-application.ts";
 import type { DirectorySettings } from "../../../core/manifests/files/argocd-directory.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";

@@ -6,11 +6,11 @@ import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { StackConfig, ToolOrigin } from "../agent-config.ts";
-import { withDefaultBranch } from "../git/default-branch.ts";
 import { describeFinding, type FieldFinding } from "../tools/fields.ts";
 import { sourceKeysOf } from "../tools/repositories.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../tools/tool.ts";
 import { type Declaration, type Declarations } from "./declarations.ts";
+import { withDefaultBranch } from "./default-branch.ts";
 import { rootNameOf } from "./names.ts";
 import type { ToolObjectIndex } from "./references.ts";
 import {

@@ -12,12 +12,12 @@ import {
   toolChildDefaultsOf,
 } from "../agent-config.ts";
 import { parseSshAddress } from "../git/address.ts";
-import { withDefaultBranch } from "../git/default-branch.ts";
 import { describeRef, withTagRules } from "../git/ref.ts";
 import { withSecretAccount } from "../secret-refs.ts";
 import { repositoryOrFolderKey } from "../values/git.ts";
 import { checkHostAndPort } from "../values/network.ts";
 import type { Declaration } from "./declarations.ts";
+import { withDefaultBranch } from "./default-branch.ts";
 import { ownAndInheritedTools } from "./tools.ts";
 
 /** A validated declaration. */

@@ -1,5 +1,5 @@
 import type { StackConfig } from "../agent-config.ts";
-import { followsBranch } from "./ref.ts";
+import { followsBranch } from "../git/ref.ts";
 
 /**
  * Whether a stack must ask its server for the default branch, to tell whether an Application's `HEAD`
