@@ -3,6 +3,7 @@ import { type Digests, withDigest } from "../../../core/manifests/inputs/render-
 import type { Manifest, ParsedManifest, ScopeOf } from "../../../core/manifests/manifest.ts";
 import {
   type AssembledManifests,
+  type AssembleOptions,
   type Assembly,
   assembleManifests,
 } from "../../../core/manifests/parsing/assembly.ts";
@@ -15,7 +16,9 @@ import type { GraphInput } from "../../../core/rollout/graph/input.ts";
 import type { Graph } from "../../../core/rollout/graph/model/edge.ts";
 import { isGraphReusable } from "../../../core/rollout/graph/reuse.ts";
 
-export interface BuildOptions extends Omit<GraphInput, "manifests" | "scopeOf" | "isPartial"> {
+export interface BuildOptions
+  extends Omit<GraphInput, "manifests" | "scopeOf" | "isPartial">,
+    Pick<AssembleOptions, "isChartLast"> {
   readonly defaultNamespace: string;
   /** Lockstep's own objects, such as the state ConfigMap, which Git must not define. */
   readonly ownObjects: ReadonlySet<ObjectKey>;
