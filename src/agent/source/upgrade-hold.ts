@@ -155,7 +155,7 @@ export class UpgradeHold {
     // baseline, unless Git has changed them since the upgrade.
     const isFirst = hold.settings === undefined;
     const { config, ports } = this.#setup;
-    const declared = config.parent?.record.settings ?? describeRef(config.source);
+    const declared = config.parent?.record?.settings ?? describeRef(config.source);
     const settings = ports.digest(`${revision.inputsId} ${declared}`).slice(-16);
     const released = { ...unpinned, isReleased: true } as const;
     if (isFirst ? await this.#deps.hasDeclarationChanged() : hold.settings !== settings) {

@@ -13,6 +13,7 @@ import {
   describeVersion,
   groupByTier,
 } from "../../core/report/messages/objects.ts";
+import { explainUpgradeHold } from "../../core/rollout/reasons.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 import { blockerAndNoteLines, describeBlocker, type TextOptions } from "./descriptions.ts";
@@ -129,6 +130,9 @@ function listPlan(
     ...listErrorsAndCycles(stack, ref),
     ...(closedWindow
       ? [findingLine("window", explainClosedWindow(closedWindow, nowMs), "wait")]
+      : []),
+    ...(stack.heldAfterUpgrade
+      ? [findingLine("held", explainUpgradeHold(`move it to ${shortCommit(stack.tip)}`), "wait")]
       : []),
     ...childSummaryLines(stack, "planned"),
     ...(takenOverObjects.length === 0 ? [] : [["  currently owned by other field managers"]]),

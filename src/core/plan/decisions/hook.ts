@@ -55,7 +55,8 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
   if (status === "pending") return planPendingRun(item, context);
   const plan = completePlan(item, context, NOTHING_DECIDED);
   if (item.hook?.isHeldAfterUpgrade === true) {
-    return { ...plan, phase: "DelayingChanges", blockers: [upgradeBlocker(item, "run it")] };
+    const blockers = [upgradeBlocker(item, "run it")];
+    return { ...plan, action: "hold", phase: "DelayingChanges", blockers };
   }
   if (item.jobOutcome !== "failed") {
     // A hook Job or Pod has no drift, so keep only the conditions that say what its pod waits for.

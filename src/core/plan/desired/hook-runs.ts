@@ -58,12 +58,7 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
     ? recordedState.operation
     : findOperation(snapshot, states, recordedState);
   if (operation === undefined) return undefined;
-  const retryAnnotation = snapshot.hooks?.retry;
-  // A digest of the retry annotation, or "-" if it was never set.
-  const retryDigest =
-    retryAnnotation === undefined
-      ? (recordedState?.retryDigest ?? "-")
-      : shortDigest(snapshot, retryAnnotation);
+  const retryDigest = retryDigestOf(snapshot, recordedState);
   const isRetryRequested = recordedState?.retryDigest !== retryDigest;
   const isRetry = !isSameContent || isRetryRequested;
   const context = { snapshot, states, recordedState, operation, isRetry, isRetryRequested };
@@ -75,6 +70,13 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
   }
   const { reinstallTimesMs = [], isResetting = false } = recordedState ?? {};
   return { operation, contentDigest, retryDigest, runs, reinstallTimesMs, isResetting };
+}
+
+/** A digest of the retry annotation, or "-" if it was never set. */
+function retryDigestOf(snapshot: Snapshot, recordedState: HookState | undefined): string {
+  const annotation = snapshot.hooks?.retry;
+  if (annotation === undefined) return recordedState?.retryDigest ?? "-";
+  return shortDigest(snapshot, annotation);
 }
 
 /**

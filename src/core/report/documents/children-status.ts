@@ -13,8 +13,11 @@ export const childrenSchema = z.object({
   pruning: z.int().optional(),
   /** How many are not in sync, but still make progress by themselves. */
   progressing: z.int(),
-  /** How many are out of sync only because of a rollback, a window or a hot-fix. Absent if none is. */
-  onHold: z.object({ rollback: z.int(), window: z.int(), hotfix: z.int() }).partial().optional(),
+  /** How many are out of sync only because of a rollback, a window, an upgrade of the agent or a hot-fix. */
+  onHold: z
+    .object({ rollback: z.int(), window: z.int(), upgrade: z.int(), hotfix: z.int() })
+    .partial()
+    .optional(),
   /** The children that are not in sync, starting with those that make no progress. The list is truncated. */
   notInSync: z.array(
     z.object({

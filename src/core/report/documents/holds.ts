@@ -1,9 +1,9 @@
 import type { ChildrenStatus } from "./children-status.ts";
 import type { StackStatus } from "./status-document.ts";
-import { isOpenDrift, isSettled, withoutReady } from "./status-predicates.ts";
+import { hasUpgradeHold, isOpenDrift, isSettled, withoutReady } from "./status-predicates.ts";
 
 /** The deliberate reasons for a stack to differ from Git, the most notable first. */
-export const HOLDS = ["rollback", "window", "hotfix"] as const;
+export const HOLDS = ["rollback", "window", "upgrade", "hotfix"] as const;
 export type Hold = (typeof HOLDS)[number];
 
 /**
@@ -25,7 +25,12 @@ export function findOwnHold(stack: StackStatus): Hold | undefined {
   const { hotfixes = [], rollback, window } = stack;
   if (rollback !== undefined) return "rollback";
   if (window !== undefined || waitsForOtherWindow(stack)) return "window";
+  if (isHeldAfterUpgrade(stack)) return "upgrade";
   return hotfixes.length > 0 ? "hotfix" : undefined;
+}
+
+function isHeldAfterUpgrade({ heldAfterUpgrade, objects }: StackStatus): boolean {
+  return heldAfterUpgrade === true || withoutReady(objects).some(hasUpgradeHold);
 }
 
 /** Whether an object is held because a stack in `dependsOn` waits for a window. */
@@ -48,13 +53,15 @@ function hasWorkLeft(stack: StackStatus): boolean {
   const { drift, healthChecks, hotfixes = [], objects, orphans, rollback } = stack;
   const isHeldByOtherWindow = waitsForOtherWindow(stack);
   // A rollback does not prune objects with data, and prunes wait for changes that a window holds.
-  const expectsHeldOrphans = rollback !== undefined || isHeldByOtherWindow;
+  const expectsHeldOrphans =
+    rollback !== undefined || isHeldByOtherWindow || isHeldAfterUpgrade(stack);
   const hotfixedIds = new Set(hotfixes.map(({ id }) => id));
   return (
     healthChecks !== undefined ||
     !withoutReady(objects).every(
       (each) =>
         isSettled(each) ||
+        hasUpgradeHold(each) ||
         (isHeldByOtherWindow && each.blockers.length > 0 && each.phase !== "Stalled"),
     ) ||
     drift.some((each) => isOpenDrift(each) && !hotfixedIds.has(each.id)) ||

@@ -244,6 +244,7 @@ export function hotfixCountText(count: number): string {
 const HOLD_TEXTS: Readonly<Record<Hold, string>> = {
   rollback: "rolled back",
   window: "waiting for a window",
+  upgrade: "held after the agent's upgrade",
   hotfix: "hot-fixed",
 };
 
