@@ -124,7 +124,10 @@ function createInspector(
     ...connection,
     requireSupportedVersion: async () => version.requireSupported(),
     listResources: async () => (await discovery.all()).kinds,
-    async isAllowed({ namespace, group, resource, name, verb }, user) {
+    async isAllowed({ group, resource, name, verb, ...permission }, user) {
+      // The API server authorizes the GET of a Namespace within that namespace, so a Role can allow it.
+      const isNamespaceRead = group === "" && resource === "namespaces" && verb === "get";
+      const namespace = isNamespaceRead ? name : permission.namespace;
       const response = await (user === undefined ? client : client.impersonating(user)).send({
         method: "POST",
         path: ACCESS_REVIEWS_PATH,

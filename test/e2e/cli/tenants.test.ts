@@ -134,6 +134,30 @@ describeReal("limited rights", () => {
     expect(await admin().find(addressIn(namespace, DB))).toBeDefined();
   });
 
+  test("the role admin is enough for createNamespace if the namespace exists", async () => {
+    const workspace = await openWorkspace();
+    onTestFinished(async () => workspace.close());
+    const { namespace } = workspace;
+    await admin().apply(
+      {
+        apiVersion: `${RBAC}/v1`,
+        kind: "RoleBinding",
+        metadata: { name: "deployer", namespace },
+        roleRef: { apiGroup: RBAC, kind: "ClusterRole", name: "admin" },
+        subjects: [{ kind: "ServiceAccount", name: "deployer", namespace }],
+      },
+      { fieldManager: "admin" },
+    );
+    const allow = { namespaces: [namespace] };
+    await workspace.configure({
+      stack: { serviceAccount: "deployer", allow, createNamespace: true },
+    });
+    await workspace.commit(manifestFiles(SKY));
+    expect(await sync(workspace)).toMatchObject({ code: 0, errors: "" });
+    expect(await admin().find(addressIn(namespace, SKY))).toBeDefined();
+    expect(await lockstep(["check"], workspace)).toMatchObject({ code: 0 });
+  });
+
   test("two tenants can neither write nor read each other's objects", async () => {
     const { workspace, agent, cluster } = await openRestrictedWorkspace();
     const [shop, bank] = [workspace.namespace, await freshNamespace()];
