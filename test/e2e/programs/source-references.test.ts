@@ -42,7 +42,7 @@ test.each([
   await commitFiles(folder, { branch: "trunk", files: { a: "moved" } });
   expect(await readFileAt(head, await head.findTip(), "a")).toBe("moved");
   const missing = fixture.openSource(url, { config: { revision: "abc1234" } });
-  expect(await errorOf(missing.findTip())).toContain("revision abc1234 matches no branch or tag");
+  expect(await errorOf(missing.findTip())).toContain("abc1234 matches no branch, tag or commit");
 });
 
 test("reads a repository with the credentials and CA that are currently in its Secret", async () => {
