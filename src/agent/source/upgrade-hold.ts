@@ -138,8 +138,9 @@ export class UpgradeHold {
   #narrow({ runs, ...hold }: StoredHold): StoredHold | undefined {
     const { helm, parent } = this.#setup.config;
     if (parent?.isRemoved === true) return undefined;
-    if (runs !== undefined && mayResolveDifferently(this.#setup.config, hold))
+    if (runs !== undefined && mayResolveDifferently(this.#setup.config, hold)) {
       return { ...hold, runs };
+    }
     return parent !== undefined || hasFloatingVersion(helm.chart) ? hold : undefined;
   }
 
@@ -207,10 +208,8 @@ function mayResolveDifferently(
   return (rangeOf(source) ?? source.artifact?.semver) !== undefined;
 }
 
-function withHold(
-  { hold: _, ...record }: StoredUpgrade,
-  hold: StoredHold | undefined,
-): StoredUpgrade {
+function withHold(upgrade: StoredUpgrade, hold: StoredHold | undefined): StoredUpgrade {
+  const { hold: _, ...record } = upgrade;
   return hold === undefined ? record : { ...record, hold };
 }
 

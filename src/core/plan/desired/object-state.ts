@@ -126,7 +126,7 @@ export interface ObjectState {
 }
 
 /** What the pause for a stack's pre-hooks means for one object. */
-export interface ObjectPause {
+interface ObjectPause {
   /**
    * - `hooks`: its drift is left in place.
    * - `apply`: the hooks are done, so it is applied once its gates open, even without a change in Git.

@@ -73,22 +73,22 @@ async function finishJobs(agent) {
   await agent.clock.advance(10_000);
 }
 
+async function runFlux(files = {}) {
+  const all = {
+    "clusters/prod/web.yaml": JSON.stringify(kustomization("web")),
+    "clusters/prod/mail.yaml": JSON.stringify(
+      kustomization("mail", { dependsOn: [{ name: "web" }] }),
+    ),
+    "web/a.yaml": configMapText("a", "old"),
+    "web/b.yaml": configMapText("b", "1"),
+    "mail/m.yaml": configMapText("m", "1"),
+    ...files,
+  };
+  return runParent(all, { children: { from: ["flux"] } });
+}
+
 describe("a Kustomization that the new rules render differently", () => {
   const DIFFERENCE = { "web/a.yaml": configMapText("a", "new") };
-
-  async function runFlux(files = {}) {
-    const all = {
-      "clusters/prod/web.yaml": JSON.stringify(kustomization("web")),
-      "clusters/prod/mail.yaml": JSON.stringify(
-        kustomization("mail", { dependsOn: [{ name: "web" }] }),
-      ),
-      "web/a.yaml": configMapText("a", "old"),
-      "web/b.yaml": configMapText("b", "1"),
-      "mail/m.yaml": configMapText("m", "1"),
-      ...files,
-    };
-    return runParent(all, { children: { from: ["flux"] } });
-  }
 
   test.each([
     ["a changed value", DIFFERENCE, "ConfigMap/shop/a"],
@@ -187,15 +187,16 @@ test("a hook that the new rules make due runs with the next change, not at the u
   expect(agent.statusOf("web").inSync).toBe(true);
 });
 
+function declare(x) {
+  const source = { repoURL: "registry.example/charts", chart: "db", targetRevision: "1.0.0" };
+  return {
+    "clusters/prod/db.yaml": application("db", {
+      source: { ...source, helm: { valuesObject: { x } } },
+    }),
+  };
+}
+
 test("values that the new rules read differently are held until they change", async () => {
-  function declare(x) {
-    const source = { repoURL: "registry.example/charts", chart: "db", targetRevision: "1.0.0" };
-    return {
-      "clusters/prod/db.yaml": application("db", {
-        source: { ...source, helm: { valuesObject: { x } } },
-      }),
-    };
-  }
   const manager = runFakeManager();
   manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
   const settings = { source: SOURCE_WITH_CHARTS, children: { from: ["argocd"] } };
