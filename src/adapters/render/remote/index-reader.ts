@@ -1,12 +1,21 @@
 import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
-import { isJsonObject, type Json, listAt, textAt } from "../../../core/model/object/json.ts";
+import {
+  isJsonObject,
+  type Json,
+  listAt,
+  parseJson,
+  textAt,
+} from "../../../core/model/object/json.ts";
 import { type Download, downloadError } from "./downloader.ts";
-import { JsonIndexScanner, type Scanner, YamlIndexScanner } from "./index-scanners.ts";
+import { FlowIndexScanner, type Scanner, YamlIndexScanner } from "./index-scanners.ts";
 
 /** The most text that is parsed at once. YAML takes about 50 times its size in memory. */
 const PARSED_MIB_MAX = 1;
 const PARSED_LENGTH_MAX = PARSED_MIB_MAX * 2 ** 20;
 const VERSIONS_MAX = 100_000;
+/** Captures the first character that is no space, comment, directive or document marker. */
+const FIRST_CHARACTER = /^[ \t]*(?:--- +)?([^\s#%-])/m;
+const INVALID = "the response is not valid YAML or JSON";
 
 export interface IndexEntry {
   readonly version: string;
@@ -28,6 +37,8 @@ export class IndexReader {
   #scanner: Scanner | undefined;
   /** The start of the index, for a layout that the scanner does not recognise. */
   #head = "";
+  /** Set if an entry is not valid on its own, for example because it has an alias. */
+  #hasInvalidEntry = false;
 
   constructor(name: string, download: Download) {
     this.#name = name;
@@ -37,9 +48,10 @@ export class IndexReader {
   /** @throws {RenderError} */
   write(chunk: Buffer): void {
     const text = this.#decoder.decode(chunk, { stream: true });
-    if (this.#head.length <= PARSED_LENGTH_MAX) this.#head += text;
-    if (this.#scanner === undefined) this.#startScanner();
-    else this.#scanner.write(text);
+    const hasRoom = this.#head.length <= PARSED_LENGTH_MAX;
+    if (hasRoom) this.#head += text;
+    if (this.#scanner !== undefined) this.#scanner.write(text);
+    else if (hasRoom) this.#startScanner();
     if ((this.#scanner?.pendingLength ?? 0) > PARSED_LENGTH_MAX) {
       throw this.#error(`it has a line or an entry of more than ${PARSED_MIB_MAX} MiB`);
     }
@@ -47,25 +59,26 @@ export class IndexReader {
 
   /** @throws {RenderError} */
   end(): readonly IndexEntry[] {
-    if (this.#scanner?.end() === "scanned") return this.#entries;
+    if (this.#scanner?.end() === "scanned" && !this.#hasInvalidEntry) return this.#entries;
     if (this.#head.length > PARSED_LENGTH_MAX) {
-      throw this.#error(
-        `it has more than ${PARSED_MIB_MAX} MiB, but no complete list of entries in JSON or block-style YAML`,
-      );
+      const incomplete = `it has more than ${PARSED_MIB_MAX} MiB, but no complete list of entries; use the layout of helm repo index`;
+      throw this.#error(this.#hasInvalidEntry ? INVALID : incomplete);
     }
+    const index = parseMapping(this.#head);
+    if (index === undefined) throw this.#error(INVALID);
     this.#entries.length = 0;
-    this.#add(listAt(this.#parse(this.#head, parseYaml), "entries", this.#name));
+    this.#add(listAt(index, "entries", this.#name));
     return this.#entries;
   }
 
   #startScanner(): void {
-    const [first] = /\S/.exec(this.#head) ?? [];
+    const [, first] = FIRST_CHARACTER.exec(this.#head) ?? [];
     if (first === undefined) return;
     this.#scanner =
       first === "{"
-        ? new JsonIndexScanner(this.#name, (text) => this.#add([this.#parse(text, JSON.parse)]))
+        ? new FlowIndexScanner(this.#name, (text) => this.#add([this.#parsePart(text)]))
         : new YamlIndexScanner(this.#name, (text) =>
-            this.#add(listAt(this.#parse(text, parseYaml), this.#name)),
+            this.#add(listAt(this.#parsePart(text), this.#name)),
           );
     this.#scanner.write(this.#head);
   }
@@ -84,17 +97,24 @@ export class IndexReader {
     }
   }
 
-  #parse(text: string, parse: (text: string) => unknown): Json {
-    try {
-      const value = parse(text);
-      return isJsonObject(value) ? value : null;
-    } catch {
-      throw this.#error("the response is not valid YAML or JSON");
-    }
+  #parsePart(text: string): Json {
+    const value = this.#hasInvalidEntry ? undefined : parseMapping(text);
+    this.#hasInvalidEntry = value === undefined;
+    return value ?? null;
   }
 
   #error(reason: string): Error {
     return downloadError(this.#download, reason);
+  }
+}
+
+/** `undefined` if the text is invalid, and `null` if it is no mapping. */
+function parseMapping(text: string): Json | undefined {
+  try {
+    const value = parseJson(text) ?? parseYaml(text);
+    return isJsonObject(value) ? value : null;
+  } catch {
+    return undefined;
   }
 }
 

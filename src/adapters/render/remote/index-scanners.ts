@@ -13,7 +13,7 @@ const ENTRIES_KEY = /^(["']?)entries\1\s*:\s*(?:#|$)/;
 const QUOTED_OR_PLAIN_KEY = /^(["']?)([^\s"':]+)\1\s*:(?:\s|$)/;
 const PLAIN_KEY = /^(\w+):(?:\s|$)/;
 const LIST_ITEM = /^-(?:\s+|$)/;
-const USED_FIELDS: ReadonlySet<string> = new Set(["version", "urls", "digest"]);
+const USED_FIELDS: ReadonlySet<string> = new Set(["version", "urls", "digest", "created"]);
 
 /** Follows the indentation of block-style YAML. */
 export class YamlIndexScanner implements Scanner {
@@ -101,21 +101,30 @@ export class YamlIndexScanner implements Scanner {
 
 /** The nesting of an entry in `{"entries": {"name": [{`. */
 const ENTRY_DEPTH = 4;
+/** Matches the start of a member, without its spaces, and captures its key. */
+const FLOW_KEY = /^(["']?)([^"':]+)\1:/;
+const FLOW_KEY_LENGTH_MAX = 1024;
 
-/** Follows the brackets and strings of JSON. */
-export class JsonIndexScanner implements Scanner {
+/** Follows the brackets, strings and comments of JSON or flow-style YAML. */
+export class FlowIndexScanner implements Scanner {
   readonly #name: string;
   readonly #onEntry: (text: string) => void;
-  /** For each of the two outer levels: its last string, which is the key of what opens next. */
-  readonly #keys = ["", ""];
+  /** The keys of the open collections at the two outer levels. */
+  readonly #keys: (string | undefined)[] = [undefined, undefined];
+  /** The start of the current member at those levels. */
+  #memberText = "";
   #depth = 0;
-  #isInString = false;
+  /** The character that ends the current string or comment. */
+  #closer: string | undefined;
   #isEscaped = false;
+  /** Inside an unquoted value, a quote is an ordinary character. */
+  #isInPlainValue = false;
+  #isAfterSpace = true;
   #hasEntries = false;
-  /** While a key or an entry is being read: its text in earlier pieces, and its start in this one. */
+  /** While an entry is being read: its text in earlier pieces, and its start in this one. */
   #capture: { earlierText: string; start: number } | undefined;
 
-  /** @param onEntry Receives one entry of the chart, as JSON. */
+  /** @param onEntry Receives the text of one entry of the chart. */
   constructor(name: string, onEntry: (text: string) => void) {
     this.#name = name;
     this.#onEntry = onEntry;
@@ -127,12 +136,10 @@ export class JsonIndexScanner implements Scanner {
 
   write(text: string): void {
     for (let index = 0; index < text.length; index += 1) {
-      const character = text[index];
-      if (this.#isEscaped) this.#isEscaped = false;
-      else if (character === '"') this.#readQuote(text, index);
-      else if (this.#isInString) this.#isEscaped = character === "\\";
-      else if (character === "{" || character === "[") this.#open(index);
-      else if (character === "}" || character === "]") this.#close(text, index);
+      const character = text.charAt(index);
+      if (this.#closer === undefined) this.#readUnquoted(text, index);
+      else this.#readEnclosed(character);
+      this.#isAfterSpace = character <= " ";
     }
     this.#capture &&= { earlierText: this.#captured(text, text.length), start: 0 };
   }
@@ -147,14 +154,43 @@ export class JsonIndexScanner implements Scanner {
     );
   }
 
-  #readQuote(text: string, index: number): void {
-    this.#isInString = !this.#isInString;
-    if (this.#depth < 1 || this.#depth > this.#keys.length) return;
-    if (!this.#isInString) this.#keys[this.#depth - 1] = this.#captured(text, index);
-    this.#capture = this.#isInString ? { earlierText: "", start: index + 1 } : undefined;
+  #readEnclosed(character: string): void {
+    if (this.#closer !== "\n") this.#addToMember(character);
+    if (this.#isEscaped) this.#isEscaped = false;
+    else if (character === this.#closer) this.#closer = undefined;
+    else this.#isEscaped = character === "\\" && this.#closer === '"';
+  }
+
+  #readUnquoted(text: string, index: number): void {
+    const character = text.charAt(index);
+    if (character <= " ") return;
+    if (character === "#" && this.#isAfterSpace) this.#closer = "\n";
+    else if ("{[,]}".includes(character)) this.#readPunctuation(text, index);
+    else {
+      this.#addToMember(character);
+      if ((character === '"' || character === "'") && !this.#isInPlainValue) {
+        this.#closer = character;
+      } else this.#isInPlainValue = character !== ":";
+    }
+  }
+
+  #addToMember(character: string): void {
+    const mayBeKey = this.#depth <= this.#keys.length;
+    if (mayBeKey && this.#memberText.length < FLOW_KEY_LENGTH_MAX) this.#memberText += character;
+  }
+
+  #readPunctuation(text: string, index: number): void {
+    const character = text[index];
+    if (character === "{" || character === "[") this.#open(index);
+    else if (character !== ",") this.#close(text, index);
+    this.#memberText = "";
+    this.#isInPlainValue = false;
   }
 
   #open(index: number): void {
+    if (this.#depth >= 1 && this.#depth <= this.#keys.length) {
+      this.#keys[this.#depth - 1] = FLOW_KEY.exec(this.#memberText)?.[2];
+    }
     this.#depth += 1;
     this.#hasEntries ||= this.#depth === 2 && this.#keys[0] === "entries";
     if (this.#isAtEntry) this.#capture = { earlierText: "", start: index };

@@ -17,6 +17,8 @@ function versionsOf(name: string, count: number): object[] {
   return Array.from({ length: count }, (_, patch) => ({
     annotations: { notes: 'web:\n- version: 9.9.9\n"]} \\', version: "8.8.8" },
     dependencies: [{ name: "web", version: "7.7.7" }],
+    created: `2030-01-0${patch + 1}T00:00:00Z`,
+    description: `it's 5" [wide`,
     digest: `sha256:${patch}`,
     urls: [`${name}-é-${patch}.tgz`],
     version: `1.0.${patch}`,
@@ -28,6 +30,7 @@ function entriesOf(name: string, count: number): object[] {
     version: `1.0.${patch}`,
     link: `${name}-é-${patch}.tgz`,
     digest: String(patch),
+    created: count > 2 ? undefined : `2030-01-0${patch + 1}T00:00:00Z`,
   }));
 }
 
@@ -46,6 +49,16 @@ const LAYOUTS = Object.entries({
   "quoted keys": stringify(INDEX, { defaultStringType: "QUOTE_DOUBLE" }),
   "CRLF and a byte order mark": `\uFEFF${stringify(INDEX).replaceAll("\n", "\r\n")}`,
   "flow-style entries": `entries:\n${NAMES.map((name) => `  ${name}: ${JSON.stringify(versionsOf(name, 2))}\n`).join("")}`,
+  "flow-style YAML": `# It's {generated\n---\n${stringify(INDEX, { collectionStyle: "flow" })}`,
+  "flow-style YAML with single quotes and comments": `--- ${stringify(INDEX, {
+    collectionStyle: "flow",
+    defaultKeyType: "PLAIN",
+    defaultStringType: "QUOTE_SINGLE",
+  }).replaceAll(",\n", ", # '}\n")}`,
+  "plain quotes in flow-style YAML": stringify(
+    { note: `it's 5" a#b`, ...INDEX },
+    { collectionStyle: "flow" },
+  ),
   "compact JSON": JSON.stringify(INDEX),
   "indented JSON": `\n${JSON.stringify(INDEX, null, 2)}`,
 });
@@ -69,12 +82,23 @@ test("a chart with more entries than can be parsed at once keeps them all, in or
 });
 
 test("an index in another layout is parsed whole, but only if it is small", () => {
-  const text = stringify(INDEX, { collectionStyle: "flow" });
+  const text = `entries: ${JSON.stringify(INDEX.entries)}\n`;
   expect(read(text, "web")).toEqual(entriesOf("web", 2));
   expect(() => read(text + PADDING, "web")).toThrow("no complete list of entries");
 });
 
 test.each([
+  ["an alias of another chart's entry", "  db:\n  - &db {version: 1.0.0}\n  web:\n  - *db\n"],
+  ["an alias of an unused field", "  web:\n  - appVersion: &app 1.0.0\n    version: *app\n"],
+  ["a bracket below the chart's name", "  web: [\n    {version: 1.0.0}\n  ]\n"],
+])("a small index with %s is parsed whole", (_, entries) => {
+  for (const chunkBytes of [1, 1_000]) {
+    expect(read(`entries:\n${entries}`, "web", chunkBytes)).toMatchObject([{ version: "1.0.0" }]);
+  }
+});
+
+test.each([
+  ["a broken entry in a large index", `entries:\n  web:\n  - version: [\n${PADDING}`, "not valid"],
   ["truncated JSON", JSON.stringify(INDEX).slice(0, -2), "not valid YAML or JSON"],
   ["a broken entry", "entries:\n  web:\n  - version: [\n", "not valid YAML or JSON"],
   ["an endless line", `entries: ${"x".repeat(2 ** 20)}`, "a line or an entry of more than 1 MiB"],
