@@ -20,8 +20,7 @@ export function checkRedirectsOf(
   return {
     checkRedirect(target) {
       const repository = repositoryAt(target);
-      const isOwn =
-        own !== undefined && repository.toLowerCase() === repositoryAt(own).toLowerCase();
+      const isOwn = own !== undefined && addressOf(target) === addressOf(own);
       if (isOwn || isListedRepository(repository, repositories)) listedOrigins.add(target.origin);
       else if (!access.allows(target)) {
         throw new SourceError(
@@ -38,4 +37,9 @@ export function checkRedirectsOf(
 /** The repository that a request of Git's HTTP protocol is for. The query may hold a credential. */
 function repositoryAt({ origin, pathname }: URL): string {
   return withoutGitSuffix(origin + pathname.replace(/\/(?:info\/refs|git-upload-pack)$/, ""));
+}
+
+/** Without the scheme, because servers redirect from HTTP to HTTPS. The transport refuses the reverse. */
+function addressOf(url: URL): string {
+  return repositoryAt(url).slice(url.protocol.length).toLowerCase();
 }
