@@ -64,11 +64,21 @@ async function openGitHub() {
     repository: "team/shop",
     caFile: server.caFile,
   };
+  const recorded: string[] = [];
   function openApp(changes = {}) {
-    return openGitHubApp({ ...config, ...changes }, { configFolder: folder, now: clock.now });
+    return openGitHubApp(
+      { ...config, ...changes },
+      { configFolder: folder, now: clock.now, recordCredentials: (all) => recorded.push(...all) },
+    );
   }
-  return { folder, server, forge, config, clock, openApp };
+  return { folder, server, forge, config, clock, openApp, recorded };
 }
+
+test("the app's key and its installation token are recorded as credentials", async () => {
+  const { openApp, recorded } = await openGitHub();
+  await openApp().readToken();
+  expect(new Set(recorded)).toEqual(new Set([String(PEM).trim(), TOKEN]));
+});
 
 test("a URL and a GitHub App are enough to sync and to post the commit status", async () => {
   const { folder, server, forge } = await openGitHub();

@@ -17,6 +17,15 @@ const LENGTH_MAX = 16 * 1024;
 /** The limit on all credentials together, in characters. The least recently read are dropped. */
 const TOTAL_LENGTH_MAX = 2 * 1024 * 1024;
 
+/** Matches the tokens that servers renew by themselves: JWTs, and those of GitHub Apps, EKS and GKE. */
+const RENEWED_TOKEN = /^(?:eyJ|ghs_|k8s-aws-|ya29\.)/;
+
+/** At the limit, all but this many of those tokens are dropped before any other credential. */
+const RENEWED_TOKENS_KEPT = 100;
+
+/** Matches a URL's path such as `hooks/production-eu1`, whose words also name stacks and objects. */
+const PLAIN_WORDS = /^(?:(?:[a-z]{1,15}\d{0,2}|\d{1,4})(?:[-_./]|$))+$/;
+
 /** Matches a password such as `admin` or `password`, which ordinary text contains too. */
 const COMMON_WORD = /^(?:.{0,7}|[A-Za-z][a-z]{7,10})$/s;
 
@@ -113,15 +122,14 @@ export class KnownCredentials {
   }
 
   #dropOldest(): void {
+    const renewed = [...this.#credentials].filter((each) => RENEWED_TOKEN.test(each));
+    for (const credential of [...renewed.slice(0, -RENEWED_TOKENS_KEPT), ...this.#credentials]) {
+      if (this.#totalLength <= TOTAL_LENGTH_MAX * 0.75) break;
+      if (this.#credentials.delete(credential)) this.#totalLength -= credential.length;
+    }
     this.#formsByPrefix.clear();
     this.#shortForms.clear();
-    for (const credential of this.#credentials) {
-      if (this.#totalLength <= TOTAL_LENGTH_MAX * 0.75) this.#index(credential);
-      else {
-        this.#credentials.delete(credential);
-        this.#totalLength -= credential.length;
-      }
-    }
+    for (const credential of this.#credentials) this.#index(credential);
   }
 }
 
@@ -132,7 +140,8 @@ function partsOf(credential: string): readonly string[] {
   // A comment in an age key file holds the public key, or a retired private one.
   const ageKeys = credential.match(/AGE-SECRET-KEY-[A-Z\d-]+/g) ?? [];
   const lines = credential.split(/\s*\n\s*/).filter((line) => !/^(?:#|-----)/.test(line));
-  const longParts = [urlPath, ...urlPath.split(/[/?&=]/), ...ageKeys, ...lines].filter(
+  const urlParts = [urlPath, ...urlPath.split(/[/?&=]/)].filter((each) => !PLAIN_WORDS.test(each));
+  const longParts = [...urlParts, ...ageKeys, ...lines].filter(
     ({ length }) => length >= LINE_LENGTH_MIN,
   );
   return [credential, ...(password.length < LENGTH_MIN ? [] : [password]), ...longParts];

@@ -13,8 +13,16 @@ const PRIVATE_KEY = /^(?:identity|keyFile)$|\.(?:agekey|asc)$/;
  * addresses and certificates are left out, because ordinary output shows them.
  */
 export function credentialsInSecret(secret: JsonObject): readonly string[] {
-  const credentials = Object.keys(objectAt(secret, "data") ?? {}).flatMap((key) => {
-    const value = decodeBase64Utf8(textAt(secret, "data", key) ?? "") ?? "";
+  function read(key: string): string {
+    return decodeBase64Utf8(textAt(secret, "data", key) ?? "") ?? "";
+  }
+  const keys = Object.keys(objectAt(secret, "data") ?? {});
+  // GitHub and Gitea also accept a token as the user name, with one of these passwords.
+  const isUserToken =
+    keys.includes("password") && ["", "x-oauth-basic"].includes(read("password").trim());
+  const credentials = keys.flatMap((key) => {
+    const value = read(key);
+    if (key === "username" && isUserToken) return [value];
     if (key === ".dockerconfigjson") return registryPasswordsIn(value);
     return PRIVATE_KEY.test(key) || isCredentialName(key) ? [value] : [];
   });

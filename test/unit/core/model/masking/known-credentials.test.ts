@@ -13,6 +13,8 @@ credentials.add([
   `# created: 2030-01-01T00:00:00Z\n# public key: age1qqqqqqqqqqqqqqqqqqqq\n${AGE_KEY}\n`,
   `-----BEGIN PRIVATE KEY-----\n${KEY_LINE}\n-----END PRIVATE KEY-----\n`,
   "https://hooks.example/services/T01/B02/x7Kq9Lm2Np4Rs6Tv8Wy0",
+  "https://relay.example/hooks/lockstep-production-eu1/0a1b2c3d-4e5f-6a7b-8c9d-0e1f2a3b4c5d",
+  "https://ntfy.example/deployment-notifications",
   "abc",
   "admin",
   "password",
@@ -30,6 +32,8 @@ test.each([
   ["from an age key file", btoa(AGE_KEY)],
   ["from a PEM file", KEY_LINE],
   ["from a webhook's URL", "x7Kq9Lm2Np4Rs6Tv8Wy0"],
+  ["that is a UUID in a URL", "0a1b2c3d-4e5f-6a7b-8c9d-0e1f2a3b4c5d"],
+  ["that is a URL of plain words", "https://ntfy.example/deployment-notifications"],
   ["like a name, as a whole word", 'denied for "shop-db-2"'],
 ])("a credential %s is found and masked", (_, text) => {
   expect(credentials.findIn(text)).not.toEqual([]);
@@ -55,6 +59,8 @@ test.each([
   "cluster-admin",
   "age1qqqqqqqqqqqqqqqqqqqq",
   "https://hooks.example/services/other",
+  "lockstep-production-eu1",
+  "Deployment/ops/deployment-notifications",
   TOKEN.slice(0, 20),
 ])("%s is not a credential", (text) => {
   expect(credentials.findIn(text)).toEqual([]);
@@ -78,6 +84,20 @@ test("beyond the limit, the least recently read credentials are dropped", () => 
   expect(rotating.mask("rotated-long-ago-1 still-being-read-1")).toBe(
     "rotated-long-ago-1 (secret)",
   );
+});
+
+test("tokens that are renewed every hour do not displace a key that was read once", () => {
+  const rotating = new KnownCredentials();
+  rotating.add([AGE_KEY]);
+  const tokens = Array.from({ length: 530 }, (_, count) => `eyJ${count}.`.padEnd(4_000, "x"));
+  rotating.add(tokens);
+  expect(rotating.mask(`${AGE_KEY} ${tokens.at(-1)}`)).toBe("(secret) (secret)");
+  expect(rotating.findIn(tokens[0] ?? "")).toEqual([]);
+});
+
+test.each(["", "x-oauth-basic"])("with the password %j, the user name is the token", (password) => {
+  const data = { username: btoa(TOKEN), password: btoa(password) };
+  expect(credentialsInSecret({ data })).toContain(TOKEN);
 });
 
 test("a Secret's credentials are its passwords, tokens and keys, but not its public values", () => {
