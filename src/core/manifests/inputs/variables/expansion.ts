@@ -78,6 +78,18 @@ export function expand(
   };
 }
 
+/** The template with a letter in place of each top-level expression. Its escapes are kept. */
+export function withoutExpressions(template: string): string {
+  let text = "";
+  let consumedLength = 0;
+  for (const { 0: opening, index } of template.matchAll(OPENINGS.dollar)) {
+    if (opening !== "${" || index < consumedLength) continue;
+    text += `${template.slice(consumedLength, index)}x`;
+    consumedLength = (findClosingBrace(template, index + 2) ?? template.length) + 1;
+  }
+  return text + template.slice(consumedLength);
+}
+
 function findClosingBrace(template: string, start: number): number | undefined {
   let openBraces = 1;
   for (let index = start; index < template.length; index += 1) {

@@ -13,7 +13,7 @@ import { annotationOf, labelOf } from "../../../model/object/live-object.ts";
 import type { SecretField } from "../../manifest.ts";
 import { parseYaml } from "../../yaml/parser.ts";
 import { parseScalar } from "../../yaml/scalars.ts";
-import { type Expansion, expand, type VariableLookup } from "./expansion.ts";
+import { type Expansion, expand, type VariableLookup, withoutExpressions } from "./expansion.ts";
 import { isStringField } from "./string-fields.ts";
 import {
   describeUnintendedChanges,
@@ -100,7 +100,10 @@ export function substitute(
     flags.usesSecret ||= secrets.length > 0;
     if (secrets.some((each) => each !== "")) secretFields.push({ path, secrets });
     for (const error of expansion.errors) errors.push({ ...error, path });
-    if (losesDollar(template, object["kind"] === "Secret")) {
+    // As in Flux, a default keeps its `$$`.
+    if (
+      losesDollar(isExact ? withoutExpressions(template) : template, object["kind"] === "Secret")
+    ) {
       unintendedChanges.push({ cause: "lost-dollar", path });
     }
     flags.isChanged ||= expansion.text !== template;

@@ -162,6 +162,16 @@ test.each([
   },
 );
 
+test.each([
+  ["${UNSET:=ex$$ample}", "ex$$ample", 0],
+  ["${UNSET:=a}$$b", "a$b", 1],
+  ["$${A:-$$b}", "${A:-$b}", 1],
+])("under a Kustomization, %j becomes %j with %i warnings about $$", (template, text, count) => {
+  const object = objectWith("v1 ConfigMap", "data.text", template);
+  const { value, warnings } = substitute(object, VARIABLES, PROFILES.Kustomization);
+  expect([valueAt(value, "data", "text"), warnings.length]).toEqual([text, count]);
+});
+
 test.each(["labels", "annotations"])("Flux's opt-out is respected in %s", (field) => {
   const object = {
     metadata: { [field]: { "kustomize.toolkit.fluxcd.io/substitute": "disabled" } },
