@@ -95,32 +95,32 @@ export class SkippedSourceError extends SourceError {}
  * children download from many servers.
  */
 async function withSourceErrorsAsProblems(
-  { parent }: StackConfig,
+  { name, parent }: StackConfig,
   run: () => Promise<CheckOutResult>,
 ): Promise<CheckOutResult> {
+  const declaration = parent?.file ?? `stack ${name}`;
   const result = await run().catch((error: unknown): CheckOutResult => {
-    if (parent === undefined || !(error instanceof SourceError)) throw error;
-    const isMissing = error.code === "not-found";
-    const isSkipped = error instanceof SkippedSourceError;
-    if (!isMissing && !isSkipped && parent.tool === undefined) {
+    if (!(error instanceof SourceError)) throw error;
+    const isMissingOrSkipped = error.code === "not-found" || error instanceof SkippedSourceError;
+    if (parent === undefined || (!isMissingOrSkipped && parent.tool === undefined)) {
       const isAboutChart = error.message.startsWith(PUBLISHED_CHART_FOLDER);
       throw isAboutChart
-        ? new SourceError(error.code, `${parent.file}: ${error.message}`, error)
+        ? new SourceError(error.code, `${declaration}: ${error.message}`, error)
         : error;
     }
     // The message has its own advice.
     const problem = { where: parent.file, what: error.message, expected: "" };
     return { ok: false, problems: [problem], skippedInputs: [] };
   });
-  if (result.ok || parent === undefined) return result;
-  return { ...result, problems: result.problems.map((each) => locateChart(each, parent.file)) };
+  if (result.ok) return result;
+  return { ...result, problems: result.problems.map((each) => locateChart(each, declaration)) };
 }
 
-/** A published chart has no file in Git, so its errors point to the file that declares it. */
-function locateChart(problem: Problem, file: string): Problem {
+/** A published chart has no file in Git, so its errors point to the file or stack that declares it. */
+function locateChart(problem: Problem, declaration: string): Problem {
   const { where, what } = problem;
   if (!isWithin(where, PUBLISHED_CHART_FOLDER)) return problem;
-  return { ...problem, where: file, what: `${where}: ${what}` };
+  return { ...problem, where: declaration, what: `${where}: ${what}` };
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   settings,
 } from "../../../support/cli/children-workspace.ts";
 import { runInProcess } from "../../../support/cli/run-in-process.ts";
+import { serve } from "../../../support/network/chart-servers.ts";
 
 /** Writes the workspace's files, with `changes`, to checkout/. Returns a command runner. */
 async function openCheckout(changes: Readonly<Record<string, string>> = {}) {
@@ -61,6 +62,16 @@ test("an error about a chart names each Stack document that declares it", async 
   const { code, stderr } = await run("validate checkout");
   const error = /charts.yaml:\d+:\d+: helm.chart: downloads from charts.example are not allowed/g;
   expect([code, new Set(stderr.match(error)).size]).toEqual([2, 2]);
+});
+
+test("an error about the chart of a configured stack names the stack", async () => {
+  const { configure, folder } = await openFamilyWorkspace();
+  const { host } = await serve((_, response) => response.writeHead(404).end());
+  const chart = { repository: `http://${host}`, name: "db", version: "1.0.0" };
+  await configure({ children: undefined, namespace: "db", helm: { chart } });
+  const { code, stderr } = await runInProcess(["validate"], { folder });
+  expect(stderr).toContain("stack prod: helm.chart: ");
+  expect(code).toBe(2);
 });
 
 test.for([
