@@ -110,6 +110,7 @@ async function adoptInStack(
     files,
     drifts: plainDrifts.map(({ drift }) => drift),
     includesRights,
+    profile: stack.setup.rules.profile,
   });
   const adoption = joinAdoptions([plainAdoption, renderedAdoption, { unadopted }], selectedDrifts);
   for (const [path, text] of isDryRun ? [] : adoption.files) {

@@ -231,6 +231,7 @@ async function planFiles(
         drifts: fileDrifts.map(({ drift }) => drift).toReversed(),
         includesRights,
         budget,
+        profile: setup.rules.profile,
       },
       proposalBudget,
     );

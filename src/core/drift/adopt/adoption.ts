@@ -1,3 +1,4 @@
+import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import type { Drift } from "../drift.ts";
 import type { ParseBudget } from "./parse-budget.ts";
@@ -22,6 +23,8 @@ export interface AdoptionRequest<D extends AdoptableDrift = AdoptableDrift> {
   readonly includesRights?: boolean;
   /** A parse budget shared by all files, in addition to the limit for each file. */
   readonly budget?: ParseBudget;
+  /** Whose rules the files are read by. By default, Lockstep's. */
+  readonly profile?: Profile;
 }
 
 /** The reasons why a live value is not written to Git. These codes are stable. */

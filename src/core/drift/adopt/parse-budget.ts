@@ -1,3 +1,4 @@
+import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import type { ParsedManifest } from "../../manifests/manifest.ts";
 import { parseFile } from "../../manifests/parsing/file.ts";
 import { haveSameItems } from "../../model/base/memoize.ts";
@@ -9,6 +10,8 @@ import { type EditableText, parseEditableText } from "./text/document.ts";
  */
 export interface ParseBudget {
   remaining: number;
+  /** Whose rules every version of the file is parsed by. By default, Lockstep's. */
+  readonly profile?: Profile | undefined;
 }
 
 /** The most characters to parse for one file. Parsing that many takes a few seconds. */
@@ -24,7 +27,7 @@ export interface ParsedSource {
 /** Calls `parseEditableText`, and subtracts the text's length from the budget. */
 export function parseWithBudget(text: string, budget: ParseBudget): EditableText | undefined {
   budget.remaining -= text.length;
-  return parseEditableText(text);
+  return parseEditableText(text, budget.profile?.yaml);
 }
 
 /**
@@ -37,7 +40,7 @@ export function parseManifestsWithBudget(
   budget: ParseBudget,
 ): readonly ParsedManifest[] | undefined {
   budget.remaining -= text.length;
-  const parsed = parseFile({ path, text });
+  const parsed = parseFile({ path, text, profile: budget.profile });
   return parsed.ok ? parsed.value.manifests : undefined;
 }
 

@@ -14,7 +14,7 @@ import type {
 import type { FieldEdit } from "./changes.ts";
 import { editByDocument, type ParsedTextFile } from "./document-edits.ts";
 import { findUnadoptableReason, isBuilt } from "./eligibility.ts";
-import { PARSE_BUDGET_MAX, type ParseBudget } from "./parse-budget.ts";
+import { PARSE_BUDGET_MAX } from "./parse-budget.ts";
 
 /** The largest file that is edited, in characters. */
 const FILE_LENGTH_MAX = 1024 * 1024;
@@ -32,12 +32,12 @@ export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<
   const edited = new Map<D, AdoptedDrift<D>>();
   const unadopted = new Map<D, UnadoptedDrift<D>>();
   for (const [file, fileEdits] of byFile) {
-    const original = parseOriginalFile(file, request.files.get(file));
+    const original = parseOriginalFile(file, request);
     if (typeof original === "string") {
       for (const each of fileEdits) unadopted.set(each.drift, asUnadopted(each, original));
       continue;
     }
-    const editedFile = editDriftsInFile(file, original, fileEdits, request.budget);
+    const editedFile = editDriftsInFile(file, original, fileEdits, request);
     if (editedFile.text !== original.text) files.set(file, editedFile.text);
     for (const result of editedFile.results) {
       if ("reason" in result) unadopted.set(result.drift, result);
@@ -104,11 +104,12 @@ function asUnadopted<D extends AdoptableDrift>(
 
 function parseOriginalFile(
   path: string,
-  text: string | undefined,
+  { files, profile }: AdoptionRequest,
 ): ParsedTextFile | UnadoptedReason {
+  const text = files.get(path);
   if (text === undefined) return "no-file";
   if (text.length > FILE_LENGTH_MAX) return "too-large";
-  const parsed = parseFile({ path, text });
+  const parsed = parseFile({ path, text, profile });
   return parsed.ok ? { text, manifests: parsed.value.manifests } : "no-safe-edit";
 }
 
@@ -116,7 +117,7 @@ function editDriftsInFile<D extends AdoptableDrift>(
   file: string,
   original: ParsedTextFile,
   driftEdits: readonly DriftEdit<D>[],
-  sharedBudget: ParseBudget | undefined,
+  { budget: sharedBudget, profile }: AdoptionRequest<D>,
 ): { readonly text: string; readonly results: readonly (AdoptedDrift<D> | UnadoptedDrift<D>)[] } {
   const byName = groupBy(original.manifests, ({ id }) => keyWithoutNamespace(id));
   const located = driftEdits.map((each) => ({
@@ -127,7 +128,7 @@ function editDriftsInFile<D extends AdoptableDrift>(
     location === undefined ? [] : [{ edit, location }],
   );
   const parseLimit = Math.min(PARSE_BUDGET_MAX, sharedBudget?.remaining ?? PARSE_BUDGET_MAX);
-  const budget = { remaining: parseLimit };
+  const budget = { remaining: parseLimit, profile };
   const { text, outcomes } = editByDocument(file, original, { edits, budget });
   if (sharedBudget !== undefined) sharedBudget.remaining -= parseLimit - budget.remaining;
   const remainingOutcomes = [...outcomes];

@@ -1,5 +1,6 @@
 import { isMap, isSeq, LineCounter, type YAMLMap } from "yaml";
 import { convertYaml } from "../../../manifests/yaml/conversion.ts";
+import type { YamlDialect } from "../../../manifests/yaml/scalars.ts";
 import { parseSyntaxTreesWithoutAliasLimit } from "../../../manifests/yaml/syntax-trees.ts";
 import type { Json } from "../../../model/object/json.ts";
 import { columnOfMembers, isBlockCollection } from "./nodes.ts";
@@ -8,7 +9,7 @@ import { columnOfMembers, isBlockCollection } from "./nodes.ts";
 export interface EditableDocument {
   /** The root node, from the `yaml` package. */
   readonly root: unknown;
-  /** The value as kubectl reads it. */
+  /** The value in the dialect that the text was parsed in. */
   readonly value: Json;
 }
 
@@ -27,7 +28,7 @@ export interface EditableText {
  * Parses YAML or JSON and keeps the offset of every token.
  * @returns `undefined` if a document is invalid or uses unsupported YAML.
  */
-export function parseEditableText(text: string): EditableText | undefined {
+export function parseEditableText(text: string, dialect?: YamlDialect): EditableText | undefined {
   const lines = new LineCounter();
   // Aliases need no limit here, because `convertYaml` limits them in each document.
   const parsed = parseSyntaxTreesWithoutAliasLimit(text, {
@@ -36,7 +37,10 @@ export function parseEditableText(text: string): EditableText | undefined {
     keepSourceTokens: true,
     lineCounter: lines,
   });
-  const documents = parsed.map(({ contents }) => ({ root: contents, ...convertYaml(contents) }));
+  const documents = parsed.map(({ contents }) => ({
+    root: contents,
+    ...convertYaml(contents, undefined, dialect),
+  }));
   const isValid =
     parsed.every(({ errors }) => errors.length === 0) &&
     documents.every(({ problems }) => problems.length === 0);

@@ -196,11 +196,13 @@ export function traceNode(root: unknown, steps: readonly PathSegment[]): TracedN
 
 /** The index of a key in `map.items`, or -1. */
 export function indexOfKey(map: YAMLMap, name: PathSegment): number {
-  return map.items.findIndex(({ key }) => !isMergeKey(key) && keyNameOf(key) === name);
+  return map.items.findIndex(({ key }) => !isMergeKey(key) && hasName(key, name));
 }
 
-function keyNameOf(key: unknown): string | undefined {
-  return isScalar(key) ? keyText(parseTaggedScalar(key)) : undefined;
+/** The key `on` is `true` for kubectl, and `on` for kustomize. Each edit is verified in its own dialect. */
+function hasName(key: unknown, name: PathSegment): boolean {
+  const dialects = ["kubectl", "kustomize"] as const;
+  return isScalar(key) && dialects.some((each) => keyText(parseTaggedScalar(key, each)) === name);
 }
 
 function isMergeKey(key: unknown): boolean {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { PROFILES } from "../../../../../src/core/catalogue/profiles/profiles.ts";
 import type { AdoptableDrift } from "../../../../../src/core/drift/adopt/adoption.ts";
 import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
@@ -48,6 +49,24 @@ describe("a scalar", () => {
     const adopted = adopt(text, [isFlow ? "/spec/a" : "/a", live]);
     expect(isFlow ? adopted.replace("spec: ", "") : adopted).toBe(expected);
   });
+});
+
+test.each<readonly [string, Change, string]>([
+  ["on:\n  a: old\n", ["/on/a", "new", "old"], "on:\n  a: new\n"],
+  ["on:\n  a: old\n  y: 1\n", ["/on/y", undefined, 1], "on:\n  a: old\n"],
+  ["a: yes\n", ["/a", "no", "yes"], 'a: "no"\n'],
+  ["a: 2001-01-01\n", ["/a", "new", "2001-01-01T00:00:00Z"], "a: new\n"],
+])("a Kustomization's file %j is read as kustomize reads it", (body, change, expected) => {
+  const [path, live, desired] = change;
+  const manifests = manifestsOf(MANIFEST_HEADER);
+  const driftClass = live === undefined ? "removed" : "changed";
+  const { files } = planAdoption({
+    manifests,
+    files: new Map([[FILE, MANIFEST_HEADER + body]]),
+    drifts: manifests.map(({ id }) => ({ id, class: driftClass, path, live, desired })),
+    profile: PROFILES.Kustomization,
+  });
+  expect(files.get(FILE)).toBe(MANIFEST_HEADER + expected);
 });
 
 describe("a multi-line string", () => {
