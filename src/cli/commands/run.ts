@@ -3,7 +3,6 @@ import { StackManager } from "../../agent/manager/manager.ts";
 import type { PassOutcome, Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { AgentConfig, ListenAddress, StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
-import { maskCredentials } from "../../core/model/base/masking.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import { reportPaths } from "../../core/report/plan.ts";
@@ -182,7 +181,7 @@ async function startEmbedded(
 
 function logSource({ name, source }: StackConfig, { log }: CommandContext): void {
   const folder = source.path === "." ? "" : `, folder ${source.path}`;
-  log.info(`tracking ${describeRef(source)} of ${maskCredentials(source.url)}${folder}`, {
+  log.info(`tracking ${describeRef(source)} of ${source.url}${folder}`, {
     stack: name,
   });
 }

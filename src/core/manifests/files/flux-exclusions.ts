@@ -1,8 +1,8 @@
-import { compileIgnoreLine } from "./ignore-rule.ts";
 // The files that Flux leaves out of a source.
 // Source: sourceignore/sourceignore.go and sourceignore/gitignore in github.com/fluxcd/pkg.
 
 import { quoted } from "../../model/base/text.ts";
+import { compileIgnoreLine } from "./ignore-rule.ts";
 import { ancestorsOf, folderOf, isWithin } from "./source-tree.ts";
 
 export const SOURCE_IGNORE = ".sourceignore";
