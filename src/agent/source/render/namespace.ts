@@ -13,13 +13,16 @@ interface Options {
 }
 
 /**
- * Adds the Namespace for `createNamespace` or `namespaceMetadata`, unless Git defines it. A revision
- * without objects gets none, so that it still counts as empty and its prune needs a confirmation.
+ * Adds the Namespace for `createNamespace`, unless Git defines it. A revision without objects gets
+ * none, so that it still counts as empty and its prune needs a confirmation.
  */
 export function withNamespace(objects: ObjectsByFile, options: Options): ObjectsByFile {
-  const { defaultNamespace: name, namespaceMetadata, cache } = options;
-  const isWanted = options.createNamespace ?? namespaceMetadata !== undefined;
-  if (!isWanted || isInGit(objects, name) || objects.every((file) => file.length === 0)) {
+  const { defaultNamespace: name, createNamespace, namespaceMetadata, cache } = options;
+  if (
+    createNamespace !== true ||
+    isInGit(objects, name) ||
+    objects.every((file) => file.length === 0)
+  ) {
     return objects;
   }
   // The API server sets this label anyway. Without a field to own, the apply would leave
@@ -43,6 +46,12 @@ export function withNamespace(objects: ObjectsByFile, options: Options): Objects
   return [...objects, file];
 }
 
+/** Only `validate` treats it as an error. A stack that runs with these settings must keep syncing. */
+export const METADATA_WITHOUT_CREATE: Warning = {
+  where: "namespaceMetadata",
+  what: "it has no effect, because createNamespace is not true",
+};
+
 /** Warns if `withNamespace` does not apply `namespaceMetadata`. */
 export function findNamespaceWarnings(
   objects: ObjectsByFile,
@@ -50,12 +59,9 @@ export function findNamespaceWarnings(
 ): readonly Warning[] {
   const { defaultNamespace: name, createNamespace, namespaceMetadata } = options;
   if (namespaceMetadata === undefined) return [];
-  if (createNamespace !== false && !isInGit(objects, name)) return [];
-  const cause =
-    createNamespace === false
-      ? "createNamespace is false"
-      : `Git has a manifest of Namespace ${name}`;
-  return [{ where: "namespaceMetadata", what: `it has no effect, because ${cause}` }];
+  if (createNamespace !== true) return [METADATA_WITHOUT_CREATE];
+  const what = `it has no effect, because Git has a manifest of Namespace ${name}`;
+  return isInGit(objects, name) ? [{ where: "namespaceMetadata", what }] : [];
 }
 
 function isInGit(objects: ObjectsByFile, name: string): boolean {

@@ -1,4 +1,5 @@
 import { type CheckOutResult, checkOutSettingsOf } from "../../../agent/source/checkout.ts";
+import { METADATA_WITHOUT_CREATE } from "../../../agent/source/render/namespace.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { buildDependsOnCheck } from "../../../core/config/children/dependencies.ts";
 import { rootNameOf } from "../../../core/config/children/tree.ts";
@@ -139,6 +140,7 @@ async function validateStacks(
         (hasChartSecret(stack) && checkout.retryAtMs !== undefined));
     const ownProblems = [
       ...checkDependencies(stack),
+      ...checkNamespaceMetadata(stack),
       ...(needsDownload ? [] : checkoutProblemsOf(checkout)),
     ].map((problem) => locateInDeclaration(problem, stack, loaded));
     return { stack, checkout, needsDownload, problems: ownProblems };
@@ -222,6 +224,18 @@ function locateInDeclaration<Message extends Warning>(
   const hasNoFile = parent.tool !== undefined && message.where === source.path;
   return hasNoFile ? { ...message, where, what: `${message.where}: ${message.what}` } : message;
 }
+function checkNamespaceMetadata(stack: StackConfig): readonly Problem[] {
+  const { name, parent, createNamespace, namespaceMetadata } = stack;
+  if (namespaceMetadata === undefined || createNamespace === true) return [];
+  return [
+    {
+      where: parent?.file ?? `stack ${name}`,
+      what: "namespaceMetadata has no effect without createNamespace",
+      expected: "createNamespace: true, or no namespaceMetadata",
+    },
+  ];
+}
+
 
 function checkoutProblemsOf(checkout: CheckOutResult): readonly Problem[] {
   // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
@@ -234,7 +248,7 @@ function listWarnings(results: readonly StackResult[], loaded: LoadedConfig): re
   const manifestWarnings = results.flatMap(({ stack, checkout }) =>
     checkout.ok
       ? [
-          ...checkout.value.warnings,
+          ...checkout.value.warnings.filter(({ what }) => what !== METADATA_WITHOUT_CREATE.what),
           ...warnOfAutoscaledReplicas(
             checkout.value.desired.manifests,
             stack.ownership.autoscalers,

@@ -1,9 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { CONTROL_KEYS } from "../../../../src/core/model/base/control-keys.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { labelOf } from "../../../../src/core/model/object/live-object.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
-import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
@@ -89,17 +91,49 @@ async function runWith(spec: JsonObject, files: Record<string, string> = {}) {
 }
 
 describe("namespaceMetadata", () => {
-  test("applies without createNamespace", async () => {
-    expect(await runWith({})).toEqual({ label: "a", warnings: [] });
+  test("applies with createNamespace", async () => {
+    expect(await runWith({ createNamespace: true })).toEqual({ label: "a", warnings: [] });
   });
 
   test.each<[string, JsonObject, Record<string, string>]>([
-    ["createNamespace is false", { createNamespace: false }, {}],
-    ["Git has a manifest of Namespace a", {}, { "a/namespace.yaml": NAMESPACE_MANIFEST }],
+    ["createNamespace is not true", {}, {}],
+    ["createNamespace is not true", { createNamespace: false }, {}],
+    [
+      "Git has a manifest of Namespace a",
+      { createNamespace: true },
+      { "a/namespace.yaml": NAMESPACE_MANIFEST },
+    ],
   ])("gives a warning if %s", async (cause, spec, files) => {
     expect(await runWith(spec, files)).toEqual({
       label: undefined,
       warnings: [`it has no effect, because ${cause}`],
     });
+  });
+
+  test("alone needs no access to the Namespace, and the stack syncs", async () => {
+    const agent = await runParent(
+      {},
+      { namespace: "shop", namespaceMetadata: { labels: { team: "a" } } },
+    );
+    agent.cluster.unlistableKinds.add("Namespace");
+    agent.cluster.onRequest = (line) => {
+      if (line.includes(" Namespace/")) throw new ClusterError("forbidden", "no");
+    };
+    await agent.restart({ "clusters/prod/own.yaml": configMapText("own", "1") });
+    expect(agent.statusOf("prod")).toMatchObject({
+      inSync: true,
+      objects: [{ id: "ConfigMap/shop/own" }],
+      lints: [{ what: expect.stringContaining("createNamespace") }],
+    });
+  });
+
+  test("alone fails validate, which names the declaration and the missing key", async () => {
+    const fake = openFakeStack();
+    const spec = { source: { path: "a" }, namespaceMetadata: { labels: { team: "a" } } };
+    fake.source.commit({ "a.yaml": stackDocument("a", spec), "a/a.yaml": configMapText("a", "1") });
+    const config = ["children: { from: [lockstep] }"];
+    const { code, stderr } = await runFakeCommand(fake, "validate", { config });
+    expect(stderr).toMatch(/^a\.yaml:1.* namespaceMetadata[^]*createNamespace: true/);
+    expect(code).toBe(2);
   });
 });
