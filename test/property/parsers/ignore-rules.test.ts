@@ -30,6 +30,26 @@ test("an ignore file matches what the `ignore` package matches", () => {
   );
 });
 
+test("each of two nested ignore files judges a path as the `ignore` package does", () => {
+  const text = fc.array(rule, { maxLength: 3 }).map((rules) => rules.join("\n"));
+  fc.assert(
+    fc.property(text, text, path, (outer, inner, name) => {
+      const expected = ["", ...name.split("/")].some((_, depth, names) => {
+        const below = names.slice(1, depth + 1).join("/") + (depth < names.length - 1 ? "/" : "");
+        const deeper =
+          depth === 0 ? undefined : ignore({ ignorecase: false }).add(inner).test(below);
+        if (deeper?.ignored === true || deeper?.unignored === true) return deeper.ignored;
+        return ignore({ ignorecase: false })
+          .add(outer)
+          .ignores(depth === 0 ? "a/" : `a/${below}`);
+      });
+      const files = new Map(Object.entries({ ".": outer, a: inner }));
+      expect(buildIgnoreMatcher(files)(`a/${name}`, false)).toBe(expected);
+    }),
+    propertyRuns(50_000, { sample: 1_000 }),
+  );
+});
+
 test("a rule with many `**` does not stall on a deep path", () => {
   const text = `${"**/a/".repeat(40)}b`;
   const [other, matched] = [`${"a/".repeat(120)}bc`, `${"a/".repeat(120)}b`];

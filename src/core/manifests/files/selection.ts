@@ -330,7 +330,8 @@ const IGNORE_FILE = ".lockstepignore";
 
 /**
  * Builds a predicate from a repository's ignore files. As in Git, a deeper file wins, and a path
- * below an ignored folder cannot be re-included.
+ * below an ignored folder cannot be re-included. Unlike in Git, a deeper file that re-includes a
+ * folder must re-include its files too. Changing that would deploy files that stacks now skip.
  *
  * @param files - The text of each ignore file, by its folder.
  * @see https://git-scm.com/docs/gitignore
@@ -347,29 +348,37 @@ export function buildIgnoreMatcher(
         .flatMap((line) => compileIgnoreLine(line) ?? []),
     ]),
   );
-  const isIgnoredByFolder = new Map<string, boolean>([[".", false]]);
+  const verdictsByFolder = new Map<string, Verdicts>([[".", new Map()]]);
 
-  function matchesIgnoreRules(path: string, isFolder: boolean): boolean {
-    if (isFolderIgnored(folderOf(path))) return true;
-    for (const folder of ancestorsOf(path)) {
-      const lines = rules.get(folder);
-      if (lines === undefined) continue;
-      const names = (folder === "." ? path : path.slice(folder.length + 1)).split("/");
-      const match = lines.findLast((line) => line.matches(names, isFolder));
-      if (match !== undefined) return !match.isNegated;
-    }
-    return false;
+  function judge(path: string, isFolder: boolean): Verdicts {
+    const above = judgeFolder(folderOf(path));
+    if (isIgnoredByDeepest(above)) return above;
+    return new Map(
+      ancestorsOf(path).flatMap((folder) => {
+        const lines = rules.get(folder);
+        if (lines === undefined) return [];
+        if (above.get(folder) === true) return [[folder, true] as const];
+        const names = (folder === "." ? path : path.slice(folder.length + 1)).split("/");
+        const match = lines.findLast((line) => line.matches(names, isFolder));
+        return match === undefined ? [] : [[folder, !match.isNegated] as const];
+      }),
+    );
   }
 
-  function isFolderIgnored(folder: string): boolean {
-    const cachedResult = isIgnoredByFolder.get(folder);
-    if (cachedResult !== undefined) return cachedResult;
-    const isIgnored = matchesIgnoreRules(folder, true);
-    isIgnoredByFolder.set(folder, isIgnored);
-    return isIgnored;
+  function judgeFolder(folder: string): Verdicts {
+    const verdicts = verdictsByFolder.get(folder) ?? judge(folder, true);
+    verdictsByFolder.set(folder, verdicts);
+    return verdicts;
   }
 
-  return (path, isFolder) => rules.size > 0 && matchesIgnoreRules(path, isFolder);
+  return (path, isFolder) => rules.size > 0 && isIgnoredByDeepest(judge(path, isFolder));
+}
+
+/** Whether each ignore file that has a rule for a path ignores it, by the file's folder, deepest first. */
+type Verdicts = ReadonlyMap<string, boolean>;
+
+function isIgnoredByDeepest(verdicts: Verdicts): boolean {
+  return verdicts.values().next().value === true;
 }
 
 /** Which of the folders with a kustomization are built. */

@@ -136,6 +136,16 @@ describe("selectFiles, .lockstepignore", () => {
       "a/x.json",
     ],
     [
+      "a deeper `!` pattern for a folder includes only the files that it names too",
+      [
+        ".lockstepignore: gen/",
+        "a/.lockstepignore: !gen/\n!x.yaml",
+        "a/gen/x.yaml",
+        "a/gen/y.yaml",
+      ],
+      "a/gen/x.yaml",
+    ],
+    [
       "an ignore file inside an ignored folder has no effect",
       [".lockstepignore: a/", "a/.lockstepignore: !x.yaml", "a/x.yaml", "b.yaml"],
       "b.yaml",
