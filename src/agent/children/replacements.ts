@@ -6,11 +6,13 @@ import { createdAt } from "../../core/model/object/live-object.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { AwaitedReplacement } from "../../core/plan/model/family.ts";
 import {
+  type Candidate,
   findNeededOrphans,
   findUnreadyObjects,
   indexCounterparts,
   seemsToReplace,
 } from "../../core/plan/prune/replacing-stack.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
 
@@ -22,21 +24,40 @@ export function findReplacements(config: StackConfig, lookup: StackLookup): read
   const orphans = orphansOf(lookup.running(config.name));
   if (orphans.length === 0) return [];
   const leaving = { name: config.name, isRemoved: config.parent?.isRemoved === true, orphans };
-  return (lookup.index().byRoot.get(rootNameOf(config)) ?? [])
-    .filter(({ name, mode, parent }) => {
+  const others = (lookup.index().byRoot.get(rootNameOf(config)) ?? []).flatMap(
+    ({ name, mode, parent }) => {
       const stack = lookup.running(name);
       const isCandidate = name !== config.name && parent?.isRemoved !== true && mode !== "off";
-      if (!isCandidate || stack === undefined || isReady(stack)) return false;
-      const { manifests = [] } = (stack.source.active ?? stack.source.tipRevision)?.desired ?? {};
-      const sinceMs = findUnfinishedSinceMs(stack);
-      // An object that ran before, such as the same application in another environment, replaces nothing.
-      return seemsToReplace(
-        leaving,
-        lookup.memos.call(indexCounterparts, manifests, name),
-        (id) => {
-          const live = stack.cache.rollouts?.get(objectKey(id))?.object;
-          return live === undefined || (parseTime(createdAt(live)) ?? 0) >= sinceMs;
-        },
+      return isCandidate && stack !== undefined ? { name, stack } : [];
+    },
+  );
+  /** An object that ran before, such as the same application in another environment, replaces nothing. */
+  function toCandidate(name: string, stack: RunningStack, sinceMs: number): Candidate {
+    const { manifests = [] } = (stack.source.active ?? stack.source.tipRevision)?.desired ?? {};
+    return {
+      counterparts: lookup.memos.call(indexCounterparts, manifests, name),
+      isNew(id) {
+        const live = stack.cache.rollouts?.get(objectKey(id))?.object;
+        return live === undefined ? !isReady(stack) : (parseTime(createdAt(live)) ?? 0) >= sinceMs;
+      },
+    };
+  }
+  return others
+    .filter(({ name, stack }) => {
+      if (isReady(stack)) return false;
+      const { records } = stack.rollouts;
+      const index = records.findIndex(({ outcome }) => outcome === "succeeded");
+      const firstUnfinished = index === -1 ? records.at(-1) : records[index - 1];
+      const candidate = toCandidate(name, stack, index === -1 ? 0 : startMsOf(firstUnfinished));
+      // A rival counts with what it has created since that rollout, or since its own of that commit.
+      return seemsToReplace(leaving, candidate, () =>
+        others.flatMap((rival) => {
+          if (rival.name === name) return [];
+          const own = rival.stack.rollouts.records.findLast(
+            ({ commit }) => commit === firstUnfinished?.commit,
+          );
+          return toCandidate(rival.name, rival.stack, startMsOf(own ?? firstUnfinished));
+        }),
       );
     })
     .map(({ name }) => name);
@@ -74,13 +95,7 @@ function hasCurrentStatus({ ownStatus, source }: RunningStack): boolean {
   return ownStatus.revision === source.active?.desired.revision;
 }
 
-/**
- * When the first rollout after the last successful one began, rounded down to seconds like a
- * `creationTimestamp`. It is 0 if no rollout has succeeded.
- */
-function findUnfinishedSinceMs({ rollouts: { records } }: RunningStack): number {
-  const index = records.findIndex(({ outcome }) => outcome === "succeeded");
-  if (index === -1) return 0;
-  const startMs = parseTime(records[index - 1]?.start ?? "") ?? Infinity;
-  return Math.floor(startMs / 1_000) * 1_000;
+/** Rounded down to seconds, like a `creationTimestamp`. */
+function startMsOf(rollout: RolloutRecord | undefined): number {
+  return Math.floor((parseTime(rollout?.start ?? "") ?? Infinity) / 1_000) * 1_000;
 }

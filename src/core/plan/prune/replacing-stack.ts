@@ -35,35 +35,68 @@ function nameVariantsOf(id: ObjectId, stack: string): readonly string[] {
   return [id.name, id.name.replace(`${stack}-`, "*")].map((name) => `${kindKey(id)}/${name}`);
 }
 
+/** A stack whose orphans another one may replace. */
+interface LeavingStack {
+  readonly name: string;
+  readonly isRemoved: boolean;
+  readonly orphans: readonly JsonObject[];
+}
+
+/** A stack that may replace them. */
+export interface Candidate {
+  readonly counterparts: Counterparts;
+  readonly isNew: (id: ObjectId) => boolean;
+}
+
 /**
  * Whether another stack seems to replace a stack's orphans, in any namespace. It does if it has a new
  * workload with the name and the images of an orphan. For a removed child, either is enough, and so
- * are the names of more than half of the orphans.
+ * are the names of more than half of the orphans, but not for orphans that a closer match replaces.
+ *
+ * @param findRivals Lists the other candidates, whether ready or not.
  */
 export function seemsToReplace(
-  leaving: {
-    readonly name: string;
-    readonly isRemoved: boolean;
-    readonly orphans: readonly JsonObject[];
-  },
-  { byName, byImages }: Counterparts,
-  isNew: (id: ObjectId) => boolean,
+  leaving: LeavingStack,
+  candidate: Candidate,
+  findRivals: () => readonly Candidate[],
 ): boolean {
   const { name, isRemoved, orphans } = leaving;
-  function findNamesakes(orphan: JsonObject): readonly Manifest[] {
-    return nameVariantsOf(idOf(orphan), name)
-      .flatMap((each) => byName.get(each) ?? [])
-      .flatMap(({ manifest }) => (isNew(manifest.id) ? manifest : []));
+  function hasSameWorkload(stack: Candidate): boolean {
+    return orphans.some((orphan) => isLongRunning(orphan) && hasCopy(stack, orphan, name));
   }
-  const hasNewWorkload = orphans.filter(isLongRunning).some((orphan) => {
-    const namesakes = findNamesakes(orphan);
-    const withImages = byImages.get(imagesKey(orphan)) ?? [];
-    return isRemoved
-      ? namesakes.length > 0 || withImages.some(({ id }) => isNew(id))
-      : namesakes.some((each) => withImages.includes(each));
-  });
-  if (hasNewWorkload || !isRemoved) return hasNewWorkload;
-  return orphans.filter((each) => findNamesakes(each).length > 0).length * 2 > orphans.length;
+  function resembles(someOrphans: readonly JsonObject[]): boolean {
+    const namesakes = someOrphans.filter((each) => findNamesakes(candidate, each, name).length > 0);
+    return (
+      namesakes.length * 2 > orphans.length ||
+      namesakes.some(isLongRunning) ||
+      someOrphans
+        .filter(isLongRunning)
+        .flatMap((each) => candidate.counterparts.byImages.get(imagesKey(each)) ?? [])
+        .some(({ id }) => candidate.isNew(id))
+    );
+  }
+  if (hasSameWorkload(candidate)) return true;
+  if (!isRemoved || !resembles(orphans)) return false;
+  const successors = findRivals().filter(hasSameWorkload);
+  return resembles(
+    orphans.filter((orphan) => !successors.some((each) => hasCopy(each, orphan, name))),
+  );
+}
+
+/** Whether the candidate has a new object with the orphan's name, and with its images if it has any. */
+function hasCopy(candidate: Candidate, orphan: JsonObject, stack: string): boolean {
+  const images = imagesKey(orphan);
+  return findNamesakes(candidate, orphan, stack).some(({ body }) => imagesKey(body) === images);
+}
+
+function findNamesakes(
+  { counterparts, isNew }: Candidate,
+  orphan: JsonObject,
+  stack: string,
+): readonly Manifest[] {
+  return nameVariantsOf(idOf(orphan), stack)
+    .flatMap((each) => counterparts.byName.get(each) ?? [])
+    .flatMap(({ manifest }) => (isNew(manifest.id) ? manifest : []));
 }
 
 /**

@@ -122,6 +122,38 @@ describe("a workload that serves", () => {
     expect(agent.deletes()).toEqual([]);
   });
 
+  test("is removed once its successor is ready, although a namesake with other images stalls", async () => {
+    const shop = workload("web", "1").replace("example/web", "example/shop");
+    const settings = configMapText("settings", "1");
+    const agent = await runAndCommit(
+      { ...FILES, "apps/shop/web.yaml": shop, "apps/shop/settings.yaml": settings },
+      {
+        "apps/old/web.yaml": null,
+        "apps/new/web.yaml": workload("web", "9"),
+        "apps/new/settings.yaml": settings,
+        "apps/shop/web.yaml": null,
+        "apps/shop/settings.yaml": null,
+        "apps/store/web.yaml": shop,
+        "apps/store/settings.yaml": settings,
+      },
+    );
+    expect(agent.configOf("shop")).toBeUndefined();
+    expect(agent.has("StatefulSet.apps/shop/web")).toBe(false);
+    expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("waits for stack new");
+  });
+
+  test("stays for a successor with other images, although another environment runs its own", async () => {
+    const agent = await runAndCommit(
+      { ...FILES, "apps/staging/web.yaml": workload("web", "1") },
+      {
+        "apps/old/web.yaml": null,
+        "apps/new/web.yaml": workload("web", "9").replace("example/web", "mirror/web"),
+        "apps/staging/web.yaml": workload("web", "2"),
+      },
+    );
+    expect(agent.deletes()).toEqual([]);
+  });
+
   test.each([
     ["an unrelated child", {}, "db"],
     ["the upgrade of another environment", { "apps/b/a.yaml": workload("web", "1") }, "web"],
