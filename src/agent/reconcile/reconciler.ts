@@ -308,7 +308,7 @@ export class Reconciler {
       declaresChildren(this.setup.config) ||
       status.orphans.length > 0 ||
       status.removed === true ||
-      this.#dependencies.awaitedStacks.length > 0 ||
+      this.#dependencies.watchedStacks.length > 0 ||
       withoutReady(status.objects).some(({ blockers }) =>
         blockers.some(({ reason }) => reason === "OwnedByOther"),
       );
@@ -485,7 +485,7 @@ export class Reconciler {
       drifts: executionToReport.plan.active.flatMap(({ drifts }) => drifts),
       needsRequeue: needsRequeue || hasManualSyncEnded,
       requeueAtMs: this.#nextRequeueAtMs(plan.requeueAtMs, planned.snapshot.nowMs),
-      waits: findWaits(plan, planned.snapshot, this.#dependencies.awaitedStacks),
+      waits: findWaits(plan, planned.snapshot, this.#dependencies),
     };
   }
 
@@ -573,12 +573,10 @@ async function planReadOnly(setup: StackSetup): Promise<StackStatus> {
   }
 }
 
-function findWaits(plan: Plan, snapshot: Snapshot, dependencies: readonly string[]): StackWaits {
+function findWaits(plan: Plan, snapshot: Snapshot, dependencies: StackDependencies): StackWaits {
   const orphans = plan.orphans.flatMap(({ ref, waits }) =>
     waits === undefined ? [] : [[objectKey(ref.id), waits] as const],
   );
-  return {
-    stacks: new Set([...findAwaitedStacks(plan, snapshot), ...dependencies]),
-    orphans: new Map(orphans),
-  };
+  const stacks = new Set([...findAwaitedStacks(plan, snapshot), ...dependencies.awaitedStacks]);
+  return { stacks, watched: dependencies.watchedStacks, orphans: new Map(orphans) };
 }

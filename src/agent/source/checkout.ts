@@ -272,9 +272,10 @@ export function checkOutSettingsOf(
   CheckOutOptions,
   "source" | "cache" | "renderers" | "helm" | "capabilities" | "now" | "ownObjects" | "findScopes"
 > {
+  const { positions } = config.parent?.tool?.sourceOrder ?? {};
   return {
     profile: profileOf(config),
-    isChartLast: config.parent?.tool?.sourceOrder?.isChartLast,
+    isChartLast: positions && positions.folder < positions.chart,
     kustomize: config.kustomize,
     commonMetadata: config.commonMetadata,
     createNamespace: config.createNamespace,

@@ -73,9 +73,13 @@ export class StackDependencies {
     this.#startedAtMs = deps.setup.ports.clock.now();
   }
 
-  /** The stacks whose progress calls for another pass. */
   get awaitedStacks(): readonly string[] {
-    return [...this.#waits.map(({ blocker }) => blocker.to.name), ...this.overrides.stackNames];
+    return this.#waits.map(({ blocker }) => blocker.to.name);
+  }
+
+  /** The stacks whose progress calls for another pass. */
+  get watchedStacks(): readonly string[] {
+    return [...this.awaitedStacks, ...this.overrides.stackNames];
   }
 
   /** Whether the stack is held by something that is expected to end by itself. */

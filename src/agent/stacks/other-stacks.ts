@@ -4,7 +4,7 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { keysOf, type OtherStack, type OtherStackLists } from "../../core/plan/model/snapshot.ts";
-import { withoutOverriddenKeys } from "../../core/plan/stacks/overrides.ts";
+import { positionsByKey, withoutOverriddenKeys } from "../../core/plan/stacks/overrides.ts";
 import type { LoadProblem, StackWithLoadProblem } from "../../core/plan/stacks/possible-scope.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
@@ -294,11 +294,21 @@ export class OtherStacks {
     const { memos } = this.#registry;
     const { name } = this.#setup.config;
     const described = memos.call(describeKeys, desired.manifests, tipCheckout);
-    if (parent?.tool?.sourceOrder?.laterStacks.includes(name) !== true) return described;
+    const order = parent?.tool?.sourceOrder;
+    const later = order?.laterStacks.find((each) => each.name === name);
+    if (order === undefined || later === undefined) return described;
     const own = this.#registry.get(name)?.source.desired?.manifests ?? NO_MANIFESTS;
     return {
       ...described,
-      keys: described.keys && memos.call(withoutOverriddenKeys, described.keys, own),
+      keys:
+        described.keys &&
+        memos.call(
+          withoutOverriddenKeys,
+          described.keys,
+          order.positions,
+          memos.call(positionsByKey, desired.manifests, order.positions),
+          memos.call(positionsByKey, own, later.positions),
+        ),
     };
   }
 

@@ -67,6 +67,8 @@ export interface StackWaits {
   readonly stacks: ReadonlySet<string>;
   /** For each orphan, the objects that were the only blockers of its deletion. */
   readonly orphans: OtherStack["pruneBlockersByOrphan"];
+  /** Stacks whose progress calls for another pass, but that are not waited for. */
+  readonly watched?: readonly string[];
 }
 
 /** How long to wait for another stack to start or stop, or for its first observation. */
@@ -241,8 +243,8 @@ export class StackRegistry {
   }
 
   #setWaits(name: string, waits: StackWaits | undefined): void {
-    for (const awaited of this.#waits.get(name)?.stacks ?? []) this.#waiters.delete(awaited, name);
-    for (const awaited of waits?.stacks ?? []) this.#waiters.add(awaited, name);
+    for (const each of namesIn(this.#waits.get(name))) this.#waiters.delete(each, name);
+    for (const each of namesIn(waits)) this.#waiters.add(each, name);
     setOrDelete(this.#waits, name, waits);
   }
 
@@ -279,4 +281,8 @@ export class StackRegistry {
       await pause(clock, POLL_MS);
     }
   }
+}
+
+function namesIn(waits: StackWaits | undefined): readonly string[] {
+  return [...(waits?.stacks ?? []), ...(waits?.watched ?? [])];
 }

@@ -22,7 +22,8 @@ export class SourceOverrides {
   constructor(setup: StackSetup, otherStacks: Pick<OtherStacks, "readSource">) {
     this.#setup = setup;
     this.#otherStacks = otherStacks;
-    this.stackNames = setup.config.parent?.tool?.sourceOrder?.laterStacks ?? [];
+    this.stackNames =
+      setup.config.parent?.tool?.sourceOrder?.laterStacks.map(({ name }) => name) ?? [];
   }
 
   /** Changes wait while the objects of a later source are unknown. */
@@ -36,7 +37,9 @@ export class SourceOverrides {
 
   /** The desired state without the overridden objects. Unchanged inputs give the same object. */
   async apply(desired: DesiredState): Promise<DesiredState> {
-    if (this.stackNames.length === 0) return desired;
+    const { config } = this.#setup;
+    const order = config.parent?.tool?.sourceOrder;
+    if (order === undefined || this.stackNames.length === 0) return desired;
     const sources = await Promise.all(
       this.stackNames.map(async (name) => ({
         name,
@@ -46,10 +49,13 @@ export class SourceOverrides {
     this.#waits = sources.flatMap(({ name, view }) => findWait(name, view) ?? []);
     const inputs = [desired, ...sources.map(({ view }) => view?.checkout?.desired)];
     if (this.#last === undefined || !haveSameItems(this.#last.inputs, inputs)) {
-      const laterSources = sources.flatMap(({ name, view }) =>
-        view?.checkout === undefined ? [] : { name, desired: view.checkout.desired },
+      const byName = new Map(sources.map(({ name, view }) => [name, view?.checkout?.desired]));
+      const result = applyOverrides(
+        desired,
+        order,
+        (name) => byName.get(name),
+        checkOutSettingsOf(config),
       );
-      const result = applyOverrides(desired, laterSources, checkOutSettingsOf(this.#setup.config));
       this.#warnings = mergeRepeatedWarnings(result.warnings);
       this.#last = { inputs, desired: result.desired };
     }

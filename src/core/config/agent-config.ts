@@ -250,10 +250,15 @@ export interface ToolOrigin {
 
 /** The place of a stack among the `sources` of an Application. A later source overrides an earlier one. */
 export interface SourceOrder {
-  /** The stacks of the later sources, in order. */
-  readonly laterStacks: readonly string[];
-  /** Whether the stack's chart comes after the folder that shares the stack. */
-  readonly isChartLast: boolean;
+  readonly positions: SourcePositions;
+  /** The other stacks that have a source after one of this stack's. */
+  readonly laterStacks: readonly { readonly name: string; readonly positions: SourcePositions }[];
+}
+
+/** Indexes in `sources`. They differ only if a chart and a folder share the stack. */
+export interface SourcePositions {
+  readonly chart: number;
+  readonly folder: number;
 }
 
 export interface SourceConfig

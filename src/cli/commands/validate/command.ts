@@ -179,19 +179,18 @@ function withOverrides(
   stacks: readonly StackConfig[],
   checkouts: readonly CheckOutResult[],
 ): readonly CheckOutResult[] {
-  const byName = new Map(stacks.map(({ name }, index) => [name, checkouts[index]]));
+  const desiredByName = new Map(
+    checkouts.map((each, index) => [stacks[index]?.name, each.ok ? each.value.desired : undefined]),
+  );
   return checkouts.map((checkout, index) => {
     const stack = stacks[index];
-    const names = stack?.parent?.tool?.sourceOrder?.laterStacks;
-    if (!checkout.ok || stack === undefined || names === undefined) return checkout;
-    const laterSources = names.flatMap((name) => {
-      const later = byName.get(name);
-      return later?.ok === true ? { name, desired: later.value.desired } : [];
-    });
+    const order = stack?.parent?.tool?.sourceOrder;
+    if (!checkout.ok || stack === undefined || order === undefined) return checkout;
     const { value } = checkout;
     const { desired, warnings } = applyOverrides(
       value.desired,
-      laterSources,
+      order,
+      (name) => desiredByName.get(name),
       checkOutSettingsOf(stack),
     );
     const allWarnings = [...value.warnings, ...mergeRepeatedWarnings(warnings)];
@@ -224,6 +223,7 @@ function locateInDeclaration<Message extends Warning>(
   const hasNoFile = parent.tool !== undefined && message.where === source.path;
   return hasNoFile ? { ...message, where, what: `${message.where}: ${message.what}` } : message;
 }
+
 function checkNamespaceMetadata(stack: StackConfig): readonly Problem[] {
   const { name, parent, createNamespace, namespaceMetadata } = stack;
   if (namespaceMetadata === undefined || createNamespace === true) return [];
@@ -235,7 +235,6 @@ function checkNamespaceMetadata(stack: StackConfig): readonly Problem[] {
     },
   ];
 }
-
 
 function checkoutProblemsOf(checkout: CheckOutResult): readonly Problem[] {
   // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.

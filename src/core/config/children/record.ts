@@ -20,12 +20,16 @@ import { withAccount } from "../secret-refs.ts";
 import type { Declaration } from "./declarations.ts";
 import type { ChildConfig } from "./inheritance.ts";
 
+const positions = z.object({ chart: z.int(), folder: z.int() });
+
 const toolSchema = z.object({
   name: z.enum(CONVENTIONS),
   id: z.object({ group: z.string(), kind: z.string(), namespace: z.string(), name: z.string() }),
   prunesOnRemoval: z.boolean(),
   keptBecause: z.string().max(200).optional(),
-  sourceOrder: z.object({ laterStacks: z.array(z.string()), isChartLast: z.boolean() }).optional(),
+  sourceOrder: z
+    .object({ positions, laterStacks: z.array(z.object({ name: z.string(), positions })) })
+    .optional(),
 });
 
 /**

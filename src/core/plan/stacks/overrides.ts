@@ -1,14 +1,9 @@
+import type { SourceOrder, SourcePositions } from "../../config/agent-config.ts";
 import { formatLocation, type Manifest, type Warning } from "../../manifests/manifest.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { buildGraph } from "../../rollout/graph/graph.ts";
 import type { GraphInput } from "../../rollout/graph/input.ts";
 import type { DesiredState } from "../model/snapshot.ts";
-
-/** The stack of a later entry in an Application's `sources`. */
-export interface LaterSource {
-  readonly name: string;
-  readonly desired: DesiredState;
-}
 
 /**
  * Leaves out the objects that a later source of the same Application defines too, as Argo CD does.
@@ -17,22 +12,33 @@ export interface LaterSource {
  */
 export function applyOverrides(
   desired: DesiredState,
-  laterSources: readonly LaterSource[],
+  { positions, laterStacks }: SourceOrder,
+  desiredOf: (stack: string) => DesiredState | undefined,
   settings: Omit<GraphInput, "manifests">,
 ): { readonly desired: DesiredState; readonly warnings: readonly Warning[] } {
+  const definitions = laterStacks.flatMap(({ name, positions: later }) => {
+    const { manifests = [], skipped = [] } = desiredOf(name) ?? {};
+    return [
+      ...Array.from(positionsByKey(manifests, later), ([key, position]) => ({
+        key,
+        position,
+        name,
+        isSkipped: false,
+      })),
+      ...Array.from(skipped, (key) => ({ key, position: later.chart, name, isSkipped: true })),
+    ];
+  });
   const winners = new Map(
-    laterSources.flatMap((source) =>
-      [...namedKeysOf(source.desired.manifests), ...(source.desired.skipped ?? [])].map(
-        (key) => [key, source] as const,
-      ),
+    definitions.toSorted((a, b) => a.position - b.position).map((each) => [each.key, each]),
+  );
+  const overridden = new Set(
+    [...positionsByKey(desired.manifests, positions)].flatMap(([key, position]) =>
+      (winners.get(key)?.position ?? -1) > position ? key : [],
     ),
   );
-  const overridden = new Set(namedKeysOf(desired.manifests).filter((key) => winners.has(key)));
   if (overridden.size === 0) return { desired, warnings: [] };
   const manifests = desired.manifests.filter(({ id }) => !overridden.has(objectKey(id)));
-  const skipped = [...overridden].filter(
-    (key) => winners.get(key)?.desired.skipped?.has(key) === true,
-  );
+  const skipped = [...overridden].filter((key) => winners.get(key)?.isSkipped);
   // The errors of the original graph are kept, because their secret values are masked.
   const refused = new Map([...desired.graph.refused].filter(([key]) => !overridden.has(key)));
   return {
@@ -52,18 +58,31 @@ export function applyOverrides(
   };
 }
 
-/** The keys of an earlier source's stack, without those that these manifests override. */
+/**
+ * The keys of a stack, without those that a later source overrides.
+ * @param own The result of `positionsByKey` for that stack. A key that only its tip has stays if it may win.
+ */
 export function withoutOverriddenKeys(
   keys: ReadonlySet<ObjectKey>,
-  laterManifests: readonly Manifest[],
+  { chart, folder }: SourcePositions,
+  own: ReadonlyMap<ObjectKey, number>,
+  later: ReadonlyMap<ObjectKey, number>,
 ): ReadonlySet<ObjectKey> {
-  const overridden = new Set(namedKeysOf(laterManifests));
-  return new Set([...keys].filter((key) => !overridden.has(key)));
+  const last = Math.max(chart, folder);
+  return new Set([...keys].filter((key) => (later.get(key) ?? -1) < (own.get(key) ?? last)));
 }
 
 /** Leaves out the Namespace of `createNamespace`, and the hooks that Lockstep has named. */
-function namedKeysOf(manifests: readonly Manifest[]): readonly ObjectKey[] {
-  return manifests
-    .filter(({ isImplicit, hook }) => isImplicit !== true && hook?.keyInGit === undefined)
-    .map(({ id }) => objectKey(id));
+export function positionsByKey(
+  manifests: readonly Manifest[],
+  { chart, folder }: SourcePositions,
+): ReadonlyMap<ObjectKey, number> {
+  return new Map(
+    manifests
+      .filter(({ isImplicit, hook }) => isImplicit !== true && hook?.keyInGit === undefined)
+      .map(({ id, rendering }) => {
+        const isFromChart = rendering?.isInRelease === true || rendering?.isChartCrd === true;
+        return [objectKey(id), isFromChart ? chart : folder];
+      }),
+  );
 }

@@ -8,7 +8,7 @@ import {
   textAt,
   textsAt,
 } from "../../../model/object/json.ts";
-import type { SourceOrder } from "../../agent-config.ts";
+import type { SourceOrder, SourcePositions } from "../../agent-config.ts";
 import { repositoryOrFolderKey } from "../../values/git.ts";
 import { toStackName } from "../stack-name.ts";
 import type { ToolObject } from "../tool.ts";
@@ -99,17 +99,24 @@ export function splitIntoStacks({
   });
 }
 
-/** `undefined` if no source of the Application can override one of this stack, except its folder. */
+/** `undefined` if no source of the Application can override one of this stack. */
 export function findSourceOrder(
   stack: StackSources,
   stacks: readonly StackSources[],
   application: JsonObject,
 ): SourceOrder | undefined {
   const sources = sourcesOf(application);
-  const laterStacks = stacks.slice(stacks.indexOf(stack) + 1).map(({ name }) => name);
-  const isChartLast =
-    stack.folder !== undefined && sources.indexOf(stack.folder) < sources.indexOf(stack.source);
-  return laterStacks.length > 0 || isChartLast ? { laterStacks, isChartLast } : undefined;
+  function positionsOf({ source, folder = source }: StackSources): SourcePositions {
+    return { chart: sources.indexOf(source), folder: sources.indexOf(folder) };
+  }
+  const positions = positionsOf(stack);
+  const first = Math.min(positions.chart, positions.folder);
+  const laterStacks = stacks
+    .filter((each) => each !== stack)
+    .map((each) => ({ name: each.name, positions: positionsOf(each) }))
+    .filter(({ positions: { chart, folder } }) => Math.max(chart, folder) > first);
+  const isChartLast = positions.folder < positions.chart;
+  return laterStacks.length > 0 || isChartLast ? { positions, laterStacks } : undefined;
 }
 
 /**
