@@ -1,7 +1,12 @@
 import type { Hook } from "../../manifests/hook-annotations.ts";
 import { findHookEdges } from "../../manifests/hooks/order.ts";
 import { isDisposableKind } from "../../manifests/hooks/retention.ts";
-import { type HookState, type Run, serializeHookState } from "../../manifests/hooks/state.ts";
+import {
+  type HookState,
+  parseHookState,
+  type Run,
+  serializeHookState,
+} from "../../manifests/hooks/state.ts";
 import { belongsToRun, buildRunTask, shortTtlMsOf } from "../../manifests/hooks/task.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
@@ -56,7 +61,9 @@ export function describeHookRollout(snapshot: Snapshot, states: ObjectStates): H
   const unfinished = new Set(
     hooksWithProgress.filter((item) => isUnfinished(item, snapshot)).map(({ key }) => key),
   );
-  const shouldRecord = state !== undefined && !hooks.every(isReadOnly);
+  // A pause must end even if its hook is only observed now.
+  const hasPause = parseHookState(snapshot.hooks?.state ?? "")?.pause !== undefined;
+  const shouldRecord = state !== undefined && (hasPause || !hooks.every(isReadOnly));
   return {
     states: hooksWithProgress,
     unfinished,

@@ -168,8 +168,8 @@ const object = z.object({
   /** The commit that was last applied to the object; empty if none was. */
   appliedRevision: z.string(),
   /**
-   * The `lockstep.dev/rendered` annotation of an object that `apply.selfHeal: false` leaves deleted.
-   * After a restart, it shows whether the object's manifest has changed.
+   * The `lockstep.dev/rendered` annotation of an object that is deleted, or whose change waits.
+   * After a restart, it shows which manifest was last applied.
    */
   appliedDigest: z.string().exactOptional(),
   /** Absent for `enforce`. */

@@ -306,23 +306,22 @@ function summarizeObject(
     ...describeHandling(plan),
     ...unappliedProtectionOf(plan.nextHistory),
     appliedRevision: appliedRevisionOf(plan, pass),
-    ...digestOfDeleted(plan),
+    ...digestToRestore(plan),
     ...(plan.takesOver.length > 0 ? { takesOver: plan.takesOver } : {}),
     ...(plan.cause === undefined ? {} : { cause: plan.cause }),
   };
 }
 
 /**
- * The applied digest of an object that `apply.selfHeal: false` leaves deleted. A Secret's digest is
- * included only if it is keyed, because a plain hash would let readers test guesses of the values.
+ * The applied digest of an object that is deleted or whose change waits, so that it can be restored
+ * after a restart. A Secret's digest is included only if it is keyed, because a plain hash would
+ * let readers test guesses of the values.
  */
-function digestOfDeleted({
-  ref,
-  mode,
-  nextHistory,
-}: ObjectPlan): Pick<ObjectStatus, "appliedDigest"> {
+function digestToRestore(plan: ObjectPlan): Pick<ObjectStatus, "appliedDigest"> {
+  const { ref, mode, phase, step, nextHistory } = plan;
   const { appliedDigest } = nextHistory;
-  if (mode.mark !== NO_SELF_HEAL || appliedDigest === undefined) return {};
+  const isWaiting = step === undefined && ["Pending", "DelayingChanges", "Stalled"].includes(phase);
+  if (appliedDigest === undefined || !(isWaiting || mode.mark === NO_SELF_HEAL)) return {};
   return kindKey(ref.id) !== "Secret" || isAnyDigestSensitive(appliedDigest)
     ? { appliedDigest }
     : {};

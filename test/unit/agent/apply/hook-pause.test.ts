@@ -234,6 +234,19 @@ describe("the pause ends", () => {
     expect(stack.writes()).toEqual(["+configmaps/app"]);
   });
 
+  test("one progress deadline after a hook that a newer commit only observes", async () => {
+    const stack = await startWithDeletion([STOP, app(2)]);
+    const observed = withMetadata(STOP, {
+      annotations: { ...helmHook("pre-upgrade"), "lockstep.dev/mode": "observe" },
+    });
+    stack.commit(observed, heldApp(2), OTHER);
+    await stack.passes(2);
+    finish(stack, STOP);
+    await stack.passes(2);
+    await stack.clock.advance(DEADLINE_MS);
+    expect(await stack.sync(OUT_OF_SYNC)).toContain("+configmaps/app");
+  });
+
   test("with allowSkip: false, one deadline after it began, despite a chain of commits", async () => {
     const stack = await startWithDeletion([STOP, app(2)], ["allowSkip: false"]);
     await stack.clock.advance(DEADLINE_MS / 2);
@@ -268,6 +281,38 @@ describe("an Application", () => {
     await agent.clock.advance(10_000);
     expect(agent.has("ConfigMap/shop/other")).toBe(true);
   });
+});
+
+function withVariable(each: number): string {
+  return JSON.stringify(configMapManifest("app", { version: `\${PREFIX}${each}` }));
+}
+
+test.each([
+  ["a changed object", 2],
+  ["an unchanged object", 1],
+])("%s with a variable is restored after a restart and a failed hook", async (_title, version) => {
+  const spec = {
+    source: { path: "web" },
+    namespace: "shop",
+    substitute: { vars: { PREFIX: "v" } },
+  };
+  const agent = await runParent({
+    "clusters/prod/web.yaml": stackDocument("web", spec),
+    "web/app.yaml": withVariable(1),
+    "web/other.yaml": JSON.stringify(OTHER),
+  });
+  await agent.push({
+    "web/app.yaml": withVariable(version),
+    "web/stop.yaml": JSON.stringify(STOP),
+  });
+  agent.cluster.remove("ConfigMap/shop/app");
+  await agent.clock.advance(10_000);
+  await agent.restart();
+  const status = { conditions: [{ type: "Failed", status: "True" }] };
+  agent.cluster.put({ ...live(agent, "Job.batch/shop/stop"), status });
+  await agent.clock.advance(10_000);
+  expect(agent.has("ConfigMap/shop/app")).toBe(true);
+  expect(live(agent, "ConfigMap/shop/app")).toMatchObject({ data: { version: "v1" } });
 });
 
 test("with allowSkip: false, the configured deadline ends a grandchild's pause, whatever the children set", async () => {
