@@ -37,6 +37,11 @@ export function isHotfixDrift(drift: { readonly action: string; readonly rule?: 
   return drift.action === "hotfix" || drift.rule === HOTFIX_RULE;
 }
 
+/** Whether a workload was scaled to 0. The `scale` subresource then records no field manager. */
+export function isScaledToZero(drift: { readonly path: string; readonly live?: unknown }): boolean {
+  return drift.path === "/spec/replicas" && drift.live === 0;
+}
+
 /** Modes that detect drift but do not revert it. */
 export type NonEnforcingMode = "observe" | "create-only";
 

@@ -1,3 +1,4 @@
+import { isScaledToZero } from "../../drift/drift.ts";
 import { countText } from "../../model/base/text.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import { isSetByAgent } from "../documents/drift-entries.ts";
@@ -112,7 +113,8 @@ function explainRecorded({ class: kind, operation }: DriftStatus): string {
     : "managedFields records this manager as the last to change the value; manager names can be forged";
 }
 
-function explainUnknown({ class: kind, manager, operation }: DriftStatus): string {
+function explainUnknown(drift: DriftStatus): string {
+  const { class: kind, manager, operation } = drift;
   if (manager !== "" && operation === "Apply") {
     return `${manager} applies this value, but another client may have set it first`;
   }
@@ -120,6 +122,9 @@ function explainUnknown({ class: kind, manager, operation }: DriftStatus): strin
   if (kind === "missing") return "the cluster does not record who deletes an object";
   if (kind === "removed") return "managedFields does not record who removes a field";
   if (kind === "legacy") return "the cluster does not record who resets or strips managedFields";
+  if (isScaledToZero(drift)) {
+    return "probably kubectl scale or an autoscaler: scaling to 0 leaves no trace in managedFields";
+  }
   return "only Lockstep owns the field: a webhook or server default changed it on admission, or ownership was reset";
 }
 

@@ -52,7 +52,12 @@ const rows: readonly (readonly [DriftOverrides, writer: string, certainty: RegEx
     /^unknown: the cluster does not record who resets/,
   ],
   [
-    { manager: "", attribution: "unknown" },
+    { manager: "", attribution: "unknown", path: "/spec/replicas", live: 0 },
+    "an unknown field manager",
+    /^unknown: probably kubectl scale/,
+  ],
+  [
+    { manager: "", attribution: "unknown", path: "/spec/paused" },
     "an unknown field manager",
     /^unknown: only Lockstep owns the field/,
   ],
