@@ -252,13 +252,14 @@ export class ChildStacks {
         this.#findRunningStack(config.name) === stack
           ? (config.parent?.lineage ?? []).map((name) => this.#relays.get(name)?.pin ?? {})
           : undefined,
-      hasDeclarationChanged: async () => {
+      compareDeclarations: async () => {
         const names = [...(config.parent?.lineage ?? []), config.name];
         const changes = names.slice(1).map(async (name, index) => {
           const { active, pins } = this.#findRunningStack(names[index] ?? "")?.source ?? {};
-          return active && pins?.upgradeHold.changesDeclarationOf(name, active);
+          return active && pins ? pins.upgradeHold.compareDeclaration(name, active) : "same";
         });
-        return (await Promise.all(changes)).includes(true);
+        const results = await Promise.all(changes);
+        return (["changed", "unknown"] as const).find((each) => results.includes(each)) ?? "same";
       },
       compareChildren: async (before, after, options) =>
         declaresChildren(config)

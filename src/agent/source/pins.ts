@@ -241,9 +241,10 @@ export class Pins {
   ): Promise<Choice> {
     const { upgradeHold } = this;
     const choice = await this.#chooseRollbackOrWindow(newest, active);
-    if (choice.pin !== undefined && choice.pin.loaded?.commit !== upgradeHold.pinnedCommit) {
-      await upgradeHold.review(choice.pin.loaded, false);
-    } else await upgradeHold.review(isTip ? newest : undefined, true);
+    await upgradeHold.review(
+      isTip ? newest : undefined,
+      choice.pin && { loaded: choice.pin.loaded, isWindow: choice.rollback === undefined },
+    );
     if (choice.pin !== undefined) return choice;
     const commit = upgradeHold.pinnedCommit;
     if (newest === undefined || commit === undefined || commit === newest.commit) {
@@ -320,19 +321,22 @@ export class Pins {
   ): Promise<boolean> {
     const rollback = this.#requestedRollback;
     if (rollback === undefined || this.hasRollbackChanged) return false;
+    const adjusted = await this.upgradeHold.adjustRollback(rollback, rendered);
+    if (adjusted === undefined) return false;
     const updatedRollback = await this.#rollbackReview.assess(
-      rollback,
+      adjusted,
       tip,
       rendered,
       async () => (await this.#decideWindow(rendered))?.kind === "held",
     );
-    if (updatedRollback === rollback) return false;
+    if (updatedRollback === adjusted) return false;
     const isWritten = await this.#deps.state.write((latestState) =>
       isLeader() && rollbackKey(parseRollback(latestState.rollback)) === rollbackKey(rollback)
         ? { rollback: updatedRollback === undefined ? "" : JSON.stringify(updatedRollback) }
         : {},
     );
     if (!isWritten) return false;
+    await this.upgradeHold.onRollbackReviewed();
     if (updatedRollback !== undefined) {
       return updatedRollback.seen?.isHeld === true || rollback.seen?.isHeld === true;
     }

@@ -35,10 +35,7 @@ const FIRST_RENDER_MS = 10_000;
 
 /** How a stack's source is connected to its parent and its children. */
 export interface SourceLink
-  extends Pick<
-    PinDeps,
-    "parentPin" | "ancestorPins" | "compareChildren" | "hasDeclarationChanged"
-  > {
+  extends Pick<PinDeps, "parentPin" | "ancestorPins" | "compareChildren" | "compareDeclarations"> {
   readonly findTip: SourcePort["findTip"];
   readonly awaitsParentCommit: () => boolean;
   readonly onTipMoved: () => void;

@@ -5,7 +5,9 @@ import { describeRef, rangeOf } from "../../core/config/git/ref.ts";
 import { hasFloatingVersion } from "../../core/manifests/render/published-chart.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
+import type { StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import {
+  findReinstallTime,
   parseUpgrade,
   type StoredHold,
   type StoredUpgrade,
@@ -22,7 +24,7 @@ export interface UpgradeHoldDeps {
   readonly state: Pick<StateStore, "current" | "write">;
   readonly isLeader: () => boolean;
   /** Whether Git has changed the declaration of the stack, or of an ancestor, since the upgrade. */
-  readonly hasDeclarationChanged: () => Promise<boolean>;
+  readonly compareDeclarations: () => Promise<Comparison>;
 }
 
 interface Loader {
@@ -33,6 +35,12 @@ interface Loader {
 type Setup = Pick<StackSetup, "config" | "ports">;
 
 type Revision = RenderedInputs & { readonly commit: string };
+
+/** A rollback or a window that keeps the stack from the tip. */
+interface Pin {
+  readonly loaded: Revision | undefined;
+  readonly isWindow: boolean;
+}
 
 /** `unknown`: the earlier commit cannot be rendered for now. */
 type Comparison = "same" | "changed" | "unknown";
@@ -52,7 +60,10 @@ export class UpgradeHold {
   #record: StoredUpgrade | undefined;
   /** The revision for which `#record` is up to date. */
   #reviewed: Revision | undefined;
-  #changedChildren: { readonly commit: string; readonly names: Promise<string[]> } | undefined;
+  /** `names` is `undefined` if the earlier commit could not be rendered. */
+  #changedChildren:
+    | { readonly commit: string; readonly names: Promise<readonly string[] | undefined> }
+    | undefined;
 
   constructor(setup: Setup, deps: UpgradeHoldDeps, loader: Loader) {
     this.#setup = setup;
@@ -71,19 +82,47 @@ export class UpgradeHold {
   }
 
   /**
-   * Ends the hold if this revision changes the stack.
-   * @param revision `undefined` while the revision to apply is not known for certain.
-   * @param isTip False if a rollback or a window has chosen the revision.
+   * Ends the hold if the revision to apply changes the stack.
+   * @param tip `undefined` while the tip and its inputs are not known for certain.
    */
-  async review(revision: Revision | undefined, isTip: boolean): Promise<void> {
+  async review(tip: Revision | undefined, pin: Pin | undefined): Promise<void> {
     this.#readStored();
     const record = this.#record;
-    if (record?.hold?.isReleased === true) this.#reviewed = revision;
-    if (record?.hold !== undefined && revision !== this.#reviewed) {
-      const hold = revision && (await this.#assess(record.hold, revision, isTip));
-      this.#reviewed = hold && revision;
-      this.#record = hold ? { ...record, hold } : record;
+    if (record?.hold !== undefined) {
+      const hold = this.#update(record.hold, tip);
+      const isTip =
+        pin === undefined || (hold.runs !== undefined && pin.loaded?.commit === hold.runs);
+      const revision = isTip ? tip : findRevisionToReview(pin, hold);
+      const isDecided = hold.isReleased === true || revision === this.#reviewed;
+      const assessed = isDecided ? hold : revision && (await this.#assess(hold, revision, isTip));
+      this.#reviewed = assessed && revision;
+      this.#record = { ...record, hold: assessed ?? hold };
     }
+    await this.#store();
+  }
+
+  /**
+   * The rollback as its next review must see it. The new rules may give the tip other inputs or
+   * another commit, which is no fix in Git. `undefined` if it cannot be reviewed yet.
+   */
+  async adjustRollback(
+    rollback: StoredRollback,
+    tip: Revision | undefined,
+  ): Promise<StoredRollback | undefined> {
+    const { hold } = this.#record ?? {};
+    if (hold?.waitedFor !== "rollback" || rollback.seen === undefined) return rollback;
+    const comparison = tip && (await this.#deps.compareDeclarations());
+    if (tip === undefined || comparison === "unknown") return undefined;
+    if (comparison === "changed") return rollback;
+    const { baseline: _, inputs: __, ...seen } = rollback.seen;
+    return { ...rollback, seen: hold.runs === undefined ? seen : { ...seen, commit: tip.commit } };
+  }
+
+  /** Call it once the review of an adjusted rollback is stored. */
+  async onRollbackReviewed(): Promise<void> {
+    if (this.#record?.hold?.waitedFor !== "rollback") return;
+    const { waitedFor: _, ...hold } = this.#record.hold;
+    this.#record = { ...this.#record, hold };
     await this.#store();
   }
 
@@ -95,20 +134,25 @@ export class UpgradeHold {
   }
 
   /** Whether Git has changed a child's declaration between the upgrade and the active revision. */
-  async changesDeclarationOf(child: string, active: Checkout): Promise<boolean> {
+  async compareDeclaration(child: string, active: Checkout): Promise<Comparison> {
     const commit = active.desired.revision;
     const { from = commit } = this.#record ?? {};
-    if (from === commit) return false;
+    if (from === commit) return "same";
     if (this.#changedChildren?.commit !== commit) {
-      const names = this.#render(from, this.#loader.inputs.current).then((before) =>
-        typeof before === "string" ? [] : [...findChildrenWithChangedDeclaration(before, active)],
-      );
-      this.#changedChildren = { commit, names };
-      names.catch(() => {
-        this.#changedChildren = undefined;
+      const names = this.#render(from, this.#loader.inputs.current).then((before) => {
+        if (before === "unknown") return undefined;
+        return before === "changed" ? [] : findChildrenWithChangedDeclaration(before, active);
       });
+      this.#changedChildren = { commit, names };
     }
-    return (await this.#changedChildren.names).includes(child);
+    let names: readonly string[] | undefined;
+    try {
+      names = await this.#changedChildren.names;
+    } finally {
+      if (names === undefined) this.#changedChildren = undefined;
+    }
+    if (names === undefined) return "unknown";
+    return names.includes(child) ? "changed" : "same";
   }
 
   #readStored(): void {
@@ -144,6 +188,19 @@ export class UpgradeHold {
     return parent !== undefined || hasFloatingVersion(helm.chart) ? hold : undefined;
   }
 
+  /** The hold after what is known without rendering a commit. */
+  #update(hold: StoredHold, tip: Revision | undefined): StoredHold {
+    const { runs, ...unpinned } = hold;
+    const hooks = this.#deps.state.current?.content.hooks ?? "";
+    // A stack that is installed again has no running objects to protect.
+    if ((findReinstallTime(hooks) ?? 0) > (hold.reinstalledAtMs ?? 0)) return release(hold);
+    // The earlier rules had chosen the same commit.
+    const isPinned = runs !== undefined && (tip === undefined || tip.commit !== hold.tip);
+    if (isPinned) return hold;
+    // The stack's next change in Git is there already, and must not roll out without its hooks.
+    return hold.waitedFor === "resume" ? release(hold) : unpinned;
+  }
+
   /** The hold after this revision; `undefined` if that cannot be decided yet. */
   async #assess(
     hold: StoredHold,
@@ -158,17 +215,16 @@ export class UpgradeHold {
     const { config, ports } = this.#setup;
     const declared = config.parent?.record?.settings ?? describeRef(config.source);
     const settings = ports.digest(`${revision.inputsId} ${declared}`).slice(-16);
-    const released = { ...unpinned, isReleased: true } as const;
-    if (isFirst ? await this.#deps.hasDeclarationChanged() : hold.settings !== settings) {
-      return released;
-    }
+    const declaration = isFirst ? await this.#deps.compareDeclarations() : "same";
+    if (declaration === "unknown") return undefined;
+    if (declaration === "changed" || (hold.settings ?? settings) !== settings) return release(hold);
     const comparison = await this.#compare(hold.commit, revision, runs !== undefined);
     if (comparison === "unknown") return undefined;
     // The first commit that such a ref resolves to may be the choice of the new rules.
     if (isFirst && isTip && runs !== undefined) {
       return { ...(comparison === "same" ? unpinned : hold), commit, settings };
     }
-    return comparison === "same" ? { ...hold, commit, settings } : released;
+    return comparison === "same" ? { ...hold, commit, settings } : release(hold);
   }
 
   async #compare(earlier: string, revision: Revision, isPinned: boolean): Promise<Comparison> {
@@ -206,6 +262,20 @@ function mayResolveDifferently(
   if (parent?.sharesCommit === true) return false;
   if (source.revision === "HEAD") return sharedCommit;
   return (rangeOf(source) ?? source.artifact?.semver) !== undefined;
+}
+
+/**
+ * A window that held nothing before the upgrade may only be holding the new rules' inputs. Its
+ * revision is then no baseline, or those inputs would count as a change when it opens.
+ */
+function findRevisionToReview({ loaded, isWindow }: Pin, hold: StoredHold): Revision | undefined {
+  const isNewWindow = isWindow && hold.waitedFor !== "window" && hold.settings === undefined;
+  return isNewWindow ? undefined : loaded;
+}
+
+function release(hold: StoredHold): StoredHold {
+  const { runs: _, ...unpinned } = hold;
+  return { ...unpinned, isReleased: true };
 }
 
 function withHold(upgrade: StoredUpgrade, hold: StoredHold | undefined): StoredUpgrade {

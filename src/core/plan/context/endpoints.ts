@@ -28,7 +28,7 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
   const key = objectKey(id);
   const item = context.states.get(key);
   const plan = context.decided.get(key);
-  const isNeverUpdated = item !== undefined && isTreatedAsExternal(item);
+  const isNeverUpdated = staysAsItIs(item, plan);
   const { memos } = context.snapshot;
   const isSyncedByOthers = isSyncedExternally(item, memos);
   const observed = resolveRolloutStatus(context, key);
@@ -50,6 +50,18 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
     ...(plan === undefined ? NOT_PLANNED_YET : describePlannedEndpoint(context, plan)),
     ...(isNeverUpdated || isSyncedByOthers ? { isDrifted: false } : {}),
   };
+}
+
+function staysAsItIs(item: ObjectState | undefined, plan: ObjectPlan | undefined): boolean {
+  return item !== undefined && (isTreatedAsExternal(item) || isUpdateHeldAfterUpgrade(item, plan));
+}
+
+/** No dependent waits for such an update, because it is not part of the rollout that is under way. */
+function isUpdateHeldAfterUpgrade(
+  item: ObjectState | undefined,
+  plan: ObjectPlan | undefined,
+): boolean {
+  return item?.live !== undefined && plan?.blockers[0]?.reason === "HeldAfterUpgrade";
 }
 
 const WAITING_FOR_NEW_TEMPLATE = waiting(
@@ -247,6 +259,7 @@ function findChange(
   plan: ObjectPlan | undefined,
 ): EdgeEndpoint["change"] {
   if (plan !== undefined && changesObject(plan) && !isDeletedForRecreate(plan)) return "sent";
+  if (isUpdateHeldAfterUpgrade(item, plan)) return "none";
   return item !== undefined && (item.isPending || isRestartPending(item)) ? "pending" : "none";
 }
 

@@ -1,3 +1,4 @@
+import { isScaledToZero } from "../../drift/drift.ts";
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { ownEntryOf } from "../inventory/membership.ts";
@@ -21,7 +22,10 @@ export function findRenderDifference(
   const owned = ownEntryOf(live, rules.manager)?.fields;
   const differs =
     owned !== undefined &&
-    found.some(({ category, parsedPath }) => category === "value" && hasPath(owned, parsedPath));
+    found.some(
+      ({ category, drift, parsedPath }) =>
+        category === "value" && !isScaledToZero(drift) && hasPath(owned, parsedPath),
+    );
   const { revision } = lastApplied.desired;
   return differs
     ? { ...item, isPending: true, lastApplied: { kind: "lost", revision } }

@@ -143,6 +143,7 @@ const UPGRADE_KEY: Codec<string> = {
       revision: textOf(live, "revision"),
       status: textOf(live, "status.json"),
       childSettings: textOf(live, CHILD_SETTINGS_KEY),
+      hooks: textOf(live, "hooks"),
     });
   },
 };

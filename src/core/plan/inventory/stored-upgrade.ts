@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { parseHookState } from "../../manifests/hooks/state.ts";
 import { parseJson, valueAt } from "../../model/object/json.ts";
 import type { ReadonlyOutput } from "../../report/documents/schema-types.ts";
 import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
@@ -20,6 +21,12 @@ const holdSchema = z.object({
   settings: z.string().exactOptional(),
   /** The commit at which the stack stays, if its ref may resolve to another under the new rules. */
   runs: z.string().exactOptional(),
+  /** The commit to which the earlier rules had resolved the ref. */
+  tip: z.string().exactOptional(),
+  /** What kept a change in Git from being applied. `resume` includes a manual sync. */
+  waitedFor: z.enum(["rollback", "window", "resume"]).exactOptional(),
+  /** When the stack was last installed again from scratch. */
+  reinstalledAtMs: z.number().exactOptional(),
   /** Whether the stack got its commits from its parent. */
   sharedCommit: z.boolean(),
   /** The objects that were still to be applied or pruned. They are not held. */
@@ -55,18 +62,43 @@ export function migrateUpgrade(state: {
   readonly revision: string;
   readonly status: string;
   readonly childSettings: string;
+  readonly hooks: string;
 }): string {
   const { revision } = state;
   if (revision === "") return NO_UPGRADE;
   const status = readStatus(state.status);
-  const progress = status && findProgress(status);
+  // The revision is stored before the first write of its rollout, and the status only afterwards.
+  const hasBegunRollout = status !== undefined && ![revision, ""].includes(status.revision);
+  const progress = status === undefined || hasBegunRollout ? undefined : findProgress(status);
   const sharedCommit = valueAt(parseJson(state.childSettings), "sharesCommit") === true;
-  const hold = progress && { commit: revision, runs: revision, sharedCommit, ...progress };
+  const hold = progress && {
+    commit: revision,
+    runs: revision,
+    reinstalledAtMs: findReinstallTime(state.hooks),
+    sharedCommit,
+    ...progress,
+  };
   return JSON.stringify({ edition: EDITION, from: revision, hold });
 }
 
+export function findReinstallTime(hookState: string): number | undefined {
+  return parseHookState(hookState)?.reinstallTimesMs.at(-1);
+}
+
+function findWait(status: StackStatus): StoredHold["waitedFor"] {
+  const { objects, orphans, revision, rollback, suspended, window } = status;
+  if (rollback !== undefined) return "rollback";
+  if (window !== undefined) return "window";
+  const hasChange =
+    objects.some((each) => isPending(each) && each.appliedRevision !== revision) ||
+    orphans.some(({ action }) => action === "prune");
+  return suspended !== undefined && hasChange ? "resume" : undefined;
+}
+
 /** `undefined` if the status does not show which objects were unfinished. */
-function findProgress(status: StackStatus): Pick<StoredHold, "pending" | "done"> | undefined {
+function findProgress(
+  status: StackStatus,
+): Pick<StoredHold, "pending" | "done" | "tip" | "waitedFor"> | undefined {
   const { objects, orphans, refusals, rollout } = status;
   // A status that is too large is stored without its objects.
   if (objects.length === 0 && rollout === "incomplete") return undefined;
@@ -77,7 +109,9 @@ function findProgress(status: StackStatus): Pick<StoredHold, "pending" | "done">
     ...orphans.filter(({ action }) => action !== "keep"),
   ].map(({ id }) => id);
   const done = objects.flatMap(({ id, phase }) => (phase === "Done" ? id : []));
-  return pending.length > PENDING_MAX ? undefined : { pending, done };
+  if (pending.length > PENDING_MAX) return undefined;
+  const waitedFor = findWait(status);
+  return { pending, done, tip: status.tip, ...(waitedFor && { waitedFor }) };
 }
 
 function isPending({ phase, blockers, appliedRevision }: ObjectStatus): boolean {

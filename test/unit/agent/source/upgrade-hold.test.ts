@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { assessStack } from "../../../../src/core/report/messages/overview.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
@@ -6,8 +7,10 @@ import { CHART_RENDERER, SOURCE_WITH_CHARTS } from "../../../support/agent/chart
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { requestRollback } from "../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { deployment } from "../../../support/manifests/kube-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { kustomization } from "../../../support/stack/flux-objects.ts";
 
@@ -43,6 +46,12 @@ async function start(agent) {
  * `meanwhile` is pushed while no agent runs.
  */
 async function upgrade(agent, reading, meanwhile = {}) {
+  await prepareUpgrade(agent, reading, meanwhile);
+  return start(agent);
+}
+
+/** Like `upgrade`, but starts no agent. Returns the commit that was running. */
+async function prepareUpgrade(agent, reading, meanwhile) {
   await stopEarlierVersion(agent);
   const earlier = agent.repository("prod").tip;
   const commit = agent.commit(reading);
@@ -50,7 +59,7 @@ async function upgrade(agent, reading, meanwhile = {}) {
     agent.cluster.objects.set(key, JSON.parse(JSON.stringify(object).replaceAll(earlier, commit)));
   }
   agent.commit(meanwhile);
-  return start(agent);
+  return commit;
 }
 
 function heldIn(agent, stack) {
@@ -89,6 +98,14 @@ async function runFlux(files = {}) {
 
 describe("a Kustomization that the new rules render differently", () => {
   const DIFFERENCE = { "web/a.yaml": configMapText("a", "new") };
+  // An object with a variable records the digest of its manifest, which then cannot be rebuilt.
+  const WITH_VARIABLE = {
+    "clusters/prod/web.yaml": JSON.stringify(
+      kustomization("web", { postBuild: { substitute: { V: "v" } } }),
+    ),
+    "web/a.yaml": configMapText("a", "old-${V}"),
+  };
+  const VARIABLE_DIFFERENCE = { "web/a.yaml": configMapText("a", "new-${V}") };
 
   test.each([
     ["a changed value", DIFFERENCE, "ConfigMap/shop/a"],
@@ -139,13 +156,73 @@ describe("a Kustomization that the new rules render differently", () => {
     expect(live(agent, "a").data.x).toBe(value);
   });
 
-  test("finishes a change that was waiting at the upgrade", async () => {
+  test("sees a declaration that changed during the upgrade, once Git can be read", async () => {
+    const agent = await runFlux();
+    const earlier = await prepareUpgrade(agent, DIFFERENCE, {
+      "clusters/prod/web.yaml": JSON.stringify(kustomization("web", { timeout: "3m" })),
+    });
+    let failures = 1;
+    agent.repository("prod").onRequest = (line) => {
+      if (line !== `tree ${earlier.slice(0, 7)}` || failures === 0) return;
+      failures -= 1;
+      throw new SourceError("unreachable", "no route to host");
+    };
+    await start(agent);
+    await agent.restart();
+    expect([failures, live(agent, "a").data.x]).toEqual([0, "new"]);
+  });
+
+  test("finishes a change that was waiting at the upgrade, though it follows a held object", async () => {
+    const after = { "lockstep.dev/after": "ConfigMap/shop/a, Job.batch/shop/seed" };
+    const agent = await runFlux(WITH_VARIABLE);
+    await agent.push({ "web/seed.yaml": job("seed"), "web/next.yaml": job("next", after) });
+    const writes = await upgrade(agent, VARIABLE_DIFFERENCE);
+    await finishJobs(agent);
+    expect(writes).toEqual(["apply Job.batch/shop/next"]);
+    expect(heldIn(agent, "web")).toEqual(["ConfigMap/shop/a"]);
+  });
+
+  test("finishes a rollout that had begun, but was not in the status yet", async () => {
+    const agent = await runFlux();
+    await stopEarlierVersion(agent);
+    const { data } = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
+    data.revision = agent.commit({ "web/b.yaml": configMapText("b", "2") });
+    await start(agent);
+    expect(live(agent, "b").data.x).toBe("2");
+  });
+
+  test("reverts scaling to 0, which leaves the field's owner as it is", async () => {
+    const agent = await runFlux({ "web/db.yaml": JSON.stringify(deployment("db")) });
+    await upgrade(agent, DIFFERENCE);
+    const key = keyFrom("Deployment.apps/shop/db");
+    const { metadata, spec, ...db } = agent.cluster.objects.get(key);
+    const scaled = {
+      metadata: { ...metadata, resourceVersion: "1" },
+      spec: { ...spec, replicas: 0 },
+    };
+    agent.cluster.put({ ...db, ...scaled });
+    await agent.clock.advance(10_000);
+    expect(agent.cluster.objects.get(key).spec.replicas).toBe(1);
+  });
+
+  test("restores a held object that is deleted", async () => {
+    const agent = await runFlux(WITH_VARIABLE);
+    await upgrade(agent, VARIABLE_DIFFERENCE);
+    agent.cluster.remove("ConfigMap/shop/a");
+    await agent.clock.advance(10_000);
+    expect(agent.has("ConfigMap/shop/a")).toBe(true);
+  });
+
+  test.each([
+    ["no change", {}, "old"],
+    ["a change", { "web/b.yaml": configMapText("b", "2") }, "new"],
+  ])("when a stack is resumed for which Git has %s", async (_, change, value) => {
     const agent = await runFlux();
     await agent.editState("web", { suspendedSince: "2026-01-01T00:00:00Z" });
-    await agent.push({ "web/b.yaml": configMapText("b", "2") });
-    await upgrade(agent, DIFFERENCE);
+    await agent.push(change);
+    expect(await upgrade(agent, DIFFERENCE)).toEqual([]);
     await agent.editState("web", { suspendedSince: "" });
-    expect([live(agent, "a").data.x, live(agent, "b").data.x]).toEqual(["old", "2"]);
+    expect(live(agent, "a").data.x).toBe(value);
   });
 
   test("does not create a Job that was a hook, and was deleted by its policy", async () => {
@@ -187,6 +264,45 @@ test("a hook that the new rules make due runs with the next change, not at the u
   expect(agent.statusOf("web").inSync).toBe(true);
 });
 
+async function runWeb() {
+  const agent = await runArgoParent({
+    "clusters/prod/web.yaml": application("web"),
+    "web/a.yaml": configMapText("a", "1"),
+    "web/b.yaml": configMapText("b", "1"),
+    "web/job.yaml": job("migrate", { "helm.sh/hook": "pre-install" }),
+  });
+  await finishJobs(agent);
+  return agent;
+}
+
+describe("an Application with hooks", () => {
+  const READING = { "web/job.yaml": job("migrate", { "helm.sh/hook": "pre-install,pre-upgrade" }) };
+
+  test("restores what a pre-hook that ran through the upgrade has changed", async () => {
+    const agent = await runWeb();
+    await agent.push({ "web/stop.yaml": job("stop", { "helm.sh/hook": "pre-upgrade" }) });
+    await finishJobs(agent);
+    await agent.push({ "web/a.yaml": configMapText("a", "2") });
+    await upgrade(agent, {});
+    agent.cluster.put(editObject(live(agent, "b"), "hook", { data: { x: "stopped" } }));
+    await finishJobs(agent);
+    await finishJobs(agent);
+    expect(agent.values()).toEqual({ a: "2", b: "1" });
+  });
+
+  test("is installed again if all its objects are deleted during the hold", async () => {
+    const agent = await runWeb();
+    await upgrade(agent, READING);
+    for (const key of ["ConfigMap/shop/a", "ConfigMap/shop/b", "Job.batch/shop/migrate"]) {
+      agent.cluster.remove(key);
+    }
+    await agent.clock.advance(10_000);
+    expect(agent.values()).toEqual({});
+    await finishJobs(agent);
+    expect(agent.values()).toEqual({ a: "1", b: "1" });
+  });
+});
+
 function declare(x) {
   const source = { repoURL: "registry.example/charts", chart: "db", targetRevision: "1.0.0" };
   return {
@@ -196,11 +312,38 @@ function declare(x) {
   };
 }
 
-test("values that the new rules read differently are held until they change", async () => {
+async function runChart(x, settings = {}) {
   const manager = runFakeManager();
   manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
-  const settings = { source: SOURCE_WITH_CHARTS, children: { from: ["argocd"] } };
-  const agent = await runParent(declare("false"), settings, manager);
+  const defaults = { source: SOURCE_WITH_CHARTS, children: { from: ["argocd"] } };
+  return runParent(declare(x), { ...defaults, ...settings }, manager);
+}
+
+test("values that the new rules read differently do not end a rollback", async () => {
+  const agent = await runChart("good");
+  await agent.push(declare("false"));
+  requestRollback(agent.cluster, "db", agent.clock.now());
+  await agent.clock.advance(10_000);
+  const writes = await upgrade(agent, declare("off"));
+  await agent.restart();
+  expect([writes, live(agent, "db").data.x]).toEqual([[], "good"]);
+  await agent.push(declare("fixed"));
+  expect(live(agent, "db").data.x).toBe("fixed");
+});
+
+test("values that the new rules read differently are not applied when a window opens", async () => {
+  // The fake clock starts at 00:16:40.
+  const windows = [{ kind: "deny", schedule: "20 0 * * *", duration: "5m" }];
+  const agent = await runChart("false", { windows });
+  await agent.clock.advance(240_000);
+  const writes = await upgrade(agent, declare("off"));
+  await agent.clock.advance(360_000);
+  expect(writes).toEqual([]);
+  expect(heldIn(agent, "db")).toEqual(["ConfigMap/shop/db"]);
+});
+
+test("values that the new rules read differently are held until they change", async () => {
+  const agent = await runChart("false");
   const writes = await upgrade(agent, declare("off"));
   await agent.restart();
   expect(writes).toEqual([]);
@@ -211,6 +354,15 @@ test("values that the new rules read differently are held until they change", as
   await agent.push(declare("on"));
   expect(live(agent, "db").data.x).toBe("on");
 });
+
+async function rollBackRange() {
+  const source = { url: "https://git.example/team/prod", path: "clusters/prod", semver: "*" };
+  const agent = await runParent({ "clusters/prod/a.yaml": configMapText("a", "good") }, { source });
+  await agent.push({ "clusters/prod/a.yaml": configMapText("a", "bad") });
+  requestRollback(agent.cluster, "prod", agent.clock.now());
+  await agent.clock.advance(10_000);
+  return agent;
+}
 
 describe("a ref that resolves to another commit after the upgrade", () => {
   const FILES = {
@@ -248,6 +400,22 @@ describe("a ref that resolves to another commit after the upgrade", () => {
     await agent.push({ "apps/new/c.yaml": configMapText("c", "2") });
     expect([live(agent, "a").data.x, live(agent, "c", "new").data.x]).toEqual(["2", "2"]);
     expect(agent.statusOf("prod").heldAfterUpgrade).toBeUndefined();
+  });
+
+  test("a version range moves to the commit that the earlier version had chosen", async () => {
+    const agent = await rollBackRange();
+    expect(await upgrade(agent, {})).toEqual([]);
+    await agent.editState("prod", { rollback: "" });
+    expect(live(agent, "a").data.x).toBe("bad");
+  });
+
+  test("a version range does not end a rollback", async () => {
+    const agent = await rollBackRange();
+    const writes = await upgrade(agent, {}, { "clusters/prod/a.yaml": configMapText("a", "rc") });
+    await agent.restart();
+    expect([writes, agent.statusOf("prod").rollback?.reason]).toEqual([[], "INC-1"]);
+    await agent.push({ "clusters/prod/a.yaml": configMapText("a", "fixed") });
+    expect(live(agent, "a").data.x).toBe("fixed");
   });
 
   test("a branch is followed", async () => {

@@ -1,4 +1,5 @@
 import type { Blocker } from "../../../rollout/verdict.ts";
+import { isDesiredApplied } from "../../desired/live-match.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
 import { isHeldAfterUpgrade } from "../../policy/upgrade.ts";
 import { PASS } from "../rule.ts";
@@ -13,10 +14,12 @@ export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyC
   if (!isHeldAfterUpgrade(item.key, snapshot) || item.manifest.hook?.isTask === true) return PASS;
   const wasDone = snapshot.upgrade?.done.has(item.key) === true;
   if (item.live === undefined) {
-    const isRestored = write.kind === "revert" || item.hook?.isInstall === true;
+    // A deleted object is restored even if only the new rules can render it.
+    const isRestored = item.lastApplied.kind !== "none" || item.hook?.isInstall === true;
     return isRestored && !wasDone ? PASS : blockWith([upgradeBlocker(item, "create it")], "event");
   }
-  if (write.kind === "revert" || write.why === "restart") return PASS;
+  // After a pre-hook, drift is undone by applying the unchanged manifest.
+  if (write.kind === "revert" || write.why === "restart" || isDesiredApplied(item)) return PASS;
   return blockWith([upgradeBlocker(item, "change it")], "event");
 }
 
