@@ -181,7 +181,7 @@ test.each([
   ],
   [
     "people: ['ku*ctl']",
-    "5:25 stacks[0].reports.people[0] has a * that is not its last character -> an exact name, a prefix and *, or a regular expression between slashes, made of plain characters, . [a-z] \\d \\w \\s ( ) | * + ? {n,m} ^ $",
+    "5:25 stacks[0].reports.people[0] has a * that is not its last character -> an exact name, a prefix and *, or a regular expression between slashes",
   ],
 ])("rejects %s", (setting, problem) => {
   expect(summarizeConfig(configWithStackLines(`reports: { ${setting} }`))).toEqual([problem]);
