@@ -29,7 +29,7 @@ import type { SourceLink } from "../source/tracker.ts";
 import { CommitRelay } from "./commit-relay.ts";
 import { DelayedCommits } from "./delayed-commits.ts";
 import { FamilyMember } from "./family-member.ts";
-import { findPredecessors } from "./predecessors.ts";
+import { explainKeptByRename, findPredecessors } from "./predecessors.ts";
 import { PruneTotals } from "./prune-totals.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
@@ -362,8 +362,15 @@ export class ChildStacks {
   /** See `findPredecessors`. Only a suspension makes them matter, so there are none without one. */
   findPredecessors(child: StackConfig): readonly string[] {
     const watch = this.#stateWatch;
-    if (watch === undefined || watch.suspendedNames.size === 0) return [];
-    return findPredecessors(child, watch.owners, this.#lookup);
+    if (watch === undefined) return [];
+    const mayMatter =
+      watch.suspendedNames.size > 0 || this.#lookup.index().anyStackIsSuspendedInGit;
+    return mayMatter ? findPredecessors(child, watch.owners, this.#lookup) : [];
+  }
+
+  /** See `explainKeptByRename`. */
+  explainKeptByRename(child: StackConfig): string | undefined {
+    return explainKeptByRename(child, this.#lookup);
   }
 
   /** For a removed child, why its removal is held; `undefined` if it is not. */

@@ -42,12 +42,14 @@ export class FamilyMember {
   familyPrunes(hasOrphans: boolean): FamilyPrunes | undefined {
     const { config, previewedPrunes } = this.#deps.setup;
     const { keptSecrets = [] } = this.#deps.stack.state.current?.content ?? {};
-    if (previewedPrunes !== undefined) return { ...previewedPrunes, keptSecrets };
+    const movedFrom = this.#movedFrom;
+    if (previewedPrunes !== undefined) return { ...previewedPrunes, keptSecrets, movedFrom };
     const mayPrune = hasOrphans || config.parent?.isRemoved === true;
     if (!mayPrune || !this.#hasFamily) return undefined;
     return {
       ...this.#deps.totals.familyPrunesOf(config),
       keptSecrets,
+      movedFrom,
       waitsUntilSecretsStored: true,
     };
   }
@@ -107,11 +109,33 @@ export class FamilyMember {
     isLeader: () => boolean,
   ): Promise<void> {
     const { setup } = this.#deps;
+    await this.#recordPruneSetting(plan, isLeader);
     await continueRemoval(this.#deps, {
       plan,
       snapshot,
       mayWrite: () => isLeader() && setup.stacks.current === stacks,
     });
+  }
+
+  /** Records that pruning is off, so that a move cannot turn it on unnoticed. */
+  async #recordPruneSetting({ orphans, revision }: Plan, isLeader: () => boolean): Promise<void> {
+    const { parent, prune } = this.#deps.setup.config;
+    const { state, source } = this.#deps.stack;
+    if (parent === undefined || (parent.isRemoved ?? parent.invalid) !== undefined) return;
+    if (prune.isEnabled && this.#movedFrom !== undefined) {
+      const mayPrune = orphans.some(
+        ({ action, keptAs }) => action !== "keep" || keptAs === "observed",
+      );
+      if (mayPrune || revision !== source.tip || !this.#deps.stack.ownStatus.inSync) return;
+    }
+    const pruneOffUnder = prune.isEnabled ? undefined : parent.name;
+    if (state.current?.content.pruneOffUnder === pruneOffUnder) return;
+    await state.write(() => (isLeader() ? { pruneOffUnder } : {}));
+  }
+
+  get #movedFrom(): string | undefined {
+    const { pruneOffUnder } = this.#deps.stack.state.current?.content ?? {};
+    return pruneOffUnder === this.#deps.setup.config.parent?.name ? undefined : pruneOffUnder;
   }
 
   get #hasFamily(): boolean {

@@ -2,9 +2,10 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { StateOwners } from "../../core/config/children/names.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import { type ObjectId, parseObjectId } from "../../core/model/object/object-id.ts";
+import { type ObjectId, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
 import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
+import { keysOf } from "../../core/plan/model/snapshot.ts";
 import { indexCounterparts, seemsToSucceed } from "../../core/plan/prune/replacing-stack.ts";
 import type { StackLookup } from "./removal-holds.ts";
 
@@ -28,6 +29,47 @@ export function findPredecessors(
     const counterparts = lookup.memos.call(indexCounterparts, manifests, child.name);
     return seemsToSucceed({ name, ids }, counterparts) ? name : [];
   });
+}
+
+/**
+ * Why a removed child must stop pruning: a new child takes over some of its objects, and one of the two
+ * does not prune. The stored status tells only until that takeover, so the result has to be stored.
+ */
+export function explainKeptByRename(removed: StackConfig, lookup: StackLookup): string | undefined {
+  const state = lookup.stateConfigMapOf(removed.name);
+  if (!removed.prune.isEnabled || state === undefined) return undefined;
+  const { keptBecause, pruneOffUnder } =
+    lookup.running(removed.name)?.state.current?.content ?? readStoredState(state);
+  if (keptBecause !== undefined) return keptBecause;
+  const successor = lookup
+    .index()
+    .byRoot.get(rootNameOf(removed))
+    ?.find(
+      (each) =>
+        (!each.prune.isEnabled || pruneOffUnder !== undefined) &&
+        isRenameOf(each, { name: removed.name, state }, lookup),
+    );
+  return (
+    successor && `it is now stack ${successor.name}, and pruning is off under one of the names`
+  );
+}
+
+function isRenameOf(
+  { name, parent }: StackConfig,
+  removed: { readonly name: string; readonly state: JsonObject },
+  lookup: StackLookup,
+): boolean {
+  if (parent === undefined || (parent.isRemoved ?? parent.invalid) !== undefined) return false;
+  if (parent.formerName === removed.name) return true;
+  const { source, rollouts } = lookup.running(name) ?? {};
+  const desired = source?.active?.desired;
+  const isNew = rollouts?.records.every(({ commit }) => commit === desired?.revision) === true;
+  if (desired === undefined || !isNew) return false;
+  const keys = lookup.memos.call(keysOf, desired.manifests);
+  // Unrelated stacks share Namespaces and CRDs.
+  return lookup.memos
+    .call(readObjectIds, removed.state)
+    .some((id) => id.namespace !== "" && keys.has(objectKey(id)));
 }
 
 /** Whether the child is removed, or its parent has not read the commit that may remove it. */

@@ -6,6 +6,7 @@ import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { countPlannedPrunes, exceedsLimit } from "../../core/plan/prune/limit.ts";
 import { findMoves } from "../../core/plan/prune/removal.ts";
+import { explainKeptByRename } from "./predecessors.ts";
 import {
   ancestorsOf,
   findKeptDependent,
@@ -173,7 +174,7 @@ export class PruneTotals {
       removal: config.parent?.isRemoved && {
         keptDependent: findKeptDependent(config, this.#lookup),
         predatesRollback: predatesRollback(config, this.#lookup),
-        hold: findRemovalHold(config, this.#lookup),
+        hold: findRemovalHold(config, this.#lookup) ?? explainKeptByRename(config, this.#lookup),
       },
       replacement: findAwaitedReplacement(
         config,

@@ -1,6 +1,7 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { mayBeUnreadable } from "../../core/config/children/declarations.ts";
 import { mayExchangeChildren } from "../../core/config/children/names.ts";
+import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import { isLeftOut } from "../../core/config/children/undeclared.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
@@ -31,6 +32,7 @@ interface TreeIndex {
   readonly parents: readonly StackConfig[];
   /** Whether a stack waits for the state ConfigMaps of its former children to be deleted. */
   readonly anyStackHasFormerChildren: boolean;
+  readonly anyStackIsSuspendedInGit: boolean;
   /** For each stack, one child or dependent that must be removed before it. */
   readonly dependents: ReadonlyMap<string, string>;
   /**
@@ -40,7 +42,8 @@ interface TreeIndex {
   readonly outsideDependents: ReadonlyMap<string, string>;
 }
 
-export function indexTree({ stacks }: StackTree): TreeIndex {
+export function indexTree(tree: StackTree): TreeIndex {
+  const { stacks } = tree;
   const stackSet = new StackSet(stacks);
   const dependents = new Map<string, string>();
   const outsideDependents = new Map<string, string>();
@@ -57,6 +60,7 @@ export function indexTree({ stacks }: StackTree): TreeIndex {
     byRoot: groupBy(stacks, rootNameOf),
     parents: stacks.filter((each) => declaresChildren(each) && each.parent?.isRemoved !== true),
     anyStackHasFormerChildren: stacks.some(({ parent }) => parent?.hasFormerChildren),
+    anyStackIsSuspendedInGit: stacks.some(({ name }) => findSuspensionInGit(name, tree)),
     dependents,
     outsideDependents,
   };

@@ -1,5 +1,6 @@
 import { mayOverlap, mayReadStack } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
@@ -278,7 +279,9 @@ export class OtherStacks {
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
       ...(areKeysKnown ? this.#describeKeys(stack, checkout, tipCheckout) : { keys: undefined }),
       loadProblem: this.#findLoadProblem(stack),
-      isSuspended: localStack?.state.suspension !== undefined,
+      isSuspended:
+        (localStack?.state.suspension ??
+          findSuspensionInGit(stack.name, this.#registry.children.tree)) !== undefined,
       rollouts,
       referring,
       pruneBlockersByOrphan,

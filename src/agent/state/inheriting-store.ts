@@ -1,5 +1,7 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
@@ -10,8 +12,9 @@ import {
   type Suspension,
   stateConfigMapId,
 } from "../../core/plan/inventory/state-config-map.ts";
+import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import { inheritSuspension } from "../../core/report/status/suspension.ts";
+import { inheritSuspension, suspensionAfterMove } from "../../core/report/status/suspension.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import { readStateObject, StateStore } from "./store.ts";
@@ -24,6 +27,7 @@ interface RunningStacks {
     readonly tree: StackTree;
     hasRendered(stack: StackConfig, commit: string): boolean;
     findPredecessors(child: StackConfig): readonly string[];
+    explainKeptByRename(child: StackConfig): string | undefined;
   };
   get(name: string): RunningStack | undefined;
 }
@@ -50,6 +54,9 @@ export class InheritingStateStore extends StateStore {
   #lastKnownState: StoredState | undefined;
   /** The children that this one seems to replace, until its first rollout begins. */
   #predecessors: readonly string[] = [];
+  readonly #readSuspensionInGit = memoize(
+    ({ status }: StoredState) => readStatus(status)?.suspendedInGit,
+  );
   readonly #fetchedAncestorStates = new Map<
     string,
     { readonly content: StoredState; readonly atMs: number }
@@ -73,6 +80,12 @@ export class InheritingStateStore extends StateStore {
       }
       const isReplaced = name === config.parent?.formerName || this.#predecessors.includes(name);
       return inheritSuspension(suspension, name, isReplaced ? "replaced" : "left");
+    }
+    // A stack that is itself suspended in Git is only observed.
+    if (config.parent?.suspendedInGit !== undefined) return undefined;
+    for (const name of this.#formerStacks(this.#predecessors)) {
+      const cause = this.#suspensionInGitOf(name);
+      if (cause !== undefined) return suspensionAfterMove(name, cause);
     }
     return undefined;
   }
@@ -160,7 +173,7 @@ export class InheritingStateStore extends StateStore {
       (previous?.suspension ?? content.suspension) !== undefined;
     if (!mayBeInherited) return;
     const [before, now] = [previous, content].map((each) =>
-      JSON.stringify([each?.suspension, each?.requestedSync]),
+      JSON.stringify([each?.suspension, each?.requestedSync, each?.keptBecause]),
     );
     if (previous !== undefined && before === now) return;
     for (const { name } of stacks.current.all) {
@@ -216,16 +229,31 @@ export class InheritingStateStore extends StateStore {
     );
     const suspended = [...this.#formerStacks(removed)].filter((name) => {
       const content = this.#contentOf(name);
-      return content === undefined || activeSuspension(content, ports.clock.now()) !== undefined;
+      if (content === undefined || this.#suspensionInGitOf(name) !== undefined) return true;
+      return activeSuspension(content, ports.clock.now()) !== undefined;
     });
     const suspendedWith = suspended.length === 0 ? undefined : suspended.toSorted();
-    const children = this.#runningStacks.children.tree.children.get(config.name);
-    if (config.parent.isRemoved === true || (children === undefined && declaresChildren(config))) {
-      return { suspendedWith };
+    if (config.parent.isRemoved === true) {
+      const keptBecause = this.#runningStacks.children.explainKeptByRename(config);
+      return { suspendedWith, ...(keptBecause && { keptBecause }) };
     }
+    const children = this.#runningStacks.children.tree.children.get(config.name);
+    if (children === undefined && declaresChildren(config)) return { suspendedWith };
     const { pruneBan, suspension } =
       children?.leftOut?.find(({ selfDeclaration }) => selfDeclaration)?.selfDeclaration ?? {};
     return { suspendedWith, keptBecause: pruneBan ?? suspension };
+  }
+
+  /** Until the stack's declarations are known after a restart, its stored status tells. */
+  #suspensionInGitOf(name: string): string | undefined {
+    const { tree } = this.#runningStacks.children;
+    const stack = tree.byName.get(name);
+    const isKnown =
+      stack !== undefined &&
+      stack.parent?.invalid?.hasLastGood !== false &&
+      (!declaresChildren(stack) || tree.children.has(name));
+    const content = isKnown ? undefined : this.#contentOf(name);
+    return findSuspensionInGit(name, tree) ?? (content && this.#readSuspensionInGit(content));
   }
 
   #contentOf(ancestor: string): StoredState | undefined {

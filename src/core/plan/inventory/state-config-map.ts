@@ -54,6 +54,8 @@ export interface StoredState {
   readonly suspendedWith?: readonly string[] | undefined;
   /** See `RecordedChild.keptBecause`. */
   readonly keptBecause?: string | undefined;
+  /** The parent under which a child's pruning is off. After a move, it stays until no orphan is left. */
+  readonly pruneOffUnder?: string | undefined;
   /** The outcomes of finished Jobs, by object key. */
   readonly endedJobs: ReadonlyMap<string, JobResult>;
   /** The revert history, from `renderFights`. It is empty if there is none. */
@@ -165,6 +167,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     // A name without a state ConfigMap suspends nothing, and any text keeps the objects.
     suspendedWith: { ...optionalList("suspendedWith"), damage: "tolerated" },
     keptBecause: { ...optionalText("keptBecause"), damage: "tolerated" },
+    pruneOffUnder: { ...optionalText("pruneOffUnder"), damage: "tolerated" },
     endedJobs: {
       ...jobResults("endedJobs"),
       damage: { key: "endedJobs", isIntact: areJobResults, risk: "may run finished Jobs again" },

@@ -16,6 +16,8 @@ export interface FamilyPrunes {
   /** Set for a child that its parent no longer declares. */
   readonly removal: ChildRemoval | undefined;
   readonly replacement?: AwaitedReplacement | undefined;
+  /** The former parent of a child whose pruning was off until it moved. */
+  readonly movedFrom?: string | undefined;
   /**
    * The Secrets that must not be pruned, as recorded in the state ConfigMap. They may hold the
    * passwords for data that stays in the cluster.

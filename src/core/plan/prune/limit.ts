@@ -23,9 +23,9 @@ export interface ConfirmationRequest {
 }
 
 /**
- * Why the prune needs confirmation: Git has no objects, a child with data is removed or replaced, or the prune
- * limit is exceeded. A wrong path, a renamed folder or truncated generator output looks just like an intended
- * removal. The limit counts a configured stack together with all its descendants.
+ * Why the prune needs confirmation: Git has no objects, a child with data is removed or replaced, a move has
+ * turned pruning on, or the prune limit is exceeded. A wrong path, a renamed folder or truncated generator output
+ * looks just like an intended removal. The limit counts a configured stack together with all its descendants.
  */
 export function findConfirmationRequest(
   orphans: readonly Orphan[],
@@ -34,8 +34,8 @@ export function findConfirmationRequest(
   const { confirmedPrune, desired, family, members, rules } = snapshot;
   if (confirmedPrune === desired.revision) return undefined;
   const isRemovedChild = family?.removal !== undefined;
-  const dataCause = explainAbandonedData(orphans, snapshot);
-  if (dataCause !== undefined) return requestFor(dataCause, rules.name, snapshot);
+  const ownCause = explainOwnCause(orphans, snapshot);
+  if (ownCause !== undefined) return requestFor(ownCause, rules.name, snapshot);
   const ownCount = countPrunes(
     orphans.filter(({ keepReason }) => keepReason === undefined),
     snapshot,
@@ -56,6 +56,14 @@ function requestFor(cause: string, stack: string, { isRollback }: Snapshot): Con
   if (isRollback === true) return { text: cause, stack };
   const text = `${cause}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${stack}"`;
   return { text, stack };
+}
+
+/** A cause that does not depend on the number of orphans. */
+function explainOwnCause(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {
+  const { movedFrom } = snapshot.family ?? {};
+  return movedFrom !== undefined && orphans.some(({ keepReason }) => keepReason === undefined)
+    ? `pruning was off before the move from stack ${movedFrom}`
+    : explainAbandonedData(orphans, snapshot);
 }
 
 function explainAbandonedData(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {

@@ -39,3 +39,8 @@ export function inheritSuspension(
       : `stack ${stackName}, ${clause}, ${state}; run: lockstep resume ${stackName}`;
   return { ...suspension, reason };
 }
+
+/** The suspension of a child that came from a stack that is suspended in Git. */
+export function suspensionAfterMove(stackName: string, cause: string): SuspensionStatus {
+  return { reason: `it came from stack ${stackName}, and ${cause}`, until: "", since: "" };
+}
