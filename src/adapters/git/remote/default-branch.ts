@@ -31,7 +31,7 @@ export class DefaultBranch {
     return this.#answer?.branch;
   }
 
-  /** Asks again, unless nobody has needed the answer. */
+  /** Asks the server again, if the branch was ever read. */
   async refresh(): Promise<void> {
     if (this.#answer !== undefined) await this.#update();
   }

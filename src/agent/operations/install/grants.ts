@@ -28,7 +28,7 @@ export async function hasAllPermissionsOfRole(
   let role = manifests.find((each) => objectKey(each.id) === objectKey(id))?.body;
   if (role === undefined) {
     const ref = { id, apiVersion: `${RBAC_GROUP}/v1` };
-    // Nobody is known to hold the permissions of a role that cannot be read.
+    // A role that cannot be read has unknown permissions, so they do not count as held.
     const observation = await readOrElse(inspector.cluster, ref, { denied: () => undefined });
     if (observation?.kind !== "present") return false;
     role = observation.object;

@@ -25,7 +25,7 @@ const IDENTIFIER_FIELDS: ReadonlySet<string> = new Set(
 /** Fields with part of a Kubernetes object, whose own field names mean nothing here. */
 const VALUE_FIELDS: ReadonlySet<string> = new Set(["live", "desired", "before", "after", "value"]);
 
-/** Fields that quote a server or a controller, and so may hold a credential that nobody recorded. */
+/** Fields that quote a server or a controller, and so may hold an unknown credential. */
 const QUOTING_FIELDS: ReadonlySet<string> = new Set(["message", "reason", "want", "have", "note"]);
 
 const TIME = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;

@@ -51,6 +51,9 @@ function hasErrors({ children, notEnforcing, problems, refusals }: StackStatus):
 
 function hasWorkLeft(stack: StackStatus): boolean {
   const { drift, healthChecks, hotfixes = [], objects, orphans, rollback } = stack;
+  // The status shows a requested rollback before its commit has been planned.
+  const isOwnRollback = rollback !== undefined && rollback.inheritedFrom === undefined;
+  if (isOwnRollback && stack.revision !== rollback.to) return true;
   const isHeldByOtherWindow = waitsForOtherWindow(stack);
   // A rollback does not prune objects with data, and prunes wait for changes that a window holds.
   const expectsHeldOrphans =

@@ -140,6 +140,11 @@ test.each<readonly [StackStatus, string, string]>([
   expect(describeState(status).tone).toBe(group === "failing" ? "bad" : "wait");
 });
 
+test("a rollback is not finished while the status still describes the commit that it leaves", () => {
+  const requested = { ...rolledBack, revision: ROLLBACK.from };
+  expect(describeState(requested).text).toMatch(/^rolling back to/);
+});
+
 test("a parent is on hold only while no child fails, and lists failing children first", () => {
   expect(findHold(parentOf({}, parentOf({}, waitingForWindow)))).toBe("window");
   const parent = parentOf({}, waitingForWindow, shop({ objects: [stalled] }));
