@@ -402,6 +402,7 @@ export class Reconciler {
     this.failures.stop();
     await this.flush();
     this.hotfixes.stop();
+    this.errors.stop();
     for (const part of [this.recorder, this.reports, this.pullRequests, this.commitStatuses]) {
       part.stop();
     }

@@ -26,6 +26,7 @@ type ErrorOrigin = keyof typeof SERVICE_BY_ORIGIN;
 export class StackErrors {
   readonly #setup: StackSetup;
   readonly #errors = new Map<ErrorOrigin, ErrorStatus>();
+  #isStopped = false;
 
   constructor(setup: StackSetup) {
     this.#setup = setup;
@@ -45,9 +46,14 @@ export class StackErrors {
       serviceAccount,
     );
     const [text = message] = describeMissingPermissions([error]);
-    if (isNew) this.#setup.ports.log.warn(text, { stack, code });
+    if (isNew && !this.#isStopped) this.#setup.ports.log.warn(text, { stack, code });
     this.#errors.set(origin, error);
     return isNew;
+  }
+
+  /** Ends the logging. Closing the stack's connections fails the requests that it has abandoned. */
+  stop(): void {
+    this.#isStopped = true;
   }
 
   /** @returns whether there was an error. */
