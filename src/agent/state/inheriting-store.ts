@@ -206,14 +206,22 @@ export class InheritingStateStore extends StateStore {
     }
   }
 
-  /** A stack's former name, its recorded parent, and the stacks that it is recorded as suspended with. */
+  /**
+   * A stack's former name, its recorded parent, and the stacks that it is recorded as suspended with.
+   * For a renamed stack also its new name, which now has its suspension in Git.
+   */
   #originsOf(name: string): readonly string[] {
     const { config, stacks } = this.#setup;
     const isOwn = name === config.name;
     const { child, suspendedWith = [] } =
       (isOwn ? this.#lastKnownState : this.#contentOf(name)) ?? {};
-    const { formerName } = (isOwn ? config : stacks.current.get(name))?.parent ?? {};
-    return [formerName, child?.parent, ...suspendedWith].filter((each) => each !== undefined);
+    const { formerName, isRemoved } = (isOwn ? config : stacks.current.get(name))?.parent ?? {};
+    const renamed =
+      isRemoved && stacks.current.all.find(({ parent }) => parent?.formerName === name);
+    const newName = isOwn || !renamed ? undefined : renamed.name;
+    return [formerName, newName, child?.parent, ...suspendedWith].filter(
+      (each) => each !== undefined,
+    );
   }
 
   /**

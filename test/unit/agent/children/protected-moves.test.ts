@@ -135,6 +135,24 @@ test.each<Kind>(["Kustomization", "Application"])(
   },
 );
 
+test.each<Kind>(["Kustomization", "Application"])(
+  "a child that leaves a suspended %s while that is renamed waits for the new name",
+  async (kind) => {
+    const agent = await run(kind, kind);
+    const suspended = { isSuspended: true };
+    await agent.push({ "clusters/prod/team.yaml": DECLARE[kind]("team", "team", suspended) });
+    await agent.move({
+      "clusters/prod/team.yaml": DECLARE[kind]("crew", "team", suspended),
+      "other/db.yaml": DECLARE[kind]("db", "db"),
+      "db/db.yaml": configMapText("db", "2"),
+    });
+    expect(agent.value()).toBe("1");
+    await agent.push({ "clusters/prod/team.yaml": DECLARE[kind]("crew", "team") });
+    await agent.clock.advance(40_000);
+    expect(agent.value()).toBe("2");
+  },
+);
+
 test("a child stays suspended with a Stack whose own Kustomization is suspended", async () => {
   const agent = await run("Stack", "Kustomization");
   await agent.push({
