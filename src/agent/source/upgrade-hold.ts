@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
-import { describeRef, rangeOf } from "../../core/config/git/ref.ts";
+import { describeRef, hasVersionRange } from "../../core/config/git/ref.ts";
 import { hasFloatingVersion } from "../../core/manifests/render/published-chart.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
@@ -261,7 +261,7 @@ function mayResolveDifferently(
 ): boolean {
   if (parent?.sharesCommit === true) return false;
   if (source.revision === "HEAD") return sharedCommit;
-  return (rangeOf(source) ?? source.artifact?.semver) !== undefined;
+  return hasVersionRange(source);
 }
 
 /**

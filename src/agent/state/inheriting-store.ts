@@ -216,9 +216,10 @@ export class InheritingStateStore extends StateStore {
     const { child, suspendedWith = [] } =
       (isOwn ? this.#lastKnownState : this.#contentOf(name)) ?? {};
     const { formerName, isRemoved } = (isOwn ? config : stacks.current.get(name))?.parent ?? {};
-    const renamed =
-      isRemoved && stacks.current.all.find(({ parent }) => parent?.formerName === name);
-    const newName = isOwn || !renamed ? undefined : renamed.name;
+    const newName =
+      !isOwn && isRemoved === true
+        ? stacks.current.all.find(({ parent }) => parent?.formerName === name)?.name
+        : undefined;
     return [formerName, newName, child?.parent, ...suspendedWith].filter(
       (each) => each !== undefined,
     );

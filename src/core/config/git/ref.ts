@@ -73,6 +73,11 @@ export function tagRulesOf({ tagRules }: Pick<SourceRef, "tagRules">): TagRules 
   return tagRules ?? PROFILES.Lockstep.tags;
 }
 
+/** Whether a Git or OCI source follows a range of versions. */
+export function hasVersionRange(source: SourceRef): boolean {
+  return (rangeOf(source) ?? source.artifact?.semver) !== undefined;
+}
+
 /**
  * Makes a source's range follow the rules of a tool. A source without a range gets no rules, because
  * only stacks with equal settings share a clone.
@@ -81,8 +86,7 @@ export function withTagRules<Source extends SourceRef>(
   source: Source,
   tool: ToolName | undefined,
 ): Source {
-  const hasRange = (rangeOf(source) ?? source.artifact?.semver) !== undefined;
   const profiles = { flux: PROFILES.Kustomization, argocd: PROFILES.Application };
-  const tagRules = hasRange && tool !== undefined ? profiles[tool].tags : undefined;
+  const tagRules = hasVersionRange(source) && tool !== undefined ? profiles[tool].tags : undefined;
   return tagRules === source.tagRules ? source : { ...source, tagRules };
 }

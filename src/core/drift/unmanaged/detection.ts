@@ -1,3 +1,4 @@
+import type { Memos } from "../../model/base/memoize.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -102,11 +103,12 @@ interface ObjectInputs {
 export function findUnmanagedPaths(
   object: DesiredLiveAndApplied,
   inputs: UnmanagedPathInputs,
+  memos?: Memos,
 ): UnmanagedPaths {
   const rules = inputs.ignore.filter(
     (rule) =>
       inputs.nowMs < (rule.untilMs ?? Infinity) &&
-      selectsObject(rule, object) &&
+      selectsObject(rule, object, memos) &&
       !isSuspendedByGitChange(rule, object),
   );
   const scalers = inputs.autoscalers.get(objectKey(object.id)) ?? [];

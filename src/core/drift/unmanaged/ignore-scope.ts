@@ -1,3 +1,4 @@
+import { Memos } from "../../model/base/memoize.ts";
 import { Regex } from "../../model/base/regex.ts";
 import {
   isJsonEqual,
@@ -22,6 +23,7 @@ import type { IgnoreRule } from "./unmanaged-path.ts";
 /**
  * Whether an ignore rule selects this manifest. As in Flux, selectors match the labels and
  * annotations in Git, not the live ones.
+ * @param memos Caches the compiled patterns, because compiling costs far more than matching.
  */
 export function selectsObject(
   {
@@ -31,12 +33,13 @@ export function selectsObject(
     target,
   }: Pick<IgnoreRule, "kinds" | "names" | "namespaces" | "target">,
   { id, body }: { readonly id: ObjectId; readonly body: JsonObject },
+  memos: Memos = new Memos(),
 ): boolean {
   return (
     (kinds.length === 0 || kinds.includes(kindKey(id))) &&
     matchesAny(names, id.name) &&
     matchesAny(namespaces, id.namespace) &&
-    (target === undefined || matchesTarget(target, id, body))
+    (target === undefined || matchesTarget(target, id, body, memos))
   );
 }
 
@@ -102,28 +105,21 @@ export const TARGET_REGEX_FIELDS = ["kind", "name", "namespace", "group", "versi
 type Target = NonNullable<IgnoreRule["target"]>;
 type FieldRegexes = readonly (readonly [(typeof TARGET_REGEX_FIELDS)[number], Regex])[];
 
-/** Compiling costs far more than matching, and each rule is matched against every object. */
-const regexesByTarget = new WeakMap<Target, FieldRegexes>();
-
-function regexesOf(target: Target): FieldRegexes {
-  const regexes =
-    regexesByTarget.get(target) ??
-    TARGET_REGEX_FIELDS.flatMap((field): FieldRegexes => {
-      const source = target[field] ?? "";
-      return source === "" ? [] : [[field, new Regex(source)]];
-    });
-  regexesByTarget.set(target, regexes);
-  return regexes;
+function compileRegexes(target: Target): FieldRegexes {
+  return TARGET_REGEX_FIELDS.flatMap((field): FieldRegexes => {
+    const source = target[field] ?? "";
+    return source === "" ? [] : [[field, new Regex(source)]];
+  });
 }
 
 /** @see https://github.com/fluxcd/pkg/blob/main/ssa/jsondiff/selector.go */
-function matchesTarget(target: Target, id: ObjectId, body: JsonObject): boolean {
+function matchesTarget(target: Target, id: ObjectId, body: JsonObject, memos: Memos): boolean {
   const values = { ...id, version: textAt(body, "apiVersion")?.split("/").at(-1) ?? "" };
   function matchesSelector(selector: string | undefined, field: string): boolean {
     return parseLabelSelector(selector ?? "")?.(objectAt(body, "metadata", field)) === true;
   }
   return (
-    regexesOf(target).every(([field, regex]) => regex.testWhole(values[field])) &&
+    memos.call(compileRegexes, target).every(([field, regex]) => regex.testWhole(values[field])) &&
     matchesSelector(target.labelSelector, "labels") &&
     matchesSelector(target.annotationSelector, "annotations")
   );

@@ -310,7 +310,7 @@ function buildDesiredObjects(
     rules,
   );
   const subject = { id: manifest.id, body: manifest.body, appliedBody, live, dataWriters };
-  const unmanaged = findUnmanagedPaths(subject, inputs);
+  const unmanaged = findUnmanagedPaths(subject, inputs, memos);
   const { desired, warnings, ownsUnmanagedPaths } = withoutUnmanagedPaths(
     manifest,
     { rules, revision, digest, memos },

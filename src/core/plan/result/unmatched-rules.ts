@@ -84,7 +84,7 @@ function selectMatches(key: ObjectKey, { states, snapshot }: PlanContext): Match
   const item = states.get(key);
   if (item === undefined) return undefined;
   const matches = snapshot.memos.call(listRules, snapshot.rules).map((rule) => {
-    if (!selectsObject(rule, item.manifest)) return undefined;
+    if (!selectsObject(rule, item.manifest, snapshot.memos)) return undefined;
     const segments = escapedSegments(rule.path);
     return (
       hasMatchingPath(item.manifest.body, segments) || hasMatchingPath(item.live ?? null, segments)
