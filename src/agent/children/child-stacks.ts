@@ -96,21 +96,15 @@ export class ChildStacks {
   /** The configured stacks, followed by all children that are known so far. */
   expand(configured: readonly StackConfig[], agentNamespace: string): readonly StackConfig[] {
     if (!configured.some(declaresChildren)) this.close();
-    const build = (previous: StackTree): StackTree =>
-      buildStackTree({
-        configured,
-        agentNamespace,
-        memos: this.#memos,
-        declarationsOf: ({ name }) => this.#relays.get(name)?.declarations,
-        isStarting: ({ name }) => this.#relays.get(name)?.hasFirstResult !== true,
-        states: this.#stateWatch?.owners,
-        previous,
-      });
-    const tree = build(this.#tree);
-    // Name conflicts are checked against the previous tree, which may be outdated. So if a child
-    // was rejected, build again from the new tree.
-    const hasRejected = [...tree.children.values()].some(({ rejected }) => rejected.length > 0);
-    this.#tree = hasRejected ? build(tree) : tree;
+    this.#tree = buildStackTree({
+      configured,
+      agentNamespace,
+      memos: this.#memos,
+      declarationsOf: ({ name }) => this.#relays.get(name)?.declarations,
+      isStarting: ({ name }) => this.#relays.get(name)?.hasFirstResult !== true,
+      states: this.#stateWatch?.owners,
+      previous: this.#tree,
+    });
     this.#pruneTotals.requeueWaiters(undefined);
     for (const map of [this.#relays, this.#reportedStates, this.#reportedRollouts]) {
       for (const name of map.keys()) if (!this.#tree.byName.has(name)) map.delete(name);

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { StackTree } from "../../core/config/children/tree.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { StackSet } from "../../core/plan/stacks/stack-set.ts";
 
@@ -13,6 +14,8 @@ export class ConfiguredStacks {
    * because its orphans may be moving to a stack that has just been added.
    */
   readonly refresh: () => Promise<void>;
+  /** Set by a command that has read every parent, and keeps each at the commit that it read. */
+  pinnedChildren: StackTree["children"] | undefined;
   #current: StackSet;
 
   constructor(stacks: readonly StackConfig[], refresh = async (): Promise<void> => undefined) {

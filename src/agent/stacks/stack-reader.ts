@@ -6,7 +6,7 @@ import { type Children, declaresChildren } from "../../core/config/children/tree
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { discoverChildren } from "../children/discovery.ts";
+import { resolveTree } from "../children/tree-walk.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
@@ -91,6 +91,8 @@ export class StackReader {
     if (this.#areChildrenManaged(parent)) {
       return children.relayOf(name).isAtTip ? children.tree.children.get(name) : undefined;
     }
+    const { pinnedChildren } = this.#setup.stacks;
+    if (pinnedChildren !== undefined) return pinnedChildren.get(name);
     const isCurrent = this.#discovery?.declarations.get(name) === this.#declarationsOf(parent);
     return isCurrent ? this.#discovery?.children.get(name) : undefined;
   }
@@ -223,6 +225,7 @@ export class StackReader {
 
   async #discover(refresh: Refresh): Promise<void> {
     const { agentNamespace, config, stacks } = this.#setup;
+    if (stacks.pinnedChildren !== undefined) return;
     const parents = [config, ...this.#setup.overlappingStacks()].filter(declaresChildren);
     if (parents.every((each) => this.#areChildrenManaged(each))) {
       this.#discovery = undefined;
@@ -249,19 +252,16 @@ export class StackReader {
       return discoveredStacks.get(name) ?? stack;
     };
     const configured = stacks.current.all.filter(({ parent }) => parent === undefined);
-    const tree = await discoverChildren(
-      { agent: { namespace: agentNamespace }, stacks: configured },
-      async (each) => {
-        const parent = reuseConfig(each);
-        if (!mayOverlap(config, parent)) return undefined;
-        await refresh(parent);
-        if (discoveredStacks.has(parent.name) || !this.#areChildrenManaged(parent)) {
-          unmanagedParents.add(parent.name);
-        }
-        declarations.set(parent.name, this.#declarationsOf(parent));
-        return declarations.get(parent.name);
-      },
-    );
+    const tree = await resolveTree({ configured, agentNamespace }, async (each) => {
+      const parent = reuseConfig(each);
+      if (!mayOverlap(config, parent)) return undefined;
+      await refresh(parent);
+      if (discoveredStacks.has(parent.name) || !this.#areChildrenManaged(parent)) {
+        unmanagedParents.add(parent.name);
+      }
+      declarations.set(parent.name, this.#declarationsOf(parent));
+      return declarations.get(parent.name);
+    });
     for (const each of tree.stacks) reuseConfig(each);
     this.#discovery = { stacks: discoveredStacks, children: tree.children, declarations };
   }

@@ -1,3 +1,4 @@
+import { ConfiguredStacks } from "../../agent/runtime/configured-stacks.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -16,12 +17,14 @@ export async function withEachStack<Result>(
 
 /** Like `withEachStack`, but calls `use` once with all of them. */
 export async function withAllStacks<Result>(
-  { config, stacks, preview = {} }: LoadedConfig,
+  { config, stacks, children, preview = {} }: LoadedConfig,
   context: CommandContext,
   use: (opened: readonly OpenedStack[]) => Promise<Result>,
 ): Promise<Result> {
+  const allStacks = new ConfiguredStacks(config.stacks);
+  allStacks.pinnedChildren = children;
   const opened = await Promise.all(
-    stacks.map(async (stack) => context.openStack(config, stack, preview)),
+    stacks.map(async (stack) => context.openStack(config, stack, preview, allStacks)),
   );
   try {
     return await use(opened);

@@ -7,6 +7,7 @@ import {
   declaresChildren,
   rootNameOf,
   type StackTree,
+  type TreeInput,
 } from "../../../core/config/children/tree.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
@@ -24,6 +25,7 @@ import {
 } from "../../../core/report/previews/children.ts";
 import { explainHold, findDanglingDependencies } from "../../../core/report/previews/holds.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import { resolveTree } from "../../children/tree-walk.ts";
 import { ConfiguredStacks } from "../../runtime/configured-stacks.ts";
 import type { Checkout } from "../../source/checkout.ts";
 import { findMovedObjects } from "./moved-objects.ts";
@@ -74,7 +76,6 @@ export class FamilyPreview {
   readonly #merge: Merge;
   readonly #impact: Impact;
   readonly #affectedStacks: AffectedStack[] = [];
-  readonly #mergedDeclarations = new Map<string, Declarations | undefined>();
   /** What the rendered parents declare before the merge, with placeholders for secrets. */
   readonly #baseDeclarations = new Map<string, Declarations | undefined>();
   readonly #mergedCheckouts = new Map<string, Checkout>();
@@ -110,59 +111,27 @@ export class FamilyPreview {
   /** Renders the affected stacks level by level, because each level declares the next. */
   async #renderAffected(signal: AbortSignal): Promise<void> {
     const { config } = this.#family.root.setup;
-    const { tree } = this.#family;
-    const visited = new Set<string>();
-    for (let level = [config]; level.length > 0; level = this.#findNextLevel(visited)) {
-      const renderedParentCount = this.#mergedDeclarations.size;
-      for (const stack of level) {
-        visited.add(stack.name);
-        if (signal.aborted) return;
-        await this.#addIfAffected(stack, stack === config ? config : tree.byName.get(stack.name));
-      }
-      if (this.#mergedDeclarations.size === renderedParentCount) continue;
-      // Build twice, so that name conflicts are checked against a tree that includes the merge.
-      this.#mergedTree = this.#buildTree(this.#buildTree(tree));
-      if (this.#family.stacks.some(mayHaveSecretSettings)) {
-        this.#baseTree = this.#buildTree(tree, this.#baseDeclarations);
-      }
-    }
-  }
-
-  /**
-   * The unvisited children of visited stacks. Children that are no longer declared come last,
-   * because a stack that has not been rendered yet may declare them or free their names.
-   */
-  #findNextLevel(visited: ReadonlySet<string>): StackConfig[] {
-    const next = this.#mergedTree.stacks.filter(
-      ({ name, parent }) => !visited.has(name) && visited.has(parent?.name ?? ""),
-    );
-    const stillDeclared = next.filter(({ name, parent }) => {
-      if (parent?.invalid === undefined) return parent?.isRemoved !== true;
-      // During a name conflict, an undeclared child is marked `invalid` instead of `isRemoved`.
-      return this.#declarationsOf(parent.name)?.children.some((each) => each.name === name);
+    const running = this.#family.treeInput;
+    const walk = { ...running, isWanted: (each: StackConfig) => rootNameOf(each) === config.name };
+    const mergedTree = await resolveTree(walk, async (stack, tree) => {
+      if (signal.aborted) return undefined;
+      this.#setMergedTree(tree, running);
+      if (stack.parent === undefined) await this.#addIfAffected(config, config);
+      else await this.#addIfAffected(stack, this.#family.tree.byName.get(stack.name));
+      const { declarations } = this.#mergedCheckouts.get(stack.name) ?? {};
+      return declaresChildren(stack) ? declarations : undefined;
     });
-    return stillDeclared.length > 0 ? stillDeclared : next;
+    this.#setMergedTree(mergedTree, running);
   }
 
-  #declarationsOf(name: string, rendered = this.#mergedDeclarations): Declarations | undefined {
-    const { ports, tree } = this.#family;
-    const { children } = ports.localStacks;
-    return (
-      rendered.get(name) ??
-      (tree.children.has(name) ? children.relayOf(name).declarations : undefined)
-    );
-  }
-
-  #buildTree(previous: StackTree, rendered = this.#mergedDeclarations): StackTree {
-    const { memos, ports, root, tree } = this.#family;
-    const { children } = ports.localStacks;
-    return buildStackTree({
-      configured: tree.stacks.filter(({ parent }) => parent === undefined),
-      agentNamespace: root.setup.agentNamespace,
-      memos,
-      previous,
-      states: children.nameOwners,
-      declarationsOf: ({ name }) => this.#declarationsOf(name, rendered),
+  #setMergedTree(tree: StackTree, running: TreeInput): void {
+    if (tree === this.#mergedTree) return;
+    this.#mergedTree = tree;
+    if (!this.#family.stacks.some(mayHaveSecretSettings)) return;
+    this.#baseTree = buildStackTree({
+      ...running,
+      declarationsOf: (each) =>
+        this.#baseDeclarations.get(each.name) ?? running.declarationsOf(each),
     });
   }
 
@@ -251,9 +220,7 @@ export class FamilyPreview {
         if (renders.active?.ok === true) {
           this.#baseDeclarations.set(stack.name, renders.active.value.declarations);
         }
-        const { declarations } = renders.merged.value;
         this.#mergedCheckouts.set(stack.name, renders.merged.value);
-        if (declaresChildren(stack)) this.#mergedDeclarations.set(stack.name, declarations);
       }
       return { planner, merge, renders };
     } catch (error) {

@@ -4,6 +4,7 @@ import {
   declaresChildren,
   rootNameOf,
   type StackTree,
+  type TreeInput,
 } from "../../../core/config/children/tree.ts";
 import {
   entriesInFootprint,
@@ -64,7 +65,7 @@ export class RunningFamily {
   readonly tree: StackTree;
   /** The top-level stack, and then its descendants. */
   readonly stacks: readonly StackConfig[];
-  readonly memos = new Memos();
+  readonly #memos = new Memos();
   readonly #source: SourcePort;
   readonly #tip: string;
   readonly #planners = new LRUCache<string, PreviewPlanner>({ max: PLANNERS_MAX });
@@ -81,6 +82,22 @@ export class RunningFamily {
     ];
     this.#source = source;
     this.#tip = root.source.tip;
+  }
+
+  /** What the running tree is built from. */
+  get treeInput(): TreeInput {
+    const { children } = this.ports.localStacks;
+    const { config, agentNamespace } = this.root.setup;
+    const configured = this.tree.stacks.filter(({ parent }) => parent === undefined);
+    return {
+      configured: this.tree.byName.has(config.name) ? configured : [...configured, config],
+      agentNamespace,
+      memos: this.#memos,
+      previous: this.tree,
+      states: children.nameOwners,
+      declarationsOf: ({ name }) =>
+        this.tree.children.has(name) ? children.relayOf(name).declarations : undefined,
+    };
   }
 
   get(name: string): PreviewedStack | undefined {

@@ -1,21 +1,24 @@
-import { discoverChildren } from "../../../agent/children/discovery.ts";
+import { resolveTree } from "../../../agent/children/tree-walk.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
 import type { ChildConfig } from "../../../core/config/children/inheritance.ts";
-import { declaresChildren, type StackTree } from "../../../core/config/children/tree.ts";
-import { asRemoved } from "../../../core/config/children/undeclared.ts";
+import type { StackTree } from "../../../core/config/children/tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
+import type { RecordedChild } from "../../../core/plan/inventory/child-record.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import type { PreviewSource } from "../../arguments/command.ts";
 import { checkOutForCluster, checkOutOffline } from "../checkouts.ts";
 import type { CommandContext } from "../command-context.ts";
+import { findChildrenFromState } from "./recorded.ts";
 
 /**
  * The stacks that Git declares, with each parent pinned to the commit that declares its children.
  */
 export interface DeclaredStacks {
   readonly tree: StackTree;
+  /** The stacks of the tree, then the recorded children of the parents that could not be read. */
+  readonly stacks: readonly StackConfig[];
   /** The ref, folder or commit that each parent and child reads, by stack name. */
   readonly previews: ReadonlyMap<string, PreviewSource>;
   /** The errors of each parent that failed to render, by stack name. Its children are unknown. */
@@ -30,6 +33,8 @@ export interface ChildRef {
   readonly ref: string;
 }
 
+type ChildRecords = ReadonlyMap<string, RecordedChild>;
+
 export interface GitSearch {
   /** Whether to render without the cluster's variables, APIs and objects. */
   readonly isOffline?: boolean;
@@ -38,6 +43,8 @@ export interface GitSearch {
   readonly previewOf?: (configured: StackConfig) => PreviewSource;
   /** What to read instead of one child's tip. */
   readonly childRef?: ChildRef;
+  /** What the cluster records of the children. With it, the tree includes removed children. */
+  readonly states?: ChildRecords | undefined;
 }
 
 const CONCURRENT_PARENTS_MAX = 8;
@@ -48,7 +55,7 @@ const CONCURRENT_PARENTS_MAX = 8;
  */
 export async function findDeclaredStacks(
   config: AgentConfig,
-  { isOffline, apiVersions, previewOf, childRef }: GitSearch,
+  { isOffline, apiVersions, previewOf, childRef, states = new Map() }: GitSearch,
   context: CommandContext,
 ): Promise<DeclaredStacks> {
   const previews = new Map<string, PreviewSource>();
@@ -74,8 +81,14 @@ export async function findDeclaredStacks(
       ? checkOutOffline(parent, config, context, { preview, apiVersions })
       : checkOutForCluster(parent, config, context, preview);
   }
-  const tree = await discoverChildren(
-    config,
+  const agentNamespace = config.agent.namespace;
+  const tree = await resolveTree(
+    {
+      configured: config.stacks,
+      agentNamespace,
+      states: ofOwnFamilies(states, config),
+      concurrency: CONCURRENT_PARENTS_MAX,
+    },
     async (parent) => {
       try {
         const result = await render(parent);
@@ -90,66 +103,32 @@ export async function findDeclaredStacks(
       }
       return undefined;
     },
-    CONCURRENT_PARENTS_MAX,
   ).catch(async (error: unknown) => {
     await close();
     throw error;
   });
-  for (const stack of tree.stacks) {
+  const recorded = findChildrenFromState(tree.stacks, states, agentNamespace);
+  const stacks = [...tree.stacks, ...recorded.map(asUnread)];
+  for (const stack of stacks) {
     if (stack.parent !== undefined && !previews.has(stack.name)) {
       previews.set(stack.name, initialPreviewOf(stack));
     }
   }
-  return { tree, previews, failures, close };
+  return { tree, stacks, previews, failures, close };
 }
 
-/**
- * Adds the children that have a state ConfigMap but no declaration in Git, and marks them as removed.
- * If an error in the parent may hide a child's declaration, the child is marked as invalid instead,
- * because its state ConfigMap lacks the settings needed to render it.
- * @param recorded The children that are known only from their state, each listed after its parent.
- */
-export function withUndeclaredChildren(
-  declared: DeclaredStacks,
-  recorded: readonly ChildConfig[],
-): Pick<DeclaredStacks, "previews"> & { readonly stacks: readonly StackConfig[] } {
-  const { tree } = declared;
-  const previews = new Map(declared.previews);
-  const removedChildren = new Map<string, ChildConfig>();
-  const undeclared = recorded.map((stack): StackConfig => {
-    const { name, parent } = stack;
-    const declaredParent = tree.byName.get(parent.name);
-    const isRemoved =
-      declaredParent === undefined
-        ? removedChildren.has(parent.name)
-        : (tree.children.get(parent.name)?.isUndeclared({ name, file: parent.file }) ??
-          isValidChildWithoutChildren(declaredParent));
-    if (isRemoved || parent.sharesCommit) previews.set(name, previews.get(parent.name) ?? {});
-    if (isRemoved) {
-      const isPruneEnabled =
-        stack.prune.isEnabled && removedChildren.get(parent.name)?.prune.isEnabled !== false;
-      const child = asRemoved(
-        { ...stack, prune: { ...stack.prune, isEnabled: isPruneEnabled } },
-        tree.children,
-      );
-      removedChildren.set(name, child);
-      return child;
-    }
-    const problem = {
-      where: parent.file,
-      what: `the declaration of stack ${name} cannot be read`,
-      expected: `a valid commit of its parent, stack ${parent.name}`,
-    };
-    return {
-      ...stack,
-      parent: { ...parent, invalid: { problems: [problem], hasLastGood: false } },
-    };
-  });
-  return { stacks: [...tree.stacks, ...undeclared], previews };
+/** Leaves out the children of other configurations. A stack that has the name of one reports that itself. */
+function ofOwnFamilies(states: ChildRecords, { stacks }: AgentConfig): ChildRecords {
+  const roots = new Set(stacks.flatMap(({ name, renamedFrom }) => [name, ...renamedFrom]));
+  return new Map([...states].filter(([, { root }]) => roots.has(root)));
 }
 
-function isValidChildWithoutChildren(stack: StackConfig): boolean {
-  return (
-    stack.parent !== undefined && stack.parent.invalid === undefined && !declaresChildren(stack)
-  );
+/** Marks a child as invalid, because its state ConfigMap lacks the settings needed to render it. */
+function asUnread({ parent, ...stack }: ChildConfig): StackConfig {
+  const problem = {
+    where: parent.file,
+    what: `the declaration of stack ${stack.name} cannot be read`,
+    expected: `a valid commit of its parent, stack ${parent.name}`,
+  };
+  return { ...stack, parent: { ...parent, invalid: { problems: [problem], hasLastGood: false } } };
 }

@@ -42,7 +42,7 @@ export async function listChildStates(
  */
 export function findChildrenFromState(
   knownStacks: readonly StackConfig[],
-  states: ReadonlyMap<string, ChildStateConfigMap>,
+  states: ReadonlyMap<string, RecordedChild>,
   agentNamespace: string,
 ): readonly ChildConfig[] {
   const names = new Set(knownStacks.map(({ name }) => name));

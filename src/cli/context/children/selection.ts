@@ -7,18 +7,13 @@ import { showValidationErrors } from "../../output/errors.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type LoadedConfig, loadConfig, selectStacks } from "../config.ts";
 import { previewOfOtherStack } from "../stacks.ts";
-import {
-  type DeclaredStacks,
-  findDeclaredStacks,
-  type GitSearch,
-  withUndeclaredChildren,
-} from "./declared.ts";
+import { type DeclaredStacks, findDeclaredStacks, type GitSearch } from "./declared.ts";
 import { findChildrenFromState, listChildStates } from "./recorded.ts";
 
 /** Where a command looks for child stacks. */
 export interface ChildSearch {
   /** If set, children are found by rendering their parents from Git, with these options. */
-  readonly git?: Omit<GitSearch, "previewOf">;
+  readonly git?: Omit<GitSearch, "previewOf" | "states">;
   /** Whether children are also found from their state in the cluster, which needs no Git. */
   readonly readsState?: boolean;
   /**
@@ -85,21 +80,15 @@ export async function withSelectedStacksOf(
       looksForChildren && git !== undefined
         ? await findDeclaredStacks(
             config,
-            { ...git, previewOf: previewFor(previewedStacks, preview) },
+            { ...git, states: childStates, previewOf: previewFor(previewedStacks, preview) },
             context,
           )
         : undefined;
     try {
-      const knownStacks = declared?.tree.stacks ?? config.stacks;
-      const recorded = findChildrenFromState(
-        knownStacks,
-        childStates ?? new Map(),
-        config.agent.namespace,
-      );
-      const { stacks: allStacks, previews } =
-        declared === undefined
-          ? { stacks: [...knownStacks, ...recorded], previews: undefined }
-          : withUndeclaredChildren(declared, recorded);
+      const allStacks = declared?.stacks ?? [
+        ...config.stacks,
+        ...findChildrenFromState(config.stacks, childStates ?? new Map(), config.agent.namespace),
+      ];
       const selected = selectStacksOrParentErrors(allStacks, options, declared?.failures);
       if (!selected.ok) return showValidationErrors(options, selected.problems, context);
       const selectedRootNames = new Set(selected.value.map(rootNameOf));
@@ -118,7 +107,7 @@ export async function withSelectedStacksOf(
         stacks: selected.value,
         children: declared?.tree.children,
         childStates,
-        preview: { ...preview, byStack: previews },
+        preview: { ...preview, byStack: declared?.previews },
       });
     } finally {
       await declared?.close();

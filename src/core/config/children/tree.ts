@@ -64,7 +64,7 @@ export interface StackTree {
   readonly toolObjects?: ToolObjectIndex;
 }
 
-interface TreeInput extends NameInput {
+export interface TreeInput extends NameInput {
   readonly agentNamespace: string;
   /** Memoizes across builds, so an unchanged declaration yields the identical settings object. */
   readonly memos: Memos;
@@ -77,6 +77,14 @@ interface TreeInput extends NameInput {
 }
 
 export function buildStackTree(input: TreeInput): StackTree {
+  const tree = buildWithToolObjects(input);
+  // Name conflicts are checked against the previous tree, which may be outdated. So if a child was
+  // rejected, build again from the new tree.
+  const hasRejected = [...tree.children.values()].some(({ rejected }) => rejected.length > 0);
+  return hasRejected ? buildWithToolObjects({ ...input, previous: tree }) : tree;
+}
+
+function buildWithToolObjects(input: TreeInput): StackTree {
   const { configured, previous, declarationsOf } = input;
   function indexToolObjects(
     stacks: readonly StackConfig[],

@@ -1,0 +1,70 @@
+import pLimit from "p-limit";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { Declarations } from "../../core/config/children/declarations.ts";
+import {
+  buildStackTree,
+  declaresChildren,
+  type StackTree,
+  type TreeInput,
+} from "../../core/config/children/tree.ts";
+import { Memos } from "../../core/model/base/memoize.ts";
+
+export interface TreeWalk
+  extends Pick<TreeInput, "configured" | "agentNamespace" | "states" | "previous">,
+    Partial<Pick<TreeInput, "memos" | "declarationsOf">> {
+  /** Which stacks to read. By default, the parents that are not removed. */
+  readonly isWanted?: (stack: StackConfig) => boolean;
+  /** How many stacks are read at once. The default is one. */
+  readonly concurrency?: number;
+}
+
+/**
+ * Reads stacks from the top down, each once, and returns the tree that a running agent would build from
+ * their declarations.
+ *
+ * @param read Gets a stack and the tree so far. If it returns no declarations, those of
+ * `walk.declarationsOf` apply. Without either, the stack's children are unknown.
+ */
+export async function resolveTree(
+  walk: TreeWalk,
+  read: (stack: StackConfig, tree: StackTree) => Promise<Declarations | undefined>,
+): Promise<StackTree> {
+  const { isWanted = isActiveParent, memos = new Memos(), concurrency = 1 } = walk;
+  const results = new Map<string, Declarations | undefined>();
+  const input: TreeInput = {
+    ...walk,
+    memos,
+    declarationsOf: (parent) => results.get(parent.name) ?? walk.declarationsOf?.(parent),
+  };
+  let tree = walk.previous ?? buildStackTree(input);
+  let level = walk.configured.filter(isWanted);
+  while (level.length > 0) {
+    const treeSoFar = tree;
+    await pLimit(concurrency).map(level, async (stack) => {
+      results.set(stack.name, await read(stack, treeSoFar));
+    });
+    if (level.some(({ name }) => results.get(name) !== undefined)) tree = buildStackTree(input);
+    const unread = tree.stacks.filter(
+      (each) => !results.has(each.name) && results.has(each.parent?.name ?? "") && isWanted(each),
+    );
+    level = chooseNextLevel(unread, tree);
+  }
+  return tree;
+}
+
+function isActiveParent(stack: StackConfig): boolean {
+  return declaresChildren(stack) && stack.parent?.isRemoved !== true;
+}
+
+/**
+ * Valid children come first, because an invalid declaration may only lack a source that one of them
+ * declares. Undeclared children come last, because an unread stack may declare them or free their names.
+ */
+function chooseNextLevel(unread: readonly StackConfig[], { children }: StackTree): StackConfig[] {
+  const valid = unread.filter(({ parent }) => (parent?.invalid ?? parent?.isRemoved) === undefined);
+  if (valid.length > 0) return valid;
+  const declared = unread.filter(({ name, parent }) =>
+    children.get(parent?.name ?? "")?.declarations.some((each) => each.name === name),
+  );
+  return declared.length > 0 ? declared : [...unread];
+}
