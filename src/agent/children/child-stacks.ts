@@ -26,9 +26,11 @@ import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceLink } from "../source/tracker.ts";
-import { CommitRelay } from "./commit-relay.ts";
-import { DelayedCommits } from "./delayed-commits.ts";
+import { compareChildren } from "./comparison.ts";
 import { FamilyMember } from "./family-member.ts";
+import { listFollowers } from "./feed/affected.ts";
+import { ParentFeed } from "./feed/feed.ts";
+import { FIRST_RECORD } from "./feed/record.ts";
 import { explainKeptByRename, findPredecessors } from "./predecessors.ts";
 import { PruneTotals } from "./prune-totals.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
@@ -46,7 +48,7 @@ export class ChildStacks {
   /** Called when the declarations have changed. It must call `expand` before it returns. */
   onChange: (() => void) | undefined;
   readonly #findRunningStack: (name: string) => RunningStack | undefined;
-  readonly #relays = new Map<string, CommitRelay>();
+  readonly #feeds = new Map<string, ParentFeed>();
   readonly #memos = new Memos();
   #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
   /**
@@ -59,7 +61,6 @@ export class ChildStacks {
   #passSlots: Slots | undefined;
   readonly #lookup: StackLookup;
   readonly #pruneTotals: PruneTotals;
-  readonly #delayedCommits: DelayedCommits;
   /** The watch of all state ConfigMaps. It is open while a parent runs. */
   #stateWatch: StateWatch | undefined;
 
@@ -75,12 +76,12 @@ export class ChildStacks {
       memos: this.#memos,
       tree: () => this.#tree,
       index: () => this.#memos.call(indexTree, this.#tree),
-      relayOf: (name) => this.#relays.get(name),
+      feedOf: (name) => this.#feeds.get(name),
+      recordOf: (name) => this.#feeds.get(name)?.record ?? FIRST_RECORD,
       stateConfigMapOf: (name) => this.#stateWatch?.stateConfigMapOf(name),
       endedJobs: () => this.#stateWatch?.endedJobs,
     };
     this.#pruneTotals = new PruneTotals(this.#lookup);
-    this.#delayedCommits = new DelayedCommits(this.#lookup);
   }
 
   /** Whether this process runs children. Only the stack manager, which runs them, sets `onChange`. */
@@ -100,13 +101,13 @@ export class ChildStacks {
       configured,
       agentNamespace,
       memos: this.#memos,
-      declarationsOf: ({ name }) => this.#relays.get(name)?.declarations,
-      isStarting: ({ name }) => this.#relays.get(name)?.hasFirstResult !== true,
+      declarationsOf: ({ name }) => this.#lookup.recordOf(name).declarations,
+      isStarting: ({ name }) => !this.#lookup.recordOf(name).hasFirstResult,
       states: this.#stateWatch?.owners,
       previous: this.#tree,
     });
     this.#pruneTotals.requeueWaiters(undefined);
-    for (const map of [this.#relays, this.#reportedStates, this.#reportedRollouts]) {
+    for (const map of [this.#feeds, this.#reportedStates, this.#reportedRollouts]) {
       for (const name of map.keys()) if (!this.#tree.byName.has(name)) map.delete(name);
     }
     return this.#tree.stacks;
@@ -162,14 +163,9 @@ export class ChildStacks {
     if (source === undefined || source.active?.desired.revision !== source.tip) return false;
     if (source.tip === commit) return true;
     if (parent?.sharesCommit !== true) return false;
-    const [relay, parentConfig] = [
-      this.#relays.get(parent.name),
-      this.#tree.byName.get(parent.name),
-    ];
-    const isUpToDateWithParent = relay?.isAtTip === true && relay.commitOf(name) === source.tip;
-    return (
-      isUpToDateWithParent && parentConfig !== undefined && this.hasRendered(parentConfig, commit)
-    );
+    const parentConfig = this.#tree.byName.get(parent.name);
+    if (this.#feeds.get(parent.name)?.isCurrent(name, source.tip) !== true) return false;
+    return parentConfig !== undefined && this.hasRendered(parentConfig, commit);
   }
 
   /** Stops watching the state ConfigMaps. */
@@ -182,20 +178,11 @@ export class ChildStacks {
     return new FamilyMember({ setup, stack, lookup: this.#lookup, totals: this.#pruneTotals });
   }
 
-  relayOf(parent: string): CommitRelay {
-    const relay =
-      this.#relays.get(parent) ??
-      new CommitRelay(parent, {
-        running: this.#findRunningStack,
-        sameCommitChildren: () =>
-          this.#tree.children.get(parent)?.stacks.filter((each) => each.parent.sharesCommit) ?? [],
-        allChildren: () => this.#tree.children.get(parent)?.stacks ?? [],
-        isInTransition: this.#lookup.isInTransition,
-        relayOf: (name) => this.#relays.get(name),
-        onDeclarationsChanged: () => this.onChange?.(),
-      });
-    this.#relays.set(parent, relay);
-    return relay;
+  feedOf(parent: string): ParentFeed {
+    const feed =
+      this.#feeds.get(parent) ?? new ParentFeed(parent, this.#lookup, () => this.onChange?.());
+    this.#feeds.set(parent, feed);
+    return feed;
   }
 
   /**
@@ -203,7 +190,7 @@ export class ChildStacks {
    * such as `plan` runs no children, and pins the commit of each stack instead.
    */
   followsParent({ parent }: StackConfig): boolean {
-    return this.runsChildren && parent?.sharesCommit === true && this.#relays.has(parent.name);
+    return this.runsChildren && parent?.sharesCommit === true && this.#feeds.has(parent.name);
   }
 
   /**
@@ -223,7 +210,7 @@ export class ChildStacks {
         (each) =>
           rootNameOf(each) === rootNameOf(stack) &&
           each.parent?.invalid === undefined &&
-          this.#relays.get(each.name)?.hasFirstResult !== true,
+          !this.#lookup.recordOf(each.name).hasFirstResult,
       )?.name;
   }
 
@@ -240,11 +227,11 @@ export class ChildStacks {
       // parent's new pin.
       parentPin: () =>
         this.#findRunningStack(config.name) === stack
-          ? this.#relays.get(config.parent?.name ?? "")?.pin
+          ? this.#feeds.get(config.parent?.name ?? "")?.record.pin
           : undefined,
       ancestorPins: () =>
         this.#findRunningStack(config.name) === stack
-          ? (config.parent?.lineage ?? []).map((name) => this.#relays.get(name)?.pin ?? {})
+          ? (config.parent?.lineage ?? []).map((name) => this.#lookup.recordOf(name).pin)
           : undefined,
       compareDeclarations: async () => {
         const names = [...(config.parent?.lineage ?? []), config.name];
@@ -257,7 +244,11 @@ export class ChildStacks {
       },
       compareChildren: async (before, after, options) =>
         declaresChildren(config)
-          ? this.relayOf(config.name).compare(before, after, options, ports.source)
+          ? compareChildren(
+              { ...options, before, after, active: stack.source.active },
+              listFollowers(config.name, this.#lookup),
+              { ...this.#lookup, source: ports.source },
+            )
           : new Set(),
       findTip: async () => {
         const tip = await this.findTip(config, ports.source);
@@ -266,11 +257,13 @@ export class ChildStacks {
         return isBeingReplaced() ? stack.source.tip : tip;
       },
       awaitsParentCommit: () =>
-        this.#delayedCommits.isWaiting(config) ||
+        (config.parent?.lineage ?? []).some((name) =>
+          this.#feeds.get(name)?.isDelayed(config.name),
+        ) ||
         // If the declaration changed, only the replacing instance gets the commit that changed it.
         (isBeingReplaced() && this.#tree.byName.get(config.name) !== declaredConfig),
       onTipMoved: () => {
-        if (declaresChildren(config)) this.#delayedCommits.onTipMoved(config.name, ports);
+        if (declaresChildren(config)) this.feedOf(config.name).onTipMoved(stack, ports);
       },
       onActivated: async () => {
         if (!declaresChildren(config)) return;
@@ -280,8 +273,7 @@ export class ChildStacks {
           );
           await this.#stateWatch.initialList;
         }
-        await this.relayOf(config.name).forwardToChildren(stack, ports.source);
-        this.#delayedCommits.onActivated(config.name);
+        await this.feedOf(config.name).publish(stack, ports);
       },
     };
   }
@@ -289,7 +281,7 @@ export class ChildStacks {
   /** @throws {SourceError} */
   async findTip(stack: StackConfig, source: SourcePort): Promise<string> {
     if (stack.parent === undefined || !this.followsParent(stack)) return source.findTip();
-    return this.relayOf(stack.parent.name).findTip(stack.name);
+    return this.feedOf(stack.parent.name).findTip(stack.name);
   }
 
   /** Summarizes a parent's children. `undefined` if it declares none or this process runs none. */
@@ -410,7 +402,7 @@ export class ChildStacks {
     if (name !== undefined && this.#canSkipRebuild(name)) return;
     this.onChange?.();
     if (name !== undefined) return;
-    for (const each of this.#relays.keys()) this.#findRunningStack(each)?.queue.requestPass();
+    for (const each of this.#feeds.keys()) this.#findRunningStack(each)?.queue.requestPass();
   }
 
   /**

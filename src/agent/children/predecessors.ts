@@ -76,7 +76,7 @@ function isRenameOf(
 function mayBeRemoved(name: string, lookup: StackLookup): boolean {
   const { parent } = lookup.tree().byName.get(name) ?? {};
   if (parent === undefined || parent.isRemoved === true) return true;
-  return lookup.relayOf(parent.name)?.isBehind !== false;
+  return lookup.feedOf(parent.name)?.isBehind !== false;
 }
 
 function readObjectIds(stateConfigMap: JsonObject): readonly ObjectId[] {

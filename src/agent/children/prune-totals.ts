@@ -208,7 +208,7 @@ export class PruneTotals {
     const plannedCount = this.#counts.get(stack);
     const isAboutToGetParentCommit =
       errors.get("source")?.code === "held-by-parent" &&
-      this.#lookup.relayOf(parent?.name ?? "")?.isAtTip === true;
+      this.#lookup.feedOf(parent?.name ?? "")?.isAtTip === true;
     if (isAboutToGetParentCommit) return undefined;
     if (isBroken(stack)) return { orphans: 0, members: plannedCount?.members ?? 0 };
     return plannedCount?.revision === source.wantedCommit ? plannedCount : undefined;

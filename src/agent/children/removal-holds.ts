@@ -8,19 +8,18 @@ import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { descendsFrom, StackSet } from "../../core/plan/stacks/stack-set.ts";
-import { type CommitRelay, hasSourceFailed } from "./commit-relay.ts";
 import type { EndedJobs } from "./ended-jobs.ts";
-import type { RunningStack } from "./running-stack.ts";
+import type { Family } from "./feed/affected.ts";
+import type { ParentFeed } from "./feed/feed.ts";
+import { hasSourceFailed, type RunningStack } from "./running-stack.ts";
 
 /** Read access to the stacks of this process, for the decisions that depend on several. */
-export interface StackLookup {
+export interface StackLookup extends Family {
   readonly memos: Memos;
-  readonly tree: () => StackTree;
   readonly index: () => TreeIndex;
-  readonly running: (name: string) => RunningStack | undefined;
   /** Whether this process is starting, restarting or stopping the stack. */
   readonly isInTransition: (name: string) => boolean;
-  readonly relayOf: (name: string) => CommitRelay | undefined;
+  readonly feedOf: (name: string) => ParentFeed | undefined;
   /** A stack's state ConfigMap, as last watched. */
   readonly stateConfigMapOf: (name: string) => JsonObject | undefined;
   readonly endedJobs: () => EndedJobs | undefined;
@@ -151,18 +150,18 @@ function explainPossibleDeclaration(
   // Check up to the nearest ancestor that is still declared, because it decided the removal.
   const ancestorBehindTip = ancestors
     .slice(0, ancestors.findIndex((each) => each.parent?.isRemoved !== true) + 1)
-    .find((each) => lookup.relayOf(each.name)?.isAtTip !== true);
+    .find((each) => lookup.feedOf(each.name)?.isAtTip !== true);
   const otherParent = lookup.index().parents.find((each) => {
     // Do not wait for a Flux or Argo CD stack whose source has failed. Instead, each orphan that
     // its files mention is held.
     const runningToolStack = each.parent?.tool && lookup.running(each.name);
     if (runningToolStack && hasSourceFailed(runningToolStack)) return false;
-    const relay = lookup.relayOf(each.name);
+    const { declarations } = lookup.recordOf(each.name);
     const isKnownNotToDeclare =
-      relay?.isAtTip === true &&
-      relay.declarations !== undefined &&
-      !mayBeUnreadable(relay.declarations, origin) &&
-      !relay.declarations.children.some(
+      lookup.feedOf(each.name)?.isAtTip === true &&
+      declarations !== undefined &&
+      !mayBeUnreadable(declarations, origin) &&
+      !declarations.children.some(
         ({ name, object }) =>
           name === child.name && !isLeftOut(object?.id, lookup.tree().children.get(each.name)),
       );

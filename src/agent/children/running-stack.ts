@@ -47,3 +47,8 @@ export interface RunningStack {
   /** Whether no pass, slow write or report commit is running. */
   readonly isIdle: boolean;
 }
+
+/** Whether the stack has rejected its newest commit, or cannot read it. */
+export function hasSourceFailed({ source, errors }: RunningStack): boolean {
+  return (source.tip !== "" && source.isTipRejected) || errors.has("source");
+}

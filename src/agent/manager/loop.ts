@@ -21,6 +21,8 @@ export interface RunOptions {
   readonly lease: LeasePort | undefined;
   /** Limits how many stacks render and plan a new commit at once. */
   readonly slots?: Slots | undefined;
+  /** Replaces `source.fetch` for a parent, whose fetches also answer its children. */
+  readonly fetch?: (() => Promise<void>) | undefined;
   /** Keeps the Lease when the run ends. The caller must release it after its own last write. */
   readonly keepsLease?: boolean;
   /**
@@ -53,7 +55,8 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     if (signal.aborted) return;
     // A fetch writes nothing, so a stopping agent does not wait for a repository that hangs. A
     // one-shot `lockstep sync`, which sets `isDone`, does wait, so that it can report the error.
-    await (options.isDone === undefined ? untilAborted(fetchTip(stack), signal) : fetchTip(stack));
+    const fetched = fetchTip(stack, options);
+    await (options.isDone === undefined ? untilAborted(fetched, signal) : fetched);
   }
   options.signal.addEventListener("abort", stopRun, { once: true });
   const stopWatching = stack.followsParent
@@ -111,8 +114,11 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   }
 }
 
-async function fetchTip({ errors, queue, source, watchdog }: Reconciler): Promise<void> {
-  await watchdog.guard("source", async () => source.fetch());
+async function fetchTip(
+  { errors, queue, source, watchdog }: Reconciler,
+  { fetch }: RunOptions,
+): Promise<void> {
+  await watchdog.guard("source", fetch ?? (async () => void (await source.fetch())));
   if (errors.has("source") || source.desired === undefined) queue.requestPass();
 }
 

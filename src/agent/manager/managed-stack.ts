@@ -140,6 +140,9 @@ export class ManagedStack {
       parent === undefined && declaresChildren(this.config)
         ? schedule.repeat(this.config.schedule, () => registry.children.requeueOutOfSync(name))
         : undefined;
+    const fetch = declaresChildren(this.config)
+      ? registry.children.feedOf(name).serve(stack, clock, signal)
+      : undefined;
     const removeRoute = stack.followsParent
       ? undefined
       : webhooks.add(stack, () => previews?.refresh());
@@ -150,6 +153,7 @@ export class ManagedStack {
       const run = runStack(stack, {
         signal,
         schedule,
+        fetch,
         lease: undefined,
         slots: this.config.parent && registry.children.sharedPassSlots(clock),
         onStatus(status, outcome) {

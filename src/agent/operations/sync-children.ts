@@ -124,7 +124,7 @@ export class SyncWithChildren {
     // A child that waits for its parent is not finished if the parent has reached its tip, because
     // the parent is then about to requeue it.
     const awaitsParent = errors.get("source")?.code === "held-by-parent";
-    if (awaitsParent && registry.children.relayOf(config.parent?.name ?? "").isAtTip) return false;
+    if (awaitsParent && registry.children.feedOf(config.parent?.name ?? "").isAtTip) return false;
     if (isOnePass) {
       const hasReconciledTip = status.reconciling !== true && status.tip === stack.source.tip;
       return hasReconciledTip && (elector.otherHolder === undefined || stack.hasFinished);

@@ -89,7 +89,7 @@ export class StackReader {
     const { children } = this.#registry;
     const { name } = parent;
     if (this.#areChildrenManaged(parent)) {
-      return children.relayOf(name).isAtTip ? children.tree.children.get(name) : undefined;
+      return children.feedOf(name).isAtTip ? children.tree.children.get(name) : undefined;
     }
     const { pinnedChildren } = this.#setup.stacks;
     if (pinnedChildren !== undefined) return pinnedChildren.get(name);
@@ -270,8 +270,7 @@ export class StackReader {
   #hasParentCommit(stack: StackConfig, { source }: RegisteredStack): boolean {
     const { children } = this.#registry;
     if (stack.parent === undefined || !children.followsParent(stack)) return true;
-    const relay = children.relayOf(stack.parent.name);
-    return relay.isAtTip && relay.commitOf(stack.name) === source.tip;
+    return children.feedOf(stack.parent.name).isCurrent(stack.name, source.tip);
   }
 
   async #refresh(stack: StackConfig): Promise<void> {
@@ -298,11 +297,11 @@ export class StackReader {
     const { children } = this.#registry;
     const { source } = localStack;
     if (stack.parent !== undefined && children.followsParent(stack)) {
-      if (!children.relayOf(stack.parent.name).isAtTip) return;
+      if (!children.feedOf(stack.parent.name).isAtTip) return;
       if (!this.#hasParentCommit(stack, localStack)) await source.fetch();
       else if (isAtTip(localStack) && !declaresChildren(stack)) return;
-    } else if (declaresChildren(stack)) {
-      await children.relayOf(stack.name).refreshParent();
+    } else if (declaresChildren(stack) && children.runsChildren) {
+      await children.feedOf(stack.name).requestFetch();
       return;
     } else await source.fetch();
     // A stack that has stopped meanwhile must not open watches again.

@@ -96,7 +96,7 @@ export class RunningFamily {
       previous: this.tree,
       states: children.nameOwners,
       declarationsOf: ({ name }) =>
-        this.tree.children.has(name) ? children.relayOf(name).declarations : undefined,
+        this.tree.children.has(name) ? children.feedOf(name).record.declarations : undefined,
     };
   }
 

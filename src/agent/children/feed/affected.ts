@@ -1,0 +1,105 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import type { StackTree } from "../../../core/config/children/tree.ts";
+import { TreeChanges } from "../../../core/manifests/files/footprint.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
+import type { RunningStack } from "../running-stack.ts";
+import { commitFor, type ParentRecord } from "./record.ts";
+
+/** Matches a Lockstep trailer. A trailer may apply to a child whose files did not change. */
+const HAS_TRAILER = /^Lockstep-[\w-]+[ \t]*:/im;
+
+export interface Family {
+  readonly tree: () => StackTree;
+  /** `undefined` unless the stack runs in this process with its current settings. */
+  readonly running: (name: string) => RunningStack | undefined;
+  readonly recordOf: (parent: string) => ParentRecord;
+}
+
+interface CommitChanges {
+  readonly commit: string;
+  readonly files: TreeChanges;
+  readonly hasTrailer: boolean;
+}
+
+/** `undefined` if the commits cannot be compared, so that anything may have changed. */
+export async function readChanges(
+  before: string,
+  commit: string,
+  source: SourcePort,
+): Promise<CommitChanges | undefined> {
+  if (before === "") return undefined;
+  try {
+    const hasTrailer = HAS_TRAILER.test((await source.readCommit(commit)).message);
+    const tree = await source.readRepositoryTree(before);
+    const files = new TreeChanges(tree, await source.readRepositoryTree(commit));
+    return { commit, files, hasTrailer };
+  } catch (error) {
+    if (!(error instanceof SourceError)) throw error;
+    return undefined;
+  }
+}
+
+/** The children that get their commits from the parent. */
+export function listFollowers(parent: string, { tree }: Family): readonly StackConfig[] {
+  const { stacks = [] } = tree().children.get(parent) ?? {};
+  return stacks.filter((each) => each.parent.sharesCommit);
+}
+
+/** The present commit of each child for which, with its descendants, a commit changes nothing. */
+export function findUntouched(
+  parent: string,
+  changes: CommitChanges | undefined,
+  family: Family,
+): ReadonlyMap<string, string> {
+  const untouched = new Map<string, string>();
+  for (const { name, children } of listFollowers(parent, family)) {
+    const child = family.running(name);
+    if (child === undefined || changes === undefined || needsCommit(child, changes)) continue;
+    const commit = commitFor(family.recordOf(parent), name, child.source.tip);
+    // Until the child has rendered its commit, it is unknown which files it depends on.
+    if (child.source.active?.desired.revision !== commit || mayTouch(child, changes)) continue;
+    // With `children.folders`, a new folder declares a new descendant.
+    if ((children?.folders.length ?? 0) > 0) continue;
+    if (findUntouched(name, changes, family).size < listFollowers(name, family).length) continue;
+    untouched.set(name, commit);
+  }
+  return untouched;
+}
+
+/**
+ * The descendants that a commit may change, while the parent has not rendered it. A change of a
+ * parent's own files may affect all of them, through their declarations.
+ */
+export function listAffected(
+  parent: string,
+  changes: CommitChanges | undefined,
+  family: Family,
+): readonly string[] {
+  const known = mayTouch(family.running(parent), changes) ? undefined : changes;
+  return (family.tree().children.get(parent)?.stacks ?? [])
+    .filter((child) => known === undefined || child.parent.sharesCommit)
+    .flatMap(({ name }) => {
+      const descendants = listAffected(name, known, family);
+      return mayTouch(family.running(name), known) ? [name, ...descendants] : descendants;
+    });
+}
+
+function mayTouch(stack: RunningStack | undefined, changes: CommitChanges | undefined): boolean {
+  // The footprint is the paths that a stack reads. If it is unknown, assume the whole repository.
+  return changes?.files.touches(stack?.source.active?.footprint ?? ["."]) ?? true;
+}
+
+/**
+ * Whether a child needs a commit that changes none of its files. It needs:
+ * - every commit while it has orphans to prune or move (a confirmation names the parent's tip);
+ * - a commit with a Lockstep trailer while it is out of sync;
+ * - the commit for which a manual sync was requested.
+ */
+function needsCommit({ state, status }: RunningStack, changes: CommitChanges): boolean {
+  return (
+    status.orphans.some((each) => each.action !== "keep" || each.movingTo !== undefined) ||
+    (changes.hasTrailer && !status.inSync) ||
+    state.current?.content.requestedSync === changes.commit
+  );
+}

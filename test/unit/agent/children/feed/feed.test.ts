@@ -1,0 +1,46 @@
+import { expect, test } from "vitest";
+import { runParent } from "../../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+
+/** Runs `prod` with the child `web`. From then on, each fetch of the parent lasts until `endFetch`. */
+async function runWithSlowFetches() {
+  const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
+  const repository = agent.repository("prod");
+  const fetches: (() => void)[] = [];
+  repository.findTip = async () => {
+    const { tip } = repository;
+    return new Promise((resolve) => {
+      fetches.push(() => resolve(tip));
+    });
+  };
+  async function endFetch(): Promise<void> {
+    fetches.shift()?.();
+    await agent.clock.advance(1_000);
+  }
+  return { ...agent, endFetch, web: agent.stackOf("web") };
+}
+
+test("a child's new leader takes no commit from a fetch that began before it led", async () => {
+  const { clock, commit, endFetch, web } = await runWithSlowFetches();
+  commit({ "apps/web/a.yaml": configMapText("a", "2") });
+  await clock.advance(1_000);
+  const newest = commit({ "apps/web/a.yaml": configMapText("a", "3") });
+  web?.source.reset();
+  await clock.advance(1_000);
+  await endFetch();
+  expect(web?.source.tip).toBe("");
+  await endFetch();
+  expect(web?.source.tip).toBe(newest);
+});
+
+test("a child reports a parent whose fetch hangs, and recovers when it ends", async () => {
+  const { clock, endFetch, web } = await runWithSlowFetches();
+  web?.source.fetchTrigger.fire();
+  await clock.advance(119_000);
+  expect(web?.status.refusals).toEqual([]);
+  await clock.advance(2_000);
+  expect(web?.status.refusals).toMatchObject([{ code: "held-by-parent" }]);
+  await endFetch();
+  await endFetch();
+  expect(web?.status).toMatchObject({ refusals: [], inSync: true });
+});
