@@ -4,9 +4,9 @@ import { renderHistory } from "../../../src/cli/status/history.ts";
 import { PLAIN } from "../../../src/cli/terminal/palette.ts";
 import { chooseRollback } from "../../../src/core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../src/core/plan/inventory/rollout-history.ts";
-import { findHold } from "../../../src/core/report/documents/holds.ts";
 import type { RolloutRecord } from "../../../src/core/report/documents/rollout-record.ts";
 import { describeState } from "../../../src/core/report/messages/stack-state.ts";
+import { assess } from "../../../src/core/report/verdict/assessment.ts";
 import { type DemoContext, narrateUntil, SHOP_STACK } from "./context.ts";
 import { changedLines, raiseVersions } from "./rollout-acts.ts";
 
@@ -53,7 +53,7 @@ export async function runFailedRollout(demo: DemoContext): Promise<string | unde
   const rolledBackStatus = await narrateUntil(
     demo,
     stalledStatus,
-    () => findHold(shop.status) === "rollback",
+    () => assess(shop.status).hold === "rollback",
   );
 
   await narrator.printParagraphs([

@@ -8,7 +8,7 @@ import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import type { RollbackDocument } from "../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import { isQuiescent } from "../../core/report/status/quiescence.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
 import { readStatusWithLiveness } from "./status.ts";
@@ -130,5 +130,7 @@ function assessRollback(status: StackStatus, rollback: StoredRollback): Rollback
   if (status.suspended !== undefined && status.suspended.manual !== true) return "suspended";
   // An error (in `refusals`) without an object id: the agent cannot read or render the commit.
   if (isAcknowledged && !hasBegun && status.refusals.some(({ id }) => id === "")) return "failed";
-  return hasBegun && status.rollout !== undefined && isQuiescent(status) ? "failed" : "in-progress";
+  return hasBegun && status.rollout !== undefined && assess(status).isQuiescent
+    ? "failed"
+    : "in-progress";
 }

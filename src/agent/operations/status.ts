@@ -13,6 +13,7 @@ import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { inheritSuspension, withSuspension } from "../../core/report/status/suspension.ts";
+import { withVerdict } from "../../core/report/verdict/assessment.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 
@@ -42,7 +43,7 @@ export async function readStatusWithLiveness(stack: Reconciler): Promise<StackSt
  */
 function withBegunRollout(status: StackStatus, { revision }: StoredState): StackStatus {
   const hasBegun = status.inSync && ![status.revision, ""].includes(revision);
-  return hasBegun ? { ...status, inSync: false, reconciling: true, tip: revision } : status;
+  return hasBegun ? withVerdict({ ...status, reconciling: true, tip: revision }, false) : status;
 }
 
 /** A child stack, and its state ConfigMap as a list request returned it. */

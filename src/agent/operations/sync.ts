@@ -3,7 +3,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { isTipRejected, withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
-import { isQuiescent } from "../../core/report/status/quiescence.ts";
+import { assess, withVerdict } from "../../core/report/verdict/assessment.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import { runStack } from "../manager/loop.ts";
@@ -222,7 +222,7 @@ async function readHolderStatus(
     hasRenewedLease &&
     !isManualSyncPending &&
     !isResetPending &&
-    isQuiescent(status) &&
+    assess(status).isQuiescent &&
     !stillAsksForConfirmation(stack, status, options) &&
     (await describesTip(stack, status));
   return isDone ? status : undefined;
@@ -257,5 +257,5 @@ function withLocalErrors(stack: Reconciler, status: StackStatus): StackStatus {
     .list()
     .filter(({ message }) => !status.refusals.some((each) => each.message === message));
   if (localErrors.length === 0) return status;
-  return { ...status, inSync: false, refusals: [...status.refusals, ...localErrors] };
+  return withVerdict({ ...status, refusals: [...status.refusals, ...localErrors] }, false);
 }

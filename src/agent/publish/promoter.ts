@@ -12,6 +12,8 @@ import {
   describePromotionRequest,
   explainPromotion,
 } from "../../core/report/messages/promotion.ts";
+import { assess, withVerdict } from "../../core/report/verdict/assessment.ts";
+import type { Effects } from "../../core/report/verdict/effects.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { PromotionPort } from "../../ports/promotion-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
@@ -281,27 +283,29 @@ export function isOutdatedHold(promotion: PromotionStatus, status: StackStatus):
   );
 }
 
+const OBSTACLE_TEXTS: Readonly<Record<Effects["promotion"], string | undefined>> = {
+  rollback: "is rolled back",
+  declaration: "rejects a declaration",
+  incomplete: "is not rolled out and healthy",
+  hotfix: "has a live hot-fix",
+  pruning: "has not finished pruning",
+  none: undefined,
+};
+
 /** Returns why a stack blocks the promotion. */
 function findObstacle(status: StackStatus, commit: string): string | undefined {
-  const stack = `stack ${status.name}`;
-  if (status.suspended !== undefined) return `${stack} is suspended`;
-  if (status.rollback !== undefined) return `${stack} is rolled back`;
-  if (status.parent !== undefined && (status.revision === "" || status.revision !== status.tip)) {
-    return `${stack} has not applied its newest commit`;
+  const { name, objects, parent, revision, tip } = status;
+  const { promotion } = assess(withVerdict(status, false));
+  if (status.suspended !== undefined) return `stack ${name} is suspended`;
+  if (promotion !== "rollback") {
+    if (parent !== undefined && (revision === "" || revision !== tip)) {
+      return `stack ${name} has not applied its newest commit`;
+    }
+    if (revision !== commit) return `stack ${name} is at another commit`;
   }
-  if ((status.children?.rejected.length ?? 0) > 0) return `${stack} rejects a declaration`;
-  if (status.revision !== commit) return `${stack} is at another commit`;
-  return findRolloutObstacle(status);
-}
-
-function findRolloutObstacle(status: StackStatus): string | undefined {
-  const stack = `stack ${status.name}`;
-  if (status.rollout === "incomplete") return `${stack} is not rolled out and healthy`;
-  // The stack may be healthy only because of the hot-fix's edits, which are not in the commit.
-  if (status.hotfixes?.some(({ edits = 0 }) => edits > 0)) return `${stack} has a live hot-fix`;
-  if (status.rollout === "pruning") return `${stack} has not finished pruning`;
   // Skipped objects count as in sync, but the commit was not tested on them.
   const isSkipped =
-    isStackOff(status) || withoutReady(status.objects).some(({ skip }) => skip !== undefined);
-  return isSkipped ? `${stack} has skipped objects` : undefined;
+    isStackOff(status) || withoutReady(objects).some(({ skip }) => skip !== undefined);
+  const text = OBSTACLE_TEXTS[promotion] ?? (isSkipped ? "has skipped objects" : undefined);
+  return text && `stack ${name} ${text}`;
 }

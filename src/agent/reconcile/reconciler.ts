@@ -7,9 +7,9 @@ import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { healthOfStatus, passOutcomeOf } from "../../core/report/status/health.ts";
-import { isQuiescent } from "../../core/report/status/quiescence.ts";
 import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
@@ -236,7 +236,7 @@ export class Reconciler {
     return (
       source.wantedCommit !== "" &&
       (status.revision === source.wantedCommit || source.isTipRejected) &&
-      isQuiescent(status)
+      assess(status).isQuiescent
     );
   }
 

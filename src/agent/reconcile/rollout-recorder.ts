@@ -146,7 +146,7 @@ export class RolloutRecorder {
   }
 
   /**
-   * Marks a status as out of sync if objects that a person edited or skipped may be why the stack
+   * Adds the objects that a person edited or skipped, if they may be why the stack
    * is healthy. Such repairs do not count in a rollback, or if the same content succeeded before.
    */
   withManualRepairs(status: StackStatus, previous: StackStatus, snapshot: Snapshot): StackStatus {
@@ -158,7 +158,7 @@ export class RolloutRecorder {
     const hasSucceededBefore = records.some(
       (each) => each.outcome === "succeeded" && hasSameContent(each, origin),
     );
-    return hasSucceededBefore ? status : { ...status, manualRepairs, inSync: false };
+    return hasSucceededBefore ? status : { ...status, manualRepairs };
   }
 
   /**

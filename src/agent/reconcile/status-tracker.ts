@@ -4,7 +4,6 @@ import { objectKey } from "../../core/model/object/object-id.ts";
 import { withHotfixes } from "../../core/plan/hotfixes/lifecycle.ts";
 import { lastWriteTimeOf } from "../../core/plan/inventory/agent-liveness.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import { assessRollout } from "../../core/plan/stacks/rollout.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeFights } from "../../core/report/entries/drift.ts";
 import { CONFIG_REJECTED, explainListForbidden } from "../../core/report/messages/errors.ts";
@@ -14,6 +13,7 @@ import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { type PassSummary, StatusSummarizer } from "../../core/report/status/summary.ts";
 import { manualSuspension, withSuspension } from "../../core/report/status/suspension.ts";
 import { findUnenforcedFights } from "../../core/report/status/waits.ts";
+import { assess, type StackVerdict, withVerdict } from "../../core/report/verdict/assessment.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
@@ -135,7 +135,7 @@ export class StatusTracker {
     this.#lastComparedAt =
       status.notEnforcing?.lastSeenAt ?? lastWriteTimeOf(state.current?.live, setup.rules.manager);
     // `refusals` is the public name for API errors, and `problems` for validation errors.
-    this.#own = { ...storedFields, inSync: false, writes: 0, refusals: [], problems: [] };
+    this.#own = withVerdict({ ...storedFields, writes: 0, refusals: [], problems: [] }, false);
   }
 
   /** Masks the known secrets in the drift that was restored. */
@@ -155,7 +155,7 @@ export class StatusTracker {
       ...lastKnown,
       ...(keepsSuspension && { suspended }),
     });
-    const next = { ...lastKnownWithPins, ...details, inSync: false };
+    const next = withVerdict({ ...lastKnownWithPins, ...details }, false);
     this.#own = reuseIfEqual(
       this.#own,
       state.current === undefined
@@ -229,12 +229,15 @@ export class StatusTracker {
       markServiceAccountDenial(each, setup.config.serviceAccount),
     );
     const promotion = isPreview ? undefined : this.#deps.promoter.status;
-    const rollout = assessRolloutWithUnseenOrphans(status, orphanWarnings.length > 0);
+    // A failed list may hide orphans. Like known ones, they delay a promotion but not dependents.
+    const { rollout } = assess(
+      orphanWarnings.length === 0 ? status : withVerdict({ ...status, rollout: "pruning" }, false),
+    );
     const isFullyObserved =
       staleWarnings.length + cacheErrors.length === 0 &&
       !planning.hasSlowObjects &&
       !plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
-    this.#own = reuseIfEqual(this.#own, {
+    const next = {
       ...status,
       refusals,
       ...this.#describeProgress(rollout, isFullyObserved),
@@ -243,8 +246,9 @@ export class StatusTracker {
       ...source.pins.status,
       ...this.#deps.failures.status,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
-      inSync: status.inSync && hasCompleteLists && this.#isUpToDate(plan.revision),
-    });
+    };
+    const isVerified = status.inSync && hasCompleteLists && this.#isUpToDate(plan.revision);
+    this.#own = reuseIfEqual(this.#own, withVerdict(next, isVerified));
     this.#updateWithFamily();
     return summary;
   }
@@ -265,11 +269,13 @@ export class StatusTracker {
   /** Adds the other reasons to be out of sync: unmet health checks, hot-fixes, manual repairs. */
   #withOtherSyncConditions(summarized: StackStatus, snapshot: Snapshot): StackStatus {
     const { healthChecks, hotfixes, rollouts } = this.#deps;
-    const checked = withHealthChecks(
-      withoutNeedlessManualSuspension(summarized),
-      healthChecks.unmet,
+    const status = withHotfixes(
+      {
+        ...withoutNeedlessManualSuspension(summarized),
+        ...(healthChecks.unmet.length > 0 && { healthChecks: healthChecks.unmet }),
+      },
+      hotfixes.status,
     );
-    const status = withHotfixes(checked, hotfixes.status);
     return rollouts.withManualRepairs(status, this.#own, snapshot);
   }
 
@@ -308,7 +314,7 @@ export class StatusTracker {
   }
 
   #describeProgress(
-    rollout: ReturnType<typeof assessRollout>,
+    rollout: StackVerdict["rollout"],
     isFullyObserved: boolean,
   ): Pick<StackStatus, "rollout" | "reconciling" | "chart" | "helmRevision"> {
     const { source } = this.#deps;
@@ -335,19 +341,6 @@ export class StatusTracker {
 function withoutNeedlessManualSuspension(status: StackStatus): StackStatus {
   const { suspended, ...otherFields } = status;
   return suspended?.manual === true && status.inSync ? otherFields : status;
-}
-
-/** A failed list may hide orphans. Like known ones, they delay a promotion but not dependents. */
-function assessRolloutWithUnseenOrphans(
-  status: StackStatus,
-  mayHaveUnseenOrphans: boolean,
-): ReturnType<typeof assessRollout> {
-  const rollout = assessRollout(status);
-  return rollout === "complete" && mayHaveUnseenOrphans ? "pruning" : rollout;
-}
-
-function withHealthChecks(status: StackStatus, healthChecks: HealthChecks["unmet"]): StackStatus {
-  return healthChecks.length === 0 ? status : { ...status, healthChecks, inSync: false };
 }
 
 function timeText(epochMs: number): string {

@@ -11,7 +11,7 @@ import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import { isQuiescent } from "../../core/report/status/quiescence.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
 import { kindAndNamespaceOf } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
@@ -173,7 +173,10 @@ export class OtherStacks {
     }
     const status = await this.plan(stack);
     const needsWrites = status.objects.some(({ writes }) => writes !== undefined);
-    return { status, hasAgent: localStack !== undefined || !(needsWrites || isQuiescent(status)) };
+    return {
+      status,
+      hasAgent: localStack !== undefined || !(needsWrites || assess(status).isQuiescent),
+    };
   }
 
   /** Compares the stack's tip with the cluster, and writes nothing. */

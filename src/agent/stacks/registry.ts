@@ -4,7 +4,7 @@ import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { OtherStack } from "../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isQuiescent } from "../../core/report/status/quiescence.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { ChildStacks } from "../children/child-stacks.ts";
@@ -218,7 +218,7 @@ export class StackRegistry {
       source.tip,
       status.revision,
       status.rollout,
-      isQuiescent(status),
+      assess(status).isQuiescent,
       cache.version,
       ...currentWaits.orphans,
     ]);

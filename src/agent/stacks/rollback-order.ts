@@ -6,7 +6,7 @@ import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { RollbackStatus } from "../../core/report/documents/incident-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
-import { isQuiescent } from "../../core/report/status/quiescence.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
@@ -55,7 +55,9 @@ export class RollbackOrder {
       const hasReported = status?.rollback?.since === since && status.tip === status.revision;
       if (!hasReported) return waitedMs < REPORT_WAIT_MS;
       return (
-        rolloutOf(status) === "incomplete" && !isQuiescent(status) && !needsTargetChange(status)
+        rolloutOf(status) === "incomplete" &&
+        !assess(status).isQuiescent &&
+        !needsTargetChange(status)
       );
     });
     this.#wait.isOver = unfinishedDependent === undefined;

@@ -13,6 +13,7 @@ import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { withSuspension } from "../../core/report/status/suspension.ts";
+import { withVerdict } from "../../core/report/verdict/assessment.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { readStateObject } from "./store.ts";
@@ -47,7 +48,7 @@ export async function readStoredStatus(
   // revision is therefore outdated.
   const { rollout: _, ...withoutRollout } = status;
   const checkedStatus =
-    storedState?.revision === status.revision ? status : { ...withoutRollout, inSync: false };
+    storedState?.revision === status.revision ? status : withVerdict(withoutRollout, false);
   return {
     // `watch` tells whether a running agent holds the stack's Lease.
     status: { ...checkedStatus, watch: assessAgentLiveness(livenessInputs) },

@@ -3,16 +3,13 @@ import { type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { countText, durationText, shortCommit } from "../../core/model/base/text.ts";
 import { followSameRef } from "../../core/plan/stacks/stack-set.ts";
-import { findHold } from "../../core/report/documents/holds.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
-import {
-  DETAILED_STACKS_MAX,
-  groupStacks,
-  STACK_GROUPS,
-} from "../../core/report/messages/overview.ts";
+import { DETAILED_STACKS_MAX, groupStacks } from "../../core/report/messages/overview.ts";
 import { describeState, explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
+import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
@@ -146,7 +143,7 @@ function describeFailure(status: StackStatus, hasCommit: boolean | undefined): s
   if (hasCommit === undefined) return `${unknownPrefix}: the repository did not respond`;
   if (status.suspended?.manual === true) return `is not rolled out: ${status.suspended.reason}`;
   if (status.suspended !== undefined) return "is not rolled out: the stack is suspended";
-  if ((status.rollback ?? status.window ?? findHold(status)) !== undefined) {
+  if ((status.rollback ?? status.window ?? assess(status).hold) !== undefined) {
     return `is not rolled out: ${describeState(status).text}`;
   }
   if (hasCommit) return "did not finish rolling out in time";

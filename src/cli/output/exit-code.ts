@@ -1,5 +1,7 @@
 import type { StackStatus, StatusDocument } from "../../core/report/documents/status-document.ts";
-import { isTipRejected } from "../../core/report/documents/status-predicates.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
+import { EFFECTS } from "../../core/report/verdict/effects.ts";
+import { reasonOfError } from "../../core/report/verdict/reasons.ts";
 
 /** The exit codes, for scripts. */
 export const EXIT_CODES = {
@@ -19,10 +21,10 @@ type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
 
 /** The worst exit code among the stacks. */
 export function chooseExitCode({ stacks }: StatusDocument): ExitCode {
-  if (stacks.some(hasStackError)) return EXIT_CODES.requestFailed;
-  const hasRejectedChild = stacks.some(({ children }) => (children?.rejected.length ?? 0) > 0);
-  if (hasRejectedChild || stacks.some(isTipRejected)) return EXIT_CODES.invalidInput;
-  return stacks.every(({ inSync }) => inSync) ? EXIT_CODES.success : EXIT_CODES.notInSync;
+  return stacks.reduce<ExitCode>((worst, each) => {
+    const { exitCode } = assess(each);
+    return exitCode > worst ? exitCode : worst;
+  }, EXIT_CODES.success);
 }
 
 /**
@@ -31,5 +33,7 @@ export function chooseExitCode({ stacks }: StatusDocument): ExitCode {
  * cause.
  */
 export function hasStackError({ refusals }: Pick<StackStatus, "refusals">): boolean {
-  return refusals.some(({ id, code }) => id === "" && code !== "held-by-parent");
+  return refusals.some(
+    (each) => EFFECTS[reasonOfError(each)].exitCode === EXIT_CODES.requestFailed,
+  );
 }

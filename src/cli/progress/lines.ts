@@ -1,7 +1,6 @@
 import type { PassStep } from "../../agent/apply/executor.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import { findHold } from "../../core/report/documents/holds.ts";
 import type {
   DriftStatus,
   ObjectStatus,
@@ -29,6 +28,7 @@ import {
 } from "../../core/report/messages/objects.ts";
 import { explainSkip } from "../../core/report/messages/outcomes.ts";
 import { findNewRequiredActions } from "../../core/report/status/required-actions.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
 import {
   describeBlocker,
   describeDrift,
@@ -391,7 +391,7 @@ function waitLines({ previous, next }: StatusTransition): readonly string[] {
  */
 function waitKey(status: StackStatus): string | undefined {
   if (status.suspended?.manual === true) return `sync ${status.revision}`;
-  const hold = findHold(status);
+  const hold = assess(status).hold;
   return hold === undefined ? status.healthChecks?.[0]?.target : `${hold} ${status.tip}`;
 }
 

@@ -7,14 +7,13 @@ import type {
 import { CONFIG_REJECTED } from "../../core/report/messages/errors.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import {
-  assessStack,
   DETAILED_STACKS_MAX,
   describeSize,
+  describeStack,
   GROUP_NAMES,
   groupStacks,
-  STACK_GROUPS,
-  type StackGroup,
 } from "../../core/report/messages/overview.ts";
+import { STACK_GROUPS, type StackGroup } from "../../core/report/verdict/effects.ts";
 import { maxTextWidth, padText } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
@@ -27,6 +26,7 @@ const GROUPS: Readonly<Record<StackGroup, { readonly tone: Tone; readonly rowsMa
   failing: { tone: "bad", rowsMax: 50 },
   progressing: { tone: "wait", rowsMax: 10 },
   waiting: { tone: "wait", rowsMax: 10 },
+  "waiting-for-parent": { tone: "wait", rowsMax: 10 },
   observed: { tone: "wait", rowsMax: 50 },
   "on-hold": { tone: "wait", rowsMax: 10 },
   paused: { tone: "wait", rowsMax: 10 },
@@ -152,7 +152,7 @@ function listGroup(
 }
 
 function explainStack(stack: StackStatus): string {
-  const { state, cause } = assessStack({ status: stack });
+  const { state, cause } = describeStack({ status: stack });
   if (cause === "") return state;
   return stack.notEnforcing === undefined ? cause : `not enforcing: ${cause}`;
 }

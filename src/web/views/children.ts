@@ -1,5 +1,6 @@
-import { groupStacks, STACK_GROUPS } from "../../core/report/messages/overview.ts";
+import { groupStacks } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
 import { elementId } from "../html/elements.ts";
 import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";

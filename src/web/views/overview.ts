@@ -1,13 +1,8 @@
 import { explainPullRequest } from "../../core/report/messages/adoption.ts";
-import {
-  describeSize,
-  GROUP_NAMES,
-  groupStacks,
-  STACK_GROUPS,
-  type StackGroup,
-} from "../../core/report/messages/overview.ts";
+import { describeSize, GROUP_NAMES, groupStacks } from "../../core/report/messages/overview.ts";
 import { explainPromotion } from "../../core/report/messages/promotion.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import { STACK_GROUPS, type StackGroup } from "../../core/report/verdict/effects.ts";
 import { entryElement, statusLink } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
@@ -15,11 +10,19 @@ import { linkUrl } from "./forge-links.ts";
 import { groupPath, stackPath } from "./route.ts";
 import { GROUP_STYLES, renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
 
+const HIDDEN_IF_EMPTY = new Set<StackGroup>([
+  "waiting",
+  "waiting-for-parent",
+  "observed",
+  "on-hold",
+]);
+
 /** The most stacks of each group on one page. */
 const PAGE_SIZES: Readonly<Record<StackGroup, number>> = {
   failing: 50,
   progressing: 25,
   waiting: 25,
+  "waiting-for-parent": 25,
   observed: 50,
   "on-hold": 25,
   paused: 25,
@@ -65,7 +68,7 @@ function renderTotals(
       {},
       STACK_GROUPS.map((group) => {
         const count = groups[group].length;
-        if (["waiting", "observed", "on-hold"].includes(group) && count === 0) return undefined;
+        if (count === 0 && HIDDEN_IF_EMPTY.has(group)) return undefined;
         const { tone, icon: iconName } = GROUP_STYLES[group];
         return element(
           "li",

@@ -1,4 +1,4 @@
-import { STACK_GROUPS, type StackGroup } from "../../core/report/messages/overview.ts";
+import { STACK_GROUPS, type StackGroup } from "../../core/report/verdict/effects.ts";
 
 /** The page that a browser shows. */
 export type Route =

@@ -2,13 +2,9 @@ import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import { createObjectNamer, describeVersion } from "../../core/report/messages/objects.ts";
-import {
-  assessStack,
-  GROUP_NAMES,
-  groupStacks,
-  STACK_GROUPS,
-} from "../../core/report/messages/overview.ts";
+import { describeStack, GROUP_NAMES, groupStacks } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
 import { elementId } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
@@ -95,7 +91,7 @@ function findStacks(stacks: readonly PageStack[], words: readonly string[]): rea
 }
 
 function stackText(stack: PageStack): string {
-  const { group, state, cause } = assessStack(stack);
+  const { group, state, cause } = describeStack(stack);
   const { name, parent = "", revision, tip } = stack.status;
   return [name, parent, stack.source.path, revision, tip, GROUP_NAMES[group], state, cause]
     .join(" ")

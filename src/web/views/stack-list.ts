@@ -1,5 +1,6 @@
-import { assessStack, type StackGroup } from "../../core/report/messages/overview.ts";
+import { describeStack } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import type { StackGroup } from "../../core/report/verdict/effects.ts";
 import { elementId } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
@@ -14,6 +15,7 @@ export const GROUP_STYLES: Readonly<
   failing: { icon: "alert", tone: "bad" },
   progressing: { icon: "rolling", tone: "moving" },
   waiting: { icon: "dash", tone: "quiet" },
+  "waiting-for-parent": { icon: "dash", tone: "quiet" },
   observed: { icon: "dash", tone: "held" },
   "on-hold": { icon: "clock", tone: "held" },
   paused: { icon: "pause", tone: "held" },
@@ -31,7 +33,7 @@ export function renderStackRows(stacks: readonly PageStack[]): PageNode {
 
 function renderRow(stack: PageStack): PageNode {
   const { name, revision, tip } = stack.status;
-  const { group, cause } = assessStack(stack);
+  const { group, cause } = describeStack(stack);
   const state = stackState(stack).text;
   const hasNewerTip = tip !== revision && tip !== "";
   return element(

@@ -1,10 +1,10 @@
 import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
-import { findHold } from "../../core/report/documents/holds.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
 import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
 import { elementId, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import {
@@ -43,7 +43,7 @@ export function stackState({ status, lastPassAt }: PageStack): StateSummary {
 /** The state with its icon. */
 export function stateLine(stack: PageStack): ElementContent {
   const { text, tone } = stackState(stack);
-  const isOnHold = tone === "wait" && findHold(stack.status) !== undefined;
+  const isOnHold = tone === "wait" && assess(stack.status).hold !== undefined;
   return element(
     "span",
     { class: "state", "data-tone": isOnHold ? "held" : tone },

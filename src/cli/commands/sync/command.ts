@@ -15,6 +15,7 @@ import { declaresChildren } from "../../../core/config/children/tree.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { durationText } from "../../../core/model/base/text.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { withVerdict } from "../../../core/report/verdict/assessment.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import { oneStackRequiredProblem } from "../../arguments/problems.ts";
 import type { CommandContext, OpenedStack } from "../../context/command-context.ts";
@@ -131,7 +132,7 @@ async function recordRequests(
   }
   if (await isNewAndUnreachable(stack, timeoutMs)) {
     // `refusals` is the status field for API and Git errors.
-    return { ...stack.status, inSync: false, refusals: stack.errors.list() };
+    return withVerdict({ ...stack.status, refusals: stack.errors.list() }, false);
   }
   if (selectedStack === stack.setup.config.name) await requestSync(stack);
   return undefined;
@@ -193,5 +194,5 @@ function statusForWrongCommit(
 ): StackStatus {
   const what = `${commit} is not the latest commit of the stack ${setup.config.name}, nothing was confirmed`;
   const expected = tip === "" ? "a reachable repository" : tip;
-  return { ...status, inSync: false, problems: [{ where, what, expected }] };
+  return withVerdict({ ...status, problems: [{ where, what, expected }] }, false);
 }

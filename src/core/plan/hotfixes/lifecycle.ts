@@ -1,5 +1,6 @@
 import { formatTime } from "../../model/base/time.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
+import { withVerdict } from "../../report/verdict/assessment.ts";
 import { HOTFIX_MS_MAX } from "../policy/hotfix-request.ts";
 import type { HotfixRecord } from "./records.ts";
 
@@ -216,6 +217,5 @@ export function withHotfixes(status: StackStatus, fields: HotfixFields): StackSt
     return status;
   }
   const { hotfixes: _, endedHotfixes: __, ...otherFields } = status;
-  const hasEdits = fields.hotfixes?.some(({ edits = 0 }) => edits > 0) === true;
-  return { ...otherFields, ...fields, inSync: status.inSync && !hasEdits };
+  return withVerdict({ ...otherFields, ...fields }, status.inSync);
 }

@@ -1,38 +1,14 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { shortCommit } from "../../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { findHold } from "../../report/documents/holds.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
-import {
-  hasUpgradeHold,
-  isSettled,
-  withoutReady,
-} from "../../report/documents/status-predicates.ts";
+import { isSettled } from "../../report/documents/status-predicates.ts";
 import { createObjectNamer } from "../../report/messages/objects.ts";
-import { isQuiescent } from "../../report/status/quiescence.ts";
+import { assess } from "../../report/verdict/assessment.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { type ReasonCode, STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { StackWait } from "../model/snapshot.ts";
-
-/**
- * How far a stack has rolled out its active revision. Unlike `inSync`, this ignores drift, a newer
- * commit and errors of Git or the forge. `refusals` are API errors (an empty id means the whole
- * stack), and `problems` are validation errors.
- */
-export function assessRollout(status: StackStatus): NonNullable<StackStatus["rollout"]> {
-  if (status.inSync) return "complete";
-  const hasErrors =
-    status.refusals.some(({ id }) => id !== "") ||
-    (status.problems.length > 0 && status.tip === status.revision);
-  if (hasErrors || (status.healthChecks ?? status.manualRepairs) !== undefined) return "incomplete";
-  // An upgrade of the agent leaves a finished rollout finished, so that dependent stacks go on.
-  const isFinished = withoutReady(status.objects).every(
-    (each) => isSettled(each) || hasUpgradeHold(each),
-  );
-  if (!isFinished) return "incomplete";
-  return status.orphans.every(({ action }) => action === "keep") ? "complete" : "pruning";
-}
 
 /** The rollout state of a stored status. Older Lockstep versions store only `inSync`. */
 export function rolloutOf({ rollout, inSync }: StackStatus): StackStatus["rollout"] {
@@ -132,7 +108,7 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
     const state = status.suspended.manual === true ? "waits for a manual sync" : "is suspended";
     return ["Stalled", `it ${state}, and has not rolled out ${commit}`];
   }
-  if (findHold(status) === "window") return WINDOW_EXPLANATION;
+  if (assess(status).hold === "window") return WINDOW_EXPLANATION;
   const unsettledObjects = status.objects.filter((each) => !isSettled(each));
   if (unsettledObjects.length > 0 && unsettledObjects.every(({ mode }) => mode === "observe")) {
     return ["Stalled", `it only observes, and so does not roll out ${commit}`];
@@ -141,7 +117,10 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
   const detail =
     first === undefined || !isVisible ? "" : `; see ${createObjectNamer(status)(first.id)}`;
   // A stored status that is too large lists no objects, and would wrongly look quiescent.
-  if ((status.objects.length > 0 || status.healthChecks !== undefined) && isQuiescent(status)) {
+  if (
+    (status.objects.length > 0 || status.healthChecks !== undefined) &&
+    assess(status).isQuiescent
+  ) {
     return ["Stalled", `its rollout of ${commit} is making no progress${detail}`];
   }
   if (!hasAgent) {

@@ -1,6 +1,6 @@
 import { isPinned } from "../../report/documents/holds.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
-import { isQuiescent } from "../../report/status/quiescence.ts";
+import { assess } from "../../report/verdict/assessment.ts";
 import type { StackWait } from "../model/snapshot.ts";
 import type { Dependency } from "./rollout.ts";
 
@@ -23,7 +23,8 @@ export function limitWaveWait(
   const hasCurrentRolloutState =
     (status.revision === tip || isPinned(status)) && status.rollout !== undefined;
   const isStuck =
-    isInvalidOrUnreadable || (reason !== "Cycle" && hasCurrentRolloutState && isQuiescent(status));
+    isInvalidOrUnreadable ||
+    (reason !== "Cycle" && hasCurrentRolloutState && assess(status).isQuiescent);
   if ((isStuck && isInstalled(waitingStatus)) || (isInvalidOrUnreadable && isInstalled(status))) {
     return undefined;
   }

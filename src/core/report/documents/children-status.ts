@@ -3,6 +3,10 @@ import { z } from "zod";
 /** The maximum number of children that a parent's status names. */
 export const LISTED_CHILDREN_MAX = 50;
 
+/** The deliberate reasons for a stack to differ from Git, the most notable first. */
+export const HOLDS = ["rollback", "window", "upgrade", "hotfix"] as const;
+export type Hold = (typeof HOLDS)[number];
+
 /** A parent's summary of its direct children. A child's state includes that of its own children. */
 export const childrenSchema = z.object({
   total: z.int(),
@@ -39,3 +43,7 @@ export const childrenSchema = z.object({
 });
 
 export type ChildrenStatus = Readonly<z.output<typeof childrenSchema>>;
+
+export function countOnHold({ onHold }: Pick<ChildrenStatus, "onHold">): number {
+  return HOLDS.reduce((sum, hold) => sum + (onHold?.[hold] ?? 0), 0);
+}

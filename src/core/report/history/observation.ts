@@ -9,6 +9,7 @@ import { isSettled, withoutReady } from "../documents/status-predicates.ts";
 import { explainCause } from "../messages/blockers.ts";
 import { explainManualRepair } from "../messages/stack-state.ts";
 import type { StepResult } from "../status/summary.ts";
+import { assess } from "../verdict/assessment.ts";
 
 /** The part of a rollout's changes that comes from one plan or one child. */
 export type RolloutChanges = Pick<RolloutRecord, "versions" | "secrets" | "startedHooks">;
@@ -117,13 +118,10 @@ export function assessProgress(
   const unsettled = withoutReady(status.objects).filter(
     (each) => each.mode !== "observe" && !isSettled(each),
   );
-  const isFinished =
-    status.rollout !== undefined &&
-    unsettled.length === 0 &&
-    status.healthChecks === undefined &&
-    !status.orphans.some(({ action }) => action === "prune");
+  const { manualRepairs: [repairedId] = [], ...unrepaired } = status;
+  const { history } = assess({ ...unrepaired, objects: unsettled });
+  const isFinished = status.rollout !== undefined && history === "none";
   const [failedCheck] = status.healthChecks?.filter((each) => !each.isProgressing) ?? [];
-  const [repairedId] = status.manualRepairs ?? [];
   const repairCause = isFinished && repairedId ? explainManualRepair(repairedId) : undefined;
   const cause =
     repairCause ??

@@ -1,14 +1,15 @@
 import { maskCredentials } from "../../model/base/masking.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { countText, shortCommit, truncate } from "../../model/base/text.ts";
-import { findHold, waitsForOtherWindow } from "../documents/holds.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { isSettled, isTipRejected } from "../documents/status-predicates.ts";
+import { isTipRejected } from "../documents/status-predicates.ts";
+import { assess } from "../verdict/assessment.ts";
+import { EFFECTS } from "../verdict/effects.ts";
 import { explainHeld } from "./blockers.ts";
 import { listNames, nameChild } from "./child-names.ts";
 import { explainWindow, onHoldCountsSuffix } from "./incidents.ts";
 import { createObjectNamer, groupByTier } from "./objects.ts";
-import { describeState, type StateSummary } from "./stack-state.ts";
+import { describeState } from "./stack-state.ts";
 
 /** A commit status for a forge. */
 export interface CommitState {
@@ -68,24 +69,23 @@ function describeActiveCommit(stack: StackStatus): Verdict {
     problems: isTipRejected(stack) ? [] : stack.problems,
     refusals: stack.refusals.filter(({ id }) => id !== ""),
   };
-  const { text, tone } = describeState(revisionStatus);
-  if (stack.manualRepairs !== undefined) return { state: "failure", text };
+  const { commitStatus, hold, reasons } = assess(revisionStatus);
   // Despite the stack's own window, rollback or hot-fix, the active commit counts as rolled out.
-  const statusWithWindow = { ...revisionStatus, ...(stack.window && { window: stack.window }) };
-  const isOnHold = findHold(statusWithWindow) !== undefined;
-  const ownVerdict: Verdict =
-    !isOnHold || waitsForOtherWindow(statusWithWindow)
-      ? {
-          state: stateOf(revisionStatus, tone),
-          text: [text, ...describeHeldTiers(revisionStatus)].join("; "),
-        }
-      : { state: "success", text: `rolled out ${shortCommit(revision)}` };
+  const isOnHold =
+    hold !== undefined || (stack.window !== undefined && reasons[0] === "Unverified");
+  const isPruning = reasons.some(
+    (each) => EFFECTS[each].rollout === "pruning" && EFFECTS[each].commitStatus === "pending",
+  );
+  const text =
+    isOnHold && commitStatus === "success"
+      ? `rolled out ${shortCommit(revision)}`
+      : [describeState(revisionStatus).text, ...describeHeldTiers(revisionStatus)].join("; ");
+  const waitsOnlyToPrune = isPruning && assess(revisionStatus).rollout === "pruning";
+  const ownVerdict: Verdict = { state: waitsOnlyToPrune ? "success" : commitStatus, text };
   const verdict = stack.children ? withChildren(ownVerdict, stack.children) : ownVerdict;
-  // A posted success is never updated, so wait for prunes. A stack on hold may keep its orphans.
   const orphan = stack.orphans.find(({ action }) => action !== "keep");
-  const isPruning = !isOnHold && (stack.rollout === "pruning" || orphan !== undefined);
   const reason = (orphan?.reason ?? "") === "" ? "" : `: ${orphan?.reason}`;
-  return verdict.state === "success" && isPruning
+  return verdict.state === "success" && (isPruning || (!isOnHold && stack.rollout === "pruning"))
     ? { state: "pending", text: `waiting to prune${reason}; ${verdict.text}` }
     : verdict;
 }
@@ -121,20 +121,6 @@ function withChildren(
   return children.pruning === undefined
     ? { state: "success", text: `rolled out; ${text}` }
     : { state: "pending", text: `waiting to prune; ${text}` };
-}
-
-/**
- * Maps the stack's state to a commit state. A fully applied commit is a success, even if the
- * cluster has drifted since.
- */
-function stateOf(revisionStatus: StackStatus, tone: StateSummary["tone"]): CommitState["state"] {
-  if (tone === "wait") return "pending";
-  const isApplied =
-    revisionStatus.objects.every(isSettled) &&
-    revisionStatus.healthChecks === undefined &&
-    revisionStatus.refusals.length === 0 &&
-    revisionStatus.problems.length === 0;
-  return tone === "good" || isApplied ? "success" : "failure";
 }
 
 /** Describes the first held object of each tier. */

@@ -1,8 +1,7 @@
 import { WINDOW_TRAILER } from "../../config/windows/calendar.ts";
 import { durationText, shortCommit } from "../../model/base/text.ts";
 import { parseObjectId } from "../../model/object/object-id.ts";
-import type { ChildrenStatus } from "../documents/children-status.ts";
-import { HOLDS, type Hold } from "../documents/holds.ts";
+import { type ChildrenStatus, HOLDS, type Hold } from "../documents/children-status.ts";
 import type {
   HotfixStatus,
   RollbackStatus,

@@ -1,45 +1,31 @@
 import type { Mode } from "../../model/base/mode.ts";
 import { compareUtf16, countText, truncate } from "../../model/base/text.ts";
-import { STACK_ORIGIN } from "../../rollout/verdict.ts";
-import { findHold, findOwnHold } from "../documents/holds.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
   isOpenDrift,
   isSettled,
-  isStackOff,
   isTipRejected,
   withoutReady,
 } from "../documents/status-predicates.ts";
+import { assess, type StackVerdict } from "../verdict/assessment.ts";
+import type { StackGroup } from "../verdict/effects.ts";
+import { findRequiredAction } from "../verdict/reasons.ts";
 import { explainCause, explainHeld } from "./blockers.ts";
 import { explainDriftWithValues } from "./drift.ts";
 import { describeApiError, describeValidationError } from "./errors.ts";
 import { createObjectNamer, type ObjectNamer, PHASE_NAMES } from "./objects.ts";
 import { explainOrphan } from "./outcomes.ts";
 import { explainPromotion } from "./promotion.ts";
-import { describeState, type StateSummary, waitsOnlyForChildren } from "./stack-state.ts";
+import { describeState } from "./stack-state.ts";
 
 /** With more stacks than this, the status page and `lockstep status` show an overview. */
 export const DETAILED_STACKS_MAX = 8;
-
-/**
- * The groups of an overview, the most urgent first. Each stack is in exactly one. A parent is
- * `waiting` if only its children keep it out of sync, so that their problems count once.
- */
-export const STACK_GROUPS = [
-  "failing",
-  "progressing",
-  "waiting",
-  "observed",
-  "on-hold",
-  "paused",
-  "in-sync",
-] as const;
-export type StackGroup = (typeof STACK_GROUPS)[number];
 
 export const GROUP_NAMES: Readonly<Record<StackGroup, string>> = {
   failing: "failing",
   progressing: "in progress",
   waiting: "waiting for children",
+  "waiting-for-parent": "waiting for a parent",
   observed: "only observed",
   "on-hold": "on hold",
   paused: "suspended or off",
@@ -47,7 +33,7 @@ export const GROUP_NAMES: Readonly<Record<StackGroup, string>> = {
 };
 
 /** A stack as an overview shows it. */
-export interface StackAssessment {
+export interface StackRow {
   readonly group: StackGroup;
   /** The stack's state in a sentence. */
   readonly state: string;
@@ -64,64 +50,26 @@ interface ListedStack {
   readonly mode?: Mode;
 }
 
-/** Assigns a stack to a group of the overview, and finds the cause of its state. */
-export function assessStack(listedStack: ListedStack): StackAssessment {
-  const stack = listedStack.status;
-  const { text: state, tone } = describeState(stack);
-  if (isPaused(listedStack, tone)) return { group: "paused", state, cause: "" };
-  const nameOf = createObjectNamer(stack);
-  const fault = findFault(stack, nameOf);
-  const groupWithoutCause = fault === undefined ? findGroupWithoutCause(stack, tone) : undefined;
-  if (groupWithoutCause !== undefined) return { group: groupWithoutCause, state, cause: "" };
-  // With `notEnforcing`, the agent cannot compare the cluster with Git. The statuses of the objects
-  // may then be out of date, so they are not used as the cause.
-  const cause = fault ?? (stack.notEnforcing === undefined ? findDelay(stack, nameOf) : "") ?? "";
+/** A stack's group in the overview, its state, and the cause of that. */
+export function describeStack({ status, mode }: ListedStack): StackRow {
+  const verdict = assess(status, mode);
+  const cause = findCause(status, verdict).replaceAll(/\s+/g, " ");
   return {
-    group: fault === undefined ? groupOfUnsyncedStack(stack, tone) : "failing",
-    state,
-    cause: truncate(cause.replaceAll(/\s+/g, " "), CAUSE_LENGTH_MAX),
+    group: verdict.group,
+    state: describeState(status, verdict).text,
+    cause: truncate(cause, CAUSE_LENGTH_MAX),
   };
 }
 
-/** For a stack without faults: its group, if that is one of the groups that show no `cause`. */
-function findGroupWithoutCause(
-  stack: StackStatus,
-  tone: StateSummary["tone"],
-): StackGroup | undefined {
-  if (tone === "good") return "in-sync";
-  if (findOwnHold(stack) !== undefined && findHold(stack) !== undefined) return "on-hold";
-  return stack.notEnforcing === undefined && waitsOnlyForChildren(stack) ? "waiting" : undefined;
+function findCause(stack: StackStatus, { group }: StackVerdict): string {
+  if (["in-sync", "paused", "on-hold", "waiting"].includes(group)) return "";
+  const nameOf = createObjectNamer(stack);
+  // With `notEnforcing`, the statuses of the objects may be out of date.
+  const delay = stack.notEnforcing === undefined ? findDelay(stack, nameOf) : undefined;
+  return findFault(stack, nameOf) ?? delay ?? "";
 }
 
-function groupOfUnsyncedStack(stack: StackStatus, tone: StateSummary["tone"]): StackGroup {
-  if (isOnlyObserved(stack)) return "observed";
-  return tone === "wait" ? "progressing" : "failing";
-}
-
-/** Whether the stack differs from Git, and only in ways that Lockstep is told not to correct. */
-function isOnlyObserved(stack: StackStatus): boolean {
-  const { drift, healthChecks, manualRepairs, notEnforcing, objects, orphans } = stack;
-  const unsettled = withoutReady(objects).filter((each) => !isSettled(each));
-  const openDrift = drift.filter(isOpenDrift);
-  const pendingPrunes = orphans.filter(({ action }) => action !== "keep");
-  const isLeftToOtherAgent = (stack.otherAgent ?? stack.suspendedInGit) !== undefined;
-  return (
-    (healthChecks ?? manualRepairs ?? notEnforcing) === undefined &&
-    unsettled.length + openDrift.length + pendingPrunes.length > 0 &&
-    unsettled.every(({ mode, phase }) => mode === "observe" && phase !== "ApplyingChanges") &&
-    openDrift.every(({ action }) => action === "observed") &&
-    (pendingPrunes.length === 0 || isLeftToOtherAgent)
-  );
-}
-
-function isPaused({ status, mode }: ListedStack, tone: StateSummary["tone"]): boolean {
-  // Use the configured mode: a status has modes only on its objects, and a parent may have none.
-  if (tone === "good") return mode === "off" || status.suspendedInGit !== undefined;
-  const isSuspended = (status.suspended ?? status.suspendedInGit) !== undefined;
-  return tone === "wait" && (isSuspended || isStackOff(status));
-}
-
-/** The stacks of each group, sorted by name. */
+/** The stacks of each group, sorted by name. Top-level stacks come first, because their errors affect their children. */
 export function groupStacks<Stack extends ListedStack>(
   stacks: readonly Stack[],
 ): Readonly<Record<StackGroup, readonly Stack[]>> {
@@ -129,14 +77,18 @@ export function groupStacks<Stack extends ListedStack>(
     failing: [],
     progressing: [],
     waiting: [],
+    "waiting-for-parent": [],
     observed: [],
     "on-hold": [],
     paused: [],
     "in-sync": [],
   };
-  for (const stack of stacks.toSorted((a, b) => compareUtf16(a.status.name, b.status.name))) {
-    groups[assessStack(stack).group].push(stack);
-  }
+  const sorted = stacks.toSorted(
+    ({ status: a }, { status: b }) =>
+      Number(a.parent !== undefined) - Number(b.parent !== undefined) ||
+      compareUtf16(a.name, b.name),
+  );
+  for (const stack of sorted) groups[assess(stack.status, stack.mode).group].push(stack);
   return groups;
 }
 
@@ -150,11 +102,11 @@ export function describeSize(stacks: readonly StackStatus[]): string {
 function findFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined {
   const { refusals, problems, cycles, promotion, notEnforcing } = stack;
   // An error with an empty id affects the whole stack.
-  const stackWideError = refusals.find(({ id }) => id === "");
+  const stackWideError = refusals.find(({ id, code }) => id === "" && code !== "held-by-parent");
   if (stackWideError !== undefined) return describeApiError(stackWideError);
   const [problem] = problems;
   if (problem !== undefined && isTipRejected(stack)) return describeValidationError(problem);
-  const [apiError] = refusals;
+  const apiError = refusals.find(({ id }) => id !== "");
   if (apiError !== undefined) return describeApiError(apiError);
   const objectFault = notEnforcing === undefined ? findObjectFault(stack, nameOf) : undefined;
   if (objectFault !== undefined) return objectFault;
@@ -162,7 +114,8 @@ function findFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined 
   if (validationError !== undefined) return describeValidationError(validationError);
   const [cycle] = cycles;
   if (cycle !== undefined) return [...cycle, ...cycle.slice(0, 1)].map(nameOf).join(" waits for ");
-  return promotion?.state === "failed" ? explainPromotion(promotion) : undefined;
+  if (promotion?.state === "failed") return explainPromotion(promotion);
+  return refusals[0] && describeApiError(refusals[0]);
 }
 
 function findObjectFault({ objects }: StackStatus, nameOf: ObjectNamer): string | undefined {
@@ -170,18 +123,11 @@ function findObjectFault({ objects }: StackStatus, nameOf: ObjectNamer): string 
   const stalled = unready.filter(({ phase }) => phase === "Stalled");
   const stalledObject = stalled.find(({ cause }) => cause !== undefined) ?? stalled[0];
   if (stalledObject !== undefined) return describeObject(stalledObject, nameOf);
-  for (const { id, blockers, conditions } of unready) {
-    const invalidDependency = blockers.find(
-      ({ origin, reason }) =>
-        origin === STACK_ORIGIN && (reason === "Cycle" || reason === "TargetNotFound"),
-    );
-    if (invalidDependency !== undefined) {
-      return `${nameOf(id)} ${explainHeld(invalidDependency, nameOf)}`;
-    }
-    const requiredAction = conditions.find(
-      ({ type }) => type === "ActionRequired" || type === "Deadlock",
-    );
-    if (requiredAction !== undefined) return `${nameOf(id)}: ${requiredAction.message}`;
+  for (const object of unready) {
+    const action = findRequiredAction(object);
+    if (action === undefined) continue;
+    const name = nameOf(object.id);
+    return "to" in action ? `${name} ${explainHeld(action, nameOf)}` : `${name}: ${action.message}`;
   }
   return undefined;
 }

@@ -1,6 +1,6 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
 import { explainUpgradeHold } from "../../rollout/reasons.ts";
-import { countOnHold, findHold, findOwnHold, waitsForOtherWindow } from "../documents/holds.ts";
+import { countOnHold } from "../documents/children-status.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
   hasUpgradeHold,
@@ -11,6 +11,8 @@ import {
   isTipRejected,
   withoutReady,
 } from "../documents/status-predicates.ts";
+import { assess, type StackVerdict } from "../verdict/assessment.ts";
+import { EFFECTS } from "../verdict/effects.ts";
 import { explainFailedRequests } from "./errors.ts";
 import {
   explainRollback,
@@ -22,15 +24,15 @@ import { createObjectNamer } from "./objects.ts";
 
 export interface StateSummary {
   readonly text: string;
-  readonly tone: "good" | "bad" | "wait";
+  readonly tone: StackVerdict["tone"];
 }
 
-/** Summarizes a stack in one sentence, without its name. The most severe state wins. */
-export function describeState(stack: StackStatus): StateSummary {
-  const severeState = findSevereState(stack);
+/** Puts a stack's verdict into one sentence, without its name. */
+export function describeState(stack: StackStatus, verdict = assess(stack)): StateSummary {
+  const severeState = explainSevereState(stack, verdict);
   const { hotfixes = [], rollback, suspended, window } = stack;
-  const { text, tone } = severeState ?? withMode(summarizeProgress(stack), stack);
-  // Unlike `summarizeProgress`, the severe states do not mention a rollback, so add it here.
+  const text = severeState ?? withMode(explainProgress(stack, verdict), stack);
+  // Unlike `explainProgress`, the severe states do not mention a rollback, so add it here.
   const rollbackText =
     severeState && rollback && explainRollback(rollback, isRollbackFinished(stack));
   const parts = [
@@ -39,34 +41,31 @@ export function describeState(stack: StackStatus): StateSummary {
     hotfixes.length === 0 ? undefined : `${hotfixCountText(hotfixes.length)} live`,
     suspended?.manual === true ? suspended.reason : undefined,
   ];
-  return { text: parts.filter((part) => part !== undefined).join("; "), tone };
+  return { text: parts.filter((part) => part !== undefined).join("; "), tone: verdict.tone };
 }
 
-function findSevereState(stack: StackStatus): StateSummary | undefined {
+function explainSevereState(stack: StackStatus, verdict: StackVerdict): string | undefined {
   return (
-    findOutage(stack) ??
-    findSuspension(stack) ??
-    findRejectedTip(stack) ??
-    findGitSuspension(stack) ??
-    findStall(stack) ??
-    findErrors(stack) ??
-    findUnmetHealthCheck(stack) ??
-    findManualRepair(stack) ??
-    findUpgradeHold(stack)
+    explainOutage(stack) ??
+    explainSuspension(stack) ??
+    explainRejectedTip(stack) ??
+    explainGitSuspension(stack, verdict) ??
+    explainStall(stack) ??
+    explainErrors(stack) ??
+    explainUnmetHealthCheck(stack) ??
+    explainRepairedRollout(stack) ??
+    explainHoldAfterUpgrade(stack)
   );
 }
 
-function findUpgradeHold(stack: StackStatus): StateSummary | undefined {
+function explainHoldAfterUpgrade(stack: StackStatus): string | undefined {
   const { heldAfterUpgrade, objects, revision, tip } = stack;
   const count = withoutReady(objects).filter(hasUpgradeHold).length;
   if (heldAfterUpgrade !== true && count === 0) return undefined;
   const action = heldAfterUpgrade
     ? `move it to ${shortCommit(tip)}`
     : `apply ${countText(count, "object")} differently`;
-  return {
-    text: `on hold at ${shortCommit(revision)}: ${explainUpgradeHold(action)}`,
-    tone: "wait",
-  };
+  return `on hold at ${shortCommit(revision)}: ${explainUpgradeHold(action)}`;
 }
 
 /**
@@ -91,32 +90,23 @@ export function explainManualRepair(name: string): string {
   return `${name} was changed by hand during the rollout; commit the fix, or roll back`;
 }
 
-function findManualRepair(stack: StackStatus): StateSummary | undefined {
+function explainRepairedRollout(stack: StackStatus): string | undefined {
   const [first] = stack.manualRepairs ?? [];
   if (first === undefined || !withoutReady(stack.objects).every(isSettled)) return undefined;
-  return {
-    text: `${shortCommit(stack.revision)} has not succeeded: ${explainManualRepair(createObjectNamer(stack)(first))}`,
-    tone: findHold(stack) === undefined ? "bad" : "wait",
-  };
+  return `${shortCommit(stack.revision)} has not succeeded: ${explainManualRepair(createObjectNamer(stack)(first))}`;
 }
 
-function findUnmetHealthCheck({
-  healthChecks = [],
-  revision,
-}: StackStatus): StateSummary | undefined {
+function explainUnmetHealthCheck({ healthChecks = [], revision }: StackStatus): string | undefined {
   const first = healthChecks.find(({ isProgressing }) => !isProgressing) ?? healthChecks[0];
   if (first === undefined) return undefined;
-  return {
-    text: `${shortCommit(revision)} waits for the health check of ${first.target}: ${first.message}`,
-    tone: first.isProgressing ? "wait" : "bad",
-  };
+  return `${shortCommit(revision)} waits for the health check of ${first.target}: ${first.message}`;
 }
 
 /**
  * Describes an outage: a stack-wide error, or `notEnforcing`. A suspension is mentioned too,
  * because it will still apply when the outage ends.
  */
-function findOutage(stack: StackStatus): StateSummary | undefined {
+function explainOutage(stack: StackStatus): string | undefined {
   const { notEnforcing, refusals, revision } = stack;
   const failureText = explainFailedRequests(refusals);
   if (notEnforcing === undefined && failureText === "") return undefined;
@@ -125,10 +115,10 @@ function findOutage(stack: StackStatus): StateSummary | undefined {
   const revisionText = shouldNameRevision ? `the active revision is ${shortCommit(revision)}` : "";
   const parts = [
     notEnforcing === undefined ? "" : explainNotEnforcing(notEnforcing),
-    failureText || (findRejectedTip(stack)?.text ?? ""),
-    findSuspension(stack)?.text ?? revisionText,
+    failureText || (explainRejectedTip(stack) ?? ""),
+    explainSuspension(stack) ?? revisionText,
   ];
-  return { text: parts.filter((part) => part !== "").join("; "), tone: "bad" };
+  return parts.filter((part) => part !== "").join("; ");
 }
 
 export function explainNotEnforcing({
@@ -137,52 +127,49 @@ export function explainNotEnforcing({
   return `not enforcing; last seen at ${lastSeenAt || "an unknown time"}`;
 }
 
-function findSuspension({ suspended, revision }: StackStatus): StateSummary | undefined {
+function explainSuspension({ suspended, revision }: StackStatus): string | undefined {
   // A `manual` suspension only means that the stack waits for `lockstep sync` (`apply.manual`).
   if (suspended === undefined || suspended.manual === true) return undefined;
   const { reason, until } = suspended;
   const why = reason === "" ? "" : `: ${reason}`;
   const end = until === "" ? "until resumed" : `until ${until}`;
-  return {
-    text: `suspended ${end} at revision ${shortCommit(revision)}, no changes are applied${why}`,
-    tone: "wait",
-  };
+  return `suspended ${end} at revision ${shortCommit(revision)}, no changes are applied${why}`;
 }
 
-function findGitSuspension(stack: StackStatus): StateSummary | undefined {
-  const { inSync, revision, suspendedInGit } = stack;
+function explainGitSuspension(stack: StackStatus, { reasons }: StackVerdict): string | undefined {
+  const { revision, suspendedInGit } = stack;
   if (suspendedInGit === undefined) return undefined;
-  const text = `${inSync ? "in" : "out of"} sync at ${shortCommit(revision)}; suspended in Git: ${suspendedInGit}`;
-  return { text, tone: inSync ? "good" : "wait" };
+  return `${reasons.length === 0 ? "in" : "out of"} sync at ${shortCommit(revision)}; suspended in Git: ${suspendedInGit}`;
 }
 
-function findRejectedTip(stack: StackStatus): StateSummary | undefined {
+function explainRejectedTip(stack: StackStatus): string | undefined {
   const { problems, revision, tip } = stack;
   if (!isTipRejected(stack)) return undefined;
   const count = countText(problems.length, "validation error");
   // Without a newest commit (`tip`), the errors are in the arguments or the configuration.
-  if (tip === "") return { text: `not synced: ${count}`, tone: "bad" };
+  if (tip === "") return `not synced: ${count}`;
   const revisionText =
     revision === ""
       ? "no active revision yet"
       : `the active revision is still ${shortCommit(revision)}`;
-  return {
-    text: `${shortCommit(tip)} is not applied, it has ${count}; ${revisionText}`,
-    tone: "bad",
-  };
+  return `${shortCommit(tip)} is not applied, it has ${count}; ${revisionText}`;
 }
 
-function findStall(stack: StackStatus): StateSummary | undefined {
+function explainStall(stack: StackStatus): string | undefined {
   const [first, ...more] = withoutReady(stack.objects).filter(({ phase }) => phase === "Stalled");
   if (first === undefined) return undefined;
   const name = createObjectNamer(stack)(first.id);
   const subject =
     more.length === 0 ? `${name} is making` : `${name} and ${more.length} more are making`;
-  return { text: `stalled at ${shortCommit(stack.revision)}, ${subject} no progress`, tone: "bad" };
+  return `stalled at ${shortCommit(stack.revision)}, ${subject} no progress`;
 }
 
-function findErrors(stack: StackStatus): StateSummary | undefined {
-  const { children, refusals, problems, revision } = stack;
+function explainErrors({
+  children,
+  refusals,
+  problems,
+  revision,
+}: StackStatus): string | undefined {
   const rejectedCount = children?.rejected.length ?? 0;
   const parts = [
     ...(refusals.length === 0 ? [] : [countText(refusals.length, "error")]),
@@ -190,125 +177,77 @@ function findErrors(stack: StackStatus): StateSummary | undefined {
     ...(rejectedCount === 0 ? [] : [countText(rejectedCount, "rejected declaration")]),
   ];
   if (parts.length === 0) return undefined;
-  return { text: `${shortCommit(revision)} is active with ${parts.join(" and ")}`, tone: "bad" };
+  return `${shortCommit(revision)} is active with ${parts.join(" and ")}`;
 }
 
 /**
  * Appends a stack-wide mode, which the output omits for each object. If Flux or Argo CD may still
  * manage the stack, it says that instead.
  */
-function withMode(state: StateSummary, { objects, otherAgent }: StackStatus): StateSummary {
-  if (otherAgent !== undefined) {
-    return { ...state, text: `${state.text}; only observed: ${otherAgent.message}` };
-  }
+function withMode(text: string, { objects, otherAgent }: StackStatus): string {
+  if (otherAgent !== undefined) return `${text}; only observed: ${otherAgent.message}`;
   const mode = objects.find(({ modeFrom }) => modeFrom === "stack")?.mode;
-  if (mode === "observe") {
-    return { ...state, text: `${state.text}; mode: observe, no changes are applied` };
-  }
-  if (mode === "create-only") {
-    return { ...state, text: `${state.text}; mode: create-only, existing objects are not updated` };
-  }
-  return state;
+  if (mode === "observe") return `${text}; mode: observe, no changes are applied`;
+  if (mode === "create-only") return `${text}; mode: create-only, existing objects are not updated`;
+  return text;
 }
 
-function summarizeProgress(stack: StackStatus): StateSummary {
-  const { objects, inSync, revision } = stack;
-  if (revision === "") return { text: "no active revision yet", tone: "wait" };
+function explainProgress(stack: StackStatus, verdict: StackVerdict): string {
+  const { children, drift, objects, revision, rollback } = stack;
+  const [reason] = verdict.reasons;
+  if (revision === "") return "no active revision yet";
+  if (isStackOff(stack)) return "off (mode: off in the configuration), not checked or synced";
   const commit = shortCommit(revision);
-  const skippedNote = skippedText(objects);
-  if (isStackOff(stack)) {
-    return {
-      text: "off (mode: off in the configuration), not checked or synced",
-      tone: "wait",
-    };
+  if (reason === undefined) {
+    return `in sync at ${commit} (${countText(objects.length, "object")}${skippedText(objects)})`;
   }
-  if (inSync) {
-    return {
-      text: `in sync at ${commit} (${countText(objects.length, "object")}${skippedNote})`,
-      tone: "good",
-    };
+  if (!withoutReady(objects).every(isSettled)) return explainUnfinishedObjects(stack, verdict);
+  const { group } = EFFECTS[reason];
+  if (group === "on-hold" && verdict.hold !== undefined) return explainOwnHold(stack);
+  if (group === "waiting" && children !== undefined) {
+    const { inSync, total } = children;
+    return rollback === undefined
+      ? `${verdict.hold === "window" ? "on hold" : "out of sync"} at ${commit}, ${inSync} of ${total} children in sync${onHoldCountsSuffix(children)}`
+      : `${explainRollback(rollback, false)}, ${inSync + countOnHold(children)} of ${total} children done`;
   }
-  const unsettledObjects = objects.filter((each) => !isSettled(each));
-  if (unsettledObjects.length > 0 && unsettledObjects.every(isOnlyObserved)) {
-    const count = countText(unsettledObjects.length, "object");
-    return { text: `out of sync at ${commit}, ${count} only observed${skippedNote}`, tone: "bad" };
-  }
-  if (unsettledObjects.length > 0) {
-    const heldCount = objects.filter(({ blockers }) => blockers.length > 0).length;
-    const heldText = heldCount === 0 ? "" : `, ${heldCount} held`;
-    const readyCount = objects.filter((each) => isSettled(each) && each.phase !== "Skipped").length;
-    const counts = `${readyCount} of ${countText(objects.length, "object")} ready${heldText}${skippedNote}`;
-    return { text: `${describeUnfinished(stack)}, ${counts}`, tone: "wait" };
-  }
-  return findOnHold(stack) ?? findUnsyncedChildren(stack) ?? summarizeSettledObjects(stack);
-}
-
-function describeUnfinished(stack: StackStatus): string {
-  const commit = shortCommit(stack.revision);
-  if (stack.rollback !== undefined) return explainRollback(stack.rollback, false);
-  if (withoutReady(stack.objects).some(isDeadlocked)) return `${commit} is blocked`;
-  if (waitsForOtherWindow(stack)) return `${commit} waits for the window of a dependency`;
-  const areUnsettledOnlyObserved = withoutReady(stack.objects).every(
-    (each) => isSettled(each) || (each.mode === "observe" && each.phase !== "ApplyingChanges"),
-  );
-  const isIdle = areUnsettledOnlyObserved || stack.suspended?.manual === true;
-  return `${commit} ${isIdle ? "is not rolled out" : "is rolling out"}`;
-}
-
-/**
- * Describes a stack that is out of sync only because of its own rollback, deployment window or
- * hot-fix.
- */
-function findOnHold(stack: StackStatus): StateSummary | undefined {
-  if (findOwnHold(stack) === undefined || findHold(stack) === undefined) return undefined;
-  const { children, revision, rollback } = stack;
-  if (rollback !== undefined) return { text: explainRollback(rollback, true), tone: "wait" };
-  const childHolds = children === undefined ? "" : onHoldCountsSuffix(children);
-  const suffix = childHolds === "" ? "" : `; children: ${childHolds.slice(", ".length)}`;
-  // Only a change that waits for a window is shown as "on hold". A hot-fix is "out of sync".
-  const state = stack.window === undefined ? "out of sync" : "on hold";
-  return { text: `${state} at ${shortCommit(revision)}${suffix}`, tone: "wait" };
-}
-
-function findUnsyncedChildren(stack: StackStatus): StateSummary | undefined {
-  const { children, revision, rollback } = stack;
-  if (children === undefined || !waitsOnlyForChildren(stack)) return undefined;
-  const { inSync, progressing, total } = children;
-  const onHoldCount = countOnHold(children);
-  const state = findHold(stack) === "window" ? "on hold" : "out of sync";
-  const text =
-    rollback === undefined
-      ? `${state} at ${shortCommit(revision)}, ${inSync} of ${total} children in sync${onHoldCountsSuffix(children)}`
-      : `${explainRollback(rollback, false)}, ${inSync + onHoldCount} of ${total} children done`;
-  return { text, tone: inSync + progressing + onHoldCount === total ? "wait" : "bad" };
-}
-
-/**
- * Describes a stack that is out of sync although none of its objects has work left (`isSettled`).
- */
-function summarizeSettledObjects(stack: StackStatus): StateSummary {
-  const { objects, drift, reconciling, revision, rollback } = stack;
   const openDriftCount = drift.filter(isOpenDrift).length;
   const why =
     openDriftCount === 0 ? "" : ` with ${countText(openDriftCount, "unresolved difference")}`;
-  const tone = reconciling === true && openDriftCount === 0 ? "wait" : "bad";
-  if (rollback !== undefined) {
-    // Without open drift, the stack is out of sync because the rollback's prunes are pending.
-    const isFinished = openDriftCount > 0;
-    return { text: explainRollback(rollback, isFinished) + why, tone: isFinished ? "bad" : "wait" };
-  }
-  return { text: `out of sync at ${shortCommit(revision)}${why}${skippedText(objects)}`, tone };
+  // Without open drift, a rollback is out of sync because its prunes are pending.
+  return rollback === undefined
+    ? `out of sync at ${commit}${why}${skippedText(objects)}`
+    : explainRollback(rollback, openDriftCount > 0) + why;
 }
 
-/** Whether a child is out of sync, while the parent's own objects have nothing left to do. */
-export function waitsOnlyForChildren({ children, objects, drift, orphans }: StackStatus): boolean {
-  return (
-    children !== undefined &&
-    children.inSync < children.total &&
-    withoutReady(objects).every(isSettled) &&
-    !drift.some(isOpenDrift) &&
-    orphans.every(({ action }) => action === "keep")
-  );
+function explainUnfinishedObjects(stack: StackStatus, verdict: StackVerdict): string {
+  const { objects, revision } = stack;
+  const unsettled = withoutReady(objects).filter((each) => !isSettled(each));
+  if (verdict.reasons.includes("ChangeObserved")) {
+    return `out of sync at ${shortCommit(revision)}, ${countText(unsettled.length, "object")} only observed${skippedText(objects)}`;
+  }
+  const heldCount = unsettled.filter(({ blockers }) => blockers.length > 0).length;
+  const heldText = heldCount === 0 ? "" : `, ${heldCount} held`;
+  const readyCount = objects.filter((each) => isSettled(each) && each.phase !== "Skipped").length;
+  return `${describeUnfinished(stack, verdict)}, ${readyCount} of ${countText(objects.length, "object")} ready${heldText}${skippedText(objects)}`;
+}
+
+function describeUnfinished(stack: StackStatus, { reasons }: StackVerdict): string {
+  const commit = shortCommit(stack.revision);
+  if (stack.rollback !== undefined) return explainRollback(stack.rollback, false);
+  if (withoutReady(stack.objects).some(isDeadlocked)) return `${commit} is blocked`;
+  if (reasons.includes("HeldByDependencyWindow")) {
+    return `${commit} waits for the window of a dependency`;
+  }
+  const isIdle = reasons.includes("HeldChangeObserved") || stack.suspended?.manual === true;
+  return `${commit} ${isIdle ? "is not rolled out" : "is rolling out"}`;
+}
+
+function explainOwnHold({ children, revision, rollback, window }: StackStatus): string {
+  if (rollback !== undefined) return explainRollback(rollback, true);
+  const childHolds = children === undefined ? "" : onHoldCountsSuffix(children);
+  const suffix = childHolds === "" ? "" : `; children: ${childHolds.slice(", ".length)}`;
+  // Only a change that waits for a window is shown as "on hold". A hot-fix is "out of sync".
+  return `${window === undefined ? "out of sync" : "on hold"} at ${shortCommit(revision)}${suffix}`;
 }
 
 /** `, 2 skipped, 1 off`. Empty if no object is skipped. */
@@ -317,11 +256,6 @@ function skippedText(objects: readonly ObjectStatus[]): string {
   const offCount = skippedObjects.filter(({ mode }) => mode === "off").length;
   const skippedCount = skippedObjects.length - offCount;
   return `${skippedCount === 0 ? "" : `, ${skippedCount} skipped`}${offCount === 0 ? "" : `, ${offCount} off`}`;
-}
-
-/** Whether the object has a pending change that `observe` mode will never apply. */
-function isOnlyObserved({ mode, phase }: ObjectStatus): boolean {
-  return mode === "observe" && phase === "Pending";
 }
 
 /**

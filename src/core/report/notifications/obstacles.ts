@@ -1,11 +1,13 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
-import { findHold } from "../documents/holds.ts";
 import type { NotificationEvent } from "../documents/notification.ts";
 import type { ErrorStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { isSettled, withoutReady } from "../documents/status-predicates.ts";
 import { explainCause, explainHeld } from "../messages/blockers.ts";
 import { describeApiError, describeValidationError } from "../messages/errors.ts";
+import { assess } from "../verdict/assessment.ts";
+import { EFFECTS } from "../verdict/effects.ts";
+import { reasonOfError } from "../verdict/reasons.ts";
 
 /** Why a stack cannot deploy. */
 export interface Obstacle {
@@ -43,28 +45,28 @@ export function assessObstacles({
   const { refusals, suspended } = status;
   // A `manual` suspension only means that the stack waits for `lockstep sync` (`apply.manual`).
   if (suspended !== undefined && suspended.manual !== true) return { kind: "paused" };
-  // An error with an empty id affects the whole stack. Errors of the report branch and the forge do
-  // not keep a stack from deploying.
+  const { notifies, reasons } = assess(status);
+  // An error with an empty id affects the whole stack.
   const stackWideErrors = refusals.filter(
-    ({ id, service }) => id === "" && service !== "reports" && service !== "forge",
+    (each) => each.id === "" && EFFECTS[reasonOfError(each)].notifies !== "none",
   );
-  if (
-    stackWideErrors.some(
-      (each) => each.code === "held-by-parent" || failingAncestorServices.includes(each.service),
-    )
-  ) {
-    return { kind: "waiting" };
-  }
+  const hasAncestorFailed = stackWideErrors.some(({ service }) =>
+    failingAncestorServices.includes(service),
+  );
+  if (hasAncestorFailed || reasons.includes("HeldByParent")) return { kind: "waiting" };
   if (isObserveMode && status.removed === true) return { kind: "paused" };
   const problems = [...status.problems, ...(status.children?.rejected ?? [])];
   const obstacles: Obstacle[] = [
     ...stackWideErrors.map((each) => ({ text: describeApiError(each) })),
     ...problems.map(
-      (each): Obstacle => ({ text: describeValidationError(each), reportedAs: "commit-rejected" }),
+      (each): Obstacle => ({
+        text: describeValidationError(each),
+        reportedAs: EFFECTS.TipInvalid.notifies,
+      }),
     ),
   ];
   const unfinishedObjects = listUnfinished(status);
-  if (status.notEnforcing === undefined) {
+  if (notifies !== "none" && !reasons.includes("NotEnforcing")) {
     obstacles.push(...findRolloutObstacles(status, unfinishedObjects));
   }
   if (obstacles.length > 0) return { kind: "blocked", obstacles };
@@ -83,7 +85,7 @@ export function assessObstacles({
 function waitsForChildRollbacks(status: StackStatus): boolean {
   const { children, rollback } = status;
   if (rollback === undefined || children === undefined) return false;
-  return children.rolledOut < children.total && findHold(status) !== "rollback";
+  return children.rolledOut < children.total && assess(status).hold !== "rollback";
 }
 
 /** The unfinished objects that Lockstep is meant to change. */
@@ -112,7 +114,7 @@ function findRolloutObstacles(
 ): readonly Obstacle[] {
   const stalls = unfinishedObjects
     .filter(({ phase }) => phase === "Stalled")
-    .map((each): Obstacle => ({ text: describeStall(each), reportedAs: "stalled" }));
+    .map((each): Obstacle => ({ text: describeStall(each), reportedAs: EFFECTS.Stalled.notifies }));
   const { otherAgent, suspended, healthChecks = [] } = status;
   if (otherAgent?.state === "unknown") return [{ text: otherAgent.message }];
   if (otherAgent !== undefined || suspended !== undefined) return stalls;

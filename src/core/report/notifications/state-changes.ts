@@ -1,10 +1,10 @@
 import type { Digest } from "../../model/base/digest.ts";
 import { shortCommit } from "../../model/base/text.ts";
-import { findHold, waitsForOtherWindow } from "../documents/holds.ts";
 import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus, SuspensionStatus } from "../documents/status-document.ts";
 import { isStackOff, withoutReady } from "../documents/status-predicates.ts";
+import { assess } from "../verdict/assessment.ts";
 import { type FindingsInput, findUnreportedFindings, listFindingKeys } from "./findings.ts";
 import {
   findHotfixChanges,
@@ -169,7 +169,8 @@ export class StateChanges {
     const wasStartReported = this.#notified.isRollingBack === true || events.has("rollback");
     const isEndUnreported =
       wasStartReported && rollback?.automatic === true && !events.has("recovered");
-    const isFinished = findHold(status) === "rollback" && this.#notified.outage?.sent === undefined;
+    const isFinished =
+      assess(status).hold === "rollback" && this.#notified.outage?.sent === undefined;
     this.#notified = {
       ...this.#notified,
       isRollingBack: isEndUnreported && !isFinished ? true : undefined,
@@ -236,10 +237,11 @@ function findRolledOut(
 function waitsOnlyForChildWindows(status: StackStatus): boolean {
   const { children, reconciling } = status;
   if (children === undefined || children.rolledOut === children.total) return false;
+  const { hold, reasons } = assess(status);
   return (
-    findHold(status) === "window" &&
+    hold === "window" &&
     children.onHold?.rollback === undefined &&
-    !waitsForOtherWindow(status) &&
+    !reasons.includes("HeldByDependencyWindow") &&
     reconciling !== true
   );
 }

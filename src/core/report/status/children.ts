@@ -1,10 +1,14 @@
 import type { Warning } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { type ChildrenStatus, LISTED_CHILDREN_MAX } from "../documents/children-status.ts";
-import { findHold, type Hold, isPinned } from "../documents/holds.ts";
+import {
+  type ChildrenStatus,
+  type Hold,
+  LISTED_CHILDREN_MAX,
+} from "../documents/children-status.ts";
+import { isPinned } from "../documents/holds.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { isQuiescent } from "./quiescence.ts";
+import { assess, withVerdict } from "../verdict/assessment.ts";
 
 /** The part of a child's status that its parent's status depends on. */
 export interface ChildState {
@@ -33,21 +37,20 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
       unsyncedDescendants: [],
     };
   }
-  const { inSync, revision, tip, rollout, problems, refusals } = status;
+  const { revision, tip, rollout } = status;
+  const { hold, isQuiescent, progress, reasons } = assess(status);
+  const isInSync = reasons.length === 0;
   // A rollback or a deployment window pins a stack to a revision before its newest commit (`tip`).
   const isAssessed = (revision === tip || isPinned(status)) && rollout !== undefined;
-  const hasStackError =
-    problems.length > 0 || refusals.some(({ id, code }) => id === "" && code !== "throttled");
-  const hold = findHold(status);
   return {
     name,
     ...(hold && { hold }),
-    isInSync: inSync,
+    isInSync,
     isRolledOut: isAssessed && hasRolledOutTip(status),
     // A removed child counts as pruning, except in a rollback, which keeps children with data.
     isPruning: rollout === "pruning" || (status.removed === true && status.rollback === undefined),
     isProgressing:
-      !inSync && !hasStackError && hold === undefined && !(isAssessed && isQuiescent(status)),
+      !isInSync && progress !== "stops" && hold === undefined && !(isAssessed && isQuiescent),
     // The deepest come first, because they are why the stacks above them are not in sync.
     unsyncedDescendants: (status.children?.notInSync ?? [])
       .flatMap((each) => [...(each.below ?? []), each.name])
@@ -93,16 +96,15 @@ function rankOf({ hold, isProgressing }: ChildState): number {
 
 /** A parent is in sync, or rolled out, only if its own objects and all its children are. */
 export function withChildren(ownStatus: StackStatus, children: ChildrenStatus): StackStatus {
-  const isValid = children.rejected.length === 0;
-  const isRolledOut = isValid && children.rolledOut === children.total;
-  return {
+  const isRolledOut = children.rejected.length === 0 && children.rolledOut === children.total;
+  const status: StackStatus = {
     ...ownStatus,
     children,
-    inSync: ownStatus.inSync && isValid && children.inSync === children.total,
     ...(ownStatus.rollout === "complete" &&
       children.pruning !== undefined && { rollout: "pruning" }),
     ...(ownStatus.rollout !== undefined && !isRolledOut && { rollout: "incomplete" }),
   };
+  return withVerdict(status, ownStatus.inSync);
 }
 
 /**
@@ -141,13 +143,13 @@ export function withRemoval(
       ? "the stack is no longer declared, and is being removed"
       : "the stack is newer than the rollback's commit, and is removed unless it holds data";
   const what = holdReason === undefined ? state : `${state}: ${holdReason}`;
-  return {
+  const status: StackStatus = {
     ...ownStatus,
     removed: true,
-    inSync: false,
     lints: [{ where, what }, ...ownStatus.lints],
     ...(ownStatus.inSync && holdReason === undefined && { reconciling: true }),
   };
+  return withVerdict(status, ownStatus.inSync);
 }
 
 function hasRolledOutTip(status: StackStatus): boolean {

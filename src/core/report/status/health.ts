@@ -1,5 +1,5 @@
-import { findHold } from "../documents/holds.ts";
 import type { StackStatus } from "../documents/status-document.ts";
+import { assess } from "../verdict/assessment.ts";
 
 /** The metric values that are derived from a stack's status. */
 export interface StatusHealth {
@@ -18,12 +18,13 @@ export interface StatusHealth {
 }
 
 export function healthOfStatus(status: StackStatus): StatusHealth {
-  const { hotfixes = [], inSync, name, rollback, suspended } = status;
+  const { hotfixes = [], name, rollback, suspended } = status;
+  const { hold, reasons } = assess(status);
   return {
     name,
-    isInSync: inSync,
+    isInSync: reasons.length === 0,
     isSuspended: suspended !== undefined && suspended.manual !== true,
-    isOnHold: findHold(status) !== undefined,
+    isOnHold: hold !== undefined,
     isRolledBack: rollback !== undefined && rollback.inheritedFrom === undefined,
     hotfixCount: hotfixes.length,
   };

@@ -3,13 +3,11 @@ import { findDifferingIndexes, once } from "../../model/base/memoize.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan } from "../../plan/model/plan.ts";
 import type { ObjectStatus } from "../documents/status-document.ts";
-import { isSettled } from "../documents/status-predicates.ts";
 
 export interface ObjectSummary {
   readonly objects: readonly ObjectStatus[];
   /** The index of each object in `objects`, by id. */
   readonly positions: ReadonlyMap<string, number>;
-  readonly areSettled: boolean;
 }
 
 /**
@@ -25,7 +23,6 @@ export class ObjectStatuses {
    * and on whether it is a preview.
    */
   #indexesWithWrites: readonly number[] = [];
-  #unsettledCount = 0;
 
   update(
     plans: readonly ObjectPlan[],
@@ -53,11 +50,7 @@ export class ObjectStatuses {
     if (changedByIndex.size > 0 || plans.length !== this.#objects.length) {
       this.#replaceStatuses(changedByIndex, plans.length);
     }
-    return {
-      objects: this.#objects,
-      positions: this.#positions,
-      areSettled: this.#unsettledCount === 0,
-    };
+    return { objects: this.#objects, positions: this.#positions };
   }
 
   #findOutdatedIndexes(
@@ -74,21 +67,13 @@ export class ObjectStatuses {
   #replaceStatuses(changedByIndex: ReadonlyMap<number, ObjectStatus>, length: number): void {
     const objects = this.#objects.slice(0, length);
     let hasSameIds = length === this.#objects.length;
-    for (const dropped of this.#objects.slice(length)) {
-      this.#unsettledCount -= countUnsettled(dropped);
-    }
     for (const [index, status] of changedByIndex) {
       hasSameIds &&= objects[index]?.id === status.id;
-      this.#unsettledCount += countUnsettled(status) - countUnsettled(objects[index]);
       objects[index] = status;
     }
     this.#objects = objects;
     if (!hasSameIds) this.#positions = new Map(objects.map(({ id }, index) => [id, index]));
   }
-}
-
-function countUnsettled(status: ObjectStatus | undefined): number {
-  return status === undefined || isSettled(status) ? 0 : 1;
 }
 
 export function indexStatuses(objects: readonly ObjectStatus[]): ReadonlyMap<string, ObjectStatus> {

@@ -43,6 +43,7 @@ import type {
 import { isOpenDrift } from "../documents/status-predicates.ts";
 import { describeDrift } from "../entries/drift.ts";
 import { describeSkippedFiles } from "../entries/skipped-files.ts";
+import { withVerdict } from "../verdict/assessment.ts";
 import {
   addRevertTime,
   findFirstSeenTimes,
@@ -137,7 +138,7 @@ export class StatusSummarizer {
 
 function summarizeStack(
   pass: PassSummaryInput,
-  { objects, positions, areSettled }: ObjectSummary,
+  { objects, positions }: ObjectSummary,
 ): PassSummary {
   const { declined = [] } = pass;
   const firstSeenTimes = findFirstSeenTimes(pass.previous);
@@ -147,17 +148,13 @@ function summarizeStack(
   const stillContested = findStillContested(pass.previous.drift, currentDrift, pass.fights);
   const objectErrors = pass.plan.active.flatMap((each) => errorsOf(each, pass));
   const errors = withPermissionErrors([...pass.refusals, ...objectErrors], pass.plan.active);
-  const status: StackStatus = {
+  const isVerified =
+    pass.plan.active.every((each) => !each.isDriftUnknown && areAllWritesDone(each, pass)) &&
+    !drift.some(isOpenDrift);
+  const status: Omit<StackStatus, "inSync"> = {
     name: pass.previous.name,
     revision: pass.plan.revision,
     tip: pass.tip,
-    inSync:
-      pass.problems.length === 0 &&
-      errors.length === 0 &&
-      areSettled &&
-      pass.plan.active.every((each) => !each.isDriftUnknown && areAllWritesDone(each, pass)) &&
-      !drift.some(isOpenDrift) &&
-      pass.plan.orphans.every(({ action }) => action === "keep"),
     writes: pass.writes,
     objects,
     drift: withDriftHistory(pass.previous.drift, [...currentDrift, ...stillContested]),
@@ -183,7 +180,7 @@ function summarizeStack(
   );
   const nonDeferredDrift = nonDeferredPlans.flatMap((each) => driftsOf(each, pass, firstSeenTimes));
   return {
-    status,
+    status: withVerdict(status, isVerified),
     drift: nonDeferredDrift.map(withoutRevertTime),
     stillContested,
     proposalCandidates: nonDeferredPlans.flatMap((each) => proposalCandidatesOf(each, pass)),

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { isQuiescent } from "../../../../src/core/report/status/quiescence.ts";
+import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import {
   argoHook,
@@ -119,7 +119,7 @@ describe("a post hook that a workload's pods need in order to become ready", () 
     stack.commit(web, migrate);
     await stack.passes(15);
     expect(stack.reconciler.status.objects[0]?.phase).toBe("Stalled");
-    expect(isQuiescent(stack.reconciler.status)).toBe(false);
+    expect(assess(stack.reconciler.status).isQuiescent).toBe(false);
   });
 
   test("starts although a commit interrupts the install", async () => {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
-import { assessStack } from "../../../../src/core/report/messages/overview.ts";
+import { describeStack } from "../../../../src/core/report/messages/overview.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import {
   argoHook,
@@ -207,7 +207,7 @@ test("the overview names the pod of a hook whose image cannot be pulled", async 
     status: { phase: "Pending", containerStatuses: [{ name: "main", state }] },
   });
   await stack.passes(2);
-  expect(assessStack({ status: stack.reconciler.status }).cause).toMatch(
+  expect(describeStack({ status: stack.reconciler.status }).cause).toMatch(
     /migrate-a: ImagePullBackOff/,
   );
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
-import { assessStack } from "../../../../src/core/report/messages/overview.ts";
+import { describeStack } from "../../../../src/core/report/messages/overview.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
@@ -333,6 +333,6 @@ describe("dependsOn of a child", () => {
     expect(agent.statusOf("db")?.objects[0]?.blockers).toMatchObject([{ reason }]);
     expect(agent.statusOf("prod")?.children?.progressing).toBe(0);
     const status = agent.statusOf("db");
-    expect(status && assessStack({ status }).group).toBe("failing");
+    expect(status && describeStack({ status }).group).toBe("failing");
   });
 });

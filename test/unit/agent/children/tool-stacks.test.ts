@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
-import { assessStack } from "../../../../src/core/report/messages/overview.ts";
+import { describeStack } from "../../../../src/core/report/messages/overview.ts";
 import { assessObstacles } from "../../../../src/core/report/notifications/obstacles.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
@@ -145,7 +145,7 @@ test.each([
       "web/a.yaml": configMapIn("shop", "first", "2"),
     });
     for (const stack of stacks) {
-      const { group, state } = assessStack({ status: agent.statusOf(stack) });
+      const { group, state } = describeStack({ status: agent.statusOf(stack) });
       expect(group).toBe("paused");
       expect(state).toMatch(new RegExp(`suspended in Git.*flux-system/${name} .*spec.suspend$`));
     }

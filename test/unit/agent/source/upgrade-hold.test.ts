@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
-import { assessStack } from "../../../../src/core/report/messages/overview.ts";
+import { describeStack } from "../../../../src/core/report/messages/overview.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
 import { CHART_RENDERER, SOURCE_WITH_CHARTS } from "../../../support/agent/chart-renderer.ts";
@@ -132,7 +132,7 @@ describe("a Kustomization that the new rules render differently", () => {
     const agent = await runFlux();
     await upgrade(agent, DIFFERENCE);
     expect(describeState(agent.statusOf("web")).text).toMatch(/^on hold at .* upgraded agent/);
-    expect(assessStack({ status: agent.statusOf("web") }).group).toBe("on-hold");
+    expect(describeStack({ status: agent.statusOf("web") }).group).toBe("on-hold");
     expect(agent.statusOf("prod").children.onHold).toEqual({ upgrade: 1 });
     agent.cluster.put(editObject(live(agent, "b"), "kubectl-edit", { data: { x: "edited" } }));
     await agent.push({ "mail/m.yaml": configMapText("m", "2") });

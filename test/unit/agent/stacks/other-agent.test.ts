@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
-import { assessStack } from "../../../../src/core/report/messages/overview.ts";
+import { describeStack } from "../../../../src/core/report/messages/overview.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
@@ -234,7 +234,7 @@ describe("a stack that reads Flux's objects", () => {
       });
       await put(RUNNING_CONTROLLER);
       await push({ "clusters/prod/other.yaml": null });
-      expect(assessStack({ status: statusOf("prod") }).group).toBe("observed");
+      expect(describeStack({ status: statusOf("prod") }).group).toBe("observed");
     },
   );
 

@@ -10,7 +10,7 @@ import type {
 import { explainBlocker } from "../../../../../src/core/report/messages/blockers.ts";
 import { describeValidationError } from "../../../../../src/core/report/messages/errors.ts";
 import { explainOrphan } from "../../../../../src/core/report/messages/outcomes.ts";
-import { isQuiescent } from "../../../../../src/core/report/status/quiescence.ts";
+import { assess } from "../../../../../src/core/report/verdict/assessment.ts";
 import {
   blockerStatus,
   objectStatus,
@@ -40,7 +40,7 @@ test.each([
 ])(
   "a stack held by an old Unreadable blocker with %j can make no more progress by itself: %s",
   (have, expected) => {
-    expect(isQuiescent(storeAndReadHeld({ reason: "Unreadable", have }))).toBe(expected);
+    expect(assess(storeAndReadHeld({ reason: "Unreadable", have })).isQuiescent).toBe(expected);
   },
 );
 

@@ -1,16 +1,16 @@
 import { describe, expect, test } from "vitest";
 import { findIncidentEvents } from "../../../../../src/agent/publish/incident-events.ts";
-import { findHold } from "../../../../../src/core/report/documents/holds.ts";
 import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
 import { describeCommitStatuses } from "../../../../../src/core/report/messages/commit-status.ts";
 import { listIncidentNotes, noteText } from "../../../../../src/core/report/messages/incidents.ts";
-import { assessStack } from "../../../../../src/core/report/messages/overview.ts";
+import { describeStack } from "../../../../../src/core/report/messages/overview.ts";
 import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
 import {
   childStateOf,
   summarizeChildren,
   withChildren,
 } from "../../../../../src/core/report/status/children.ts";
+import { assess } from "../../../../../src/core/report/verdict/assessment.ts";
 import {
   BAD,
   FIX,
@@ -136,7 +136,7 @@ test.each<readonly [StackStatus, string, string]>([
   ],
   [parentOf(rolledBack, rolledBack), "on-hold", "rolled back to 1a2b3c4 from badbadb"],
 ])("row %# has the expected overview group and state text", (status, group, state) => {
-  expect(assessStack({ status })).toMatchObject({ group, state });
+  expect(describeStack({ status })).toMatchObject({ group, state });
   expect(describeState(status).tone).toBe(group === "failing" ? "bad" : "wait");
 });
 
@@ -146,9 +146,9 @@ test("a rollback is not finished while the status still describes the commit tha
 });
 
 test("a parent is on hold only while no child fails, and lists failing children first", () => {
-  expect(findHold(parentOf({}, parentOf({}, waitingForWindow)))).toBe("window");
+  expect(assess(parentOf({}, parentOf({}, waitingForWindow))).hold).toBe("window");
   const parent = parentOf({}, waitingForWindow, shop({ objects: [stalled] }));
-  expect(findHold(parent)).toBeUndefined();
+  expect(assess(parent).hold).toBeUndefined();
   expect(parent.children?.notInSync.map(({ name }) => name)).toEqual(["child-1", "child-0"]);
 });
 

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
-import { assessStack, type StackGroup } from "../../../../../src/core/report/messages/overview.ts";
+import { describeStack } from "../../../../../src/core/report/messages/overview.ts";
+import type { StackGroup } from "../../../../../src/core/report/verdict/effects.ts";
 import {
   blockerStatus,
   driftStatus,
@@ -130,7 +131,7 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
     /^x{399}…$/,
   ],
 ])("the group and cause of a stack that is %s", (...[, status, group, pattern]) => {
-  const assessment = assessStack({ status: stackStatus(status) });
+  const assessment = describeStack({ status: stackStatus(status) });
   expect(assessment.group).toBe(group);
   expect(assessment.cause).toMatch(pattern);
 });

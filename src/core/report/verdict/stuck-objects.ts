@@ -3,35 +3,19 @@ import { reasonInfo } from "../../rollout/reasons.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { awaitsRestart, isDeadlocked, withoutReady } from "../documents/status-predicates.ts";
-import { indexStatuses } from "./object-statuses.ts";
 
 /**
- * Whether the stack will make no more progress by itself. Unless the stack is suspended, every
- * object must be Ready, Done, Stalled, Skipped, rejected, only observed, deadlocked, or held by
- * such an object or by a gate that needs a user. A target outside the stack may still progress.
+ * Whether any object may still progress by itself. None does if each is Ready, Done, Stalled, Skipped,
+ * rejected, only observed, deadlocked, or held by such an object or by a gate that needs a user.
  */
-export function isQuiescent(status: StackStatus): boolean {
-  if (status.suspended !== undefined) return true;
-  if (status.reconciling === true || (status.children?.progressing ?? 0) > 0) return false;
-  if (status.healthChecks?.some((each) => each.isProgressing) === true) return false;
-  if (status.orphans.some((each) => each.action === "prune" || each.endsByItself)) return false;
-  // An object's API error (in `refusals`) is not final if the server only throttled the write.
-  if (status.refusals.some(({ id, code }) => id !== "" && code === "throttled")) return false;
+export function canObjectsProgress(status: StackStatus): boolean {
   const rejectedIds = new Set(status.refusals.map((each) => each.id));
-  const byId = once(() => indexStatuses(status.objects));
-  const openDrift = status.drift.filter((each) => each.action === "open");
-  // Open drift is about to be reverted, unless the object's first write was rejected. It then has
-  // no applied state to revert to.
-  const isReverting = openDrift.some(
-    ({ id }) => !rejectedIds.has(id) || byId().get(id)?.appliedRevision !== "",
-  );
-  if (isReverting) return false;
   const unfinishedObjects = withoutReady(status.objects).filter(
     (each) => !isInFinalState(each) && !rejectedIds.has(each.id),
   );
   return (
-    unfinishedObjects.every(({ blockers }) => blockers.length > 0) &&
-    areAllStuck(unfinishedObjects, status)
+    unfinishedObjects.some(({ blockers }) => blockers.length === 0) ||
+    !areAllStuck(unfinishedObjects, status)
   );
 }
 
@@ -41,7 +25,9 @@ export function isQuiescent(status: StackStatus): boolean {
  */
 function areAllStuck(heldObjects: readonly ObjectStatus[], { objects }: StackStatus): boolean {
   const targets = new Set(heldObjects.flatMap(({ blockers }) => blockers.map(({ to }) => to)));
-  const byId = once(() => indexStatuses(objects.filter(({ id }) => targets.has(id))));
+  const byId = once(
+    () => new Map(objects.flatMap((each) => (targets.has(each.id) ? [[each.id, each]] : []))),
+  );
   const notProvenStuck = new Map(heldObjects.map((each) => [each.id, each]));
   const targetStates: TargetStates = {
     isQuiescent: (id) => !notProvenStuck.has(id) && byId().has(id),

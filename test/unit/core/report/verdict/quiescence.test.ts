@@ -4,7 +4,7 @@ import type {
   Phase,
   StackStatus,
 } from "../../../../../src/core/report/documents/status-document.ts";
-import { isQuiescent } from "../../../../../src/core/report/status/quiescence.ts";
+import { assess } from "../../../../../src/core/report/verdict/assessment.ts";
 import {
   blockerStatus,
   driftStatus,
@@ -156,20 +156,20 @@ describe("isQuiescent: whether a stack will make no more progress by itself", ()
       expected: true,
     },
   ])("$objects with $overrides is quiescent: $expected", ({ objects, expected, overrides }) => {
-    expect(isQuiescent(stackStatus({ objects: objects.map(objectFrom), ...overrides }))).toBe(
-      expected,
-    );
+    expect(
+      assess(stackStatus({ objects: objects.map(objectFrom), ...overrides })).isQuiescent,
+    ).toBe(expected);
   });
 
   test("an object of a kind that the server is about to serve is waited for", () => {
     const crd = "CustomResourceDefinition.apiextensions.k8s.io/boats";
     const objects = [`${crd} Ready`, `b DelayingChanges behind ${crd} NotServed`];
-    expect(isQuiescent(stackStatus({ objects: objects.map(objectFrom) }))).toBe(false);
+    expect(assess(stackStatus({ objects: objects.map(objectFrom) })).isQuiescent).toBe(false);
   });
 
   test("an object whose CRD is stalled is not waited for", () => {
     const crd = "CustomResourceDefinition.apiextensions.k8s.io/boats";
     const objects = [`${crd} Stalled`, `b DelayingChanges behind ${crd} NotServed`];
-    expect(isQuiescent(stackStatus({ objects: objects.map(objectFrom) }))).toBe(true);
+    expect(assess(stackStatus({ objects: objects.map(objectFrom) })).isQuiescent).toBe(true);
   });
 });

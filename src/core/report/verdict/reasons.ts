@@ -1,0 +1,166 @@
+import { STACK_ORIGIN } from "../../rollout/verdict.ts";
+import { countOnHold } from "../documents/children-status.ts";
+import type {
+  BlockerStatus,
+  DriftStatus,
+  ErrorStatus,
+  ObjectStatus,
+  OrphanStatus,
+  StackStatus,
+} from "../documents/status-document.ts";
+import {
+  hasUpgradeHold,
+  isOpenDrift,
+  isSettled,
+  isTipRejected,
+  withoutReady,
+} from "../documents/status-predicates.ts";
+import { EFFECTS, REASONS, type Reason } from "./effects.ts";
+import { canObjectsProgress } from "./stuck-objects.ts";
+
+/** Why a stack is out of sync, in no particular order. */
+export function findReasons(status: StackStatus): ReadonlySet<Reason> {
+  const reasons = new Set([
+    ...status.refusals.map(reasonOfError),
+    ...findStackReasons(status),
+    ...findObjectReasons(status),
+    ...findChildReasons(status),
+  ]);
+  const keepsOrphans = HOLDS_THAT_KEEP_ORPHANS.some((each) => reasons.has(each));
+  for (const orphan of status.orphans) {
+    if (orphan.action !== "keep") reasons.add(reasonOfOrphan(orphan, status, keepsOrphans));
+  }
+  // `drift` keeps the last round of a fight after it was reverted, so contested drift may be gone.
+  const openDrift = status.drift.filter((each) => isOpenDrift(each) || each.action === "open");
+  const hasDrift = openDrift.some((each) => isOpenDrift(each) && each.action !== "contested");
+  if (status.inSync && reasons.size === 0 && !hasDrift) return reasons;
+  for (const drift of openDrift) reasons.add(reasonOfDrift(drift, status));
+  for (const reason of findUnlistedReasons(status, reasons)) reasons.add(reason);
+  return reasons.size === 0 ? reasons.add("Unverified") : reasons;
+}
+
+const HOLDS_THAT_KEEP_ORPHANS: readonly Reason[] = [
+  "RolledBack",
+  "HeldByDependencyWindow",
+  "HeldAfterUpgrade",
+  "ObjectsHeldAfterUpgrade",
+];
+
+export function reasonOfError({ id, code, service }: ErrorStatus): Reason {
+  if (id !== "") return code === "throttled" ? "ObjectThrottled" : "ObjectRejected";
+  if (code === "held-by-parent") return "HeldByParent";
+  if (service === "reports" || service === "forge") return "PublishFailed";
+  return code === "throttled" ? "Throttled" : "RequestFailed";
+}
+
+function applicable(conditions: Partial<Record<Reason, boolean | undefined>>): readonly Reason[] {
+  return REASONS.filter((reason) => conditions[reason]);
+}
+
+function findStackReasons(status: StackStatus): readonly Reason[] {
+  const { healthChecks, hotfixes, problems, revision, rollback } = status;
+  const isOwnRollback = rollback !== undefined && rollback.inheritedFrom === undefined;
+  return applicable({
+    NotEnforcing: status.notEnforcing !== undefined,
+    TipInvalid: isTipRejected(status),
+    ManifestInvalid: problems.length > 0 && !isTipRejected(status),
+    HealthCheckFailed: healthChecks?.some(({ isProgressing }) => !isProgressing),
+    HealthCheckPending: healthChecks?.some(({ isProgressing }) => isProgressing),
+    RollbackRequested: isOwnRollback && revision !== rollback.to,
+    RolledBack: rollback !== undefined,
+    HeldByWindow: status.window !== undefined,
+    HeldAfterUpgrade: status.heldAfterUpgrade,
+    Hotfixed: hotfixes?.some(({ edits = 0 }) => edits > 0),
+    RepairedByHand: status.manualRepairs !== undefined,
+    Removed: status.removed,
+  });
+}
+
+function findObjectReasons(status: StackStatus): readonly Reason[] {
+  const unsettled = withoutReady(status.objects).filter((each) => !isSettled(each));
+  if (unsettled.length === 0) return [];
+  const waitsForWindow = unsettled.some(({ blockers }) =>
+    blockers.some(({ reason }) => reason === "WaitingForWindow"),
+  );
+  const waiting = unsettled.filter(
+    (each) =>
+      each.phase !== "Stalled" &&
+      !hasUpgradeHold(each) &&
+      !(waitsForWindow && each.blockers.length > 0),
+  );
+  return [
+    ...applicable({
+      Stalled: unsettled.some(({ phase }) => phase === "Stalled"),
+      ActionRequired: unsettled.some((each) => findRequiredAction(each) !== undefined),
+      HeldByDependencyWindow: waitsForWindow,
+      ObjectsHeldAfterUpgrade: unsettled.some(hasUpgradeHold),
+    }),
+    ...(waiting.length === 0 ? [] : [reasonOfWaitingObjects(waiting, status)]),
+  ];
+}
+
+function reasonOfWaitingObjects(objects: readonly ObjectStatus[], status: StackStatus): Reason {
+  if (canObjectsProgress(status)) return "RollingOut";
+  if (objects.some(({ mode }) => mode !== "observe")) return "Held";
+  return objects.every(({ phase }) => phase === "Pending")
+    ? "ChangeObserved"
+    : "HeldChangeObserved";
+}
+
+/** The gate or condition of an object that only a user can resolve. */
+export function findRequiredAction({
+  blockers,
+  conditions,
+}: ObjectStatus): BlockerStatus | ObjectStatus["conditions"][number] | undefined {
+  return (
+    blockers.find(
+      ({ origin, reason }) =>
+        origin === STACK_ORIGIN && (reason === "Cycle" || reason === "TargetNotFound"),
+    ) ?? conditions.find(({ type }) => type === "ActionRequired" || type === "Deadlock")
+  );
+}
+
+function findChildReasons({ children }: StackStatus): readonly Reason[] {
+  if (children === undefined) return [];
+  const { inSync, progressing, rejected, total } = children;
+  return applicable({
+    DeclarationRejected: rejected.length > 0,
+    ChildrenFailing: inSync + progressing + countOnHold(children) < total,
+    ChildrenProgressing: progressing > 0,
+    ChildrenOnHold: countOnHold(children) > 0,
+  });
+}
+
+function reasonOfOrphan(orphan: OrphanStatus, status: StackStatus, keepsOrphans: boolean): Reason {
+  if (orphan.action === "prune") return "Pruning";
+  if (orphan.endsByItself === true) return "PruneWaiting";
+  if (keepsOrphans || isHotfixed(orphan.id, status)) return "PruneDeferred";
+  return (status.otherAgent ?? status.suspendedInGit) === undefined ? "PruneHeld" : "PruneObserved";
+}
+
+function reasonOfDrift({ action, id }: DriftStatus, status: StackStatus): Reason {
+  if (isHotfixed(id, status)) return "Hotfixed";
+  if (action !== "open") return action === "observed" ? "DriftObserved" : "Drifted";
+  // An object whose first write was rejected has no applied state to revert to.
+  const cannotRevert =
+    status.refusals.some((each) => each.id === id) &&
+    status.objects.find((each) => each.id === id)?.appliedRevision === "";
+  return cannotRevert ? "Drifted" : "Reverting";
+}
+
+function isHotfixed(id: string, { hotfixes = [] }: StackStatus): boolean {
+  return hotfixes.some((each) => each.id === id);
+}
+
+/** The reasons that show only in the summary fields of a status. */
+function findUnlistedReasons(status: StackStatus, listed: ReadonlySet<Reason>): readonly Reason[] {
+  const { orphans, reconciling, revision, rollout } = status;
+  const isExplained = [...listed].some((each) => EFFECTS[each].rollout === rollout);
+  return applicable({
+    Hotfixed: orphans.some(({ action, id }) => action !== "keep" && isHotfixed(id, status)),
+    NoRevision: revision === "",
+    Reconciling: reconciling,
+    NotRolledOut: rollout === "incomplete" && !isExplained,
+    NotPruned: rollout === "pruning" && !isExplained,
+  });
+}
