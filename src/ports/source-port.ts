@@ -8,12 +8,14 @@ export interface LocalPath {
   readonly isFile: boolean;
   /**
    * Returns the source, and the stack's path within the source. With a configured `stackPath`, the
-   * local folder may be the stack's folder or the repository's root. Without one, the local folder
+   * local folder may be the repository's root or any folder in it. Without one, the local folder
    * or file is the whole stack.
    */
   open(stackPath: string | undefined): {
     readonly source: SourcePort;
     readonly path: string;
+    /** The local folder's path in the repository, unless it is the root. */
+    readonly subfolder?: string;
     /** Opens a child's path in the same repository. */
     readonly openChild: (path: string) => SourcePort;
   };

@@ -220,23 +220,34 @@ export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
   if (!found.ok) return found;
   const resolved = await realpath(argument);
   const folder = isFile ? dirname(resolved) : resolved;
-  const root = findGitRoot(folder) ?? folder;
-  const argumentPath = normalizeFolder(relative(root, resolved).replaceAll(sep, "/"));
+  const gitRoot = findGitRoot(folder);
+  const root = gitRoot ?? folder;
+  function argumentPathIn(ancestor: string): string {
+    return normalizeFolder(relative(ancestor, resolved).replaceAll(sep, "/"));
+  }
   const cache = new WorkingTreeCache();
   function open(stackPath: string | undefined): ReturnType<LocalPath["open"]> {
-    // The argument is either the stack's own folder or file, or the repository root that contains
-    // the configured `stackPath`.
-    const [sourceRoot, pathInSource] =
-      isFile || stackPath === undefined || normalizeFolder(stackPath) === argumentPath
-        ? [root, argumentPath]
-        : [resolved, stackPath];
+    const isWholeStack = isFile || stackPath === undefined;
+    const path = isWholeStack ? argumentPathIn(root) : stackPath;
+    const sourceRoot =
+      isWholeStack || normalizeFolder(path) === argumentPathIn(root)
+        ? root
+        : (findFolderWith(path, resolved, gitRoot) ?? resolved);
     return {
-      source: new FolderSource(sourceRoot, pathInSource, cache),
-      path: pathInSource,
+      source: new FolderSource(sourceRoot, path, cache),
+      path,
+      ...(!isWholeStack && sourceRoot !== resolved && { subfolder: argumentPathIn(sourceRoot) }),
       openChild: (childPath) => new FolderSource(sourceRoot, childPath, cache),
     };
   }
   return { ok: true, value: { isFile, open } };
+}
+
+/** The folder or its nearest ancestor, up to `top`, that contains the path. */
+function findFolderWith(path: string, folder: string, top: string | undefined): string | undefined {
+  if (existsSync(join(folder, path))) return folder;
+  const isTop = folder === top || dirname(folder) === folder;
+  return isTop ? undefined : findFolderWith(path, dirname(folder), top);
 }
 
 /**

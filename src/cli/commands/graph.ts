@@ -1,9 +1,14 @@
+import type { CheckOutResult } from "../../agent/source/checkout.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Mode } from "../../core/model/base/mode.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
-import { renderGraph } from "../../core/rollout/graph/diagram.ts";
-import { describeGraph } from "../../core/rollout/graph/document.ts";
+import { problemsOf } from "../../core/plan/stacks/graph/finding.ts";
+import type { JoinedGraph } from "../../core/plan/stacks/graph/graph.ts";
+import { renderStackGraphs } from "../../core/rollout/graph/diagram.ts";
+import { describeGraph, type GraphDocument } from "../../core/rollout/graph/document.ts";
+import type { Cycle } from "../../core/rollout/graph/model/edge.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { checkOutAllOffline, modeInStack } from "../context/checkouts.ts";
 import { findRejectedDeclarations, topmostStacks } from "../context/children/selection.ts";
@@ -12,6 +17,7 @@ import type { LoadedConfig } from "../context/config.ts";
 import { renderJson } from "../output/document.ts";
 import { renderValidationErrors, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
+import { readJoinedGraph } from "./validate/joined-graph.ts";
 
 /** The mode (such as `observe`) of each object whose mode is not `enforce`. */
 function findNonEnforceModes(
@@ -42,30 +48,69 @@ export async function showGraph(
     (each) => !checkouts[stacks.indexOf(each)]?.ok,
   );
   if (hasFailedTopmostStack) return showValidationErrors(command, problems, context);
+  const joined = await readJoinedGraph(loaded, checkouts, context);
+  const { graphs, cycles } = describeStacks(stacks, checkouts, joined);
+  const { format } = command;
+  if (format === "json") {
+    context.stdout(renderJson({ stacks: graphs, ...(problems.length > 0 && { problems }) }));
+  } else {
+    const isAlone = config.stacks.length === 1;
+    const blocks = graphs.map((each) => ({
+      ...each,
+      name: isAlone ? "" : each.name,
+      dependsOn: each.dependsOn ?? [],
+    }));
+    context.stdout(renderStackGraphs({ ...joined, stacks: blocks, cycles }, format));
+  }
+  for (const { where, what } of problemsOf(joined.findings, "warning")) {
+    context.log.warn(`${where}: ${what}`);
+  }
+  const allProblems = [
+    ...problems,
+    // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
+    ...checkouts.flatMap((each) =>
+      each.ok ? [...each.value.desired.graph.refused.values()].flat() : [],
+    ),
+    ...problemsOf(joined.findings, "error"),
+  ];
+  if (allProblems.length === 0) return EXIT_CODES.success;
+  context.stderr.write(renderValidationErrors(allProblems, context.stderr.palette));
+  const hasDuplicate = joined.findings.some(
+    ({ kind, severity }) => kind === "duplicate" && severity === "error",
+  );
+  return problems.length > 0 || hasDuplicate ? EXIT_CODES.invalidInput : EXIT_CODES.notInSync;
+}
+
+interface StackDocument extends GraphDocument {
+  readonly name: string;
+  readonly revision: string;
+  readonly dependsOn?: readonly string[];
+}
+
+/** The graph of each stack that rendered, and all cycles through their objects. */
+function describeStacks(
+  stacks: readonly StackConfig[],
+  checkouts: readonly CheckOutResult[],
+  joined: JoinedGraph,
+): { readonly graphs: readonly StackDocument[]; readonly cycles: readonly Cycle[] } {
+  const outgoing = groupBy(joined.outgoing, ({ stack }) => stack);
+  const allCycles = new Set<Cycle>();
   const graphs = checkouts.flatMap((each, index) => {
     const stack = stacks[index];
     if (!each.ok || stack === undefined) return [];
-    const { desired } = each.value;
-    return [{ name: stack.name, desired, modes: findNonEnforceModes(desired.manifests, stack) }];
-  });
-  const { format } = command;
-  if (format === "json") {
-    const documents = graphs.map(({ name, desired, modes }) => ({
-      name,
-      revision: desired.revision,
-      ...describeGraph(desired.graph, modes),
-    }));
-    context.stdout(renderJson({ stacks: documents, ...(problems.length > 0 && { problems }) }));
-  } else {
-    const graphTexts = graphs.map(({ desired, modes }) =>
-      renderGraph(desired.graph, format, modes),
+    const { name, dependsOn } = stack;
+    const { graph, manifests, revision } = each.value.desired;
+    const cycles = [
+      ...graph.cycles,
+      ...joined.cycles.filter(({ ids }) => ids.some((id) => graph.tiers.has(objectKey(id)))),
+    ];
+    for (const cycle of cycles) allCycles.add(cycle);
+    const stackByTarget = new Map(
+      outgoing.get(name)?.map(({ edge, targetStack }) => [objectKey(edge.target), targetStack]),
     );
-    context.stdout(graphTexts.join("\n"));
-  }
-  // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
-  const graphProblems = graphs.flatMap(({ desired }) => [...desired.graph.refused.values()].flat());
-  const allProblems = [...problems, ...graphProblems];
-  if (allProblems.length === 0) return EXIT_CODES.success;
-  context.stderr.write(renderValidationErrors(allProblems, context.stderr.palette));
-  return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.notInSync;
+    const modes = findNonEnforceModes(manifests, stack);
+    const document = describeGraph({ ...graph, cycles }, modes, stackByTarget);
+    return { name, revision, ...document, ...(dependsOn && { dependsOn }) };
+  });
+  return { graphs, cycles: [...allCycles] };
 }

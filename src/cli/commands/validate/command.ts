@@ -9,6 +9,7 @@ import { mergeRepeatedWarnings } from "../../../core/manifests/repeated-warnings
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
+import { problemsOf } from "../../../core/plan/stacks/graph/finding.ts";
 import { applyOverrides } from "../../../core/plan/stacks/overrides.ts";
 import type { LeftOutStatus } from "../../../core/report/documents/status-document.ts";
 import { describeSkippedFiles } from "../../../core/report/entries/skipped-files.ts";
@@ -33,7 +34,9 @@ import { EXIT_CODES } from "../../output/exit-code.ts";
 import { warningLine } from "../../output/warnings.ts";
 import { paintLines } from "../../terminal/line.ts";
 import { applicationSummaryLines, countApplications, type StackResult } from "./applications.ts";
+import { readJoinedGraph } from "./joined-graph.ts";
 import { withoutDownloads } from "./offline.ts";
+import { selectSubfolder } from "./subfolder.ts";
 
 /**
  * Validates the manifests of the stacks, or of a local folder instead. It needs no cluster, so
@@ -79,12 +82,14 @@ export async function validateManifests(
     preview: path === undefined ? {} : { folder: path },
   };
   return withSelectedStacks(command, search, localContext, async (loaded) => {
-    const stacks = loaded.stacks.map((stack) => {
+    const selected = folder === undefined ? loaded.stacks : selectSubfolder(loaded, folder.value);
+    const stacks = selected.map((stack) => {
       if (folder === undefined || stack.parent !== undefined) return stack;
       const opened = folder.value.open(loaded.isDefault === true ? undefined : stack.source.path);
       return { ...stack, source: { ...stack.source, path: opened.path } };
     });
-    return validateStacks(command, { ...loaded, stacks }, localContext, stacksNeedingDownload);
+    const scope = { ...loaded, stacks, isOneFile: folder?.value.isFile };
+    return validateStacks(command, scope, localContext, stacksNeedingDownload);
   });
 }
 
@@ -118,7 +123,7 @@ function withFolder(folder: LocalPath, context: CommandContext): CommandContext 
 /** @param stacksNeedingDownload Filled during rendering, when `--offline` blocks a download. */
 async function validateStacks(
   command: CommandOf<"validate">,
-  loaded: LoadedConfig,
+  loaded: LoadedConfig & { readonly isOneFile?: boolean | undefined },
   context: CommandContext,
   stacksNeedingDownload: ReadonlySet<string>,
 ): Promise<number> {
@@ -145,9 +150,16 @@ async function validateStacks(
     ].map((problem) => locateInDeclaration(problem, stack, loaded));
     return { stack, checkout, needsDownload, problems: ownProblems };
   });
-  const warnings = listWarnings(results, loaded);
+  // Every stack reads a single file, which does not make its objects duplicates.
+  const joined = loaded.isOneFile === true ? checkouts.slice(0, 1) : checkouts;
+  const { findings } = await readJoinedGraph(loaded, joined, context, apiVersions);
+  const warnings = listWarnings(results, loaded, problemsOf(findings, "warning"));
   const problems = uniqueBy(
-    [...findRejectedDeclarations(loaded), ...results.flatMap((each) => each.problems)],
+    [
+      ...findRejectedDeclarations(loaded),
+      ...results.flatMap((each) => each.problems),
+      ...problemsOf(findings, "error"),
+    ],
     describeValidationError,
   );
   const applications = countApplications(results, loaded);
@@ -243,7 +255,11 @@ function checkoutProblemsOf(checkout: CheckOutResult): readonly Problem[] {
     : checkout.problems;
 }
 
-function listWarnings(results: readonly StackResult[], loaded: LoadedConfig): readonly string[] {
+function listWarnings(
+  results: readonly StackResult[],
+  loaded: LoadedConfig,
+  graphWarnings: readonly Warning[],
+): readonly string[] {
   const manifestWarnings = results.flatMap(({ stack, checkout }) =>
     checkout.ok
       ? [
@@ -269,9 +285,12 @@ function listWarnings(results: readonly StackResult[], loaded: LoadedConfig): re
       ? { where: parent.file, what: `stack ${name} was not rendered, because it needs a download` }
       : [],
   );
-  return [...manifestWarnings, ...mergeRepeatedWarnings(declarationWarnings), ...skipWarnings].map(
-    ({ where, what }) => `${where}: ${what}`,
-  );
+  return [
+    ...manifestWarnings,
+    ...graphWarnings,
+    ...mergeRepeatedWarnings(declarationWarnings),
+    ...skipWarnings,
+  ].map(({ where, what }) => `${where}: ${what}`);
 }
 
 interface ValidationResult {

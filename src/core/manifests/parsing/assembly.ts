@@ -174,14 +174,19 @@ function findDuplicates(manifests: readonly Manifest[]): readonly Problem[] {
       firstLocations.set(key, location);
       return [];
     }
-    return [
-      {
-        where: formatLocation(location),
-        what: `${key} is already defined at ${formatLocation(first)}`,
-        expected: "one manifest for each object",
-      },
-    ];
+    return duplicateProblem({ id, location }, first);
   });
+}
+
+export function duplicateProblem(
+  { id, location }: Pick<Manifest, "id" | "location">,
+  first: ManifestLocation,
+): Problem {
+  return {
+    where: formatLocation(location),
+    what: `${objectKey(id)} is already defined at ${formatLocation(first)}`,
+    expected: "one manifest for each object",
+  };
 }
 
 function validateManifest(
@@ -247,7 +252,7 @@ function sortedByKey(manifests: readonly Manifest[]): readonly Manifest[] {
     .map(({ manifest }) => manifest);
 }
 
-function compareLocations(a: ManifestLocation, b: ManifestLocation): number {
+export function compareLocations(a: ManifestLocation, b: ManifestLocation): number {
   return compareUtf16(a.file, b.file) || a.line - b.line || a.column - b.column;
 }
 

@@ -1,8 +1,10 @@
+import { uniqueBy } from "../../model/base/collections.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { Mode } from "../../model/base/mode.ts";
-import type { ObjectKey } from "../../model/object/object-id.ts";
+import { compareUtf16 } from "../../model/base/text.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { describeGraph, type GraphDocument } from "./document.ts";
-import type { Graph } from "./model/edge.ts";
+import type { Cycle, Graph } from "./model/edge.ts";
 
 type DocumentEdge = GraphDocument["edges"][number];
 
@@ -16,30 +18,70 @@ export function renderGraph(
   format: "text" | "mermaid",
   modes?: ReadonlyMap<ObjectKey, Mode>,
 ): string {
-  const document = describeGraph(graph, modes);
-  return format === "text" ? renderText(document, graph) : renderMermaid(document);
+  const stack = { ...describeGraph(graph, modes), name: "", dependsOn: [] };
+  return renderStackGraphs({ stacks: [stack], cycles: graph.cycles, isComplete: true }, format);
 }
 
-function renderText({ nodes, edges }: GraphDocument, { cycles }: Graph): string {
-  const idsInGit = new Set(nodes.map(({ id }) => id));
+interface StackGraph extends GraphDocument {
+  /** Empty if the diagram has only this stack, and need not name it. */
+  readonly name: string;
+  readonly dependsOn: readonly string[];
+}
+
+interface Diagram {
+  readonly stacks: readonly StackGraph[];
+  readonly cycles: readonly Cycle[];
+  /** False if a stack was not rendered. A target that none of `stacks` has may be there. */
+  readonly isComplete: boolean;
+}
+
+/** Like `renderGraph`, with a named block for each stack, and the edges between stacks. */
+export function renderStackGraphs(diagram: Diagram, format: "text" | "mermaid"): string {
+  const elsewhere = diagram.isComplete ? "not in Git" : "not in a rendered stack";
+  return joinLines((format === "text" ? renderText : renderMermaid)(diagram, elsewhere));
+}
+
+function renderText({ stacks, cycles }: Diagram, elsewhere: string): readonly string[] {
+  const between = stacks.flatMap(({ name, dependsOn, edges }) => [
+    ...dependsOn.map((each) => `  ${name} after ${each} (dependsOn)`),
+    ...edges.flatMap(({ from, to, gate, stack, informational }) =>
+      stack === undefined || informational
+        ? []
+        : `  ${name} after ${stack} (${from} after ${to}; ${gate})`,
+    ),
+  ]);
+  const blocks = [
+    ...stacks.map((each) => renderTiers(each, elsewhere)),
+    ...(between.length === 0 ? [] : [["between stacks", ...between]]),
+  ];
+  return [
+    ...blocks.flatMap((lines, index) => (index === 0 ? lines : ["", ...lines])),
+    ...cycles.map(({ text }) => `cycle: ${text}`),
+  ].map(printable);
+}
+
+function renderTiers({ name, nodes, edges }: StackGraph, elsewhere: string): readonly string[] {
+  const ids = new Set(nodes.map(({ id }) => id));
   const edgesByDependent = groupBy(edges, ({ from }) => from);
   const lines = [...groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) => [
     `tier ${tier}`,
     ...members.flatMap(({ id, mode }) => [
       `  ${id}${mode === undefined ? "" : ` (mode ${mode})`}`,
-      ...(edgesByDependent.get(id) ?? []).map((edge) => `    ${formatEdge(edge, idsInGit)}`),
+      ...(edgesByDependent.get(id) ?? []).map(
+        (edge) => `    ${formatEdge(edge, ids.has(edge.to) ? [] : [placeOf(edge, elsewhere)])}`,
+      ),
     ]),
   ]);
-  return joinLines([...lines, ...cycles.map(({ text }) => `cycle: ${text}`)].map(printable));
+  return name === "" ? lines : [`stack ${name}`, ...lines];
 }
 
-function formatEdge(edge: DocumentEdge, idsInGit: ReadonlySet<string>): string {
+function placeOf({ stack }: DocumentEdge, elsewhere: string): string {
+  return stack === undefined ? elsewhere : `in stack ${stack}`;
+}
+
+function formatEdge(edge: DocumentEdge, place: readonly string[]): string {
   const { to, origin, informational } = edge;
-  const notes = [
-    informational ? "not waited for" : describeGate(edge),
-    origin,
-    ...(idsInGit.has(to) ? [] : ["not in Git"]),
-  ];
+  const notes = [informational ? "not waited for" : describeGate(edge), origin, ...place];
   return `${informational ? "refers to" : "after"} ${to} (${notes.join("; ")})`;
 }
 
@@ -56,38 +98,68 @@ function printable(line: string): string {
   return line.replaceAll(/[\p{C}\u2028\u2029]/gu, "\uFFFD");
 }
 
-const NOT_IN_GIT = "not in Git";
-
-function renderMermaid({ nodes, edges, cycles }: GraphDocument): string {
-  const idsInGit = new Set(nodes.map(({ id }) => id));
-  const notInGit = [...new Set(edges.map(({ to }) => to))]
-    .filter((id) => !idsInGit.has(id))
-    .toSorted();
-  const mermaidIds = new Map([...idsInGit, ...notInGit].map((id, index) => [id, `n${index}`]));
+function renderMermaid({ stacks, cycles }: Diagram, elsewhere: string): readonly string[] {
+  const edges = stacks.flatMap((each) => each.edges);
+  const drawnIds = new Set(stacks.flatMap(({ nodes }) => nodes.map(({ id }) => id)));
+  const outside = uniqueBy(edges, ({ to }) => to)
+    .filter(({ to }) => !drawnIds.has(to))
+    .toSorted((a, b) => compareUtf16(a.to, b.to));
+  const mermaidIds = new Map(
+    [...drawnIds, ...outside.map(({ to }) => to)].map((id, index) => [id, `n${index}`]),
+  );
   function nodeLine(id: string, mode?: Mode): string {
     const text = mode === undefined ? id : `${id}, mode ${mode}`;
-    return `    ${mermaidIds.get(id)}["${escapeLabel(text)}"]`;
+    return `${mermaidIds.get(id)}["${escapeLabel(text)}"]`;
   }
-  const tiers = [...groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) => [
-    `  subgraph tier${tier}["tier ${tier}"]`,
-    ...members.map(({ id, mode }) => nodeLine(id, mode)),
-    "  end",
-  ]);
-  const notInGitLines =
-    notInGit.length === 0
-      ? []
-      : [`  subgraph outside["${NOT_IN_GIT}"]`, ...notInGit.map((id) => nodeLine(id)), "  end"];
+  const stackIds = new Map(stacks.map(({ name }, index) => [name, name && `stack${index}`]));
+  const blocks = stacks.flatMap(({ name, nodes }) => {
+    const prefix = stackIds.get(name) ?? "";
+    const tiers = [...groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) =>
+      subgraph(
+        `${prefix}tier${tier}`,
+        `tier ${tier}`,
+        members.map(({ id, mode }) => nodeLine(id, mode)),
+      ),
+    );
+    return name === "" ? tiers : subgraph(prefix, `stack ${name}`, tiers);
+  });
+  const outsideBlocks = [...groupBy(outside, (each) => placeOf(each, elsewhere))].flatMap(
+    ([place, members], index) =>
+      subgraph(
+        `outside${index === 0 ? "" : index}`,
+        place,
+        members.map(({ to }) => nodeLine(to)),
+      ),
+  );
   const arrows = edges.map((edge) => {
     const { from, to, informational } = edge;
     const arrow = informational ? "-.->" : `-->|"${escapeLabel(describeGate(edge))}"|`;
-    return `  ${mermaidIds.get(to)} ${arrow} ${mermaidIds.get(from)}`;
+    return `${mermaidIds.get(to)} ${arrow} ${mermaidIds.get(from)}`;
   });
-  const cycleMembers = [...new Set(cycles.flat())].map((id) => mermaidIds.get(id)).join(",");
+  const stackArrows = stacks.flatMap(({ name, dependsOn }) =>
+    dependsOn
+      .flatMap((each) => stackIds.get(each) ?? [])
+      .map((id) => `${id} ==>|"dependsOn"| ${stackIds.get(name)}`),
+  );
+  const cycleMembers = [...new Set(cycles.flatMap(({ ids }) => ids.map(objectKey)))]
+    .flatMap((id) => mermaidIds.get(id) ?? [])
+    .join(",");
   const styles =
     cycleMembers === ""
       ? []
-      : ["  classDef cycle stroke:#c00,stroke-width:3px", `  class ${cycleMembers} cycle`];
-  return joinLines(["flowchart LR", ...tiers, ...notInGitLines, ...arrows, ...styles]);
+      : ["classDef cycle stroke:#c00,stroke-width:3px", `class ${cycleMembers} cycle`];
+  return [
+    "flowchart LR",
+    ...indent([...blocks, ...outsideBlocks, ...arrows, ...stackArrows, ...styles]),
+  ];
+}
+
+function subgraph(id: string, title: string, lines: readonly string[]): readonly string[] {
+  return [`subgraph ${id}["${escapeLabel(title)}"]`, ...indent(lines), "end"];
+}
+
+function indent(lines: readonly string[]): readonly string[] {
+  return lines.map((line) => `  ${line}`);
 }
 
 /**

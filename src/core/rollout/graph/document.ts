@@ -1,6 +1,6 @@
 import type { Mode } from "../../model/base/mode.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { formatGate, type Graph } from "./model/edge.ts";
+import { type Edge, formatGate, type Graph } from "./model/edge.ts";
 import { needsVersion } from "./unversioned.ts";
 
 /**
@@ -15,10 +15,12 @@ export interface GraphDocument {
     /** Omitted for `enforce`. */
     readonly mode?: Mode;
   }[];
-  /** `from` is the dependent. If `to` is not among the nodes, it is not in Git. */
+  /** `from` is the dependent. If `to` is not among the nodes, it is in `stack` or not in Git. */
   readonly edges: readonly {
     readonly from: string;
     readonly to: string;
+    /** The other stack that has the target. */
+    readonly stack?: string;
     readonly gate: string;
     readonly origin: string;
     readonly informational: boolean;
@@ -32,10 +34,16 @@ export interface GraphDocument {
   readonly cycles: readonly (readonly string[])[];
 }
 
+/** @param stackByTarget The other stacks that have the targets outside this graph. */
 export function describeGraph(
   graph: Graph,
   modes: ReadonlyMap<ObjectKey, Mode> = new Map(),
+  stackByTarget: ReadonlyMap<ObjectKey, string | undefined> = new Map(),
 ): GraphDocument {
+  function describeStack({ target }: Edge): { readonly stack?: string } {
+    const stack = stackByTarget.get(objectKey(target));
+    return stack === undefined ? {} : { stack };
+  }
   return {
     nodes: [...graph.tiers]
       .map(([id, tier]) => {
@@ -46,6 +54,7 @@ export function describeGraph(
     edges: graph.edges.map((edge) => ({
       from: objectKey(edge.dependent),
       to: objectKey(edge.target),
+      ...describeStack(edge),
       gate: formatGate(edge.gate),
       origin: edge.origin,
       informational: edge.informational,

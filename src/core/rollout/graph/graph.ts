@@ -93,26 +93,31 @@ function orderOf(
     : { edges: keptEdges, ...findTiersAndCycles(keys, keptEdges) };
 }
 
+function problemsOf(component: CyclicComponent, set: ObjectSet): readonly ObjectProblem[] {
+  return cycleProblemsOf(component).flatMap(({ key, problem }) => {
+    const object = set.byKey.get(key);
+    return object === undefined ? [] : { object, problem: { where: object.where, ...problem } };
+  });
+}
+
 /**
  * Gives each member of the component one error for each reported cycle that contains it. Only some
  * cycles are reported, so a member that is in none of them gets the first.
  */
-function problemsOf(component: CyclicComponent, set: ObjectSet): readonly ObjectProblem[] {
+export function cycleProblemsOf(
+  component: CyclicComponent,
+): readonly { readonly key: ObjectKey; readonly problem: Omit<Problem, "where"> }[] {
   const memberships = component.cycles.flatMap((cycle) => cycle.ids.map((id) => ({ id, cycle })));
   const membershipsByKey = groupBy(memberships, ({ id }) => objectKey(id));
   return component.members.flatMap((key) => {
-    const object = set.byKey.get(key);
     const cycles =
       membershipsByKey.get(key)?.map(({ cycle }) => cycle) ?? component.cycles.slice(0, 1);
-    return object === undefined
-      ? []
-      : cycles.map((cycle) => ({ object, problem: cycleProblem(object.where, key, cycle) }));
+    return cycles.map((cycle) => ({ key, problem: cycleProblem(key, cycle) }));
   });
 }
 
-function cycleProblem(where: string, key: ObjectKey, cycle: Cycle): Problem {
+function cycleProblem(key: ObjectKey, cycle: Cycle): Omit<Problem, "where"> {
   return {
-    where,
     what: `${key} is in a dependency cycle: ${cycle.text}`,
     expected:
       "one of these references to be removed, or disabled with lockstep.dev/after: <id>@none",

@@ -28,12 +28,29 @@ async function openCheckout(changes: Readonly<Record<string, string>> = {}) {
 test.for([
   ["validate checkout", "6 objects in 5 stacks"],
   ["validate checkout/clusters/prod", "6 objects in 5 stacks"],
+  ["validate checkout/apps/web", "2 objects in 1 stack"],
+  ["validate checkout/apps", "4 objects in 2 stacks"],
+  ["validate checkout/team", "2 objects in 2 stacks"],
+  ["validate checkout/values/db", "2 objects in 1 stack"],
   ["validate checkout --stack team", "2 objects in 2 stacks"],
   ["validate checkout --stack db", "2 objects in 1 stack"],
   ["validate checkout -n web", "2 objects in 1 stack"],
 ] as const)("%s covers %s, with their created namespaces", async ([commandLine, counts]) => {
   const run = await openCheckout();
   expect(await run(commandLine)).toMatchObject({ code: 0, stdout: `${counts}, no errors\n` });
+});
+
+test("a child's folder is validated without the errors of its siblings", async () => {
+  const run = await openCheckout({ "apps/web/more/broken.yaml": `${settings("web")}  - x\n` });
+  const stderr = expect.stringContaining("apps/web/more/broken.yaml:");
+  expect(await run("validate checkout/apps/web")).toMatchObject({ code: 2, stderr });
+  expect(await run("validate checkout/apps/web/more")).toMatchObject({ code: 2, stderr });
+  expect(await run("validate checkout/apps/shop")).toMatchObject({ code: 0 });
+});
+
+test("a folder that no stack reads is an error", async () => {
+  const run = await openCheckout({ "docs/README.md": "" });
+  await expect(run("validate checkout/docs")).rejects.toThrow("no stack has the path docs");
 });
 
 test("each invalid declaration is reported with its location, and the other children are still validated", async () => {

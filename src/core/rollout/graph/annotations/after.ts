@@ -38,10 +38,7 @@ export function findAfterEdges(object: GraphObject, set: ObjectSet): AfterEdges 
   const ownKey = objectKey(object.id);
   const dependent = object.id;
   const itemsWithoutSelf = items.filter(({ target }) => objectKey(target) !== ownKey);
-  const idErrors = itemsWithoutSelf.flatMap(({ target }) => [
-    ...findMissingGroup(target, set),
-    ...findWrongCase(target, set),
-  ]);
+  const kindChecks = itemsWithoutSelf.map(({ target }) => checkTargetKind(object, target, set));
   return {
     edges: itemsWithoutSelf.flatMap(({ target, gate }) =>
       gate.kind === "none" ? [] : [makeEdge({ dependent, target, gate, origin: ORIGIN })],
@@ -49,15 +46,30 @@ export function findAfterEdges(object: GraphObject, set: ObjectSet): AfterEdges 
     disabled: itemsWithoutSelf
       .filter(({ gate }) => gate.kind === "none")
       .map(({ target }) => ({ dependent, target })),
-    problems: [...errors, ...idErrors].map((error) =>
-      annotationProblem(object, CONTROL_KEYS.after, error),
-    ),
+    problems: [
+      ...errors.map((error) => annotationProblem(object, CONTROL_KEYS.after, error)),
+      ...kindChecks.flatMap((each) => each.problems),
+    ],
     warnings: [
       ...(itemsWithoutSelf.length < items.length
         ? [selfReferenceWarning(object, CONTROL_KEYS.after)]
         : []),
-      ...itemsWithoutSelf.flatMap(({ target }) => findMistypedKind(object, target, set)),
+      ...kindChecks.flatMap((each) => each.warnings),
     ],
+  };
+}
+
+/** Looks for a mistake in the kind of a target of `lockstep.dev/after`. */
+export function checkTargetKind(
+  object: GraphObject,
+  target: ObjectId,
+  set: ObjectSet,
+): Omit<AnnotatedEdges, "edges"> {
+  return {
+    problems: [...findMissingGroup(target, set), ...findWrongCase(target, set)].map((error) =>
+      annotationProblem(object, CONTROL_KEYS.after, error),
+    ),
+    warnings: findMistypedKind(object, target, set),
   };
 }
 

@@ -1,0 +1,124 @@
+import { formatLocation } from "../../../manifests/manifest.ts";
+import { groupBy } from "../../../model/base/group-by.ts";
+import { Memos, once } from "../../../model/base/memoize.ts";
+import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
+import { cycleProblemsOf } from "../../../rollout/graph/graph.ts";
+import { indexManifests } from "../../../rollout/graph/input.ts";
+import type { Cycle, Edge } from "../../../rollout/graph/model/edge.ts";
+import type { CyclicComponent } from "../../../rollout/graph/order/tiers.ts";
+import { findCyclesAcrossStacks } from "./cycles.ts";
+import {
+  chooseDefinition,
+  type Definition,
+  findDefinition,
+  type RenderedStack,
+} from "./definition.ts";
+import { findDuplicates } from "./duplicates.ts";
+import type { GraphFinding } from "./finding.ts";
+import { findMisspelledTarget } from "./targets.ts";
+import { findClosedGates } from "./versions.ts";
+
+/** An edge whose target is not in the dependent's stack. */
+export interface OutgoingEdge {
+  readonly edge: Edge;
+  readonly stack: string;
+  /** `undefined` if none of the stacks defines the target. */
+  readonly targetStack: string | undefined;
+}
+
+/** What the graphs of several stacks show together. Each stack's own errors are not repeated. */
+export interface JoinedGraph {
+  readonly outgoing: readonly OutgoingEdge[];
+  /** The cycles through more than one stack. */
+  readonly cycles: readonly Cycle[];
+  readonly findings: readonly GraphFinding[];
+}
+
+type Definitions = ReadonlyMap<ObjectKey, readonly Definition[]>;
+
+/**
+ * Joins the graphs of stacks that share a cluster, and finds cycles, duplicates, misspelled targets
+ * and version gates that cannot open. Pass only stacks whose names and versions the reader may see.
+ *
+ * @param isComplete False if some stack, or a part of one, is missing. A target may then be there.
+ */
+export function joinGraphs(stacks: readonly RenderedStack[], isComplete: boolean): JoinedGraph {
+  const memos = new Memos();
+  const all = stacks.flatMap((stack) =>
+    stack.desired.manifests.flatMap(({ id }) => findDefinition(stack, objectKey(id), memos) ?? []),
+  );
+  const definitions = groupBy(all, ({ manifest }) => objectKey(manifest.id));
+  const outgoing = stacks.flatMap((each) => listOutgoingEdges(each, definitions));
+  const components = findCyclesAcrossStacks(
+    outgoing.map(({ edge }) => objectKey(edge.target)),
+    (key) => {
+      const definition = chooseDefinition(definitions.get(key) ?? []);
+      return definition && { stack: definition.stack.config.name, edges: definition.edges };
+    },
+  );
+  const objects = once(() =>
+    indexManifests({ manifests: all.map(({ manifest }) => manifest), associations: [] }),
+  );
+  function checkEdge(edge: Edge, dependent: Definition): readonly GraphFinding[] {
+    const key = objectKey(edge.target);
+    const target =
+      findDefinition(dependent.stack, key, memos) ?? chooseDefinition(definitions.get(key) ?? []);
+    if (target !== undefined) return findClosedGates(edge, dependent, target);
+    const isMissing = isComplete && !definitions.has(key) && edge.target.kind !== "Namespace";
+    return isMissing
+      ? findMisspelledTarget(edge, dependent, objects()).filter((each) => isNew(each, dependent))
+      : [];
+  }
+  return {
+    outgoing,
+    cycles: components.flatMap(({ cycles }) => cycles),
+    findings: [
+      ...[...definitions.values()].filter(({ length }) => length > 1).flatMap(findDuplicates),
+      ...components.flatMap((each) => describeComponent(each, definitions)),
+      ...all.flatMap((each) => each.edges.flatMap((edge) => checkEdge(edge, each))),
+    ],
+  };
+}
+
+function listOutgoingEdges(
+  { config, desired: { graph } }: RenderedStack,
+  definitions: Definitions,
+): readonly OutgoingEdge[] {
+  return graph.edges.flatMap((edge) => {
+    const key = objectKey(edge.target);
+    if (graph.tiers.has(key)) return [];
+    const candidates = definitions.get(key) ?? [];
+    const target = chooseDefinition(candidates) ?? candidates[0];
+    return { edge, stack: config.name, targetStack: target?.stack.config.name };
+  });
+}
+
+function describeComponent(
+  component: CyclicComponent,
+  definitions: Definitions,
+): readonly GraphFinding[] {
+  const members = new Map(
+    component.members.map((key) => [key, chooseDefinition(definitions.get(key) ?? [])]),
+  );
+  const names = [
+    ...new Set([...members.values()].flatMap((each) => each?.stack.config.name ?? [])),
+  ];
+  return cycleProblemsOf(component).flatMap(({ key, problem }) => {
+    const member = members.get(key);
+    if (member === undefined) return [];
+    const finding: GraphFinding = {
+      kind: "cycle",
+      severity: "error",
+      key,
+      stacks: [member.stack.config.name, ...names],
+      problem: { where: formatLocation(member.manifest.location), ...problem },
+    };
+    return isNew(finding, member) ? finding : [];
+  });
+}
+
+/** Whether the graph of the object's own stack lacks the finding. */
+function isNew({ key, problem }: GraphFinding, { stack }: Definition): boolean {
+  const { refused, warnings } = stack.desired.graph;
+  return ![...(refused.get(key) ?? []), ...warnings].some(({ what }) => what === problem.what);
+}
