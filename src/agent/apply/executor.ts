@@ -56,7 +56,7 @@ export interface Execution {
 
 interface ExecutorDeps {
   readonly state: StateStore;
-  readonly source: Pick<SourceTracker, "inputs" | "isCurrent" | "isRendering">;
+  readonly source: Pick<SourceTracker, "inputs" | "target">;
   readonly cache: Pick<ClusterCache, "recordWrite" | "recordDelete">;
   readonly requests: SlowRequests;
 }
@@ -153,9 +153,11 @@ export class Executor {
     if (!isAllowed() || !state.allowsWrites) return NOTHING_SENT;
     // While a new revision is rendering, send only reverts, because the new revision may make a
     // pending change or prune obsolete.
-    const onlyReverts = source.isRendering;
+    const onlyReverts = source.target.writes === "reverts";
     function mayWrite(): boolean {
-      const isCurrent = onlyReverts ? source.isRendering : source.isCurrent(plan.revision);
+      const { revision, writes } = source.target;
+      const isCurrent =
+        revision?.commit === plan.revision && writes === (onlyReverts ? "reverts" : "all");
       return isAllowed() && state.allowsWrites && isCurrent;
     }
     const steps = plan.active.flatMap((each) =>

@@ -10,6 +10,7 @@ import { healthOfStatus, passOutcomeOf } from "../../core/report/status/health.t
 import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
+import { hasRollbackChanged } from "../../core/target/target.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Executor, type PassStep } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
@@ -511,7 +512,7 @@ export class Reconciler {
       if (planned.plan.queries.length > 0) return { ...planned, isComplete: false };
       // Planning rereads the state ConfigMap, which may show that a rollback has begun or ended.
       const isComplete =
-        !source.pins.hasRollbackChanged && (await source.confirmRelease(planned.snapshot));
+        !hasRollbackChanged(source.target) && (await source.confirmRelease(planned.snapshot));
       if (isComplete || attempt === PLANS_MAX) return { ...planned, isComplete };
     }
   }
@@ -530,7 +531,7 @@ export class Reconciler {
     await this.hotfixes.update(undefined, isLeader);
     this.#status.markNotEnforcing({ tip, problems, lints: [], refusals: this.errors.list() });
     if (isLeader()) await this.recorder.record(undefined, isLeader);
-    return { ...this.#idleResult(), needsRequeue: this.source.pins.hasRollbackChanged };
+    return { ...this.#idleResult(), needsRequeue: hasRollbackChanged(this.source.target) };
   }
 
   #idleResult(): PassResult {
@@ -545,7 +546,7 @@ export class Reconciler {
   /** The earliest of the plan's timer, the retries and the end of a suspension. */
   #nextRequeueAtMs(planRequeueAtMs: number | undefined, passStartMs?: number): number | undefined {
     const nowMs = this.setup.ports.clock.now();
-    const retryAtMs = this.errors.list().length > 0 ? nowMs + RETRY_MS : this.source.retryAtMs;
+    const retryAtMs = this.errors.list().length > 0 ? nowMs + RETRY_MS : undefined;
     const futureTimesMs = [
       ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
       // A retry that became due during the pass has not been attempted yet.
@@ -554,7 +555,7 @@ export class Reconciler {
     const earliestMs = [
       planRequeueAtMs,
       retryAtMs,
-      this.source.pins.retryAtMs,
+      this.source.retryAtMs,
       this.#dependencies.retryAtMs,
       this.#healthChecks.retryAtMs,
       this.#manualSync.retryAtMs,

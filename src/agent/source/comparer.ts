@@ -1,5 +1,6 @@
 import { LRUCache } from "lru-cache";
 import { SourceError } from "../../core/model/base/errors.ts";
+import type { ChangedStacks, CommitWithInputs } from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
@@ -12,18 +13,7 @@ export const COMPARISON_RETRY_MS = 30_000;
 /** How many results are cached. A rollback and a window each need up to four. */
 const RESULTS_MAX = 8;
 
-/** A commit, and the id of the inputs (settings and variables) that it is rendered with. */
-export interface CommitWithInputs {
-  readonly commit: string;
-  readonly inputs?: string | undefined;
-}
-
-/**
- * The stacks, among this one and its descendants, whose content differs between two revisions.
- * `pending`: children cannot be compared yet, for example while one is starting.
- * `unknown`: a commit or its inputs cannot be read.
- */
-export type ChangedStacks = ReadonlySet<string> | "pending" | "unknown";
+export type { ChangedStacks };
 
 export interface CompareOptions {
   /** Whether to ignore the commit id that `helm.versionSuffix` appends to a chart's version. */

@@ -6,24 +6,16 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { InputsBaseline, StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import type {
+  ChangedStacks,
+  CommitWithInputs,
+  DeclarationsOrigin,
+} from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
 import { isLowerVersion } from "./chart-tracker.ts";
-import {
-  type ChangedStacks,
-  type CommitWithInputs,
-  type Comparer,
-  isKnownChanged,
-  isKnownUnchanged,
-} from "./comparer.ts";
+import { type Comparer, isKnownChanged, isKnownUnchanged } from "./comparer.ts";
 import type { RenderedInputs, StackInputs } from "./inputs.ts";
-
-/** What a parent's declarations were rendered from. */
-export interface DeclarationsOrigin {
-  /** The commit, chart and configured settings. Unlike `inputs`, they do not depend on the cluster. */
-  readonly declared: readonly unknown[];
-  readonly inputs: string | undefined;
-}
 
 type Revision = RenderedInputs & { readonly commit: string };
 /** A tip and its inputs: the current tip, or the tip when the leader first saw the rollback. */

@@ -3,10 +3,18 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
-import { memoize } from "../../core/model/base/memoize.ts";
+import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { ActivationFacts, LatestFacts, Tip } from "../../core/target/facts.ts";
+import {
+  activeOf,
+  chooseTarget,
+  findPin,
+  type Target,
+  type TargetNeed,
+} from "../../core/target/target.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
@@ -23,9 +31,10 @@ import { type EarlierManifests, readEarlierManifests } from "./earlier-manifests
 import { findFallbackInputs } from "./fallback.ts";
 import { HistoryCheck } from "./history-check.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
-import { type LoadedRevision, type PinDeps, Pins } from "./pins.ts";
-import { ReleaseRenderer, type RenderedCheckout } from "./release-renderer.ts";
+import { type PinDeps, Pins } from "./pins.ts";
+import { ReleaseRenderer } from "./release-renderer.ts";
 import { openSourceCache } from "./render/source-cache.ts";
+import { type LoadedRevision, type LoadResult, RevisionLoader } from "./revision-loader.ts";
 
 /**
  * How long the first render of the tip may take before the last good revision is rendered in
@@ -54,6 +63,8 @@ interface Deps extends PinDeps, SourceLink {
 
 export type ActiveRevision = LoadedRevision["checkout"];
 
+type Facts = ActivationFacts<LoadedRevision>;
+
 interface RejectedTip {
   /** Set to "" to force another render of the tip. `problems` are still reported meanwhile. */
   readonly commit: string;
@@ -66,19 +77,20 @@ interface RejectedTip {
 interface TipRender {
   readonly commit: string;
   readonly inputs: InputOptions;
-  readonly rendered: Promise<RenderedCheckout>;
+  readonly rendered: Promise<LoadResult>;
   readonly epoch: number;
   readonly isSettled: boolean;
 }
 
 /**
- * Tracks the tip of a stack's source and the active revision, which is the last one without errors,
- * unless a rollback or a window pins an earlier one.
+ * Tracks a stack's source: fetches and renders its tip, gathers the facts for `chooseTarget`, and
+ * activates the chosen revision.
  */
 export class SourceTracker {
   readonly inputs: StackInputs;
   readonly chart: ChartTracker;
   readonly pins: Pins;
+  readonly loader: RevisionLoader;
   /** Fired when the repository may have a new commit. */
   readonly fetchTrigger = new Trigger();
   readonly #setup: StackSetup;
@@ -98,9 +110,13 @@ export class SourceTracker {
   #mustRerenderTip = false;
   #defaultBranch: string | undefined;
   #tip = "";
-  #lastSeenTip = "";
+  #lastSeenTip: string | undefined;
   #fetchedAtMs: number | undefined;
-  #active: LoadedRevision | undefined;
+  /** The facts of the last activation. */
+  #facts: Facts;
+  #lastChoice:
+    | { readonly key: readonly unknown[]; readonly target: Target<LoadedRevision> }
+    | undefined;
   /** The last valid revision. It is the active one, unless another is pinned. */
   #newestValid: LoadedRevision | undefined;
   #rejectedTip: RejectedTip | undefined;
@@ -130,11 +146,33 @@ export class SourceTracker {
       readManifests: async (commit, inputs) => deps.readManifests(commit, this.#optionsOf(inputs)),
     });
     this.#historyCheck = new HistoryCheck(setup);
+    const parts = { inputs: this.inputs, renderer: this.#renderer };
+    this.loader = new RevisionLoader(setup, parts);
     this.pins = new Pins(setup, deps, {
-      inputs: this.inputs,
-      renderer: this.#renderer,
-      load: async (commit, inputs, rendered) => this.#toLoadedRevision(commit, inputs, rendered),
+      ...parts,
+      loader: this.loader,
+      target: () => this.target,
+      warnings: () => this.warnings,
     });
+    const nothing = { newest: undefined, rollback: undefined, parent: undefined };
+    this.#facts = {
+      ...nothing,
+      stack: setup.config,
+      isNewestTip: false,
+      isSuspended: false,
+      rollouts: [],
+    };
+  }
+
+  /** What the stack should run, as of now. */
+  get target(): Target<LoadedRevision> {
+    const latest = this.#readLatestFacts(this.#facts);
+    const { tip, ...others } = latest;
+    const key = [this.#facts, tip.commit, tip.state, ...Object.values(others)];
+    if (this.#lastChoice === undefined || !haveSameItems(this.#lastChoice.key, key)) {
+      this.#lastChoice = { key, target: chooseTarget({ ...this.#facts, ...latest }).target };
+    }
+    return this.#lastChoice.target;
   }
 
   /** The newest fetched commit. Empty until the first successful fetch. */
@@ -144,16 +182,21 @@ export class SourceTracker {
 
   /** Like `tip`, but `reset` keeps it unless the stack was in sync at that commit. */
   get lastSeenTip(): string {
-    return this.#lastSeenTip;
+    return this.#lastSeenTip ?? "";
   }
 
   /** The commit that the stack should be at: the pinned one, or else the tip. */
   get wantedCommit(): string {
-    return this.pins.commit ?? this.#tip;
+    return this.target.commit;
   }
 
   get active(): ActiveRevision | undefined {
     return this.#active?.checkout;
+  }
+
+  /** Warnings about the rollback. */
+  get warnings(): ActiveRevision["warnings"] {
+    return this.pins.warningsOf(this.#facts);
   }
 
   /** The valid checkout of the tip with the current inputs, even while another revision is pinned. */
@@ -180,13 +223,15 @@ export class SourceTracker {
     return (this.#rejectedTip?.commit ?? "") === this.#tip || this.chart.isUnresolved;
   }
 
+  /** When the target may change without an event. */
   get retryAtMs(): number | undefined {
-    return this.#rejectedTip?.retryAtMs ?? this.chart.retryAtMs;
+    const times = [this.#tipRetryAtMs, this.pins.retryAtMsOf(this.#facts)];
+    return times.filter((each) => each !== undefined).toSorted((a, b) => a - b)[0];
   }
 
   /** Whether the tip is being rendered in the background. Meanwhile only drift is reverted. */
   get isRendering(): boolean {
-    return this.#backgroundRender !== undefined && !this.pins.isPinned;
+    return this.target.tip.state === "rendering" && this.target.kind !== "pinned";
   }
 
   /** Whether an ancestor has fetched a commit that may change this stack, but has not passed it on. */
@@ -194,24 +239,14 @@ export class SourceTracker {
     return this.#deps.awaitsParentCommit();
   }
 
-  /** Whether no tip is known yet, as after a `reset`, and the next fetch may replace `revision`. */
-  mayBeOutdatedUntilFetch(revision: string): boolean {
-    if (this.#tip !== "") return false;
-    // A closed window may be holding a newer commit.
-    if (this.pins.areWindowsClosed) return true;
-    return !this.pins.isPinned && !["", revision].includes(this.#lastSeenTip);
+  mayBeOutdatedUntilFetch(_revision: string): boolean {
+    return this.target.freshness !== "newest";
   }
 
-  /** Whether a revision may still be applied. A newer tip supersedes it, unless that tip is invalid or unreadable. */
-  isCurrent(revision: string): boolean {
-    if (this.desired?.revision !== revision || this.isRendering) return false;
-    if (this.pins.hasRollbackChanged) return false;
-    if (this.pins.isPinned) return true;
-    return (
-      ["", revision, this.#rejectedTip?.commit].includes(this.#tip) ||
-      this.#deps.errors.has("source") ||
-      this.chart.isUnresolved
-    );
+  /** Whether this commit is the target's, and may still be rolled out. */
+  isCurrent(commit: string): boolean {
+    const { isCurrent, revision } = this.target;
+    return isCurrent && revision?.commit === commit;
   }
 
   /**
@@ -321,6 +356,7 @@ export class SourceTracker {
    */
   async reviewRollback(isLeader: () => boolean): Promise<boolean> {
     const { errors } = this.#deps;
+    if (this.pins.hasRollbackChanged(this.#facts)) return false;
     // Ignore the tip's checkout after a source or chart error, and before the chart repository has
     // been checked: until then, a version range resolves to the version that was rolled back to.
     const isTipReliable =
@@ -360,7 +396,12 @@ export class SourceTracker {
       const checkout = { ...active.checkout, ...renderWithEdits.result.value };
       const loaded = { ...active, checkout, release: renderWithEdits.release };
       if (this.#newestValid === active) this.#newestValid = loaded;
-      this.#setActive(loaded);
+      const { newest, pinned } = this.#facts;
+      this.#setFacts({
+        ...this.#facts,
+        newest: newest === active ? loaded : newest,
+        ...(pinned && { pinned: { ...pinned, revision: loaded } }),
+      });
     }
     return false;
   }
@@ -375,7 +416,7 @@ export class SourceTracker {
     const commit = this.desired?.revision ?? "";
     const epoch = this.#epoch;
     const error =
-      this.pins.isPinned || this.pins.isRollback
+      this.#isPinned || this.target.isRollback
         ? undefined
         : await this.#historyCheck.check(recordedRevision, commit, commit === this.#tip);
     if (epoch !== this.#epoch) return false;
@@ -416,30 +457,76 @@ export class SourceTracker {
     // children.
     if (declaresChildren(this.#setup.config)) await this.#deps.state.read();
     const mustRecheckKindScopes = await this.#isUnknownKindServed();
-    if (mustRecheckKindScopes && !this.pins.isPinned) await this.#reloadActive();
+    if (mustRecheckKindScopes && !this.#isPinned) await this.#reloadActive();
     await this.#loadNewest();
-    const wasPinned = this.pins.isPinned;
-    const choice = await this.pins.choose(
-      this.#newestValid,
-      mustRecheckKindScopes ? undefined : this.#active,
-      this.#isNewestFinal,
-    );
-    if (wasPinned && choice.pin === undefined && epoch === this.#epoch) {
+    const wasPinned = this.#isPinned;
+    let facts: Facts = { ...this.pins.readFacts(), newest: this.#newestValid, isNewestTip: false };
+    for (let need = this.#choose(facts).need; need !== undefined; need = this.#choose(facts).need) {
+      facts = { ...facts, ...(await this.#provide(need, facts, !mustRecheckKindScopes)) };
+    }
+    if (wasPinned && findPin(facts) === undefined && epoch === this.#epoch) {
       // The pin has ended. Render the tip again, because its Helm revision must be numbered after the
       // pinned one, and its lookups may be stale. If that fails, the pinned revision stays active.
       this.#newestValid = this.#active;
       await this.#loadNewest(true);
+      if (this.#newestValid === undefined) await this.#loadLastGood();
     }
     if (epoch !== this.#epoch) return;
-    this.#setActive(choice.pin === undefined ? this.#newestValid : choice.pin.loaded);
-    this.pins.applyChoice(
-      choice,
-      this.#active,
-      this.#active?.commit === this.#tip && !this.isTipRejected,
-    );
+    const newest = this.#newestValid;
+    const isNewestTip = newest?.commit === this.#tip && !this.isTipRejected;
+    facts = { ...facts, newest, isNewestTip, parent: this.#deps.parentPin() };
+    this.#setFacts(this.pins.onChosen(facts, activeOf(facts)));
   }
 
-  /** Renders the tip if needed. Without a valid revision, falls back to the one that the cluster records. */
+  #choose(facts: Facts): ReturnType<typeof chooseTarget<LoadedRevision>> {
+    return chooseTarget({ ...facts, ...this.#readLatestFacts(facts) });
+  }
+
+  async #provide(need: TargetNeed, facts: Facts, mayReuse: boolean): Promise<Partial<Facts>> {
+    if (need.type === "last-good") {
+      await this.#loadLastGood();
+      return { newest: this.#newestValid, wasLastGoodRead: true };
+    }
+    const { pinned } = this.#facts;
+    if (need.type === "pinned" && mayReuse && pinned?.revision !== undefined) {
+      if (pinned.at.commit === need.at.commit && pinned.at.inputs === need.at.inputs)
+        return { pinned };
+    }
+    return this.pins.provide(need, facts, this.#isNewestFinal);
+  }
+
+  #readLatestFacts(facts: Facts): LatestFacts {
+    return {
+      tip: { commit: this.#tip, state: this.#tipState },
+      lastSeenTip: this.#lastSeenTip,
+      hasRollbackChanged: this.pins.hasRollbackChanged(facts),
+      awaitsParentCommit: this.#deps.awaitsParentCommit(),
+      isChartProvisional: this.chart.isProvisional,
+    };
+  }
+
+  get #tipState(): Tip["state"] {
+    if (this.#backgroundRender !== undefined) return "rendering";
+    if (this.#deps.errors.has("source")) return "unreadable";
+    if (this.#tip === "") return "not-fetched";
+    if (this.isTipRejected) return "invalid";
+    return this.#newestValid?.commit === this.#tip ? "valid" : "new";
+  }
+
+  get #tipRetryAtMs(): number | undefined {
+    return this.#rejectedTip?.retryAtMs ?? this.chart.retryAtMs;
+  }
+
+  get #active(): LoadedRevision | undefined {
+    return activeOf(this.#facts);
+  }
+
+  /** Whether the last activation chose a pin. Unlike the target, this ignores a newer rollback request. */
+  get #isPinned(): boolean {
+    return findPin(this.#facts) !== undefined;
+  }
+
+  /** Renders the tip if needed. */
   async #loadNewest(isForced = false): Promise<void> {
     // `parent.invalid` describes this stack's own declaration. `isWaiting` means that the
     // declaration refers to an object that has not been read yet.
@@ -454,9 +541,6 @@ export class SourceTracker {
       if (problems === undefined) await this.#tryLoadTip(this.#tip, this.inputs.current);
       else this.#rejectedTip = { commit: this.#tip, problems, retryAtMs: undefined };
     }
-    if (this.#newestValid === undefined && !this.pins.isRollbackRequested) {
-      await this.#loadFallback();
-    }
   }
 
   /** Whether the newest valid revision is the tip, with its present declaration and chart version. */
@@ -467,7 +551,7 @@ export class SourceTracker {
     return commit === this.#tip && inputs === this.inputs.current && isChartFinal && isDeclared;
   }
 
-  async #loadFallback(): Promise<void> {
+  async #loadLastGood(): Promise<void> {
     await this.#tryLoadRecorded();
     if (this.#newestValid === undefined && this.#backgroundRender !== undefined) {
       // Wait for the tip's render: without an active revision there is no drift to revert meanwhile.
@@ -489,7 +573,7 @@ export class SourceTracker {
     return (
       this.#tip === this.#newestValid?.commit &&
       this.#newestValid.inputs === this.inputs.current &&
-      (this.pins.isPinned || this.inputs.isActive) &&
+      (this.#isPinned || this.inputs.isActive) &&
       !this.#mustRerenderTip &&
       !commitsToRecheck.includes(this.#tip)
     );
@@ -513,15 +597,17 @@ export class SourceTracker {
       return;
     }
     this.#backgroundRender = undefined;
-    const isRetryDue = this.#setup.ports.clock.now() >= (this.retryAtMs ?? Infinity);
+    const isRetryDue = this.#setup.ports.clock.now() >= (this.#tipRetryAtMs ?? Infinity);
     if (this.isTipRejected && !isRetryDue && !this.#mustRerenderTip) return;
     this.#mustRerenderTip = false;
-    const rendered = this.#renderer.checkOutTip(commit, inputs);
+    const rendered = this.loader.loadTip(commit, inputs);
     const render = { commit, inputs, rendered, epoch: this.#epoch, isSettled: false };
     await requests.run({
       keys: [],
       waitMs:
-        this.#active === undefined && !this.pins.isRollbackRequested ? FIRST_RENDER_MS : undefined,
+        this.#active === undefined && this.pins.requestedRollback === undefined
+          ? FIRST_RENDER_MS
+          : undefined,
       async send() {
         await Promise.allSettled([rendered]);
         render.isSettled = true;
@@ -531,9 +617,9 @@ export class SourceTracker {
     else if (render.epoch === this.#epoch) this.#backgroundRender = render;
   }
 
-  async #finishTipRender({ commit, inputs, rendered, epoch }: TipRender): Promise<void> {
+  async #finishTipRender({ commit, rendered, epoch }: TipRender): Promise<void> {
     try {
-      if (epoch === this.#epoch) await this.#tryLoad(commit, inputs, rendered, true);
+      if (epoch === this.#epoch) await this.#tryLoad(commit, rendered, true);
     } catch (error) {
       // A cluster read failed. Retry, because this render may have been due to a stale `lookup`.
       this.#mustRerenderTip = true;
@@ -544,22 +630,16 @@ export class SourceTracker {
   }
 
   async #tryLoadApplied(commit: string, inputs: InputOptions): Promise<void> {
-    await this.#tryLoad(commit, inputs, this.#renderer.checkOutApplied(commit, inputs), false);
+    await this.#tryLoad(commit, this.loader.render(commit, inputs), false);
   }
 
   /** Makes a valid checkout the newest revision. Validation errors are reported for the tip only. */
-  async #tryLoad(
-    commit: string,
-    inputs: InputOptions,
-    rendered: Promise<RenderedCheckout>,
-    isTip: boolean,
-  ): Promise<void> {
+  async #tryLoad(commit: string, rendered: Promise<LoadResult>, isTip: boolean): Promise<void> {
     const epoch = this.#epoch;
     try {
-      const { result, release } = await rendered;
-      const loaded = await this.#toLoadedRevision(commit, inputs, { result, release });
+      const result = await rendered;
       if (epoch !== this.#epoch) return;
-      this.#newestValid = loaded ?? this.#newestValid;
+      if (result.ok) this.#newestValid = result.value;
       if (!isTip) return;
       this.#rejectedTip = result.ok
         ? undefined
@@ -572,33 +652,24 @@ export class SourceTracker {
     }
   }
 
-  /** `undefined` if the checkout is invalid. @throws {SourceError} */
-  async #toLoadedRevision(
-    commit: string,
-    inputs: InputOptions,
-    { result, release }: RenderedCheckout,
-  ): Promise<LoadedRevision | undefined> {
-    if (!result.ok) return undefined;
-    const { config, ports } = this.#setup;
-    // A removed child is at its parent's commit, which its own repository may not have.
-    const message = config.parent?.isRemoved ? "" : (await ports.source.readCommit(commit)).message;
-    const inputsId = await this.inputs.idIfUsedBy(inputs, result.value);
-    return { commit, checkout: { ...result.value, message }, inputs, inputsId, release };
-  }
-
-  #setActive(loaded: LoadedRevision | undefined): void {
-    if (loaded === this.#active) return;
-    this.#active = loaded;
-    if (loaded === undefined) this.inputs.deactivate();
-    else this.inputs.activate(loaded);
+  #setFacts(facts: Facts): void {
+    const [before, active] = [this.#active, activeOf(facts)];
+    this.#facts = facts;
+    if (active === undefined) this.inputs.deactivate();
+    else if (active !== before) this.inputs.activate(active);
   }
 
   #deactivate(): void {
-    this.#active = undefined;
+    const { pinned } = this.#facts;
+    this.#setFacts({
+      ...this.#facts,
+      newest: undefined,
+      wasLastGoodRead: true,
+      ...(pinned && { pinned: { ...pinned, revision: undefined } }),
+    });
     this.#newestValid = undefined;
     this.#rejectedTip = undefined;
     this.#backgroundRender = undefined;
-    this.inputs.deactivate();
   }
 
   #optionsOf(inputs: InputOptions): CheckOutOptions {

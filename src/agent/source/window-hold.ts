@@ -8,14 +8,10 @@ import {
   type RolloutRecord,
 } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { ChangedStacks, CommitWithInputs, WindowDecision } from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import {
-  type ChangedStacks,
-  type CommitWithInputs,
-  type Comparer,
-  isKnownUnchanged,
-} from "./comparer.ts";
+import { type Comparer, isKnownUnchanged } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 
 interface Deps {
@@ -36,16 +32,6 @@ interface Candidate extends CommitWithInputs {
   /** Whether a commit trailer let this commit through an ancestor stack's closed window. */
   readonly areAncestorWindowsOverridden: boolean;
 }
-
-export type WindowDecision =
-  | { readonly kind: "open" | "overridden" | "unchanged" }
-  | {
-      readonly kind: "held";
-      /** The commit and inputs at which the stack stays. `undefined` if it has applied nothing yet. */
-      readonly begunRollout: CommitWithInputs | undefined;
-      readonly difference: ChangedStacks;
-      readonly status: WindowHoldStatus;
-    };
 
 /** Decides whether a revision may become active, given the stack's windows. @throws {ClusterError} */
 export async function decideWindow(candidate: Candidate, deps: Deps): Promise<WindowDecision> {

@@ -1,0 +1,101 @@
+import type { StoredRollback } from "../plan/inventory/stored-rollback.ts";
+import type { RollbackStatus, WindowHoldStatus } from "../report/documents/incident-status.ts";
+import type { RolloutRecord } from "../report/documents/rollout-record.ts";
+
+/** A commit, and the id of the inputs (settings and variables) that it is rendered with. */
+export interface CommitWithInputs {
+  readonly commit: string;
+  readonly inputs?: string | undefined;
+}
+
+/**
+ * The stacks, among this one and its descendants, whose content differs between two revisions.
+ * `pending`: children cannot be compared yet, for example while one is starting.
+ * `unknown`: a commit or its inputs cannot be read.
+ */
+export type ChangedStacks = ReadonlySet<string> | "pending" | "unknown";
+
+export type WindowDecision =
+  | { readonly kind: "open" | "overridden" | "unchanged" }
+  | {
+      readonly kind: "held";
+      /** The commit and inputs at which the stack stays. `undefined` if it has applied nothing yet. */
+      readonly begunRollout: CommitWithInputs | undefined;
+      readonly difference: ChangedStacks;
+      readonly status: WindowHoldStatus;
+    };
+
+/** What a parent's declarations were rendered from. */
+export interface DeclarationsOrigin {
+  /** The commit, chart and configured settings. Unlike `inputs`, they do not depend on the cluster. */
+  readonly declared: readonly unknown[];
+  readonly inputs: string | undefined;
+}
+
+/** What a parent passes on to its children about its pin. */
+export interface PinForChildren {
+  /**
+   * Set if the parent is at a rollback's target: when the rollback was requested or, once it has
+   * ended, when its rollout began. In RFC 3339.
+   */
+  readonly rolledBackAt?: string | undefined;
+  /** Absent once the rollback has ended, even if the parent is still at the rollback's target. */
+  readonly rollback?: RollbackStatus | undefined;
+  /** With `rolledBackAt`: the rollouts that the rollback undoes, newest first. */
+  readonly undone?: readonly Pick<RolloutRecord, "commit" | "start">[] | undefined;
+  /** Set while a window holds a revision. `stacks` are those that it is known to change. */
+  readonly window?: { readonly status: WindowHoldStatus; readonly stacks: ReadonlySet<string> };
+  /** Whether a commit trailer let the revision roll out although the windows were closed. */
+  readonly overrodeWindow?: boolean;
+  readonly origin?: DeclarationsOrigin | undefined;
+}
+
+/** The newest fetched commit, and what has come of it. */
+export interface Tip {
+  /** Empty until a fetch succeeds, at a start and after a change of leader. */
+  readonly commit: string;
+  /**
+   * `rendering`: a slow render continues in the background. `unreadable`: Git or a registry fails,
+   * or the parent has no commit to pass on. `invalid` includes a chart without a known version.
+   */
+  readonly state: "not-fetched" | "new" | "rendering" | "valid" | "invalid" | "unreadable";
+}
+
+/** What a stack knew when it last activated a revision. Optional facts answer a `TargetNeed`. */
+export interface ActivationFacts<Revision> {
+  readonly stack: {
+    readonly name: string;
+    readonly parent?: { readonly name: string; readonly sharesCommit: boolean } | undefined;
+  };
+  /** The newest valid revision: the tip, or else the last good one. */
+  readonly newest: Revision | undefined;
+  readonly isNewestTip: boolean;
+  readonly isSuspended: boolean;
+  readonly rollback: StoredRollback | undefined;
+  /** The stack's rollouts, newest first. */
+  readonly rollouts: readonly RolloutRecord[];
+  /** From the parent's record: the pin that came with the stack's commit and declaration. */
+  readonly parent: PinForChildren | undefined;
+  readonly wasLastGoodRead?: true;
+  readonly window?: WindowDecision;
+  /** `pin` is set if the stack's ref may resolve to another commit since the agent's upgrade. */
+  readonly upgrade?: { readonly pin: CommitWithInputs | undefined };
+  /** `revision` is `undefined` if the pinned revision is neither stored nor can be rendered. */
+  readonly pinned?: { readonly at: CommitWithInputs; readonly revision: Revision | undefined };
+  readonly origin?: DeclarationsOrigin | undefined;
+}
+
+/** What may change at any time, also while a pass writes. */
+export interface LatestFacts {
+  readonly tip: Tip;
+  /** The last fetched commit, which outlives a change of leader. `undefined` before any fetch. */
+  readonly lastSeenTip: string | undefined;
+  /** Whether a rollback was requested or has ended since the activation. */
+  readonly hasRollbackChanged: boolean;
+  /** Whether an ancestor has fetched a commit that may change this stack, but has not passed it on. */
+  readonly awaitsParentCommit: boolean;
+  /** Whether the first check of a chart's version range is still running. */
+  readonly isChartProvisional: boolean;
+}
+
+export interface SourceFacts<Revision> extends ActivationFacts<Revision>, LatestFacts {}

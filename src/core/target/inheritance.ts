@@ -1,0 +1,112 @@
+import type { StoredRollback } from "../plan/inventory/stored-rollback.ts";
+import type { RollbackStatus } from "../report/documents/incident-status.ts";
+import type { RolloutRecord } from "../report/documents/rollout-record.ts";
+import type { ActivationFacts, PinForChildren, WindowDecision } from "./facts.ts";
+
+type Facts = ActivationFacts<{ readonly commit: string }>;
+
+/**
+ * The rollback and window that apply to a stack, its own or its ancestors'. Its children inherit them.
+ * @param commit The commit that the stack runs.
+ */
+export function findPinForChildren(
+  facts: Facts,
+  commit: string | undefined,
+  isAtTip: boolean,
+): PinForChildren {
+  const { rollback, rollouts, window, origin } = facts;
+  const ownRollback = rollback && { rolledBackAt: rollback.since, rollback: statusOf(rollback) };
+  const rolledBack: PinForChildren | undefined =
+    ownRollback ?? (isAtTip ? inheritRollback(facts, commit) : findEndedRollback(rollouts, commit));
+  const windowHold = window?.kind === "held" ? windowHoldOf(window) : inheritWindow(facts);
+  const undone =
+    rolledBack && (rolledBack.undone ?? findUndone(rollouts, commit, rolledBack.rolledBackAt));
+  return {
+    ...(rolledBack && { ...rolledBack, undone }),
+    ...(windowHold && { window: windowHold }),
+    overrodeWindow: window?.kind === "overridden",
+    origin,
+  };
+}
+
+/**
+ * The parent's rollback, if this child follows it. A child with its own repository or ref follows
+ * only to a commit that it rolled out before that rollback, or in a rollback.
+ */
+export function inheritRollback(
+  { stack, parent, rollouts }: Pick<Facts, "stack" | "parent" | "rollouts">,
+  commit: string | undefined,
+): PinForChildren | undefined {
+  const { rolledBackAt, rollback, undone } = parent ?? {};
+  if (rolledBackAt === undefined || stack.parent === undefined) return undefined;
+  const follows =
+    stack.parent.sharesCommit ||
+    rollouts.some(
+      (each) =>
+        each.commit === commit && (each.start <= rolledBackAt || each.trigger === "rollback"),
+    );
+  if (!follows) return undefined;
+  const inheritedFrom = rollback?.inheritedFrom ?? stack.parent.name;
+  return { rolledBackAt, rollback: rollback && { ...rollback, inheritedFrom }, undone };
+}
+
+/**
+ * The rollout that a child ran when its parent was last at the target of its rollback. A child
+ * stays at the last commit that changed it, so that rollout may be of an earlier commit.
+ */
+export function findRolloutBefore(
+  undone: NonNullable<PinForChildren["undone"]>,
+  rollouts: readonly RolloutRecord[],
+): RolloutRecord | undefined {
+  const firstUndone = undone.at(-1);
+  return rollouts.find(
+    ({ commit, start }) =>
+      firstUndone === undefined ||
+      (start < firstUndone.start && !undone.some((each) => each.commit === commit)),
+  );
+}
+
+/**
+ * Treats an ended rollback as in effect while its rollout is the newest and its commit is active.
+ * The stack would otherwise run the old hooks, and prune the data that the rollback kept.
+ */
+function findEndedRollback(
+  [newest]: readonly RolloutRecord[],
+  commit: string | undefined,
+): PinForChildren | undefined {
+  const isAtRolledBackRevision = newest?.trigger === "rollback" && newest.commit === commit;
+  return isAtRolledBackRevision ? { rolledBackAt: newest.start } : undefined;
+}
+
+/** `undefined` if the history no longer has the rollout of `commit`. */
+function findUndone(
+  rollouts: readonly RolloutRecord[],
+  commit: string | undefined,
+  rolledBackAt = "",
+): PinForChildren["undone"] {
+  const earlier = rollouts.filter(
+    (each) => each.commit !== commit || each.trigger !== "rollback" || each.start < rolledBackAt,
+  );
+  const index = earlier.findIndex((each) => each.commit === commit && each.outcome === "succeeded");
+  if (index < 0) return undefined;
+  return earlier.slice(0, index).map((each) => ({ commit: each.commit, start: each.start }));
+}
+
+function inheritWindow({ stack, parent }: Facts): PinForChildren["window"] {
+  if (parent?.window === undefined || stack.parent === undefined) return undefined;
+  const status = { inheritedFrom: stack.parent.name, ...parent.window.status };
+  return { ...parent.window, status };
+}
+
+function windowHoldOf({
+  status,
+  difference,
+}: Extract<WindowDecision, { kind: "held" }>): PinForChildren["window"] {
+  if (difference === "pending") return undefined;
+  return { status, stacks: difference === "unknown" ? new Set() : difference };
+}
+
+function statusOf(rollback: StoredRollback): RollbackStatus {
+  const { toInputs: _, fromInputs: __, seen: ___, ...status } = rollback;
+  return status;
+}
