@@ -28,10 +28,11 @@ import {
 } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { buildCheckOutOptions, type CheckOutOptions } from "../source/checkout.ts";
+import type { CheckOutOptions } from "../source/checkout.ts";
 import { InputSources } from "../source/input-sources.ts";
+import { StackInputs } from "../source/inputs.ts";
 import { selectSource } from "../source/render/files.ts";
-import { openSourceCache } from "../source/render/source-cache.ts";
+import { StackRenderer, toRenderable } from "../source/stack-renderer.ts";
 import { type DraftCommit, readEditable } from "./draft-commit.ts";
 import { SharedFiles } from "./shared-files.ts";
 
@@ -206,11 +207,11 @@ async function findParentBuild({
   if (parent?.tool === undefined || !parent.sharesCommit) return undefined;
   if (config === undefined || config.applicationSet !== undefined) return undefined;
   const setup = child.readOnlySetupOf(config, { openOtherSource: () => source });
-  const options = {
-    ...buildCheckOutOptions(setup, { ...setup.ports, source, cache: openSourceCache() }),
-    ...(await new InputSources(config, setup.ports.cluster).read()),
-    release: undefined,
-  };
+  const { options } = new StackRenderer(toRenderable(setup), {
+    kind: "trial",
+    inputs: await new InputSources(config, setup.ports.cluster).read(),
+    running: (await new StackInputs(setup).readLastApplied())?.options,
+  });
   const { plain, builds } = await selectSource(revision, {
     ...options,
     markers: setup.renderers.flatMap((each) => each.markers),

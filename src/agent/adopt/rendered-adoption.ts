@@ -35,11 +35,10 @@ import { invariant } from "../../core/model/base/invariant.ts";
 import { isJsonEqual, parseStrictJson, valueAt } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { buildCheckOutOptions } from "../source/checkout.ts";
 import type { InputOptions } from "../source/inputs.ts";
 import { selectSource } from "../source/render/files.ts";
 import { valuesPath } from "../source/render/published-chart.ts";
-import { openSourceCache } from "../source/render/source-cache.ts";
+import { StackRenderer, toRenderable } from "../source/stack-renderer.ts";
 import { DeclarationEditor } from "./declaration.ts";
 import { DraftCommit } from "./draft-commit.ts";
 import { SharedFiles } from "./shared-files.ts";
@@ -76,14 +75,12 @@ export interface RenderedAdoption<D extends AdoptableDrift> extends Adoption<D> 
 export async function adoptRenderedDrift<D extends AdoptableDrift>(
   request: RenderedAdoptionRequest<D>,
 ): Promise<RenderedAdoption<D>> {
-  const { setup, source, revision, drifts } = request;
+  const { setup, source, revision, drifts, inputs } = request;
   if (drifts.length === 0) {
     return { files: new Map(), edited: [], unadopted: [], hadTransientError: false };
   }
-  const options = {
-    ...buildCheckOutOptions(setup, { ...setup.ports, source, cache: openSourceCache() }),
-    ...request.inputs,
-  };
+  const purpose = { kind: "trial", inputs, running: inputs } as const;
+  const { options } = new StackRenderer(toRenderable(setup, source), purpose);
   const markers = setup.renderers.flatMap((each) => each.markers);
   const { builds } = await selectSource(revision, { ...options, markers });
   const entries = await source.readRepositoryTree(revision);

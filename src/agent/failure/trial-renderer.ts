@@ -1,8 +1,9 @@
 import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { buildCheckOutOptions, type CheckOutOptions } from "../source/checkout.ts";
+import type { CheckOutOptions } from "../source/checkout.ts";
 import { type ParsedContent, readContent } from "../source/render/content.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
+import { StackRenderer, toRenderable } from "../source/stack-renderer.ts";
 import type { RegisteredStack } from "../stacks/registry.ts";
 
 /** The entries of a repository by path. */
@@ -22,12 +23,11 @@ export class TrialRenderer {
     uncommittedTexts: ReadonlyMap<string, string>,
   ) {
     const { source, commit } = repository;
-    this.#options = {
-      // A separate cache, so that trials do not evict the stack's own renders.
-      ...buildCheckOutOptions(setup, { ...setup.ports, source, cache: openSourceCache() }),
-      ...inputs.current,
-      release: undefined,
-    };
+    this.#options = new StackRenderer(toRenderable(setup, source), {
+      kind: "trial",
+      inputs: inputs.current,
+      running: inputs.activeOptions,
+    }).options;
     this.#uncommittedTexts = uncommittedTexts;
     this.#commit = commit;
   }

@@ -1,29 +1,21 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
 import {
   findVersionToKeep,
   hasFloatingVersion,
 } from "../../core/manifests/render/published-chart.ts";
+import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { EMPTY_STORED_STATE, readStoredState } from "../../core/plan/inventory/state-config-map.ts";
-import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import type { ScopedCluster } from "../runtime/access/scoped-cluster.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import {
-  buildCheckOutOptions,
-  type CheckOutOptions,
-  type CheckOutResult,
-  type Checkout,
-  checkOut,
-  readManifests,
-} from "../source/checkout.ts";
+import type { CheckOutResult, Checkout } from "../source/checkout.ts";
 import { clusterSourcesOf, InputSources } from "../source/input-sources.ts";
 import { StackInputs } from "../source/inputs.ts";
 import { ReleaseRenderer } from "../source/release-renderer.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
+import { type RenderableStack, StackRenderer } from "../source/stack-renderer.ts";
 import { readStateObject } from "../state/store.ts";
 import type { SecretCollector } from "./secrets.ts";
 
@@ -38,9 +30,8 @@ export const NO_CHECKOUT_REASONS = {
 export class StackCheckout {
   readonly #setup: StackSetup;
   readonly #stack: StackConfig;
-  readonly #renderers: readonly Renderer[];
+  readonly #tools: Pick<RenderableStack, "renderers" | "cache">;
   readonly #secrets: SecretCollector;
-  readonly #cache = openSourceCache();
   #checkout: Checkout | undefined;
   #tip = "";
   #fault: string | undefined;
@@ -51,7 +42,7 @@ export class StackCheckout {
     this.#setup = setup;
     this.#secrets = secrets;
     this.#stack = stack;
-    this.#renderers = setup.openRenderers(stack);
+    this.#tools = { renderers: setup.openRenderers(stack), cache: openSourceCache() };
   }
 
   /** The checkout of the tip, if the last refresh could read it and found it valid. */
@@ -102,22 +93,9 @@ export class StackCheckout {
   }
 
   async #read(source: SourcePort, tip: string): Promise<Checkout | undefined> {
-    const { clock } = this.#setup.ports;
-    const cluster = this.#setup.clusterFor(this.#stack);
-    const inputs = await new InputSources(this.#stack, cluster).read();
-    const baseOptions = buildCheckOutOptions(
-      { ...this.#setup.idsOf(this.#stack), config: this.#stack, renderers: this.#renderers },
-      { source, cache: this.#cache, cluster, clock },
-    );
-    const options = { ...baseOptions, ...inputs };
     let foundSecrets: readonly string[] = [];
-    const result = await this.#checkOut(tip, cluster, {
-      ...(this.#setup.isUnmerged === true
-        ? withPlaceholders(options, this.#setup.ports.digest)
-        : options),
-      onSecrets: (secretValues) => {
-        foundSecrets = secretValues;
-      },
+    const result = await this.#checkOut(source, tip, (values) => {
+      foundSecrets = values;
     });
     const manifests = result.ok ? result.value.desired.manifests : undefined;
     this.#secrets.collect(this.#stack.name, {
@@ -133,38 +111,36 @@ export class StackCheckout {
     return result.value;
   }
 
-  /**
-   * Checks out the tip at the Helm revision that the stack's leader would choose. A chart's version
-   * range resolves to the version that the leader stored, or else through the chart repository.
-   */
+  /** Checks out the tip at the Helm revision that the stack's leader would choose. */
   async #checkOut(
+    source: SourcePort,
     tip: string,
-    cluster: ScopedCluster,
-    baseOptions: CheckOutOptions,
+    onSecrets: (values: readonly string[]) => void,
   ): Promise<CheckOutResult> {
-    const ports = { ...this.#setup.ports, cluster };
-    const setup = { ...this.#setup.idsOf(this.#stack), config: this.#stack, ports };
+    const config = this.#stack;
+    const ports = { ...this.#setup.ports, cluster: this.#setup.clusterFor(config) };
+    const setup = { ...this.#setup.idsOf(config), config, ports };
+    const { cluster, clock, digest } = ports;
+    const { stateId } = setup;
     this.#inputs ??= new StackInputs(setup);
-    const { chart } = baseOptions.helm;
-    const version =
-      chart && hasFloatingVersion(chart)
-        ? findVersionToKeep(chart, await this.#inputs.readAppliedChart())
-        : undefined;
-    const options =
-      chart && version
-        ? { ...baseOptions, helm: { ...baseOptions.helm, chart: { ...chart, version } } }
-        : baseOptions;
-    if (this.#setup.isUnmerged === true) return checkOut(tip, options);
-    const renderer = new ReleaseRenderer(setup, {
+    const { helm, ...resolved } = await new InputSources(config, cluster).read();
+    const inputs = { ...resolved, helm: await withAppliedVersion(helm, this.#inputs), onSecrets };
+    const isUnmerged = this.#setup.isUnmerged === true;
+    const renderer = new StackRenderer(
+      { ...this.#tools, config, source, cluster, stateId, now: () => clock.now() },
+      isUnmerged ? { kind: "unmerged", inputs, digest } : { kind: "live", inputs },
+    );
+    if (isUnmerged) return renderer.render(tip);
+    const releaseRenderer = new ReleaseRenderer(setup, {
       inputs: this.#inputs,
       async readState() {
-        const live = await readStateObject(ports.agentCluster, setup.stateId);
+        const live = await readStateObject(ports.agentCluster, stateId);
         return live === undefined ? EMPTY_STORED_STATE : readStoredState(live);
       },
-      checkOut: async (commit, inputs) => checkOut(commit, { ...options, ...inputs }),
-      readManifests: async (commit, inputs) => readManifests(commit, { ...options, ...inputs }),
+      checkOut: async (...request) => renderer.render(...request),
+      readManifests: async (...request) => renderer.readManifests(...request),
     });
-    return (await renderer.checkOutTip(tip, options)).result;
+    return (await releaseRenderer.checkOutTip(tip, renderer.options)).result;
   }
 
   #warn(code: string, message: string): void {
@@ -173,6 +149,14 @@ export class StackCheckout {
     }
     this.#lastWarning = message;
   }
+}
+
+/** A version range resolves to the version that the leader stored, or else through the chart repository. */
+async function withAppliedVersion(helm: HelmSettings, inputs: StackInputs): Promise<HelmSettings> {
+  const { chart } = helm;
+  if (chart === undefined || !hasFloatingVersion(chart)) return helm;
+  const version = findVersionToKeep(chart, await inputs.readAppliedChart());
+  return version === undefined ? helm : { ...helm, chart: { ...chart, version } };
 }
 
 /** Describes only the first error, because the stack's own leader reports them all. */

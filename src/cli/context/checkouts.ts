@@ -1,17 +1,9 @@
 import { checkOutAsInstallAndUpgrade } from "../../agent/operations/install/charts.ts";
 import { ScopedCluster } from "../../agent/runtime/access/scoped-cluster.ts";
-import {
-  type CheckOutOptions,
-  type CheckOutResult,
-  checkOut,
-  checkOutSettingsOf,
-} from "../../agent/source/checkout.ts";
-import {
-  clusterSourcesOf,
-  InputSources,
-  resolveOffline,
-} from "../../agent/source/input-sources.ts";
+import type { CheckOutResult } from "../../agent/source/checkout.ts";
+import { clusterSourcesOf, InputSources } from "../../agent/source/input-sources.ts";
 import { openSourceCache } from "../../agent/source/render/source-cache.ts";
+import { type RenderableStack, StackRenderer } from "../../agent/source/stack-renderer.ts";
 import { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { isWithin } from "../../core/manifests/files/source-tree.ts";
@@ -72,16 +64,10 @@ export async function checkOutOffline(
 ): Promise<CheckOutResult> {
   const problems = stack.parent?.invalid?.problems;
   if (problems !== undefined) return { ok: false, problems, skippedInputs: [] };
-  const source = context.openSource(config, stack, preview);
-  const options = checkOutOptionsOf(stack, config, context, {
-    source,
-    ...resolveOffline(stack),
-    capabilities: async () => undefined,
-    assumedApiVersions: apiVersions,
-    findScopes: async () => () => undefined,
-  });
+  const renderable = openRenderable(stack, config, context, preview);
+  const renderer = new StackRenderer(renderable, { kind: "offline", apiVersions });
   return withSourceErrorsAsProblems(stack, async () =>
-    withTip(source, async (tip) => checkOut(tip, options)),
+    withTip(renderable.source, async (tip) => renderer.render(tip)),
   );
 }
 
@@ -136,20 +122,20 @@ export async function checkOutForCluster(
   const problems = stack.parent?.invalid?.problems;
   if (problems !== undefined) return { ok: false, problems };
   const inspector = await context.inspect(config);
-  const resources = await inspector.listResources();
-  const scopes = new Map(
-    resources.map((each) => [kindKey(each), each.isNamespaced ? "namespaced" : "cluster"] as const),
-  );
-  const options = checkOutOptionsOf(stack, config, context, {
-    ...(await new InputSources(stack, inspector.clusterAs(stack.serviceAccount)).read()),
-    source: context.openSource(config, stack, preview),
-    capabilities: async () => inspector.cluster.readCapabilities(false),
-    findScopes: async () => (kind) => scopes.get(kindKey(kind)),
-  });
+  const resources = new Map((await inspector.listResources()).map((each) => [kindKey(each), each]));
+  const inputs = await new InputSources(stack, inspector.clusterAs(stack.serviceAccount)).read();
+  const renderable: RenderableStack = {
+    ...openRenderable(stack, config, context, preview),
+    cluster: {
+      readCapabilities: async (isFresh) => inspector.cluster.readCapabilities(isFresh),
+      findKind: async (kind) => resources.get(kindKey(kind)),
+    },
+  };
+  const renderer = new StackRenderer(renderable, { kind: "live", inputs });
   const cluster = new ScopedCluster(inspector.cluster, new AccessPolicy(config, stack), []);
-  return withTip(options.source, async (tip) =>
+  return withTip(renderable.source, async (tip) =>
     checkOutAsInstallAndUpgrade(stack, cluster, async (release) =>
-      withSourceErrorsAsProblems(stack, async () => checkOut(tip, { ...options, release })),
+      withSourceErrorsAsProblems(stack, async () => renderer.render(tip, { release })),
     ),
   );
 }
@@ -166,32 +152,22 @@ async function withTip<Result>(
   }
 }
 
-function checkOutOptionsOf(
+function openRenderable(
   stack: StackConfig,
   config: AgentConfig,
   context: CommandContext,
-  inputs: Pick<
-    CheckOutOptions,
-    | "source"
-    | "helm"
-    | "secrets"
-    | "variables"
-    | "capabilities"
-    | "assumedApiVersions"
-    | "findScopes"
-  >,
-): CheckOutOptions {
+  preview: PreviewSource | undefined,
+): RenderableStack {
   const cache = openSourceCache();
   const renders = context.renders?.get(stack.name) ?? cache.renders;
   context.renders?.set(stack.name, renders);
   return {
-    ...checkOutSettingsOf(stack),
-    ...inputs,
+    config: stack,
+    source: context.openSource(config, stack, preview),
     cache: { ...cache, renders },
     renderers: context.openRenderers(config, stack),
     now: context.now,
     policy: new AccessPolicy(config, stack),
-    ownObjects: new Set(),
   };
 }
 

@@ -17,6 +17,7 @@ const FORGE = { forge: "gitea", tokenFile: "/token" };
 export async function runFailingParent(
   files: Parameters<typeof runParent>[0],
   settings: JsonObject = {},
+  chartRenderer = CHART_RENDERER,
 ) {
   const manager = runFakeManager();
   const { cluster, hooks } = manager;
@@ -33,7 +34,7 @@ export async function runFailingParent(
     close: async () => undefined,
   };
   hooks.portsOf = () => ({ pullRequests: forge, receivers: [receiver] });
-  hooks.renderers = [...PLAIN_RENDERERS, CHART_RENDERER];
+  hooks.renderers = [...PLAIN_RENDERERS, chartRenderer];
   const onFailure = { pullRequest: true, rollback: true, after: "30s" };
   const agent = await runParent(
     files,

@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from "node:util";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { describeRef } from "../../../core/config/git/ref.ts";
 import { isWithin } from "../../../core/manifests/files/source-tree.ts";
-import { withPlaceholders } from "../../../core/manifests/inputs/placeholders.ts";
 import { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
@@ -20,20 +19,13 @@ import type { SourcePort } from "../../../ports/source-port.ts";
 import { addDiffs } from "../../reconcile/planning/diffs.ts";
 import { Reconciler } from "../../reconcile/reconciler.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
-import {
-  buildCheckOutOptions,
-  type CheckOutOptions,
-  type CheckOutResult,
-  type Checkout,
-  checkOut,
-  readManifests,
-} from "../../source/checkout.ts";
+import type { CheckOutOptions, CheckOutResult, Checkout } from "../../source/checkout.ts";
 import type { InputOptions } from "../../source/inputs.ts";
 import type { ReleaseRevision } from "../../source/release/release.ts";
 import { findChildFolders } from "../../source/render/declarations.ts";
 import { selectSource } from "../../source/render/files.ts";
 import { readInputKeys } from "../../source/render/outputs.ts";
-import { openSourceCache } from "../../source/render/source-cache.ts";
+import { type RenderInputs, StackRenderer, toRenderable } from "../../source/stack-renderer.ts";
 import { type RegisteredStack, StackRegistry } from "../../stacks/registry.ts";
 import { PreviewRelease } from "./release.ts";
 import type { DeclaredInputs, PlaceholderBase } from "./settings.ts";
@@ -138,8 +130,8 @@ export interface StacksAfterMerge
 export class PreviewPlanner {
   readonly #stack: StackToPlan;
   readonly #ports: PreviewPorts;
-  readonly #mergedOptions: CheckOutOptions;
-  readonly #activeOptions: CheckOutOptions;
+  readonly #merged: StackRenderer;
+  readonly #active: StackRenderer;
   readonly #baseState: DesiredState | undefined;
   readonly #release: PreviewRelease;
   readonly #activeRenders = new Map<CheckOutOptions["release"], RenderResult | undefined>();
@@ -156,47 +148,42 @@ export class PreviewPlanner {
       setup: baseline?.stack.setup ?? setup,
       inputs: running?.inputs.current ?? inputs,
     };
-    this.#activeOptions = this.#buildOptions(base.setup, baseline?.source ?? source, base.inputs);
-    this.#mergedOptions = inputs ? this.#buildOptions(setup, source, inputs) : this.#activeOptions;
+    this.#active = this.#openRenderer(base.setup, baseline?.source ?? source, base.inputs);
+    this.#merged = inputs ? this.#openRenderer(setup, source, inputs) : this.#active;
   }
 
   get #isRemoved(): boolean {
     return this.#stack.setup.config.parent?.isRemoved === true;
   }
 
-  #buildOptions(
+  #openRenderer(
     setup: StackSetup,
     source: SourcePort,
-    inputs?: Partial<InputOptions>,
-  ): CheckOutOptions {
+    { variables, capabilities, helm, secrets }: Partial<InputOptions> = {},
+  ): StackRenderer {
     const { digest } = setup.ports;
-    const {
-      variables = { ok: true, value: undefined },
-      capabilities,
-      helm,
-      secrets,
-    } = inputs ?? {};
-    const options: CheckOutOptions = {
-      ...buildCheckOutOptions(
-        { ...setup, renderers: this.#ports.openRenderers(setup.config) },
-        { ...setup.ports, source, cache: openSourceCache() },
-      ),
+    const inputs = {
+      ...(variables && { variables }),
       ...(capabilities && { capabilities }),
       ...(helm && { helm }),
       ...(secrets && { secrets }),
       // Ignore the errors of an invalid declaration: a running child keeps the settings of its last valid
       // one.
       declarationProblems: undefined,
-      release: this.#release.next,
-      variables,
       digests: async () => ({ plain: digest, keyed: digest }),
     };
-    return withPlaceholders(options, digest);
+    return new StackRenderer(
+      { ...toRenderable(setup, source), renderers: this.#ports.openRenderers(setup.config) },
+      { kind: "unmerged", inputs, digest, release: this.#release.next },
+    );
   }
 
   /** A key for the render inputs at the tip, computed without rendering. */
   async readTipInputKey(): Promise<string> {
-    this.#tipInputKey ??= await this.#inputKeyOf(this.#stack.tip ?? "", this.#mergedOptions.source);
+    this.#tipInputKey ??= await this.#inputKeyOf(
+      this.#stack.tip ?? "",
+      this.#merged.options.source,
+    );
     return this.#tipInputKey;
   }
 
@@ -205,7 +192,7 @@ export class PreviewPlanner {
    * if the merge changes none of them.
    */
   async computeInputKeyIfChanged({ head, sourceAt }: Merge): Promise<string | undefined> {
-    const { path, variables } = this.#mergedOptions;
+    const { path, variables } = this.#merged.options;
     const tipInputKey = await this.readTipInputKey();
     const mergedInputKey = await this.#inputKeyOf(head, sourceAt(path));
     return mergedInputKey === tipInputKey
@@ -217,7 +204,7 @@ export class PreviewPlanner {
   async render(merge: Merge): Promise<Renders> {
     const { setup, baseline } = this.#stack;
     if (this.#isRemoved) {
-      const merged = await this.#render(merge.head, this.#mergedOptions);
+      const merged = await render(this.#merged, merge.head);
       return { active: undefined, merged, isInstall: false };
     }
     const { log } = (baseline?.stack.setup ?? setup).ports;
@@ -256,12 +243,10 @@ export class PreviewPlanner {
     // which the pull request may fix.
     const { inputs, pins } = stack?.source ?? {};
     const chart = (pins?.isPinned ? inputs?.current : inputs?.activeOptions)?.helm.chart;
-    const helm = { ...this.#activeOptions.helm, chart };
+    const helm = { ...this.#active.options.helm, chart };
     const active =
       this.#activeRenders.get(release) ??
-      (commit === undefined
-        ? undefined
-        : await this.#render(commit, { ...this.#activeOptions, release, helm }));
+      (commit === undefined ? undefined : await render(this.#active, commit, { release, helm }));
     this.#activeRenders.set(release, active);
     return active;
   }
@@ -272,10 +257,10 @@ export class PreviewPlanner {
   ): Promise<Omit<Renders, "isInstall">> {
     const active = await this.#renderActive(release);
     if (active?.ok === false) return { active, merged: active };
-    const source = merge.sourceAt(this.#mergedOptions.path);
+    const source = merge.sourceAt(this.#merged.options.path);
     return {
       active,
-      merged: await this.#render(merge.head, { ...this.#mergedOptions, source, release }),
+      merged: await render(this.#merged, merge.head, { source, release }),
     };
   }
 
@@ -327,7 +312,7 @@ export class PreviewPlanner {
   }
 
   async #inputKeyOf(commit: string, source: SourcePort): Promise<string> {
-    const options = { ...this.#mergedOptions, source };
+    const options = { ...this.#merged.options, source };
     try {
       const markers = options.renderers.flatMap((each) => each.markers);
       const { declaredChildPaths = [], setup } = this.#stack;
@@ -344,26 +329,6 @@ export class PreviewPlanner {
       return setup.ports.digest(JSON.stringify([keys.toSorted(), problems, ...folders]));
     } catch (error) {
       return asValidationError(error, options.path).what;
-    }
-  }
-
-  async #render(commit: string, options: CheckOutOptions): Promise<RenderResult> {
-    let placeholders: readonly string[] = [];
-    try {
-      const result = await checkOut(commit, {
-        ...options,
-        onSecrets: (values) => {
-          placeholders = values;
-        },
-      });
-      return { ...result, placeholders };
-    } catch (error) {
-      return {
-        ok: false,
-        problems: [asValidationError(error, options.path)],
-        skippedInputs: [],
-        placeholders,
-      };
     }
   }
 
@@ -438,7 +403,7 @@ export class PreviewPlanner {
       );
     return hasNoPendingChange && revision === this.#baseState?.revision
       ? this.#baseState.manifests
-      : readManifests(commit, this.#activeOptions);
+      : this.#active.readManifests(commit);
   }
 
   /** The stack's setup without anything that publishes, decrypts or sends credentials. */
@@ -454,7 +419,7 @@ export class PreviewPlanner {
         : ownSetup.readOnlySetupOf(ownSetup.config, {
             stacks,
             openRenderers,
-            openOtherSource: () => this.#mergedOptions.source,
+            openOtherSource: () => this.#merged.options.source,
           });
     const { cluster, agentCluster, clock, log, digest, contentKeys } = setup.ports;
     const stackSource = setup.config.source;
@@ -467,12 +432,12 @@ export class PreviewPlanner {
       concurrency: Math.min(setup.concurrency, CONCURRENCY),
       config: {
         ...setup.config,
-        helm: { ...this.#mergedOptions.helm, valuesFrom: undefined },
+        helm: { ...this.#merged.options.helm, valuesFrom: undefined },
         substitute: undefined,
         dependsOn: undefined,
         promote: undefined,
       },
-      renderers: this.#mergedOptions.renderers,
+      renderers: this.#merged.options.renderers,
       openRenderers,
       openOtherSource: (otherStack) =>
         otherStack.source.url === stackSource.url &&
@@ -501,6 +466,23 @@ export class PreviewPlanner {
 
 export function reviewWithProblems(problems: readonly Problem[]): Review {
   return reviewPlan({ ...emptyStatus(""), problems });
+}
+
+async function render(
+  renderer: StackRenderer,
+  commit: string,
+  inputs?: RenderInputs,
+): Promise<RenderResult> {
+  let placeholders: readonly string[] = [];
+  function onSecrets(values: readonly string[]): void {
+    placeholders = values;
+  }
+  try {
+    return { ...(await renderer.render(commit, { ...inputs, onSecrets })), placeholders };
+  } catch (error) {
+    const problems = [asValidationError(error, renderer.options.path)];
+    return { ok: false, problems, skippedInputs: [], placeholders };
+  }
 }
 
 /**

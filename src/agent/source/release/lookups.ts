@@ -102,6 +102,11 @@ export class Lookups implements LookupPort {
     return new Lookups(this.#options, responses);
   }
 
+  /** A copy for renders that are never applied. A denied request finds nothing in it. */
+  copyForTrial(): Lookups {
+    return new Lookups({ ...this.#options, toleratesDenials: true }, this.responses);
+  }
+
   async #readLive(request: LookupRequest): Promise<Lookup> {
     const { reader, where, toleratesDenials } = this.#options;
     const response = await reader.read(request);

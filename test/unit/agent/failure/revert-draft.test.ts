@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
+import { RenderError } from "../../../../src/core/manifests/render/error.ts";
+import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { SOURCE_WITH_CHARTS } from "../../../support/agent/chart-renderer.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
@@ -125,4 +127,44 @@ test("a child that follows a tag opens no pull request, and says why", async () 
     "its source is tag v1, not a branch",
   );
   expect(agent.pulls()).toEqual([]);
+});
+
+test("the revert pull request restores a chart that renders only if `lookup` finds its objects", async () => {
+  const path = "apps/web/values.yaml";
+  let isInstalled = false;
+  const chart: Renderer = {
+    markers: ["Chart.yaml"],
+    async prepare(_, { entries, source }) {
+      const { oid = "" } = (await entries()).find((each) => each.path === path) ?? {};
+      const value = Buffer.from(await source.readBytes(oid)).toString();
+      const text = configMapText("a", value);
+      return {
+        key: value,
+        chartKey: value,
+        accessedPaths: new Set([path]),
+        async run(release) {
+          const request = { apiVersion: "v1", kind: "ConfigMap", namespace: "web", name: "a" };
+          if (isInstalled && ((await release?.lookups?.read(request)) ?? []).length === 0) {
+            throw new RenderError({ where: path, what: "the password is lost", expected: "" });
+          }
+          return [{ path: "apps/web/templates/a.yaml", text, isBuilt: true }];
+        },
+      };
+    },
+  };
+  // A parent's revert is found by trial renders.
+  const files = {
+    "clusters/prod/web.yaml": stackDocument("web", {
+      namespace: "web",
+      createNamespace: true,
+      source: { path: "apps/web" },
+      children: { from: ["lockstep"] },
+    }),
+    "apps/web/Chart.yaml": "name: web",
+    [path]: "1",
+  };
+  const agent = await runFailingParent(files, {}, chart);
+  isInstalled = true;
+  await agent.pushAndWait({ [path]: "bad" });
+  expect(Object.keys(agent.proposed())).toEqual([path]);
 });

@@ -49,3 +49,13 @@ test("an ApplicationSet whose generators fail counts as an application that cann
     stderr: expect.stringContaining("yields 2500 Applications; expected at most 2000 Applications"),
   });
 });
+
+test("a health rule whose CEL expression is invalid is an error, as it is for the agent", async () => {
+  const fake = openFakeStack();
+  fake.source.commit({ "sky.yaml": configMapText("sky", "blue") });
+  const config = ['health: [{ kind: Widget.example.com, cel: { current: "status.(" } }]'];
+  expect(await runFakeCommand(fake, "validate", { config })).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("health rule of Widget.example.com: cel.current"),
+  });
+});
