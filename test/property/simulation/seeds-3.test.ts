@@ -1,8 +1,22 @@
 import { describe, expect, test } from "vitest";
-import { runSeeds, seedRangesOfShard } from "./seeds.ts";
+import { FAMILY, ONE_STACK, runSeeds, seedRangesOfShard } from "./seeds.ts";
 
 describe("no write raises a dependent's version above its target's, and every stack gets in sync once Git satisfies its gates", () => {
-  test.each(seedRangesOfShard(3))("seeds $from to $to", { timeout: 300_000 }, async (range) => {
-    expect(await runSeeds(range)).toEqual([]);
-  });
+  test.each(seedRangesOfShard(ONE_STACK, 3))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(ONE_STACK, range)).toEqual([]);
+    },
+  );
+});
+
+describe("a family obeys windows, rollbacks, suspensions and gates, through renames, restarts and Git outages", () => {
+  test.each(seedRangesOfShard(FAMILY, 3))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(FAMILY, range)).toEqual([]);
+    },
+  );
 });

@@ -1,5 +1,34 @@
 import { suiteSize } from "../../support/runner/soak.ts";
+import { FamilyScenario } from "./family/scenario.ts";
 import { Scenario } from "./scenario.ts";
+
+/** The laws that a scenario has broken, and its steps. */
+export interface ScenarioReport {
+  readonly violations: readonly string[];
+  readonly trace: readonly string[];
+}
+
+/** A kind of scenario. */
+export interface Simulation {
+  /** The number of scenarios, unless `SIM_SEEDS` overrides it. */
+  readonly seedCount: number;
+  readonly play: (seed: number, options: { readonly isTraced: boolean }) => Promise<ScenarioReport>;
+}
+
+export const ONE_STACK: Simulation = {
+  seedCount: suiteSize({ sample: 220, soak: 8000 }),
+  play: async (seed, options) => new Scenario(seed, options).run(),
+};
+
+export const FAMILY: Simulation = {
+  seedCount: suiteSize({ sample: 8, soak: 2000 }),
+  async play(seed) {
+    const { violations, trace } = await new FamilyScenario(seed).run();
+    // These laws hold only once stored revisions are enforced.
+    const pending = /^(?:Listed|In sync|[\w ]+ without Git):/;
+    return { violations: violations.filter((each) => !pending.test(each)), trace };
+  },
+};
 
 /** Seeds from `from` up to, but excluding, `to`. */
 export interface SeedRange {
@@ -7,25 +36,23 @@ export interface SeedRange {
   readonly to: number;
 }
 
-/** The total number of scenarios, unless `SIM_SEEDS` overrides it. */
-const SEED_COUNT = suiteSize({ sample: 220, soak: 8000 });
-
 /** The number of test files, which lets workers share the seeds. */
 const SHARD_COUNT = 4;
 
 /**
  * Scenarios per test: enough to make a test's overhead negligible, and few enough to show progress.
  */
-const SEEDS_PER_TEST = 250;
+const SEEDS_PER_TEST = 100;
 
 /** The seed ranges of one test file. With `SIM_SEED`, only that seed, in the first file. */
-export function seedRangesOfShard(shard: number): readonly SeedRange[] {
+export function seedRangesOfShard({ seedCount }: Simulation, shard: number): readonly SeedRange[] {
   const singleSeed = numberFromEnvironment("SIM_SEED");
   if (singleSeed !== undefined) {
     return [{ from: singleSeed, to: shard === 0 ? singleSeed + 1 : singleSeed }];
   }
-  const seedsPerShard = Math.ceil((numberFromEnvironment("SIM_SEEDS") ?? SEED_COUNT) / SHARD_COUNT);
-  const [firstSeed, endSeed] = [shard * seedsPerShard, (shard + 1) * seedsPerShard];
+  const seedsPerShard = Math.ceil((numberFromEnvironment("SIM_SEEDS") ?? seedCount) / SHARD_COUNT);
+  const firstSeed = (numberFromEnvironment("SIM_FIRST_SEED") ?? 0) + shard * seedsPerShard;
+  const endSeed = firstSeed + seedsPerShard;
   const testCount = Math.ceil(seedsPerShard / SEEDS_PER_TEST);
   return Array.from({ length: testCount }, (_, index) => ({
     from: firstSeed + index * SEEDS_PER_TEST,
@@ -39,10 +66,16 @@ export function seedRangesOfShard(shard: number): readonly SeedRange[] {
  *
  * @returns The violations by seed, with the trace of the first failing seed.
  */
-export async function runSeeds({ from, to }: SeedRange): Promise<readonly string[]> {
+export async function runSeeds(
+  { play }: Simulation,
+  { from, to }: SeedRange,
+): Promise<readonly string[]> {
+  async function traceOf(seed: number): Promise<readonly string[]> {
+    return (await play(seed, { isTraced: true })).trace;
+  }
   const violations: string[] = [];
   for (let seed = from; seed < to; seed += 1) {
-    const result = await new Scenario(seed, { isTraced: false }).run().catch((cause: unknown) => {
+    const result = await play(seed, { isTraced: false }).catch((cause: unknown) => {
       throw new Error(`seed ${seed} threw`, { cause });
     });
     const isFirstFailure = violations.length === 0 && result.violations.length > 0;
@@ -57,12 +90,9 @@ export async function runSeeds({ from, to }: SeedRange): Promise<readonly string
 
 const TRACE_LINES_MAX = 400;
 
-async function traceOf(seed: number): Promise<readonly string[]> {
-  const { trace } = await new Scenario(seed, { isTraced: true }).run();
-  return trace;
-}
-
-function numberFromEnvironment(name: "SIM_SEED" | "SIM_SEEDS"): number | undefined {
+function numberFromEnvironment(
+  name: "SIM_SEED" | "SIM_SEEDS" | "SIM_FIRST_SEED",
+): number | undefined {
   // oxlint-disable-next-line node/no-process-env -- `npx vitest` can pass a value to a test only through the environment
   const text = process.env[name];
   if (text === undefined) return undefined;

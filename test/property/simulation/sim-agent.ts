@@ -9,6 +9,8 @@ import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { SourceError } from "../../../src/core/model/base/errors.ts";
 import { Memos, memoizeByString } from "../../../src/core/model/base/memoize.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
+import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
+import type { SourcePort } from "../../../src/ports/source-port.ts";
 import { FakeReportBranch } from "../../support/agent/fake-report-branch.ts";
 import { FakeSource } from "../../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../../support/agent/plain-renderers.ts";
@@ -123,8 +125,9 @@ export function startAgent(
   return agent;
 }
 
-function portsOf(
-  { port, source }: Pick<SimAgent, "port" | "source">,
+/** The ports of a process that discards its logs and metrics. */
+export function portsOf(
+  { port, source }: { readonly port: ClusterPort; readonly source: SourcePort },
   clock: ClockPort,
 ): StackPorts & Pick<StackSetup, "cryptography"> {
   return {

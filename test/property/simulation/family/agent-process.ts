@@ -1,0 +1,130 @@
+import { hash } from "node:crypto";
+import { contentKeys } from "../../../../src/adapters/digest/digests.ts";
+import { StackManager } from "../../../../src/agent/manager/manager.ts";
+import { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
+import { createSetup } from "../../../../src/agent/runtime/setup.ts";
+import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
+import type { AgentConfig } from "../../../../src/core/config/agent-config.ts";
+import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
+import { Memos } from "../../../../src/core/model/base/memoize.ts";
+import { KnownCredentials } from "../../../../src/core/model/masking/known-credentials.ts";
+import { OutputMask } from "../../../../src/core/model/masking/output-mask.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { ClockPort } from "../../../../src/ports/clock-port.ts";
+import type { LeasePort } from "../../../../src/ports/lease-port.ts";
+import type { SourcePort } from "../../../../src/ports/source-port.ts";
+import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { portsOf } from "../sim-agent.ts";
+import { AGENT_NAMESPACE, type FamilyCluster } from "./cluster.ts";
+
+/** With windows, rollouts may begin only in even minutes. */
+export function parseFamilyConfig(hasWindows: boolean): AgentConfig {
+  const window = { kind: "deny", schedule: "1-59/2 * * * *", duration: "1m", allowOverride: true };
+  const stack = {
+    name: "prod",
+    namespace: "prod",
+    source: { url: "https://git.example/team/prod", path: "prod" },
+    children: { from: ["lockstep"] },
+    apply: { preflight: false },
+    health: [{ kind: "Server.example.org", workloads: "ignored" }],
+    windows: hasWindows ? [window] : undefined,
+  };
+  const file = {
+    cluster: { name: "sim", connect: "kubeconfig" },
+    agent: { namespace: AGENT_NAMESPACE },
+    stacks: [stack],
+  };
+  const parsed = parseConfig(JSON.stringify(file), "agent.config.yaml");
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
+  return parsed.value.config;
+}
+
+/** The real stack manager with its reconcilers, as `lockstep run` starts them. */
+export interface AgentProcess {
+  /** The statuses on the page. */
+  statuses(): readonly StackStatus[];
+  /** Fetches Git, as the schedule does. */
+  poll(): void;
+}
+
+interface ProcessOptions {
+  readonly config: AgentConfig;
+  readonly clock: ClockPort;
+  readonly cluster: FamilyCluster;
+  readonly source: SourcePort;
+  readonly onCrash: (error: unknown) => void;
+}
+
+/** A fixed key makes the names and digests that derive from it the same in each run. */
+const FIXED_KEYS = { k1: Buffer.alloc(32, 1).toString("base64") };
+
+export function startProcess(options: ProcessOptions): AgentProcess {
+  const { config, clock, cluster, source } = options;
+  const ports = {
+    ...portsOf({ port: cluster, source }, clock),
+    contentKeys: { ...contentKeys, generate: () => FIXED_KEYS },
+  };
+  const registry = new StackRegistry();
+  const memos = new Memos();
+  const schedules = new Set<() => void>();
+  const manager = new StackManager({
+    ...ports,
+    mask: new OutputMask(new KnownCredentials()),
+    lease: openLeases(clock),
+    registry,
+    schedule: {
+      repeat(_, callback) {
+        schedules.add(callback);
+        return () => void schedules.delete(callback);
+      },
+    },
+    clusterName: config.cluster.name,
+    agentNamespace: AGENT_NAMESPACE,
+    signal: new AbortController().signal,
+    async open(stack, stacks) {
+      const setup = createSetup(config, stack, {
+        stacks,
+        ports,
+        memos,
+        version: "0.0.0-test",
+        sha256,
+        clusterAs: () => cluster,
+        openRenderers: () => PLAIN_RENDERERS,
+        openOtherSource: () => source,
+      });
+      return { stack: new Reconciler(setup, registry) };
+    },
+    refresh: async () => undefined,
+    onStatus: () => undefined,
+    onStartError: (_, error) => options.onCrash(error),
+    onStopped: () => undefined,
+  });
+  manager.run().catch(options.onCrash);
+  manager.setStacks(config.stacks);
+  return {
+    statuses: () => manager.view.read().stacks.map(({ status }) => status),
+    poll() {
+      for (const callback of schedules) callback();
+    },
+  };
+}
+
+function sha256(text: string): string {
+  return hash("sha256", text, "base64url");
+}
+
+/** The Leases of a replica that has no peers. */
+function openLeases(clock: ClockPort): LeasePort {
+  const held = new Set<string>();
+  return {
+    replicaId: "only",
+    async hold(name) {
+      const isAcquired = !held.has(name);
+      held.add(name);
+      return { kind: "held", renewBeforeMs: clock.now() + 8_000, isAcquired };
+    },
+    release: async (name) => void held.delete(name),
+    remove: async (name) => void held.delete(name),
+    writeHeartbeats: async () => new Map(),
+  };
+}

@@ -1,0 +1,124 @@
+import { hash } from "node:crypto";
+import type { TreeEntry } from "../../../../src/core/manifests/files/source-tree.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import type { CommitRelation, SourcePort } from "../../../../src/ports/source-port.ts";
+import { type FamilyCommit, filesOf, messageOf } from "./history.ts";
+
+/** The remote repository, and what it has seen of the agent. */
+export class SimGitServer {
+  isDown = false;
+  tip: FamilyCommit;
+  /** The tip at the agent's last successful fetch. */
+  fetched: FamilyCommit | undefined;
+  /** When the agent's fetches began to fail. `undefined` if its last one succeeded. */
+  failingSinceMs: number | undefined;
+  readonly commits: FamilyCommit[] = [];
+  readonly trees = new Map<string, readonly TreeEntry[]>();
+  readonly blobs = new Map<string, string>();
+
+  constructor(first: FamilyCommit) {
+    this.tip = first;
+    this.push(first);
+  }
+
+  push(commit: FamilyCommit): void {
+    const entries = [...filesOf(commit)].map(([path, text]): TreeEntry => {
+      const oid = hash("sha1", text);
+      this.blobs.set(oid, text);
+      return { path, kind: "file", oid };
+    });
+    this.trees.set(commit.id, entries);
+    this.commits.push(commit);
+    this.tip = commit;
+  }
+
+  find(id: string): FamilyCommit | undefined {
+    return this.commits.find((commit) => commit.id === id);
+  }
+}
+
+interface CloneOptions {
+  /** The ids of the commits in the work directory. It may outlive the process. */
+  readonly workDirectory: Set<string>;
+  /** Waits for the network. */
+  readonly travel: () => Promise<void>;
+  readonly now: () => number;
+}
+
+/** A shallow clone. As in production, a commit is fetched when it is first read. */
+export class SimClone implements SourcePort {
+  readonly #server: SimGitServer;
+  readonly #options: CloneOptions;
+
+  constructor(server: SimGitServer, options: CloneOptions) {
+    this.#server = server;
+    this.#options = options;
+  }
+
+  async findTip(): Promise<string> {
+    const server = this.#server;
+    await this.#options.travel();
+    server.failingSinceMs = server.isDown
+      ? (server.failingSinceMs ?? this.#options.now())
+      : undefined;
+    this.#requireServer();
+    server.fetched = server.tip;
+    this.#options.workDirectory.add(server.tip.id);
+    return server.tip.id;
+  }
+
+  async readTree(id: string): Promise<readonly TreeEntry[]> {
+    await this.#fetch(id);
+    return this.#server.trees.get(id) ?? [];
+  }
+
+  async readRepositoryTree(id: string): Promise<readonly TreeEntry[]> {
+    return this.readTree(id);
+  }
+
+  async findFile(id: string, path: string): Promise<TreeEntry | undefined> {
+    return (await this.readTree(id)).find((entry) => entry.path === path);
+  }
+
+  async readBytes(blob: string): Promise<Uint8Array> {
+    return Buffer.from(await this.readText(blob));
+  }
+
+  async readText(blob: string): Promise<string> {
+    return this.#server.blobs.get(blob) ?? "";
+  }
+
+  async readCommit(id: string): ReturnType<SourcePort["readCommit"]> {
+    return { message: messageOf(await this.#fetch(id)), author: "someone" };
+  }
+
+  async relate(id: string, otherId: string): Promise<CommitRelation> {
+    if (id === otherId) return "same";
+    const [commit, other] = [await this.#fetch(id), await this.#fetch(otherId)];
+    return commit.index < other.index ? "ancestor" : "descendant";
+  }
+
+  watch(): () => void {
+    return () => undefined;
+  }
+
+  async close(): Promise<void> {
+    await Promise.resolve();
+  }
+
+  async #fetch(id: string): Promise<FamilyCommit> {
+    const { workDirectory, travel } = this.#options;
+    if (!workDirectory.has(id)) {
+      await travel();
+      this.#requireServer();
+    }
+    const commit = this.#server.find(id);
+    if (commit === undefined) throw new SourceError("lost-commit", `${id} is lost`);
+    workDirectory.add(id);
+    return commit;
+  }
+
+  #requireServer(): void {
+    if (this.#server.isDown) throw new SourceError("unreachable", "the Git server is down");
+  }
+}

@@ -1,0 +1,161 @@
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
+import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
+import { applyObject } from "../../../support/agent/server-side-apply.ts";
+import { stateKeyOf } from "./cluster.ts";
+import { type FamilyCommit, type Member, memberOf, scopeOf } from "./history.ts";
+import type { FamilyWorld, WorldObserver } from "./world.ts";
+
+/** A suspension or a rollback that the user has asked for. */
+export interface Order {
+  readonly member: Member;
+  readonly sinceMs: number;
+  /** `Infinity` while it lasts. */
+  endMs: number;
+}
+
+export interface RollbackOrder extends Order {
+  readonly from: FamilyCommit;
+  readonly to: FamilyCommit;
+  /** Whether `to` is the last good commit, and not one that `--to` chose. */
+  readonly isToLastGood: boolean;
+}
+
+/** The user who suspends, rolls back and resumes, by writing what the commands write. */
+export class FamilyOnCall implements WorldObserver {
+  readonly #suspensions: Order[] = [];
+  readonly #rollbacks: RollbackOrder[] = [];
+  readonly #world: FamilyWorld;
+
+  constructor(world: FamilyWorld) {
+    this.#world = world;
+  }
+
+  /** The suspensions of the member or its parent that lasted beyond `afterMs`. */
+  suspensionsOf(member: Member, afterMs = this.#world.clock.now()): readonly Order[] {
+    return this.#suspensions.filter((each) => covers(each, member) && each.endMs > afterMs);
+  }
+
+  /** The rollbacks of the member or its parent that lasted beyond `afterMs`. */
+  rollbacksOf(member: Member, afterMs = this.#world.clock.now()): readonly RollbackOrder[] {
+    return this.#rollbacks.filter((each) => covers(each, member) && each.endMs > afterMs);
+  }
+
+  suspend(member: Member): void {
+    const { clock } = this.#world;
+    const [name, state] = this.#findOnlyState(member) ?? [];
+    if (name === undefined || textAt(state, "data", "suspendedSince") !== undefined) return;
+    this.#world.note(`suspend ${name}`);
+    this.#store(name, { suspendedSince: new Date(clock.now()).toISOString() });
+    this.#suspensions.push({ member, sinceMs: clock.now(), endMs: Infinity });
+  }
+
+  rollBack(member: Member): void {
+    const { clock, git, random } = this.#world;
+    const pick = random.int(12);
+    const [name, state] = this.#findOnlyState(member) ?? [];
+    // The command refuses a child that follows its parent's rollback.
+    if (name === undefined || (member !== "prod" && this.rollbacksOf("prod").length > 0)) return;
+    const records = parseRollouts(textAt(state, "data", "rollouts"));
+    const chosenCommit = records[pick]?.commit;
+    const choice = chooseRollback({
+      stack: name,
+      records,
+      current: parseRollback(textAt(state, "data", "rollback")),
+      to: chosenCommit,
+      reason: "",
+      nowMs: clock.now(),
+      comparesContent: member !== "prod",
+    });
+    if (choice.kind !== "chosen") return;
+    const [from, to] = [git.find(choice.rollback.from), git.find(choice.rollback.to)];
+    if (from === undefined || to === undefined) throw new Error("a rollback of an unknown commit");
+    this.#world.note(`rollback ${name} from ${from.id.slice(0, 3)} to ${to.id.slice(0, 3)}`);
+    this.#store(name, { rollback: JSON.stringify(choice.rollback) });
+    this.#end(this.#rollbacks, member);
+    const isToLastGood = chosenCommit === undefined;
+    this.#rollbacks.push({ member, from, to, isToLastGood, sinceMs: clock.now(), endMs: Infinity });
+  }
+
+  /** Resumes one of the members that are suspended or rolled back. */
+  resumeAny(): void {
+    const orders = [...this.#suspensions, ...this.#rollbacks];
+    const lasting = orders.filter(({ endMs }) => endMs === Infinity);
+    const order = lasting[this.#world.random.int(lasting.length)];
+    if (order !== undefined) this.resume(order.member);
+  }
+
+  /** Ends the member's suspension or else its rollback, under each name that it has now. */
+  resume(member: Member): void {
+    const isSuspended = this.suspensionsOf(member).some((each) => each.member === member);
+    const key = isSuspended ? "suspendedSince" : "rollback";
+    for (const [name, state] of this.#statesOf(member)) {
+      if (textAt(state, "data", key) === undefined) continue;
+      this.#world.note(`resume ${name}, which ends its ${isSuspended ? "suspension" : key}`);
+      this.#store(name, { [key]: null });
+    }
+    this.#end(isSuspended ? this.#suspensions : this.#rollbacks, member);
+  }
+
+  /** Checks that the agent ends a rollback only for a commit that changes the stack. */
+  onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject): void {
+    if (after === undefined || hasRollback(after)) return;
+    const member = memberOf(key.replace(stateKeyOf(""), ""));
+    const order = member && this.rollbacksOf(member).find((each) => each.member === member);
+    // A renamed child begins with a new state, which may leave the rollback behind.
+    if (order === undefined || (before !== undefined && !hasRollback(before))) return;
+    this.#world.note(`  ${key} has no rollback`);
+    if (!this.#mayEnd(order)) {
+      this.#world.report("Rollback", `that of ${member} ends although no commit has changed it`);
+    }
+    this.#end(this.#rollbacks, order.member);
+  }
+
+  /** Whether the tip, or the parent's own rollback, changes what was rolled back. */
+  #mayEnd({ member, from }: RollbackOrder): boolean {
+    const { fetched = from } = this.#world.git;
+    const parentRollbacks = member === "prod" ? [] : this.rollbacksOf("prod");
+    return [fetched, ...parentRollbacks.map(({ to }) => to)].some(({ releases, names }) =>
+      scopeOf(member).some(
+        (each) =>
+          releases[each] !== from.releases[each] ||
+          (member === "prod" && names[each] !== from.names[each]),
+      ),
+    );
+  }
+
+  #end(orders: readonly Order[], member: Member): void {
+    for (const order of orders.filter((each) => each.member === member)) {
+      order.endMs = Math.min(order.endMs, this.#world.clock.now());
+    }
+  }
+
+  #statesOf(member: Member): readonly (readonly [string, JsonObject])[] {
+    return [...this.#world.cluster.states()].filter(([name]) => memberOf(name) === member);
+  }
+
+  /** `undefined` in the middle of a rename, when the user could not tell which name to use. */
+  #findOnlyState(member: Member): readonly [string, JsonObject] | undefined {
+    const states = this.#statesOf(member);
+    return states.length === 1 ? states[0] : undefined;
+  }
+
+  /** Sets keys of a state ConfigMap. `null` removes one. */
+  #store(stack: string, changes: JsonObject): void {
+    const key = stateKeyOf(stack);
+    const live = this.#world.cluster.objects.get(key);
+    const entries = Object.entries({ ...objectAt(live, "data"), ...changes });
+    const data = Object.fromEntries(entries.filter(([, value]) => value !== null));
+    this.#world.change(key, applyObject(live, { ...live, data }));
+  }
+}
+
+function covers({ member }: Order, other: Member): boolean {
+  return member === "prod" || member === other;
+}
+
+function hasRollback(state: JsonObject | undefined): boolean {
+  return (textAt(state, "data", "rollback") ?? "") !== "";
+}

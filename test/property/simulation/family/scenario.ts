@@ -1,0 +1,131 @@
+import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { keyOfObject } from "./cluster.ts";
+import {
+  drawNextCommit,
+  type FamilyCommit,
+  findRepair,
+  formatFamilyCommit,
+  isWorkload,
+  MEMBERS,
+} from "./history.ts";
+import { FamilyOnCall } from "./on-call.ts";
+import { isStoredInSync, StateLaws } from "./state-laws.ts";
+import { FamilyWorld } from "./world.ts";
+import { WriteLaws } from "./write-laws.ts";
+
+/** After the faults end, the family must be in sync within this time. It includes a closed window. */
+const CONVERGENCE_MS = 180_000;
+
+/**
+ * One random history of a parent with three children. The seed determines commits, renames,
+ * rollbacks, suspensions, edits, Git outages and restarts, and the time between them.
+ */
+export class FamilyScenario {
+  readonly #world: FamilyWorld;
+  readonly #onCall: FamilyOnCall;
+  readonly #stateLaws: StateLaws;
+
+  constructor(seed: number) {
+    this.#world = new FamilyWorld(seed);
+    this.#onCall = new FamilyOnCall(this.#world);
+    const writeLaws = new WriteLaws(this.#world, this.#onCall);
+    this.#stateLaws = new StateLaws(this.#world, this.#onCall, writeLaws);
+    this.#world.observers.push(this.#onCall, writeLaws, this.#stateLaws);
+  }
+
+  async run(): Promise<Pick<FamilyWorld, "violations" | "trace">> {
+    const world = this.#world;
+    const { git, random } = world;
+    world.note(
+      `${world.hasWindows ? "closed in odd minutes; " : ""}${formatFamilyCommit(git.tip)}`,
+    );
+    await this.#converge();
+    // A second commit gives the rollbacks somewhere to go.
+    this.#push(drawNextCommit(random, git.tip, { isFaultFree: true }));
+    await world.wait(random.int(20_000));
+    for (let steps = 6 + random.int(8); steps > 0; steps -= 1) {
+      this.#takeStep();
+      // A short wait ends in the middle of the agent's reaction.
+      await world.wait(random.int(random.pick([400, 5_000, 20_000, 40_000])));
+      if (random.chance(0.5)) await world.wait(16_000, () => !this.#stateLaws.isSuspicious);
+    }
+    this.#endFaults();
+    await this.#converge();
+    return world;
+  }
+
+  #takeStep(): void {
+    const { git, random } = this.#world;
+    const [roll, member] = [random.int(100), random.pick(MEMBERS)];
+    if (roll < 28) this.#push(drawNextCommit(random, git.tip, { isFaultFree: false }));
+    else if (roll < 45) this.#onCall.rollBack(random.chance(0.2) ? "prod" : member);
+    else if (roll < 52) this.#onCall.suspend(member);
+    else if (roll < 62) this.#onCall.resumeAny();
+    else if (roll < 74) this.#setGitDown(!git.isDown);
+    else if (roll < 87) this.#restart();
+    else this.#editByHand();
+  }
+
+  #push(commit: FamilyCommit): void {
+    this.#world.note(`commit ${formatFamilyCommit(commit)}`);
+    this.#world.git.push(commit);
+    this.#world.agent.poll();
+  }
+
+  #setGitDown(isDown: boolean): void {
+    this.#world.note(isDown ? "Git goes down" : "Git is up");
+    this.#world.git.isDown = isDown;
+    this.#world.agent.poll();
+  }
+
+  #restart(): void {
+    const { git, random } = this.#world;
+    if (!git.isDown && random.chance(0.3)) this.#setGitDown(true);
+    const keepsWorkDirectory = random.chance(0.25);
+    this.#world.note(`restart with ${keepsWorkDirectory ? "the same" : "an empty"} work directory`);
+    this.#world.restart({ keepsWorkDirectory });
+    this.#stateLaws.forgetFaults();
+    if (random.chance(0.5)) this.#editByHand();
+  }
+
+  #editByHand(): void {
+    const { cluster, random } = this.#world;
+    const [member, isDelete] = [random.pick(MEMBERS), random.chance(0.3)];
+    const key = keyOfObject(member, "main");
+    const live = cluster.objects.get(key);
+    if (live === undefined) return;
+    this.#world.note(`a user ${isDelete ? "deletes" : "edits"} ${key}`);
+    const patch = { [isWorkload(member) ? "spec" : "data"]: { setting: "by-hand" } };
+    this.#world.change(key, isDelete ? undefined : editObject(live, "kubectl-edit", patch));
+  }
+
+  #endFaults(): void {
+    const { git } = this.#world;
+    this.#world.note("faults end");
+    if (git.isDown) this.#setGitDown(false);
+    // The first `resume` ends a suspension, and the second a rollback.
+    for (const member of [...MEMBERS, ...MEMBERS]) this.#onCall.resume(member);
+    const repair = findRepair(git.tip);
+    if (repair !== undefined) this.#push(repair);
+  }
+
+  async #converge(): Promise<void> {
+    await this.#world.wait(CONVERGENCE_MS, () => this.#findUnfinished() === undefined);
+    const unfinished = this.#findUnfinished();
+    if (unfinished !== undefined) this.#world.report("Convergence", unfinished);
+  }
+
+  #findUnfinished(): string | undefined {
+    const { cluster, git } = this.#world;
+    for (const member of MEMBERS) {
+      const difference = this.#stateLaws.findDifference(member, git.tip);
+      if (difference !== undefined) return difference;
+    }
+    const states = cluster.states();
+    const names = Object.values(git.tip.names);
+    const former = [...states.keys()].find((name) => !names.includes(name));
+    if (former !== undefined) return `the state of ${former} remains`;
+    const unsynced = names.find((name) => !isStoredInSync(states.get(name) ?? {}));
+    return unsynced && `${unsynced} is not shown in sync`;
+  }
+}

@@ -1,0 +1,134 @@
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { isEdited, isRolledOut, keyOfObject, releaseNumberOf } from "./cluster.ts";
+import { type FamilyCommit, MEMBERS, type Member, memberOf, scopeOf } from "./history.ts";
+import type { FamilyOnCall } from "./on-call.ts";
+import type { FamilyWorld, WorldObserver } from "./world.ts";
+import type { WriteLaws } from "./write-laws.ts";
+
+/** How long a wrong status may be shown, and how long a due write may take. */
+const LIMIT_MS = { status: 3_000, write: 15_000 } as const;
+
+/** Checks for states that must not last, such as a wrong "in sync" or drift that nothing excuses. */
+export class StateLaws implements WorldObserver {
+  readonly #world: FamilyWorld;
+  readonly #onCall: FamilyOnCall;
+  readonly #writes: WriteLaws;
+  /** Since when each fault has been seen in every sample. */
+  #faults = new Map<string, number>();
+  #earlierFaults = new Map<string, number>();
+
+  constructor(world: FamilyWorld, onCall: FamilyOnCall, writes: WriteLaws) {
+    this.#world = world;
+    this.#onCall = onCall;
+    this.#writes = writes;
+  }
+
+  /** Whether a fault has been seen that has not reached its limit or been repaired yet. */
+  get isSuspicious(): boolean {
+    return this.#faults.size > 0;
+  }
+
+  /** Gives the agent the full time again, as a restart requires. */
+  forgetFaults(): void {
+    this.#faults.clear();
+  }
+
+  sample(): void {
+    const { agent, cluster } = this.#world;
+    [this.#earlierFaults, this.#faults] = [this.#faults, new Map()];
+    const statuses = agent.statuses();
+    for (const { name, inSync } of statuses) {
+      if (inSync) this.#checkInSync(name, "the page");
+    }
+    for (const [name, state] of cluster.states()) {
+      if (isStoredInSync(state)) this.#checkInSync(name, "the stored status");
+    }
+    for (const member of MEMBERS) {
+      const hasRun = this.#writes.applied.has(keyOfObject(member, "main"));
+      if (hasRun && !statuses.some(({ name }) => memberOf(name) === member)) {
+        this.#suspect("Listed", `${member} is not on the page`, LIMIT_MS.status);
+      }
+      if (this.#onCall.suspensionsOf(member).length > 0) continue;
+      this.#checkDrift(member);
+      this.#checkProgress(member);
+    }
+  }
+
+  /** Why the member's objects are not those of the commit, rolled out. */
+  findDifference(member: Member, { releases }: FamilyCommit): string | undefined {
+    const { number, hasExtra } = releases[member];
+    for (const name of ["main", "extra"] as const) {
+      const key = keyOfObject(member, name);
+      const live = this.#world.cluster.objects.get(key);
+      if (releaseNumberOf(live) !== (name === "main" || hasExtra ? number : undefined)) {
+        return `${key} differs from Git`;
+      }
+      if (live !== undefined && isEdited(live)) return `${key} is edited`;
+      if (live !== undefined && !isRolledOut(live)) return `${key} is not rolled out`;
+    }
+    return undefined;
+  }
+
+  #checkInSync(name: string, where: string): void {
+    const { fetched, failingSinceMs } = this.#world.git;
+    const member = memberOf(name);
+    if (member === undefined || fetched === undefined) return;
+    const claim = `${where} says that ${name} is in sync`;
+    // A child that runs may stay in sync with the last commit that its parent has fetched.
+    if (failingSinceMs !== undefined && (member === "prod" || this.#world.isStartedWithoutGit)) {
+      this.#suspect("In sync without Git", claim, LIMIT_MS.status);
+    }
+    for (const each of scopeOf(member)) {
+      const isRolledBack = this.#onCall.rollbacksOf(each).some((order) => order.member === each);
+      const cause = isRolledBack ? `${each} is rolled back` : this.findDifference(each, fetched);
+      if (cause !== undefined) this.#suspect("In sync", `${claim}, but ${cause}`, LIMIT_MS.status);
+    }
+  }
+
+  #checkDrift(member: Member): void {
+    const { cluster, git } = this.#world;
+    const key = keyOfObject(member, "main");
+    const live = cluster.objects.get(key);
+    // The gate between `api` and `db` may hold a create.
+    const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
+    if (live === undefined ? !isMissing : !isEdited(live)) return;
+    const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
+    this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
+  }
+
+  /** Checks that a member without a gate gets the release that is due. */
+  #checkProgress(member: Member): void {
+    if (member === "api" || member === "db") return;
+    const [law, commit] = this.#findDueCommit(member) ?? [];
+    const release = commit?.releases[member];
+    if (law === undefined || release === undefined || release.quality === "invalid") return;
+    if (this.#writes.applied.get(keyOfObject(member, "main")) === release.number) return;
+    this.#suspect(law, `${member} does not get r${release.number}`, LIMIT_MS.write);
+  }
+
+  /** The commit that a member must move to now, with the name of the law that says so. */
+  #findDueCommit(member: Member): readonly [string, FamilyCommit] | undefined {
+    const { git, isWindowOpen } = this.#world;
+    const { fetched, failingSinceMs } = git;
+    const [rollback, other] = this.#onCall.rollbacksOf(member);
+    if (other !== undefined || fetched === undefined) return undefined;
+    if (rollback !== undefined) {
+      if (!git.isDown) return ["Rollback", rollback.to];
+      return rollback.isToLastGood ? ["Rollback without Git", rollback.to] : undefined;
+    }
+    const isReadable = failingSinceMs === undefined && !git.isDown;
+    const mayBegin = isWindowOpen && fetched.releases.prod.quality !== "invalid";
+    return isReadable && mayBegin ? ["Progress", fetched] : undefined;
+  }
+
+  #suspect(law: string, text: string, limitMs: number): void {
+    const nowMs = this.#world.clock.now();
+    const sinceMs = this.#earlierFaults.get(law + text) ?? nowMs;
+    if (nowMs - sinceMs > limitMs) this.#world.report(law, text);
+    this.#faults.set(law + text, sinceMs);
+  }
+}
+
+export function isStoredInSync(state: JsonObject): boolean {
+  return textAt(state, "data", "status.json")?.includes('"inSync":true') === true;
+}

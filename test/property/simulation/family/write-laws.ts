@@ -1,0 +1,127 @@
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
+import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
+import { keyOfObject, majorVersionOf, releaseNumberOf } from "./cluster.ts";
+import { MEMBERS, type Member, memberOf, type Release } from "./history.ts";
+import type { FamilyOnCall, Order } from "./on-call.ts";
+import type { FamilyWorld, WorldObserver } from "./world.ts";
+
+/** How long the agent may act on an outdated fact: a pass that has begun cannot know the new one. */
+const GRACE_MS = 1_000;
+
+type Breach = readonly [law: string, text: string];
+
+/** Checks each write of a managed object against Git, the windows and what the user has asked for. */
+export class WriteLaws implements WorldObserver {
+  /** The release that the agent last wrote to each object. A prune removes the entry. */
+  readonly applied = new Map<ObjectKey, number>();
+  readonly #world: FamilyWorld;
+  readonly #onCall: FamilyOnCall;
+  /** The releases whose rollout may have begun, and may therefore finish in a closed window. */
+  readonly #begun = new Map(MEMBERS.map((member) => [member, new Set<Release>()]));
+  /** When each member last got a release that no rollback asked for. */
+  readonly #advancedAtMs = new Map<Member, number>();
+
+  constructor(world: FamilyWorld, onCall: FamilyOnCall) {
+    this.#world = world;
+    this.#onCall = onCall;
+  }
+
+  sample(): void {
+    const { git, isWindowOpen } = this.#world;
+    const { fetched } = git;
+    if (fetched === undefined || fetched.releases.prod.quality === "invalid") return;
+    if (this.#onCall.suspensionsOf("prod").some((each) => this.#isKnown(each))) return;
+    for (const member of MEMBERS) {
+      const isOverridden = fetched.overrides === "prod" || fetched.overrides === member;
+      if (isWindowOpen || isOverridden) this.#begun.get(member)?.add(fetched.releases[member]);
+    }
+  }
+
+  onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject): void {
+    const member = memberOf(idOf(after ?? before ?? {}).namespace);
+    if (member === undefined) return;
+    this.sample();
+    const number = releaseNumberOf(after);
+    const stack = labelOf(after ?? before ?? {}, "lockstep.dev/stack");
+    this.#world.note(`  ${stack} ${after ? `writes r${number} to` : "deletes"} ${key}`);
+    if (this.#onCall.suspensionsOf(member).some((each) => this.#isKnown(each))) {
+      this.#world.report("Suspension", `${key} is written while suspended`);
+    }
+    if (after === undefined || number === undefined) this.#checkDelete(member, key);
+    else if (number !== this.applied.get(key)) {
+      this.#checkChange(member, key, number);
+      if (after["kind"] === "Server") this.#checkGate(member, before, after);
+    }
+  }
+
+  #checkChange(member: Member, key: ObjectKey, number: number): void {
+    const release = this.#world.git.commits[number]?.releases[member];
+    if (release === undefined) throw new Error(`${key}: no release ${number}`);
+    const [law, text] = this.#findBreach(member, key, release) ?? [];
+    if (law !== undefined) this.#world.report(law, `${key} gets r${number} ${text}`);
+    this.applied.set(key, number);
+    if (!this.#isRollbackTarget(member, release)) {
+      this.#advancedAtMs.set(member, this.#world.clock.now());
+    }
+  }
+
+  /** A prune is a step of a release without the object, so one such release must be allowed. */
+  #checkDelete(member: Member, key: ObjectKey): void {
+    const { git, clock } = this.#world;
+    const allowed = git.commits
+      .map(({ releases }) => releases[member])
+      .filter((each) => !each.hasExtra && each.quality !== "invalid")
+      .filter((each) => this.#findBreach(member, key, each) === undefined);
+    const isGitUnreadable = (git.failingSinceMs ?? Infinity) < clock.now() - GRACE_MS;
+    const running = this.applied.get(keyOfObject(member, "main"));
+    if (key !== keyOfObject(member, "extra") || allowed.length === 0) {
+      this.#world.report("Prune", `${key} is deleted although its stack must keep it`);
+    } else if (
+      isGitUnreadable &&
+      !allowed.some((each) => each.number === running || this.#isRollbackTarget(member, each))
+    ) {
+      this.#world.report("Prune without Git", `${key} is deleted`);
+    }
+    this.applied.delete(key);
+  }
+
+  /** The law that forbids moving an object to this release now. */
+  #findBreach(member: Member, key: ObjectKey, release: Release): Breach | undefined {
+    const { clock } = this.#world;
+    const recentRollbacks = this.#onCall.rollbacksOf(member, clock.now() - GRACE_MS);
+    if (recentRollbacks.some(({ to }) => to.releases[member] === release)) return undefined;
+    if (this.#onCall.rollbacksOf(member).some((each) => this.#isKnown(each))) {
+      return ["Rollback", "during a rollback to another release"];
+    }
+    if (this.#isRollbackTarget(member, release)) return undefined;
+    const running = this.applied.get(key) ?? this.applied.get(keyOfObject(member, "main")) ?? 0;
+    if (release.number < running) return ["Backwards", `after r${running}, without a rollback`];
+    if (this.#begun.get(member)?.has(release) === true) return undefined;
+    return ["Held commit", "although a window, a suspension or an invalid parent has held it"];
+  }
+
+  /** A rollback's rollout may go on after the rollback has ended, until another one replaces it. */
+  #isRollbackTarget(member: Member, release: Release): boolean {
+    return this.#onCall
+      .rollbacksOf(member, (this.#advancedAtMs.get(member) ?? 0) - GRACE_MS)
+      .some(({ to }) => to.releases[member] === release);
+  }
+
+  #checkGate(member: Member, before: JsonObject | undefined, after: JsonObject): void {
+    const { objects } = this.#world.cluster;
+    const other = objects.get(keyOfObject(member === "api" ? "db" : "api", "main"));
+    const otherVersions = [majorVersionOf(other, "spec"), majorVersionOf(other, "status")];
+    const [from = 0, to = 0] = [majorVersionOf(before, "spec"), majorVersionOf(after, "spec")];
+    if (member === "api" && to > from && otherVersions.some((each = 0) => each < to)) {
+      this.#world.report("Gate", `api is raised to v${to} before db runs it`);
+    }
+    if (member === "db" && to < from && otherVersions.some((each = 0) => each > to)) {
+      this.#world.report("Gate", `db is lowered to v${to} before api`);
+    }
+  }
+
+  #isKnown({ sinceMs }: Order): boolean {
+    return sinceMs < this.#world.clock.now() - GRACE_MS;
+  }
+}
