@@ -1,4 +1,5 @@
 import type { Operation } from "fast-json-patch";
+import type { Permission } from "../core/config/install/rbac.ts";
 import type { WatchedEdit } from "../core/drift/watched-edits.ts";
 import type { Capabilities } from "../core/manifests/render/rendered-file.ts";
 import type { ClusterErrorCode } from "../core/model/base/errors.ts";
@@ -221,6 +222,8 @@ export interface ClusterPort {
    * returned.
    */
   watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch;
+  /** Like `kubectl auth can-i`. Revisions are stored only through a port that has this method. */
+  isAllowed?(permission: Permission): Promise<boolean>;
   recordEvent(event: ClusterEvent): Promise<void>;
   /** The number of requests sent so far, for metrics and tests. */
   requestCounts(): { readonly reads: number; readonly writes: number; readonly watches: number };

@@ -18,6 +18,11 @@ export interface Renderer {
    * commit, so it must be cheap.
    */
   prepare(file: SelectedFile, context: RenderContext): Promise<RenderJob>;
+  /**
+   * Identifies the programs and decryption keys that a render would use, without running a program.
+   * `undefined` if they cannot be read.
+   */
+  readonly identifyTools?: () => Promise<string | undefined>;
   /** Asks a chart's repository for the newest version in its range. */
   readonly resolveVersion?: (chart: PublishedChart) => Promise<string>;
   /** Renders the chart in `chart/` with `values.json`, for Go templates that are not in a chart. */

@@ -148,6 +148,8 @@ class SharedRepository {
       readBytes: async (blob) => repository.readBytes(blob),
       readText: async (blob) => repository.readText(blob),
       readCommit: async (commit) => repository.readCommit(commit),
+      readSignedCommit: async (commit) => repository.readSignedCommit?.(commit),
+      verifySignedCommit: async (commit, signed) => repository.verifySignedCommit?.(commit, signed),
       relate: async (commit, other) => repository.relate(commit, other),
       watch: (onChange) => {
         callbacks.add(onChange);

@@ -1,3 +1,4 @@
+import type { Permission } from "../../core/config/install/rbac.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
@@ -26,6 +27,7 @@ import type {
   WriteGuard,
 } from "../../ports/cluster-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
+import { reviewAccess } from "./access-review.ts";
 import { changesDiscovery, Discovery, type KindQuery } from "./discovery/discovery.ts";
 import type { DiscoveredKind } from "./discovery/documents.ts";
 import { KindFactsReader } from "./discovery/kind-facts.ts";
@@ -279,6 +281,10 @@ export class KubernetesCluster implements ClusterPort {
       if (key === undefined) this.#kindFacts.forgetForbidden(watchedKind);
       onChange(key);
     });
+  }
+
+  async isAllowed(permission: Permission): Promise<boolean> {
+    return reviewAccess(this.#client, permission);
   }
 
   async recordEvent(event: ClusterEvent): Promise<void> {

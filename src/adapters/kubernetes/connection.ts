@@ -1,11 +1,11 @@
 import { maskCredentials } from "../../core/model/base/masking.ts";
-import { valueAt } from "../../core/model/object/json.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { RecordingOptions } from "../files/secrets.ts";
+import { reviewAccess } from "./access-review.ts";
 import { KubernetesCluster } from "./cluster.ts";
 import { CredentialCache } from "./credentials/cache.ts";
 import {
@@ -17,7 +17,6 @@ import {
 import type { HostProcess } from "./credentials/exec-plugin.ts";
 import { Discovery } from "./discovery/discovery.ts";
 import { ServerVersion } from "./discovery/server-version.ts";
-import { translateApiError } from "./http/api-errors.ts";
 import { ApiClient } from "./http/client.ts";
 import { KubernetesLease } from "./lease.ts";
 
@@ -112,8 +111,6 @@ function secretsOf({ headers, tls }: Credentials): readonly string[] {
   return [value, login.replace(/^[^:]*:/, ""), String(tls.key ?? "")];
 }
 
-const ACCESS_REVIEWS_PATH = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
-
 function createInspector(
   client: ApiClient,
   version: ServerVersion,
@@ -124,19 +121,7 @@ function createInspector(
     ...connection,
     requireSupportedVersion: async () => version.requireSupported(),
     listResources: async () => (await discovery.all()).kinds,
-    async isAllowed({ group, resource, name, verb, ...permission }, user) {
-      // The API server authorizes the GET of a Namespace within that namespace, so a Role can allow it.
-      const isNamespaceRead = group === "" && resource === "namespaces" && verb === "get";
-      const namespace = isNamespaceRead ? name : permission.namespace;
-      const response = await (user === undefined ? client : client.impersonating(user)).send({
-        method: "POST",
-        path: ACCESS_REVIEWS_PATH,
-        body: { spec: { resourceAttributes: { namespace, group, resource, name, verb } } },
-      });
-      if (response.status >= 300) {
-        throw translateApiError(response, { what: "access review", isSecret: false });
-      }
-      return valueAt(response.body, "status", "allowed") === true;
-    },
+    isAllowed: async (permission, user) =>
+      reviewAccess(user === undefined ? client : client.impersonating(user), permission),
   };
 }

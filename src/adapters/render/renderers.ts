@@ -17,8 +17,10 @@ import { HELM } from "./helm/program.ts";
 import { withRepositoryHost } from "./helm/published.ts";
 import { helmRenderer } from "./helm/renderer.ts";
 import { postRender } from "./kustomize/post-render.ts";
+import { KUSTOMIZE } from "./kustomize/program.ts";
 import { kustomizeRenderer } from "./kustomize/renderer.ts";
 import { plainRenderer } from "./plain/renderer.ts";
+import { identifyPrograms } from "./process/identity.ts";
 import type { EnvironmentVariables, Host } from "./process/program.ts";
 import { type HostResolver, RemoteAccess, serverSettingsOf } from "./remote/access.ts";
 import { DownloadCache } from "./remote/cache.ts";
@@ -104,7 +106,14 @@ export function openRenderers(
       ).downloads,
     repositories: new Repositories({ source: stack.source, sourceOptions: options, access, cache }),
   };
-  return RENDERERS.map((open) => open(tools));
+  async function identifyTools(): Promise<string | undefined> {
+    const keys = sops instanceof Sops ? await sops.identifyKeys() : undefined;
+    return keys === undefined
+      ? undefined
+      : `${await identifyPrograms([HELM, KUSTOMIZE], variables)} ${keys}`;
+  }
+  // Every renderer may decrypt, and Helm and kustomize may run each other, so they share the function.
+  return RENDERERS.map((open) => ({ ...open(tools), identifyTools }));
 }
 
 /**

@@ -2,15 +2,11 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../core/model/object/json.ts";
 import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import type { ConfigSourceView } from "../../core/rollout/restart/source-view.ts";
-import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
-import { readOrElse } from "../runtime/reads.ts";
+import type { ObjectSelection } from "../../ports/cluster-port.ts";
 import { namedSelection } from "../runtime/selections.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
-import { createAgentNamespace } from "../state/store.ts";
+import { createDigestKeys, digestKeysRef } from "../state/digest-key-secret.ts";
 import type { Watches } from "./watches.ts";
-
-/** The Secret that holds the keys. All stacks of an installation share it. */
-const SECRET_NAME = "lockstep-digest-keys";
 
 /** How long to wait after the Secret could not be created. */
 const RETRY_MS = 60_000;
@@ -31,10 +27,7 @@ export class DigestKeys {
 
   constructor({ ports, agentNamespace: namespace }: StackSetup) {
     this.#ports = ports;
-    this.#secretRef = {
-      id: { group: "", kind: "Secret", namespace, name: SECRET_NAME },
-      apiVersion: "v1",
-    };
+    this.#secretRef = digestKeysRef(namespace);
     this.selection = namedSelection(this.#secretRef);
   }
 
@@ -57,7 +50,7 @@ export class DigestKeys {
     }
     if (this.#failure === undefined || this.#failure.retryAtMs <= clock.now()) {
       try {
-        return this.#loadKeys(await this.#create());
+        return this.#loadKeys(await createDigestKeys(this.#ports, this.#secretRef.id.namespace));
       } catch (error) {
         if (!(error instanceof ClusterError)) throw error;
         this.#failure = { error, retryAtMs: clock.now() + RETRY_MS };
@@ -65,29 +58,6 @@ export class DigestKeys {
     }
     const { message, code } = this.#failure.error;
     return { keys: undefined, reason: message, isForbidden: code === "forbidden" };
-  }
-
-  async #create(): Promise<JsonObject> {
-    const { agentCluster: cluster, contentKeys } = this.#ports;
-    const ref = this.#secretRef;
-    // The watch has shown that the Secret is missing, and a create cannot overwrite it.
-    const observed = await readOrElse(cluster, ref, { denied: () => undefined });
-    if (observed?.kind === "present") return observed.object;
-    const { name, namespace } = ref.id;
-    const body = {
-      apiVersion: "v1",
-      kind: "Secret",
-      metadata: { name, namespace },
-      type: "Opaque",
-      data: contentKeys.generate(),
-    };
-    try {
-      return await createOrGet(cluster, { ref, body });
-    } catch (error) {
-      if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
-      await createAgentNamespace(cluster, namespace);
-      return createOrGet(cluster, { ref, body });
-    }
   }
 
   /**
@@ -105,20 +75,5 @@ export class DigestKeys {
       this.#cachedKeys = { data, result: { keys, reason } };
     }
     return this.#cachedKeys.result;
-  }
-}
-
-/** Creates the Secret, or returns the existing one if another process was first. */
-async function createOrGet(
-  cluster: ClusterPort,
-  request: Parameters<ClusterPort["create"]>[0],
-): Promise<JsonObject> {
-  try {
-    return await cluster.create(request);
-  } catch (error) {
-    if (!(error instanceof ClusterError) || error.code !== "conflict") throw error;
-    const existing = await cluster.read(request.ref);
-    if (existing.kind !== "present") throw error;
-    return existing.object;
   }
 }

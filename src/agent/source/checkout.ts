@@ -1,9 +1,7 @@
 import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
 import { needsDefaultBranch } from "../../core/config/children/default-branch.ts";
-import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { Digests } from "../../core/manifests/inputs/render-digest.ts";
 import {
@@ -17,13 +15,11 @@ import type {
   ParsedManifest,
   ScopeOf,
   SkippedInput,
-  Warning,
 } from "../../core/manifests/manifest.ts";
 import { mergeRepeatedWarnings } from "../../core/manifests/repeated-warnings.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
 import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/model/object/object-id.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
-import type { Graph } from "../../core/rollout/graph/model/edge.ts";
+import type { Checkout } from "../../core/revisions/checkout.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { indexPodTemplatePaths } from "../../core/rollout/restart/rules.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
@@ -42,7 +38,7 @@ import {
   findUnreadableInputs,
   rejectMisspelledKinds,
 } from "./render/declarations.ts";
-import type { BuildOptions } from "./render/desired-state.ts";
+import { type BuildOptions, maskGraph } from "./render/desired-state.ts";
 
 /** The maximum number of validation errors reported for one revision. */
 const PROBLEMS_MAX = 200;
@@ -64,18 +60,7 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   readonly isRemoved?: boolean | undefined;
 }
 
-export interface Checkout {
-  readonly desired: DesiredState;
-  readonly warnings: readonly Warning[];
-  /** Files from which no Kubernetes object could be read, sorted by path. */
-  readonly skippedInputs: readonly SkippedInput[];
-  /** Kinds whose scope is unknown. They were assumed to be namespaced. */
-  readonly unknownKinds: readonly GroupKind[];
-  /** The child stacks that the commit declares. */
-  readonly declarations?: Declarations;
-  /** The repository paths that the checkout read. If absent, any commit may change the checkout. */
-  readonly footprint?: Footprint;
-}
+export type { Checkout };
 
 export type CheckOutResult =
   | { readonly ok: true; readonly value: Checkout }
@@ -196,14 +181,6 @@ function declaresChildrenIn(path: string, { children }: ParsedContent): boolean 
     documents.length + toolDocuments.length > 0 ||
     folders.some((each) => isWithin(each, normalizeFolder(path)))
   );
-}
-
-function maskGraph(graph: Graph, secretValues: SecretValues): Graph {
-  const refused = [...graph.refused];
-  const masked = secretValues.maskMessages(refused);
-  return JSON.stringify(masked) === JSON.stringify(refused)
-    ? graph
-    : { ...graph, refused: new Map(masked) };
 }
 
 function secretsOf(

@@ -1,3 +1,4 @@
+import type { Permission } from "../../../src/core/config/install/rbac.ts";
 import { ClusterError } from "../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../../src/core/model/object/live-object.ts";
@@ -57,6 +58,8 @@ export class FakeCluster implements ClusterPort {
   /** While true, watches deliver no changes. */
   isWatchBehind = false;
   onRequest: (line: string) => void | Promise<void> = () => undefined;
+  /** Answers access reviews. */
+  allows: (permission: Permission) => boolean = () => true;
   readonly #watches = new Set<FakeWatch>();
 
   /** While true, the initial lists have not completed. */
@@ -211,6 +214,13 @@ export class FakeCluster implements ClusterPort {
     const watch = new FakeWatch(selection, this, onChange);
     this.#watches.add(watch);
     return watch;
+  }
+
+  async isAllowed(permission: Permission): Promise<boolean> {
+    await this.#recordRequest(
+      `review ${permission.verb} ${permission.resource}/${permission.name}`,
+    );
+    return this.allows(permission);
   }
 
   async recordEvent({ mayWrite, ...event }: ClusterEvent): Promise<void> {

@@ -88,6 +88,17 @@ export class LocalRepository implements SourcePort {
     return await this.#readWithRetry(commit, async (reader) => await reader.readCommit(commit));
   }
 
+  async readSignedCommit(commit: string): Promise<string | undefined> {
+    const { store } = this.#openedStore ?? (await this.#open());
+    return await this.#readWithRetry(commit, async () =>
+      this.#options.verifier?.copy(store, commit),
+    );
+  }
+
+  async verifySignedCommit(commit: string, signed: string): Promise<void> {
+    await this.#options.verifier?.verifyCopy(commit, signed);
+  }
+
   async relate(commit: string, other: string): Promise<CommitRelation> {
     return await this.#readWithRetry(
       undefined,

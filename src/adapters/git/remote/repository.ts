@@ -64,6 +64,16 @@ export class RemoteRepository implements SourcePort {
     return await this.#readVerified(commit, async () => await this.#reader.readCommit(commit));
   }
 
+  async readSignedCommit(commit: string): Promise<string | undefined> {
+    return await this.#readVerified(commit, async () =>
+      this.#verifier?.copy(this.#clone.store, commit),
+    );
+  }
+
+  async verifySignedCommit(commit: string, signed: string): Promise<void> {
+    await this.#verifier?.verifyCopy(commit, signed);
+  }
+
   /**
    * How two commits are related. Returns `unknown` if the remote no longer has one of them, or if
    * the clone's history is still too short after being deepened once.

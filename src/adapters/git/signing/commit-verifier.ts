@@ -42,13 +42,25 @@ export class CommitVerifier {
    * cannot run.
    */
   async verify(store: ObjectStore, commit: string): Promise<void> {
+    await this.#verify(commit, async () => store.read(commit, "commit"));
+  }
+
+  /** The verified commit object in base64, for `verifyCopy`. @throws {SourceError} like `verify`. */
+  async copy(store: ObjectStore, commit: string): Promise<string> {
+    await this.verify(store, commit);
+    return Buffer.from(await store.read(commit, "commit")).toString("base64");
+  }
+
+  /** Like `verify`, for a result of `copy`. */
+  async verifyCopy(commit: string, copy: string): Promise<void> {
+    await this.#verify(commit, async () => Buffer.from(copy, "base64"));
+  }
+
+  async #verify(commit: string, read: () => Promise<Uint8Array>): Promise<void> {
     const { keysFile } = this.#options;
     const keys = await readKeyFile(keysFile, "source.verify.keysFile", "cannot-verify");
     if (this.#keysTextByVerifiedCommit.get(commit) === keys) return;
-    const rejection = await this.#findRejectionReason(
-      splitSignature(await store.read(commit, "commit")),
-      keys,
-    );
+    const rejection = await this.#findRejectionReason(splitSignature(await read()), keys);
     if (rejection !== undefined) {
       throw new SourceError("unverified-commit", `commit ${commit} ${rejection}`);
     }

@@ -91,6 +91,24 @@ export class Sops {
     return decrypted;
   }
 
+  /** A digest of the age keys that `decrypt` would use. `undefined` if they cannot be read. */
+  async identifyKeys(): Promise<string | undefined> {
+    if (this.#settings === undefined) return "";
+    const { ageKeyFile, secretRef } = this.#settings;
+    const { SOPS_AGE_KEY, SOPS_AGE_KEY_FILE } = this.#host.variables;
+    const file = ageKeyFile ?? SOPS_AGE_KEY_FILE;
+    const [keys] = await Promise.allSettled([
+      Promise.all([
+        file && readFile(file, "utf8"),
+        secretRef && readAgeKeys(secretRef, this.#options),
+      ]),
+    ]);
+    if (keys.status === "rejected") return undefined;
+    return createHash("sha256")
+      .update(JSON.stringify([keys.value, SOPS_AGE_KEY]))
+      .digest("hex");
+  }
+
   /**
    * Runs sops with the keys in `decryption.secretRef`, if any, and the agent's own, if allowed.
    * @returns `undefined` if the file needs that Secret, and there is no cluster to read it from.

@@ -357,7 +357,7 @@ interface PartLists {
   readonly isComplete: boolean;
 }
 
-type RequestOf<Method extends keyof ClusterPort> = Parameters<ClusterPort[Method]>[0];
+type RequestOf<Method extends keyof ClusterPort> = Parameters<Required<ClusterPort>[Method]>[0];
 
 function isClusterWide({ namespace, name }: ObjectSelection): boolean {
   return namespace === "" && name === "";

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Digests, withDigest } from "../../../core/manifests/inputs/render-digest.ts";
+import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
 import type { Manifest, ParsedManifest, ScopeOf } from "../../../core/manifests/manifest.ts";
 import {
   type AssembledManifests,
@@ -121,6 +122,24 @@ export class DesiredStateBuilder {
       return manifest;
     });
   }
+}
+
+/** The graph of manifests that were assembled earlier. */
+export async function rebuildGraph(
+  manifests: readonly Manifest[],
+  options: BuildOptions,
+): Promise<Graph> {
+  const targetKinds = findTargetKinds(manifests, options.associations);
+  const scopeOf = await options.findScopes(manifests, targetKinds);
+  return buildGraph({ ...options, manifests, scopeOf, isPartial: false });
+}
+
+export function maskGraph(graph: Graph, secretValues: SecretValues): Graph {
+  const refused = [...graph.refused];
+  const masked = secretValues.maskMessages(refused);
+  return JSON.stringify(masked) === JSON.stringify(refused)
+    ? graph
+    : { ...graph, refused: new Map(masked) };
 }
 
 async function assembleIncrementally(

@@ -410,6 +410,13 @@ const stack = section({
         "An ApplicationSet's `spec`, which yields up to 2,000 children in 2 minutes. No manifests are read.",
       ),
   }).optional(),
+  history: section({
+    revisions: wholeNumber({ min: 0, max: 20 })
+      .default(3)
+      .describe(
+        "Earlier revisions to store for rollbacks, 0 to 20. With 0, not even the running one is stored.",
+      ),
+  }).prefault({}),
   promote: promote.optional(),
   onFailure: onFailureConfig.optional(),
   windows: windowsConfig.optional(),

@@ -2,3 +2,16 @@
 export function stackObjectName(stack: string): string {
   return `lockstep-${stack}`;
 }
+
+/**
+ * The name of the Secret that lists a stack's stored revisions. A stack's name has no dot, so this
+ * cannot be the name of another stack's object.
+ */
+export function revisionIndexName(stack: string): string {
+  return `${stackObjectName(stack)}.revisions`;
+}
+
+/** Whether the name is that of any stack's revision index, or of one of its parts. */
+export function isRevisionSecretName(name: string): boolean {
+  return /^lockstep-[a-z\d-]+\.revisions(?:\.|$)/.test(name);
+}

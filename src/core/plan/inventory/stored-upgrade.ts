@@ -9,7 +9,7 @@ import { readStatus } from "./stored-status.ts";
  * The edition of the rules that turn Git into objects, hooks and refs. Raise it when a change of
  * those rules may alter a running stack. A state without an edition has the first.
  */
-const EDITION = 2;
+export const EDITION = 2;
 
 /** With more unfinished objects than this, a rollout is under way, and nothing is held. */
 const PENDING_MAX = 1_000;

@@ -1,0 +1,193 @@
+import { randomBytes } from "node:crypto";
+import { gzipSync } from "node:zlib";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
+import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
+import type { ObjectRef } from "../../core/model/object/object-id.ts";
+import { partIdsOf, type RevisionEntry } from "../../core/revisions/entry.ts";
+import type { ContentDigester } from "../../core/rollout/restart/source-view.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { storeAccessOf } from "./access.ts";
+import { inventoryData, type StoreIndex, signIndex } from "./index-secret.ts";
+import { mapLimited, PART_TEXT_MIB_MAX } from "./part-reader.ts";
+import {
+  deleteRevisionSecret,
+  INDEX_LABEL,
+  inventoryOf,
+  PART_KEY,
+  PART_LABEL,
+  partRefOf,
+  REVISIONS_TYPE,
+} from "./secrets.ts";
+
+/** A Secret holds 1 MiB. This leaves room for the list of entries in the index. */
+const SECRET_BYTES_MAX = 800_000;
+
+/**
+ * Parts stay in the index up to this size, so that a small stack needs one Secret. Every commit
+ * rewrites the index, so larger revisions get separate Secrets if the roles allow that.
+ */
+const INLINE_BYTES_MAX = 96_000;
+
+/** A part this small stays in the index, because a Secret's metadata would outweigh it. */
+const SMALL_PART_BYTES_MAX = 500;
+
+/** The limit for the new parts of one revision, once compressed. */
+const REVISION_MIB_MAX = 64;
+
+/** For each part that the index lacks, by id, a function that returns its text. */
+export type NewParts = ReadonlyMap<string, () => string>;
+
+/**
+ * Changes an index and its parts. A Secret with a part is added to the index's inventory, then
+ * created, and only then referred to. It is deleted once nothing refers to it. So a kill between
+ * any two writes leaves every listed revision whole, and no Secret unrecorded. Async methods throw
+ * `ClusterError`.
+ */
+export class IndexWriter {
+  readonly #setup: StackSetup;
+  readonly #mayWrite: () => boolean;
+  /** The suffixes in the inventory whose Secrets are gone. The next write drops them. */
+  readonly #deleted = new Set<string>();
+  #index: StoreIndex;
+
+  constructor(index: StoreIndex, setup: StackSetup, mayWrite: () => boolean) {
+    this.#index = index;
+    this.#setup = setup;
+    this.#mayWrite = mayWrite;
+  }
+
+  /** The index after the writes that have succeeded. */
+  get index(): StoreIndex {
+    return this.#index;
+  }
+
+  async replaceEntries(
+    entries: readonly RevisionEntry[],
+    newParts: NewParts,
+    keys: ContentDigester,
+  ): Promise<void> {
+    const { ref, live, slices: storedSlices } = this.#index;
+    const slices: Record<string, readonly string[]> = {};
+    const inline: Record<string, string> = {};
+    for (const id of entries.flatMap(partIdsOf).filter((each) => !newParts.has(each))) {
+      if (storedSlices[id] === undefined) inline[id] = textAt(live, "data", id) ?? "";
+      else slices[id] = storedSlices[id];
+    }
+    const compressed = compress(newParts);
+    const fitsInline = await this.#fitsInline(Object.values(inline), [...compressed.values()]);
+    const separate = new Map<string, Buffer>();
+    for (const [id, bytes] of compressed) {
+      if (fitsInline || bytes.length <= SMALL_PART_BYTES_MAX) inline[id] = bytes.toString("base64");
+      else separate.set(id, bytes);
+    }
+    if (separate.size > 0) Object.assign(slices, await this.#createParts(separate));
+    await this.#writeIndex({
+      ...inline,
+      ...signIndex({ ref, entries, slices }, keys, this.#setup),
+    });
+    this.#index = { ref, live: this.#index.live, keys, entries, slices };
+  }
+
+  /** Deletes the Secrets that no entry refers to, including those that a killed process left. */
+  async deleteUnusedParts(): Promise<void> {
+    const { ref, slices } = this.#index;
+    const used = new Set(Object.values(slices).flat());
+    const guard = { mayWrite: this.#mayWrite };
+    const unused = this.#inventory().filter((each) => !used.has(each));
+    await mapLimited(unused, async (suffix) => {
+      await deleteRevisionSecret(this.#setup.ports.agentCluster, partRefOf(ref, suffix), guard);
+      this.#deleted.add(suffix);
+    });
+  }
+
+  #inventory(): readonly string[] {
+    const { live, slices } = this.#index;
+    const suffixes = new Set([...inventoryOf(live), ...Object.values(slices).flat()]);
+    return [...suffixes].filter((each) => !this.#deleted.has(each));
+  }
+
+  async #fitsInline(kept: readonly string[], added: readonly Buffer[]): Promise<boolean> {
+    const bytes = [...kept, ...added].reduce(
+      (sum, each) => sum + Buffer.byteLength(each, "base64"),
+      0,
+    );
+    if (added.length === 0 || bytes <= INLINE_BYTES_MAX) return true;
+    if (await storeAccessOf(this.#setup).mayUseAnyName()) return false;
+    if (bytes <= SECRET_BYTES_MAX) return true;
+    throw new ClusterError(
+      "forbidden",
+      `they need several Secrets, and so get, create, patch and delete on all Secrets in ${this.#setup.agentNamespace}`,
+    );
+  }
+
+  /** @returns the name suffixes of each part's Secrets. A name is never used twice. */
+  async #createParts(parts: ReadonlyMap<string, Buffer>): Promise<StoreIndex["slices"]> {
+    const slices = [...parts].flatMap(([id, bytes]) =>
+      Array.from({ length: Math.ceil(bytes.length / SECRET_BYTES_MAX) }, (_, index) => ({
+        id,
+        suffix: randomBytes(8).toString("hex"),
+        bytes: bytes.subarray(index * SECRET_BYTES_MAX, (index + 1) * SECRET_BYTES_MAX),
+      })),
+    );
+    const { ref, live } = this.#index;
+    const suffixes = slices.map(({ suffix }) => suffix);
+    const uid = uidOf(await this.#writeIndex(objectAt(live, "data") ?? {}, suffixes));
+    const metadata = {
+      labels: { [PART_LABEL]: this.#setup.config.name },
+      ownerReferences: [{ apiVersion: "v1", kind: "Secret", name: ref.id.name, uid }],
+    };
+    const suffixesById: Record<string, readonly string[]> = {};
+    for (const { id, suffix } of slices) suffixesById[id] = [...(suffixesById[id] ?? []), suffix];
+    await mapLimited(slices, async ({ suffix, bytes }) =>
+      this.#create(partRefOf(ref, suffix), metadata, { [PART_KEY]: bytes.toString("base64") }),
+    );
+    return suffixesById;
+  }
+
+  async #writeIndex(content: JsonObject, added: readonly string[] = []): Promise<JsonObject> {
+    const { ref, live } = this.#index;
+    const data = { ...content, ...inventoryData([...this.#inventory(), ...added]) };
+    const written =
+      live === undefined
+        ? await this.#create(ref, { labels: { [INDEX_LABEL]: this.#setup.config.name } }, data)
+        : await this.#setup.ports.agentCluster.patchMetadata({
+            ref,
+            patch: [
+              { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(live) },
+              { op: "add", path: "/data", value: data },
+            ],
+            mayWrite: this.#mayWrite,
+          });
+    this.#index = { ...this.#index, live: written };
+    this.#deleted.clear();
+    return written;
+  }
+
+  async #create(ref: ObjectRef, otherMetadata: JsonObject, data: JsonObject): Promise<JsonObject> {
+    const { agentCluster } = this.#setup.ports;
+    const { name, namespace } = ref.id;
+    const metadata = { name, namespace, ...otherMetadata };
+    const body = { apiVersion: "v1", kind: "Secret", metadata, type: REVISIONS_TYPE, data };
+    return agentCluster.create({ ref, body, mayWrite: this.#mayWrite });
+  }
+}
+
+function compress(parts: NewParts): ReadonlyMap<string, Buffer> {
+  const compressed = new Map<string, Buffer>();
+  let totalBytes = 0;
+  for (const [id, encode] of parts) {
+    const text = Buffer.from(encode());
+    if (text.length > PART_TEXT_MIB_MAX * 2 ** 20) {
+      throw new ClusterError("too-large", `a part has more than ${PART_TEXT_MIB_MAX} MiB`);
+    }
+    // The result is a view of a larger buffer, which a copy lets go.
+    const bytes = Buffer.from(gzipSync(text));
+    totalBytes += bytes.length;
+    if (totalBytes > REVISION_MIB_MAX * 2 ** 20) {
+      throw new ClusterError("too-large", `one has more than ${REVISION_MIB_MAX} MiB compressed`);
+    }
+    compressed.set(id, bytes);
+  }
+  return compressed;
+}

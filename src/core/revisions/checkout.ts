@@ -1,0 +1,19 @@
+import type { Declarations } from "../config/children/declarations.ts";
+import type { Footprint } from "../manifests/files/footprint.ts";
+import type { SkippedInput, Warning } from "../manifests/manifest.ts";
+import type { ObjectId } from "../model/object/object-id.ts";
+import type { DesiredState } from "../plan/model/snapshot.ts";
+
+/** The result of a valid render. */
+export interface Checkout {
+  readonly desired: DesiredState;
+  readonly warnings: readonly Warning[];
+  /** Files from which no Kubernetes object could be read, sorted by path. */
+  readonly skippedInputs: readonly SkippedInput[];
+  /** Kinds whose scope is unknown. They were assumed to be namespaced. */
+  readonly unknownKinds: readonly Pick<ObjectId, "group" | "kind">[];
+  /** The child stacks that the commit declares. */
+  readonly declarations?: Declarations;
+  /** The repository paths that the checkout read. If absent, any commit may change the checkout. */
+  readonly footprint?: Footprint;
+}

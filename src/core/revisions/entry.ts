@@ -1,0 +1,33 @@
+import type { Footprint } from "../manifests/files/footprint.ts";
+
+/** What a render was allowed to do. A stored revision must not keep a right that was withdrawn. */
+export interface RenderRights {
+  /** Whether it may hold values that were decrypted. */
+  readonly decrypts: boolean;
+  /** A digest of the settings that permitted its declarations of children, if it has any. */
+  readonly declares: string | undefined;
+}
+
+/** A stored revision, as the index lists it. A part's id is a keyed digest of its content. */
+export interface RevisionEntry {
+  readonly commit: string;
+  readonly message: string;
+  readonly inputsId: string | undefined;
+  readonly renderDigest: string | undefined;
+  readonly footprint: Footprint | undefined;
+  readonly location: { readonly namespace: string; readonly path: string };
+  readonly content: string;
+  /** The commit with its signature, so that the signer can be checked without Git. */
+  readonly signedCommit: string | undefined;
+  readonly rights: RenderRights;
+  readonly parts: {
+    readonly objects: readonly string[];
+    readonly details: string;
+    readonly declarations: string;
+    readonly inputs: string;
+  };
+}
+
+export function partIdsOf({ parts: { objects, ...others } }: RevisionEntry): readonly string[] {
+  return [...objects, ...Object.values(others)];
+}
