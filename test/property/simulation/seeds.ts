@@ -25,7 +25,7 @@ export const FAMILY: Simulation = {
   async play(seed) {
     const { violations, trace } = await new FamilyScenario(seed).run();
     // These laws hold only once stored revisions are enforced.
-    const pending = /^(?:Listed|In sync|[\w ]+ without Git):/;
+    const pending = /^(?:Listed|Stored first|In sync|[\w ]+ without Git):/;
     return { violations: violations.filter((each) => !pending.test(each)), trace };
   },
 };

@@ -17,8 +17,15 @@ import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { portsOf } from "../sim-agent.ts";
 import { AGENT_NAMESPACE, type FamilyCluster } from "./cluster.ts";
 
-/** With windows, rollouts may begin only in even minutes. */
-export function parseFamilyConfig(hasWindows: boolean): AgentConfig {
+/** What differs between the configurations of scenarios. */
+export interface FamilySettings {
+  /** With windows, rollouts may begin only in even minutes. */
+  readonly hasWindows: boolean;
+  /** The value of `history.revisions`. */
+  readonly revisions: number;
+}
+
+function parseFamilyConfig({ hasWindows, revisions }: FamilySettings): AgentConfig {
   const window = { kind: "deny", schedule: "1-59/2 * * * *", duration: "1m", allowOverride: true };
   const stack = {
     name: "prod",
@@ -27,6 +34,7 @@ export function parseFamilyConfig(hasWindows: boolean): AgentConfig {
     children: { from: ["lockstep"] },
     apply: { preflight: false },
     health: [{ kind: "Server.example.org", workloads: "ignored" }],
+    history: { revisions },
     windows: hasWindows ? [window] : undefined,
   };
   const file = {
@@ -48,7 +56,7 @@ export interface AgentProcess {
 }
 
 interface ProcessOptions {
-  readonly config: AgentConfig;
+  readonly settings: FamilySettings;
   readonly clock: ClockPort;
   readonly cluster: FamilyCluster;
   readonly source: SourcePort;
@@ -59,7 +67,8 @@ interface ProcessOptions {
 const FIXED_KEYS = { k1: Buffer.alloc(32, 1).toString("base64") };
 
 export function startProcess(options: ProcessOptions): AgentProcess {
-  const { config, clock, cluster, source } = options;
+  const { clock, cluster, source } = options;
+  const config = parseFamilyConfig(options.settings);
   const ports = {
     ...portsOf({ port: cluster, source }, clock),
     contentKeys: { ...contentKeys, generate: () => FIXED_KEYS },

@@ -10,6 +10,7 @@ import {
 } from "./history.ts";
 import { FamilyOnCall } from "./on-call.ts";
 import { isStoredInSync, StateLaws } from "./state-laws.ts";
+import { StoreLaws } from "./store-laws.ts";
 import { FamilyWorld } from "./world.ts";
 import { WriteLaws } from "./write-laws.ts";
 
@@ -24,21 +25,21 @@ export class FamilyScenario {
   readonly #world: FamilyWorld;
   readonly #onCall: FamilyOnCall;
   readonly #stateLaws: StateLaws;
+  readonly #storeLaws: StoreLaws;
 
   constructor(seed: number) {
     this.#world = new FamilyWorld(seed);
     this.#onCall = new FamilyOnCall(this.#world);
     const writeLaws = new WriteLaws(this.#world, this.#onCall);
     this.#stateLaws = new StateLaws(this.#world, this.#onCall, writeLaws);
-    this.#world.observers.push(this.#onCall, writeLaws, this.#stateLaws);
+    this.#storeLaws = new StoreLaws(this.#world, writeLaws.applied);
+    this.#world.observers.push(this.#onCall, this.#storeLaws, writeLaws, this.#stateLaws);
   }
 
   async run(): Promise<Pick<FamilyWorld, "violations" | "trace">> {
     const world = this.#world;
     const { git, random } = world;
-    world.note(
-      `${world.hasWindows ? "closed in odd minutes; " : ""}${formatFamilyCommit(git.tip)}`,
-    );
+    world.note(`${JSON.stringify(world.settings)} ${formatFamilyCommit(git.tip)}`);
     await this.#converge();
     // A second commit gives the rollbacks somewhere to go.
     this.#push(drawNextCommit(random, git.tip, { isFaultFree: true }));
@@ -51,6 +52,8 @@ export class FamilyScenario {
     }
     this.#endFaults();
     await this.#converge();
+    await world.wait(2_000);
+    this.#storeLaws.checkNothingAccumulates();
     return world;
   }
 

@@ -1,6 +1,13 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { isEdited, isRolledOut, keyOfObject, releaseNumberOf } from "./cluster.ts";
-import { type FamilyCommit, MEMBERS, type Member, memberOf, scopeOf } from "./history.ts";
+import { isEdited, isRolledOut, keyOfObject, majorVersionOf, releaseNumberOf } from "./cluster.ts";
+import {
+  type FamilyCommit,
+  MEMBERS,
+  type Member,
+  memberOf,
+  type Release,
+  scopeOf,
+} from "./history.ts";
 import type { FamilyOnCall } from "./on-call.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 import type { WriteLaws } from "./write-laws.ts";
@@ -96,14 +103,32 @@ export class StateLaws implements WorldObserver {
     this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
   }
 
-  /** Checks that a member without a gate gets the release that is due. */
+  /** Checks that a member gets the release that is due, unless the gate may hold it. */
   #checkProgress(member: Member): void {
-    if (member === "api" || member === "db") return;
     const [law, commit] = this.#findDueCommit(member) ?? [];
     const release = commit?.releases[member];
     if (law === undefined || release === undefined || release.quality === "invalid") return;
     if (this.#writes.applied.get(keyOfObject(member, "main")) === release.number) return;
+    if (this.#mayGateHold(member, release)) return;
     this.#suspect(law, `${member} does not get r${release.number}`, LIMIT_MS.write);
+  }
+
+  #mayGateHold(member: Member, { version }: Release): boolean {
+    const { cluster, git } = this.#world;
+    if (member === "db") {
+      const api = cluster.objects.get(keyOfObject("api", "main"));
+      return [majorVersionOf(api, "spec"), majorVersionOf(api, "status")].some(
+        (each = 0) => each > version,
+      );
+    }
+    if (member !== "api") return false;
+    const live = cluster.objects.get(keyOfObject("api", "main"));
+    const isDowngrade = version < (majorVersionOf(live, "spec") ?? 0);
+    const isDbDone =
+      !git.isDown &&
+      this.#onCall.rollbacksOf("db").length === 0 &&
+      this.findDifference("db", git.tip) === undefined;
+    return !isDowngrade && !isDbDone;
   }
 
   /** The commit that a member must move to now, with the name of the law that says so. */
@@ -117,7 +142,11 @@ export class StateLaws implements WorldObserver {
       return rollback.isToLastGood ? ["Rollback without Git", rollback.to] : undefined;
     }
     const isReadable = failingSinceMs === undefined && !git.isDown;
-    const mayBegin = isWindowOpen && fetched.releases.prod.quality !== "invalid";
+    // A trailer counts only for the commit's first rollout, and so not after a rollback.
+    const isOverridden =
+      (fetched.overrides === member || fetched.overrides === "prod") &&
+      this.#onCall.rollbacksOf(member, 0).length === 0;
+    const mayBegin = (isWindowOpen || isOverridden) && fetched.releases.prod.quality !== "invalid";
     return isReadable && mayBegin ? ["Progress", fetched] : undefined;
   }
 

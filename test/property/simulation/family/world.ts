@@ -1,16 +1,13 @@
 import { setImmediate } from "node:timers/promises";
-import type { AgentConfig } from "../../../../src/core/config/agent-config.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { generationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { type Random, seededRandom } from "../random.ts";
 import { SimClock } from "../sim-clock.ts";
-import { type AgentProcess, parseFamilyConfig, startProcess } from "./agent-process.ts";
+import { type AgentProcess, type FamilySettings, startProcess } from "./agent-process.ts";
 import { FamilyCluster, rollOutServer } from "./cluster.ts";
 import { SimClone, SimGitServer } from "./git-server.ts";
 import { drawFirstCommit } from "./history.ts";
-
-const CONFIGS = { withWindows: parseFamilyConfig(true), without: parseFamilyConfig(false) };
 
 /** The longest time that a request takes, and that an operator needs for a rollout. */
 const DELAY_MS_MAX = { request: 20, rollout: 6_000 } as const;
@@ -31,14 +28,13 @@ export class FamilyWorld {
   readonly random: Random;
   readonly clock = new SimClock();
   readonly git: SimGitServer;
-  readonly hasWindows: boolean;
+  readonly settings: FamilySettings;
   readonly observers: WorldObserver[] = [];
   readonly violations: string[] = [];
   readonly trace: string[] = [];
   cluster: FamilyCluster;
   agent: AgentProcess;
   readonly #delays: Random;
-  readonly #config: AgentConfig;
   readonly #workDirectory = new Set<string>();
   #process = { isKilled: false, startMs: this.clock.now() };
 
@@ -46,14 +42,13 @@ export class FamilyWorld {
     this.random = seededRandom(seed);
     this.#delays = seededRandom(-seed - 2);
     this.git = new SimGitServer(drawFirstCommit(this.random));
-    this.hasWindows = this.random.chance(0.5);
-    this.#config = this.hasWindows ? CONFIGS.withWindows : CONFIGS.without;
+    this.settings = { hasWindows: this.random.chance(0.5), revisions: seed % 2 === 0 ? 1 : 3 };
     this.cluster = this.#connect(new Map());
     this.agent = this.#start();
   }
 
   get isWindowOpen(): boolean {
-    return !this.hasWindows || Math.floor(this.clock.now() / 60_000) % 2 === 0;
+    return !this.settings.hasWindows || Math.floor(this.clock.now() / 60_000) % 2 === 0;
   }
 
   /** Whether the running process has not reached Git yet. */
@@ -112,7 +107,7 @@ export class FamilyWorld {
     const process = this.#process;
     const now = (): number => this.clock.now();
     return startProcess({
-      config: this.#config,
+      settings: this.settings,
       cluster: this.cluster,
       source: new SimClone(this.git, {
         workDirectory: this.#workDirectory,

@@ -34,7 +34,9 @@ export class WriteLaws implements WorldObserver {
     if (this.#onCall.suspensionsOf("prod").some((each) => this.#isKnown(each))) return;
     for (const member of MEMBERS) {
       const isOverridden = fetched.overrides === "prod" || fetched.overrides === member;
-      if (isWindowOpen || isOverridden) this.#begun.get(member)?.add(fetched.releases[member]);
+      const isRolledBack = this.#onCall.rollbacksOf(member).some((each) => this.#isKnown(each));
+      if (isRolledBack || !(isWindowOpen || isOverridden)) continue;
+      this.#begun.get(member)?.add(fetched.releases[member]);
     }
   }
 
@@ -63,7 +65,7 @@ export class WriteLaws implements WorldObserver {
     this.applied.set(key, number);
     if (!this.#isRollbackTarget(member, release)) {
       this.#advancedAtMs.set(member, this.#world.clock.now());
-    }
+    } else if (this.#onCall.rollbacksOf(member).length > 0) this.#begun.get(member)?.clear();
   }
 
   /** A prune is a step of a release without the object, so one such release must be allowed. */

@@ -1,0 +1,55 @@
+import { gunzipSync } from "node:zlib";
+import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
+import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+import { AGENT_NAMESPACE, releaseNumberOf } from "./cluster.ts";
+import { memberOf } from "./history.ts";
+import type { FamilyWorld, WorldObserver } from "./world.ts";
+
+/** Checks that each revision is stored before it is applied, and that none is kept without need. */
+export class StoreLaws implements WorldObserver {
+  readonly #world: FamilyWorld;
+  readonly #applied: ReadonlyMap<ObjectKey, number>;
+
+  /** @param applied `WriteLaws.applied`. This observer must come first, to see it before a write. */
+  constructor(world: FamilyWorld, applied: ReadonlyMap<ObjectKey, number>) {
+    this.#world = world;
+    this.#applied = applied;
+  }
+
+  onAgentWrite(key: ObjectKey, _?: JsonObject, after?: JsonObject): void {
+    const member = after && memberOf(idOf(after).namespace);
+    const number = releaseNumberOf(after);
+    if (after === undefined || member === undefined || number === this.#applied.get(key)) return;
+    const commits = this.#storedCommitsOf(labelOf(after, "lockstep.dev/stack") ?? "");
+    if (commits.some((id) => this.#world.git.find(id)?.releases[member].number === number)) return;
+    this.#world.report("Stored first", `${key} gets r${number}, which is not stored`);
+  }
+
+  /** Checks a family that is in sync, so that no held object needs a revision. */
+  checkNothingAccumulates(): void {
+    const { cluster, git, settings } = this.#world;
+    const names = Object.values(git.tip.names);
+    for (const key of cluster.objects.keys()) {
+      const [, name] = /^Secret\/[^/]+\/lockstep-([^.]+)\.revisions/.exec(key) ?? [];
+      if (name !== undefined && !names.includes(name)) {
+        this.#world.report("Accumulation", `${key} outlives its stack`);
+      }
+    }
+    for (const name of names) {
+      const count = this.#storedCommitsOf(name).length;
+      if (count > 1 + settings.revisions) {
+        this.#world.report("Accumulation", `${name} stores ${count} revisions`);
+      }
+    }
+  }
+
+  #storedCommitsOf(stack: string): readonly string[] {
+    const key = keyFrom(`Secret/${AGENT_NAMESPACE}/lockstep-${stack}.revisions`);
+    const content = textAt(this.#world.cluster.objects.get(key), "data", "index");
+    if (content === undefined) return [];
+    const index: JsonObject = JSON.parse(String(gunzipSync(Buffer.from(content, "base64"))));
+    return listAt(index, "entries").flatMap((entry) => textAt(entry, "commit") ?? []);
+  }
+}
