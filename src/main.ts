@@ -420,7 +420,6 @@ function openPreviewPorts(
     key: previewSharingKey(stack.source, forge),
     openForge: () =>
       openForge(forge, { ...environment, configFolder, section, token: tokenOf(forge) }),
-    reportBranch: NO_REPORT_BRANCH,
     // Signatures are not verified: often only the merge commit is signed, and a pull request is
     // untrusted even if it is signed.
     openSource: (each) =>

@@ -1,8 +1,6 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import { objectKey } from "../../core/model/object/object-id.ts";
-import type { Plan, PlannedDrift } from "../../core/plan/model/plan.ts";
-import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { PlannedDrift } from "../../core/plan/model/plan.ts";
 import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
@@ -138,7 +136,9 @@ export class Reconciler {
       ...registry.linkOf(setup, this),
     });
     this.cache = new ClusterCache(setup, this.state, queue, () => this.ownStatus.inSync);
-    this.otherStacks = new OtherStacks(setup, registry, planReadOnly);
+    this.otherStacks = new OtherStacks(setup, registry, async (other) =>
+      planReadOnly(other, ({ status }) => status),
+    );
     this.elector = this.#createElector();
     const { cache, elector, errors, otherStacks, requests, source, state } = this;
     const currentStatus = (): StatusTracker["current"] => this.#status.current;
@@ -487,7 +487,7 @@ export class Reconciler {
       drifts: executionToReport.plan.active.flatMap(({ drifts }) => drifts),
       needsRequeue: needsRequeue || hasManualSyncEnded,
       requeueAtMs: this.#nextRequeueAtMs(plan.requeueAtMs, planned.snapshot.nowMs),
-      waits: findWaits(plan, planned.snapshot, this.#dependencies),
+      waits: this.#dependencies.describeWaits(plan, planned.snapshot),
     };
   }
 
@@ -565,20 +565,21 @@ export class Reconciler {
   }
 }
 
-async function planReadOnly(setup: StackSetup): Promise<StackStatus> {
-  const stack = new Reconciler(setup, new StackRegistry());
+/**
+ * Plans a stack once, apart from the stacks that run in this process, and writes nothing.
+ * @param setup From `readOnlySetupOf`, which has no port that publishes.
+ * @param read Gets the outcome while its snapshot is still valid.
+ */
+export async function planReadOnly<Result>(
+  setup: StackSetup,
+  read: (outcome: PassOutcome) => Result | Promise<Result>,
+  overrides?: Overrides,
+): Promise<Result> {
+  const stack = new Reconciler(setup, new StackRegistry(), overrides);
   try {
     await stack.source.fetch();
-    return (await stack.pass({ isPreview: true })).status;
+    return await read(await stack.pass({ isPreview: true }));
   } finally {
     await stack.close();
   }
-}
-
-function findWaits(plan: Plan, snapshot: Snapshot, dependencies: StackDependencies): StackWaits {
-  const orphans = plan.orphans.flatMap(({ ref, waits }) =>
-    waits === undefined ? [] : [[objectKey(ref.id), waits] as const],
-  );
-  const stacks = new Set([...findAwaitedStacks(plan, snapshot), ...dependencies.awaitedStacks]);
-  return { stacks, watched: dependencies.watchedStacks, orphans: new Map(orphans) };
 }

@@ -3,7 +3,9 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
-import type { DesiredState, StackWait } from "../../core/plan/model/snapshot.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import type { Plan } from "../../core/plan/model/plan.ts";
+import type { DesiredState, Snapshot, StackWait } from "../../core/plan/model/snapshot.ts";
 import {
   checkDependency,
   createStackWait,
@@ -13,11 +15,12 @@ import { descendsFrom, type StackSet } from "../../core/plan/stacks/stack-set.ts
 import { limitWaveWait } from "../../core/plan/stacks/sync-wave.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { OtherStacks } from "./other-stacks.ts";
-import type { StackRegistry } from "./registry.ts";
+import type { StackRegistry, StackWaits } from "./registry.ts";
 import { RollbackOrder } from "./rollback-order.ts";
 import { SourceOverrides } from "./source-overrides.ts";
 
@@ -73,13 +76,22 @@ export class StackDependencies {
     this.#startedAtMs = deps.setup.ports.clock.now();
   }
 
-  get awaitedStacks(): readonly string[] {
+  get #awaitedStacks(): readonly string[] {
     return this.#waits.map(({ blocker }) => blocker.to.name);
   }
 
   /** The stacks whose progress calls for another pass. */
   get watchedStacks(): readonly string[] {
-    return [...this.awaitedStacks, ...this.overrides.stackNames];
+    return [...this.#awaitedStacks, ...this.overrides.stackNames];
+  }
+
+  /** What a pass with a complete plan waits for, including the stacks that its objects wait for. */
+  describeWaits(plan: Plan, snapshot: Snapshot): StackWaits {
+    const orphans = plan.orphans.flatMap(({ ref, waits }) =>
+      waits === undefined ? [] : [[objectKey(ref.id), waits] as const],
+    );
+    const stacks = new Set([...findAwaitedStacks(plan, snapshot), ...this.#awaitedStacks]);
+    return { stacks, watched: this.watchedStacks, orphans: new Map(orphans) };
   }
 
   /** Whether the stack is held by something that is expected to end by itself. */

@@ -65,7 +65,6 @@ export async function runPreviewedParent(
   const ports = {
     localStacks: agent.registry,
     openForge: () => forge,
-    reportBranch: agent.world.ports.reportBranch,
     openSource: (stack) => agent.repository(stack.source.url.replace(/.*\//, "")),
     openRenderers: ({ name }) =>
       RENDERERS.map((renderer) => ({

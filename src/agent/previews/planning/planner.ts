@@ -14,10 +14,9 @@ import { PullRequestComparison } from "../../../core/report/previews/comparison.
 import { reviewPullRequest } from "../../../core/report/previews/disclosure.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import type { Renderer } from "../../../ports/renderer.ts";
-import type { ReportBranchPort } from "../../../ports/report-branch-port.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { addDiffs } from "../../reconcile/planning/diffs.ts";
-import { Reconciler } from "../../reconcile/reconciler.ts";
+import { type PassOutcome, planReadOnly } from "../../reconcile/reconciler.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { CheckOutOptions, CheckOutResult, Checkout } from "../../source/checkout.ts";
 import type { InputOptions } from "../../source/inputs.ts";
@@ -26,7 +25,7 @@ import { findChildFolders } from "../../source/render/declarations.ts";
 import { selectSource } from "../../source/render/files.ts";
 import { readInputKeys } from "../../source/render/outputs.ts";
 import { type RenderInputs, StackRenderer, toRenderable } from "../../source/stack-renderer.ts";
-import { type RegisteredStack, StackRegistry } from "../../stacks/registry.ts";
+import type { RegisteredStack } from "../../stacks/registry.ts";
 import { PreviewRelease } from "./release.ts";
 import type { DeclaredInputs, PlaceholderBase } from "./settings.ts";
 
@@ -37,8 +36,6 @@ const CONCURRENCY = 4;
 
 /** The ports that a stack's previews use. None is shared with the sync. */
 export interface PreviewPorts {
-  /** A stub that discards drift reports. */
-  readonly reportBranch: ReportBranchPort;
   readonly openSource: (stack: StackConfig) => SourcePort;
   /** Opens renderers that decrypt nothing. */
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
@@ -341,17 +338,7 @@ export class PreviewPlanner {
     const inputs = baseline?.stack.source.inputs;
     const currentStatus = baseline?.stack.status ?? emptyStatus(setup.config.name);
     const desired = changes.comparison.desiredStateToPlan(mergedRender.desired);
-    const previewStack = new Reconciler(setup, new StackRegistry(), {
-      checkOut: async (_, { digests }) => {
-        // Load the key that authenticates the receipts, which save a dry run per unchanged object.
-        await digests?.(inputs?.receiptSecret !== undefined);
-        return { ok: true, value: { ...mergedRender, desired } };
-      },
-      readManifests: async (commit) => this.#readAppliedManifests(commit, currentStatus),
-    });
-    try {
-      await previewStack.source.fetch();
-      const { status, planned } = await previewStack.pass({ isPreview: true });
+    const toPreview = async ({ status, planned }: PassOutcome): Promise<Preview> => {
       const stackError = status.refusals.find(({ id }) => id === "");
       if (planned === undefined) {
         throw new ClusterError("unreachable", stackError?.message ?? "the plan is incomplete");
@@ -362,12 +349,7 @@ export class PreviewPlanner {
         current: currentStatus,
         snapshot: planned.snapshot,
         orphanPlans: planned.plan.orphans,
-        planned: await addDiffs(
-          status,
-          planned,
-          previewStack.setup,
-          inputs?.secrets ?? new SecretValues([]),
-        ),
+        planned: await addDiffs(status, planned, setup, inputs?.secrets ?? new SecretValues([])),
       });
       const hasTransientError =
         stackError !== undefined ||
@@ -382,9 +364,15 @@ export class PreviewPlanner {
         isTransient: hasTransientError && review.failures.length > 0,
         pruneCount: countPlannedPrunes(planned.plan, planned.snapshot),
       };
-    } finally {
-      await previewStack.close();
-    }
+    };
+    return planReadOnly(setup, toPreview, {
+      checkOut: async (_, { digests }) => {
+        // Load the key that authenticates the receipts, which save a dry run per unchanged object.
+        await digests?.(inputs?.receiptSecret !== undefined);
+        return { ok: true, value: { ...mergedRender, desired } };
+      },
+      readManifests: async (commit) => this.#readAppliedManifests(commit, currentStatus),
+    });
   }
 
   /**
@@ -411,19 +399,17 @@ export class PreviewPlanner {
     { sourceAt }: Merge,
     { stacks, ...otherStackFields }: Omit<StacksAfterMerge, "moved">,
   ): StackSetup {
-    const { openRenderers } = this.#ports;
-    const ownSetup = this.#stack.setup;
-    const setup =
-      stacks === undefined
-        ? ownSetup
-        : ownSetup.readOnlySetupOf(ownSetup.config, {
-            stacks,
-            openRenderers,
-            openOtherSource: () => this.#merged.options.source,
-          });
-    const { cluster, agentCluster, clock, log, digest, contentKeys } = setup.ports;
-    const stackSource = setup.config.source;
-    const debug = log.debug.bind(log);
+    const { config, ports, readOnlySetupOf } = this.#stack.setup;
+    const setup = readOnlySetupOf(config, {
+      stacks: stacks ?? this.#stack.setup.stacks,
+      openRenderers: this.#ports.openRenderers,
+      openOtherSource: (other) =>
+        other.source.url === config.source.url &&
+        describeRef(other.source) === describeRef(config.source)
+          ? sourceAt(other.source.path)
+          : this.#ports.openSource(other),
+    });
+    const debug = ports.log.debug.bind(ports.log);
     return {
       ...setup,
       isUnmerged: true,
@@ -434,29 +420,10 @@ export class PreviewPlanner {
         ...setup.config,
         helm: { ...this.#merged.options.helm, valuesFrom: undefined },
         substitute: undefined,
-        dependsOn: undefined,
         promote: undefined,
       },
-      renderers: this.#merged.options.renderers,
-      openRenderers,
-      openOtherSource: (otherStack) =>
-        otherStack.source.url === stackSource.url &&
-        describeRef(otherStack.source) === describeRef(stackSource)
-          ? sourceAt(otherStack.source.path)
-          : this.#ports.openSource(otherStack),
       ports: {
-        cluster,
-        agentCluster,
-        clock,
-        digest,
-        contentKeys,
-        source: sourceAt(stackSource.path),
-        reportBranch: this.#ports.reportBranch,
-        metrics: {
-          ...setup.ports.metrics,
-          passStarted: () => undefined,
-          passEnded: () => undefined,
-        },
+        ...setup.ports,
         external: { query: async () => ({ kind: "unpolled" }) },
         log: { debug, info: debug, warn: debug, error: debug },
       },

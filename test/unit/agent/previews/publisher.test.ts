@@ -49,7 +49,6 @@ async function openPreviewFixture(stackOptions: Parameters<typeof openFakeStack>
   const ports = {
     openForge: () => forge,
     localStacks: registry,
-    reportBranch: fake.reportBranch,
     openSource: () => fake.source,
     openRenderers: () => stackOptions.renderers ?? [plainRenderer({ sops: SOPS_PLACEHOLDERS })],
   };

@@ -54,7 +54,6 @@ function openRepository() {
       repositories,
       localStacks: new StackRegistry(),
       openForge: () => forge,
-      reportBranch: fake.reportBranch,
       openSource: () => source,
       openRenderers: () => PLAIN_RENDERERS,
     });
