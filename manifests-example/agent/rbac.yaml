@@ -93,6 +93,11 @@ rules:
     resources: ["secrets"]
     resourceNames: ["lockstep-shop-inputs"]
     verbs: ["get", "patch", "delete"]
+  # Optional, one for each stack: see docs/concepts/revisions.md.
+  - apiGroups: [""]
+    resources: ["secrets"]
+    resourceNames: ["lockstep-shop.revisions"]
+    verbs: ["get", "patch", "delete"]
   - apiGroups: [""]
     resources: ["secrets"]
     verbs: ["create"]
@@ -166,7 +171,7 @@ subjects:
 ---
 # Optional: restarts pods when a watched Secret changes. This lets the agent read every Secret in the
 # namespace. Without it, only ConfigMaps cause restarts. For no Secret access at all, also remove the
-# Secret rules from lockstep-own and set secrets.watch: off.
+# Secret rules from lockstep-own, and set secrets.watch: off and history.revisions: 0.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -128,6 +128,8 @@ export interface DeleteRequest extends WriteGuard {
   readonly resourceVersion: string;
   /** Leaves owned objects in place (orphan propagation). Otherwise they are deleted first. */
   readonly keepsDependents?: boolean;
+  /** Removes the object at once, without waiting for the garbage collector. */
+  readonly isBackground?: boolean;
 }
 
 export interface ApplyResult {
@@ -214,7 +216,7 @@ export interface ClusterPort {
   ): Promise<JsonObject>;
   /**
    * Deletes exactly that version of the object, with foreground propagation unless
-   * `keepsDependents`. Throws `conflict` if the object is missing or has changed.
+   * the request says otherwise. Throws `conflict` if the object is missing or has changed.
    */
   delete(request: DeleteRequest): Promise<void>;
   /**

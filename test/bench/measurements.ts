@@ -20,6 +20,7 @@ export const ROWS = {
   status: "CPU at 5 status updates a second",
   revert: "Edit to reverted, median",
   commit: "Commit of one file to applied, median",
+  stored: "Stored for such a commit, at most",
   // The baseline for a first sync: the same objects are applied directly, without the agent.
   raw: "Raw applies on 16 connections",
   sync: "Process start to all created",
@@ -51,6 +52,7 @@ interface ActiveRun extends Run {
 }
 
 const CONFIG_MAPS = "/api/v1/configmaps";
+const SECRETS = "/api/v1/secrets";
 const SAMPLES = 11;
 /** One minute, so that the measurement includes one scheduled poll of the repository. */
 const IDLE_MS = 60_000;
@@ -79,7 +81,7 @@ export async function measureScenario(run: Run): Promise<void> {
   const measuresIdle = rows.has("idle") || rows.has("idle-requests");
   const needsSyncedAgent =
     measuresIdle ||
-    ["status", "revert", "commit", "memory", "restart"].some((row) => rows.has(row));
+    ["status", "revert", "commit", "stored", "memory", "restart"].some((row) => rows.has(row));
   if (!needsSyncedAgent && !rows.has("sync") && !rows.has("sync-cpu")) return;
   await BenchCluster.use(async (cluster) => {
     const readRequests = await cluster.recordRequests();
@@ -90,8 +92,13 @@ export async function measureScenario(run: Run): Promise<void> {
     );
     await agent.untilInSync(countStacks(size));
     if (measuresIdle) await measureIdle({ ...run, cluster, agent }, await readRequests());
-    const steps = { status: measureStatusLoad, revert: measureReverts, commit: measureCommits };
-    for (const row of ["status", "revert", "commit"] as const) {
+    const steps = {
+      status: measureStatusLoad,
+      revert: measureReverts,
+      commit: measureCommits,
+      stored: measureStoredBytes,
+    };
+    for (const row of ["status", "revert", "commit", "stored"] as const) {
       if (!rows.has(row)) continue;
       await agent.untilIdle(500);
       await agent.restartProfile();
@@ -232,6 +239,48 @@ async function measureCommits(activeRun: ActiveRun): Promise<Figure> {
       trigger: async () => git(repository, ["update-ref", "refs/heads/main", commit]),
     };
   });
+}
+
+/**
+ * Measures the most bytes that one commit writes to the Secrets with revisions. Each write counts
+ * in full, because etcd stores a whole new version.
+ */
+async function measureStoredBytes({
+  cluster,
+  agent,
+  repository,
+  size,
+}: ActiveRun): Promise<Figure> {
+  const list = await cluster.admin.request({ method: "GET", path: `${SECRETS}?limit=1` });
+  const path = `${SECRETS}?watch=true&resourceVersion=${textAt(list.body, "metadata", "resourceVersion")}`;
+  const bytes = range(SAMPLES).map(() => 0);
+  let sample = 0;
+  const stop = await watchObjects(cluster.address, path, ({ type, object }) => {
+    if (type !== "DELETED") bytes[sample] += JSON.stringify(object).length;
+  });
+  try {
+    for (; sample < SAMPLES; sample += 1) {
+      const file = Math.floor((sample * size.files) / SAMPLES);
+      const files = Object.fromEntries([fileOf(size, file, `stored-${sample}`)]);
+      await commitFiles(repository, { files });
+      const target = {
+        apiVersion: "v1",
+        kind: "ConfigMap",
+        namespace: namespaceOf(size, file),
+        name: `app-${file}-0`,
+      };
+      const mode = `stored-${sample}`;
+      await agent.until(
+        async () => textAt(await cluster.admin.get(target), "data", "mode") === mode,
+        100,
+      );
+      await agent.untilIdle(500);
+    }
+  } finally {
+    stop();
+  }
+  const value = Math.max(...bytes) / 1_000;
+  return { value, text: `${Math.round(value)} kB` };
 }
 
 interface Change {

@@ -30,6 +30,9 @@ const CHILDREN_TARGETS: readonly PerformanceTarget[] = [
   { row: "restart", max: 300 },
 ];
 
+/** The limit for what a commit of one file stores. */
+const STORED_KB_MAX = 200;
+
 /** The limit for CPU use, as a multiple of the baseline's. */
 const BASELINE_RATIO_MAX = 0.5;
 
@@ -38,6 +41,7 @@ export function compareWithTargets(columns: readonly Column[]): readonly (readon
   const mergedColumn = columns.find(({ size }) => size.shape === "merged");
   const lines = columns.flatMap((column) => [
     ...(column.size.shape === "children" ? compareChildren(column, mergedColumn) : []),
+    ...lineOf(column, "stored", STORED_KB_MAX),
     ...(["sync-cpu", "status"] as const).flatMap((row) =>
       lineOf(column, row, BASELINE_RATIO_MAX, { name: "baseline", figures: column.baseline }),
     ),

@@ -247,6 +247,7 @@ export class KubernetesCluster implements ClusterPort {
 
   async delete(request: DeleteRequest): Promise<void> {
     const { ref, uid, resourceVersion, mayWrite, keepsDependents = false } = request;
+    const propagation = request.isBackground === true ? "Background" : "Foreground";
     const response = await this.#client.send({
       method: "DELETE",
       mayWrite,
@@ -254,7 +255,7 @@ export class KubernetesCluster implements ClusterPort {
       body: {
         apiVersion: "v1",
         kind: "DeleteOptions",
-        propagationPolicy: keepsDependents ? "Orphan" : "Foreground",
+        propagationPolicy: keepsDependents ? "Orphan" : propagation,
         preconditions: { uid, resourceVersion },
       },
     });

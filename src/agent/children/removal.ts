@@ -9,6 +9,7 @@ import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { findMoves, updateKeptSecrets } from "../../core/plan/prune/removal.ts";
 import { releaseObject } from "../apply/release.ts";
+import { deleteRevisions, indexRefOf } from "../revisions/secrets.ts";
 import { readOrElse } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StackLookup } from "./removal-holds.ts";
@@ -28,7 +29,7 @@ export interface RemovalPass {
  * - For any stack, removed or not, it releases the Flux or Argo CD objects that are now
  *   declarations, and records the Secrets that may hold the password of data left in the cluster.
  * - After a removed child's prunes, it deletes the drift report, releases the kept objects, and
- *   deletes the inputs Secret and the state ConfigMap.
+ *   deletes the stored revisions, the inputs Secret and the state ConfigMap.
  *
  * @throws {ClusterError}
  */
@@ -173,8 +174,11 @@ async function deleteState(
   }
   const { live } = await state.read();
   if (live === undefined) return;
-  // Delete the inputs Secret first, so that it is not left for another stack that later gets this
-  // name.
+  // Delete the Secrets first, so that they are not left for another stack that later gets this name.
+  if (!mayWrite()) return;
+  await deleteRevisions(ports.agentCluster, indexRefOf(config.name, stateId.namespace), {
+    mayWrite,
+  });
   const inputsRef = { id: inputsSecretId(stateId), apiVersion: "v1" };
   // A stack that may not read the Secret has not stored one.
   const inputsSecret = await readOrElse(ports.agentCluster, inputsRef, { denied: () => undefined });

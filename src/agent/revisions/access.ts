@@ -2,12 +2,13 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { isJsonEqual, type JsonObject } from "../../core/model/object/json.ts";
 import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import type { ContentDigester } from "../../core/rollout/restart/source-view.ts";
+import type { CreateRequest } from "../../ports/cluster-port.ts";
 import type { ConfiguredStacks } from "../runtime/configured-stacks.ts";
 import { readLive } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createDigestKeys, digestKeysRef } from "../state/digest-key-secret.ts";
 import { StateReader } from "../state/state-reader.ts";
-import { INDEX_LABEL } from "./secrets.ts";
+import { INDEX_LABEL, SECRET_VERBS } from "./secrets.ts";
 
 /** How long the digest keys and the result of an access review are reused. */
 const CACHE_MS = 60_000;
@@ -43,7 +44,7 @@ export class StoreAccess {
   readonly #indexReader: StateReader;
   readonly #keysRead = new CachedRequest<JsonObject | undefined>();
   readonly #keysCreate = new CachedRequest<JsonObject>();
-  readonly #namespaceReview = new CachedRequest<boolean>();
+  readonly #namespaceReview = new CachedRequest<readonly string[]>();
   #opened: { readonly secret: JsonObject; readonly keys: ContentDigester | undefined } | undefined;
 
   constructor({ ports: { agentCluster, clock, contentKeys }, agentNamespace }: StackSetup) {
@@ -78,18 +79,29 @@ export class StoreAccess {
     throw new ClusterError("invalid", `${key} has no valid key; delete it to have it recreated`);
   }
 
-  /** Whether the agent may read and delete every Secret in its namespace, as separate parts require. */
+  /** Whether the agent may use every Secret in its namespace, as separate parts require. */
   async mayUseAnyName(): Promise<boolean> {
-    return this.#namespaceReview.get(this.#ports.clock.now(), async () => this.#review(""));
+    return (await this.#reviewNamespace()).length === SECRET_VERBS.length;
   }
 
   async mayUse({ id }: ObjectRef): Promise<boolean> {
-    return (await this.mayUseAnyName()) || this.#review(id.name);
+    if (await this.mayUseAnyName()) return true;
+    return (await this.#review(id.name)).length === SECRET_VERBS.length;
   }
+
+  /**
+   * Creates a Secret that was just found missing. RBAC can limit a server-side apply by name, but
+   * not a POST. A POST is preferred, because it fails if another process was first.
+   */
+  readonly create = async (request: CreateRequest): Promise<JsonObject> => {
+    const { agentCluster } = this.#ports;
+    if ((await this.#reviewNamespace()).includes("create")) return agentCluster.create(request);
+    return (await agentCluster.apply({ ...request, isDryRun: false })).object;
+  };
 
   async #createKeys(): Promise<JsonObject> {
     const secret = await this.#keysCreate.get(this.#ports.clock.now(), async () =>
-      createDigestKeys(this.#ports, this.#namespace),
+      createDigestKeys(this.#ports, this.#namespace, this.create),
     );
     this.#keysCreate.forget();
     return secret;
@@ -102,15 +114,17 @@ export class StoreAccess {
     return this.#opened.keys;
   }
 
-  /** `create` is not reviewed, because a denied create leaves nothing behind. */
-  async #review(name: string): Promise<boolean> {
+  async #reviewNamespace(): Promise<readonly string[]> {
+    return this.#namespaceReview.get(this.#ports.clock.now(), async () => this.#review(""));
+  }
+
+  /** @returns the verbs that are allowed. */
+  async #review(name: string): Promise<readonly string[]> {
     const secrets = { namespace: this.#namespace, group: "", resource: "secrets", name };
     const results = await Promise.all(
-      ["get", "patch", "delete"].map(async (verb) =>
-        this.#ports.agentCluster.isAllowed?.({ ...secrets, verb }),
-      ),
+      SECRET_VERBS.map(async (verb) => this.#ports.agentCluster.isAllowed?.({ ...secrets, verb })),
     );
-    return results.every((each) => each === true);
+    return SECRET_VERBS.filter((_, index) => results[index] === true);
   }
 }
 

@@ -3,6 +3,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { objectAt } from "../../core/model/object/json.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
+import { isRevisionSecret } from "../../core/plan/inventory/revision-secret.ts";
 import { partIdsOf, type RevisionEntry } from "../../core/revisions/entry.ts";
 import { readLive } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -11,7 +12,7 @@ import { emptyIndex, openIndex, type StoreIndex } from "./index-secret.ts";
 import { IndexWriter } from "./index-writer.ts";
 import { ObjectGroups, type RevisionObjects } from "./object-groups.ts";
 import { DamagedPartError, hasPart, readPart } from "./part-reader.ts";
-import { INVENTORY_KEY, indexRefOf, isRevisionSecret } from "./secrets.ts";
+import { INVENTORY_KEY, indexRefOf } from "./secrets.ts";
 
 /** A live object, by its key and the annotations that say which manifest it runs. */
 export interface AppliedObject {

@@ -4,6 +4,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectRef } from "../../core/model/object/object-id.ts";
+import { REVISIONS_TYPE } from "../../core/plan/inventory/revision-secret.ts";
 import { partIdsOf, type RevisionEntry } from "../../core/revisions/entry.ts";
 import type { ContentDigester } from "../../core/rollout/restart/source-view.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -17,7 +18,6 @@ import {
   PART_KEY,
   PART_LABEL,
   partRefOf,
-  REVISIONS_TYPE,
 } from "./secrets.ts";
 
 /** A Secret holds 1 MiB. This leaves room for the list of entries in the index. */
@@ -34,6 +34,13 @@ const SMALL_PART_BYTES_MAX = 500;
 
 /** The limit for the new parts of one revision, once compressed. */
 const REVISION_MIB_MAX = 64;
+
+/** Whether revisions with about this content belong in separate Secrets, which need wider rights. */
+export function needsSeveralSecrets(text: string, { history }: StackSetup["config"]): boolean {
+  // Besides the rollback targets, allow for the running revision and two that held objects run.
+  const bytesMax = Math.min(INLINE_BYTES_MAX, SECRET_BYTES_MAX / (history.revisions + 3));
+  return text.length > bytesMax && gzipSync(text).length > bytesMax;
+}
 
 /** For each part that the index lacks, by id, a function that returns its text. */
 export type NewParts = ReadonlyMap<string, () => string>;
@@ -165,11 +172,10 @@ export class IndexWriter {
   }
 
   async #create(ref: ObjectRef, otherMetadata: JsonObject, data: JsonObject): Promise<JsonObject> {
-    const { agentCluster } = this.#setup.ports;
     const { name, namespace } = ref.id;
     const metadata = { name, namespace, ...otherMetadata };
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: REVISIONS_TYPE, data };
-    return agentCluster.create({ ref, body, mayWrite: this.#mayWrite });
+    return storeAccessOf(this.#setup).create({ ref, body, mayWrite: this.#mayWrite });
   }
 }
 

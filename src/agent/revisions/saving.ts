@@ -75,7 +75,7 @@ async function prepareIndex({ setup, archive }: Context): Promise<ContentDigeste
   const secret = `${ref.id.namespace}/${ref.id.name}`;
   throw new ClusterError(
     "forbidden",
-    `the agent needs get, patch and delete on the Secret ${secret}`,
+    `the agent needs get, create, patch and delete on the Secret ${secret}`,
   );
 }
 

@@ -3,12 +3,10 @@ import { revisionIndexName } from "../../core/model/base/stack-object-name.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectRef } from "../../core/model/object/object-id.ts";
+import { isRevisionSecret } from "../../core/plan/inventory/revision-secret.ts";
 import type { ClusterPort, WriteGuard } from "../../ports/cluster-port.ts";
 import { retryConflicts } from "../runtime/errors.ts";
 import { readLive, readOrElse } from "../runtime/reads.ts";
-
-/** The type of an index and of its parts. A Secret's type cannot be changed. */
-export const REVISIONS_TYPE = "lockstep.dev/revisions";
 
 /** These labels have the stack's name as their value. */
 export const INDEX_LABEL = "lockstep.dev/revisions-of";
@@ -20,6 +18,9 @@ export const PART_LABEL = "lockstep.dev/revision-part-of";
  * the parts can still be deleted once the key is lost.
  */
 export const INVENTORY_KEY = "secrets";
+
+/** What the agent must be allowed to do with a Secret before it writes revisions to it. */
+export const SECRET_VERBS: readonly string[] = ["get", "create", "patch", "delete"];
 
 export const PART_KEY = "part";
 
@@ -34,10 +35,6 @@ export function indexRefOf(stack: string, namespace: string): ObjectRef {
 
 export function partRefOf({ id }: ObjectRef, suffix: string): ObjectRef {
   return { id: { ...id, name: `${id.name}.${suffix}` }, apiVersion: "v1" };
-}
-
-export function isRevisionSecret(secret: JsonObject): boolean {
-  return secret["type"] === REVISIONS_TYPE;
 }
 
 export function bytesAt(secret: JsonObject | undefined, key: string): Buffer {
@@ -58,7 +55,7 @@ export async function deleteRevisionSecret(
     const live = await readLive(cluster, ref);
     if (live === undefined || !isRevisionSecret(live)) return;
     const preconditions = { uid: uidOf(live), resourceVersion: resourceVersionOf(live) };
-    await cluster.delete({ ref, ...preconditions, mayWrite });
+    await cluster.delete({ ref, ...preconditions, isBackground: true, mayWrite });
   });
 }
 

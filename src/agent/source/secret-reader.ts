@@ -8,6 +8,7 @@ import type { SecretRef } from "../../core/manifests/render/settings.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { credentialsInSecret } from "../../core/model/masking/secret-credentials.ts";
 import { objectAt, textAt } from "../../core/model/object/json.ts";
+import { isRevisionSecret } from "../../core/plan/inventory/revision-secret.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { SecretReader } from "../../ports/secret-reader.ts";
 
@@ -31,6 +32,9 @@ export function openSecretReader(
     });
     if (observation.kind !== "present") {
       throw new SourceError("not-found", `${describeSecretUse(use)} does not exist; will retry`);
+    }
+    if (isRevisionSecret(observation.object)) {
+      throw new SourceError("forbidden", `${describeSecretUse(use)} belongs to the agent`);
     }
     recordCredentials?.(credentialsInSecret(observation.object));
     const data = objectAt(observation.object, "data") ?? {};

@@ -16,6 +16,7 @@ export function digestKeysRef(namespace: string): ObjectRef {
 export async function createDigestKeys(
   { agentCluster: cluster, contentKeys }: Pick<StackPorts, "agentCluster" | "contentKeys">,
   namespace: string,
+  create: ClusterPort["create"] = async (request) => cluster.create(request),
 ): Promise<JsonObject> {
   const ref = digestKeysRef(namespace);
   // The caller has seen that the Secret is missing, and a create cannot overwrite it.
@@ -30,21 +31,22 @@ export async function createDigestKeys(
     data: contentKeys.generate(),
   };
   try {
-    return await createOrGet(cluster, { ref, body });
+    return await createOrGet(cluster, create, { ref, body });
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
     await createAgentNamespace(cluster, namespace);
-    return createOrGet(cluster, { ref, body });
+    return createOrGet(cluster, create, { ref, body });
   }
 }
 
 /** Creates the Secret, or returns the existing one if another process was first. */
 async function createOrGet(
   cluster: ClusterPort,
+  create: ClusterPort["create"],
   request: Parameters<ClusterPort["create"]>[0],
 ): Promise<JsonObject> {
   try {
-    return await cluster.create(request);
+    return await create(request);
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== "conflict") throw error;
     const existing = await cluster.read(request.ref);

@@ -46,7 +46,7 @@ import { type AccessRule, APPLY, type Kind, READ, SECRET, WATCH } from "./access
 import type { ChartReads } from "./charts.ts";
 import type { StackOrphans } from "./orphans.ts";
 import { agentSecretAccess, tenantSecretAccess } from "./secret-refs.ts";
-import { childAccess, otherAgentAccess, stateAccess } from "./state-access.ts";
+import { childAccess, otherAgentAccess, revisionAccess, stateAccess } from "./state-access.ts";
 
 /** The inputs from which a stack's permissions are computed. */
 export interface StackContent extends StackOrphans, ChartReads {
@@ -82,6 +82,7 @@ export function permissionsOf(
   // The rules for the agent's own account, even if the stack has a service account.
   const agentRules = [
     ...stateAccess(content, agent.namespace, configSourceRules.length > 0),
+    ...revisionAccess(content, agent.namespace),
     ...childAccess(stack, agent.namespace),
     ...otherAgentAccess(stack),
     ...crdAccess(content, resources),

@@ -2,10 +2,13 @@ import { GITOPS_TOOL_FACTS } from "../../../core/catalogue/delivery/agents.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { ownAndInheritedTools } from "../../../core/config/children/tools.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
+import { revisionIndexName } from "../../../core/model/base/stack-object-name.ts";
 import { parseKind } from "../../../core/model/object/object-id.ts";
 import { inputsSecretId } from "../../../core/plan/inventory/inputs-secret.ts";
 import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import { needsSeveralSecrets } from "../../revisions/index-writer.ts";
+import { SECRET_VERBS } from "../../revisions/secrets.ts";
 import { type AccessRule, APPLY, READ, SECRET, WATCH } from "./access-rule.ts";
 import type { ChartReads } from "./charts.ts";
 
@@ -48,6 +51,33 @@ export function stateAccess(
     accessRules.push(...ids.map((id) => ({ ...id, verbs: ["get", "delete"] })));
   }
   return accessRules;
+}
+
+/**
+ * Access to a stack's stored revisions. A small stack has one Secret, which a rule can name. The
+ * Secrets of a large one get new names, and many children's are listed at once. A stack syncs
+ * without any of this.
+ */
+export function revisionAccess(
+  { stack, desired, lookups }: StateInputs,
+  namespace: string,
+): readonly AccessRule[] {
+  const secrets = { ...SECRET, namespace, isOptional: true };
+  // Whatever is left under an earlier name, or from before `history.revisions: 0`, is deleted.
+  const rules = [stack.name, ...stack.renamedFrom].map((name) => ({
+    ...secrets,
+    name: revisionIndexName(name),
+    verbs: ["get", "delete"],
+  }));
+  if (stack.history.revisions === 0) return rules;
+  const content = JSON.stringify([desired.manifests, lookups]);
+  const name = needsSeveralSecrets(content, stack) ? "" : revisionIndexName(stack.name);
+  return [
+    ...rules,
+    { ...secrets, name, verbs: SECRET_VERBS },
+    { ...secrets, name: "lockstep-digest-keys", verbs: ["get", ...APPLY] },
+    ...(declaresChildren(stack) ? [{ ...secrets, verbs: ["list"] }] : []),
+  ];
 }
 
 /**

@@ -14,6 +14,7 @@ import {
 import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
 import type { LeasePort } from "../../../ports/lease-port.ts";
 import { failedRelease } from "../../apply/release.ts";
+import { deleteRevisions, indexRefOf } from "../../revisions/secrets.ts";
 import { retryConflicts } from "../../runtime/errors.ts";
 import { readLive, readOrElse } from "../../runtime/reads.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
@@ -101,8 +102,8 @@ export async function readStatusJson(stack: StackToRelease): Promise<string> {
 }
 
 /**
- * Deletes a released stack's inputs Secrets, state ConfigMaps and Leases. A Lease with another
- * holder is kept.
+ * Deletes a released stack's revisions, inputs Secrets, state ConfigMaps and Leases. A Lease with
+ * another holder is kept.
  *
  * @returns the deletes that failed.
  */
@@ -134,6 +135,9 @@ function listRemovals(stack: StackToRelease): readonly Removal[] {
     return { id, remove: async () => deleteIfUnchanged(stack, id, read) };
   }
   return [
+    ...[...stack.earlierNames, stack.name]
+      .map((name) => indexRefOf(name, stateId.namespace))
+      .map((ref) => ({ id: ref.id, remove: async () => deleteRevisions(ports.agentCluster, ref) })),
     ...[...earlierIds, stateId].map((id) => guardedRemoval(inputsSecretId(id), readInputsSecret)),
     ...earlierIds.map((id) => guardedRemoval(id, readEarlierState)),
     guardedRemoval(stateId, readCurrentState),

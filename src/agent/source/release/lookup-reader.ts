@@ -13,6 +13,7 @@ import { isSecret } from "../../../core/model/object/kind-family.ts";
 import { annotationOf, idOf, labelOf } from "../../../core/model/object/live-object.ts";
 import { versionOfApiVersion } from "../../../core/model/object/object-id.ts";
 import { isInputsSecret } from "../../../core/plan/inventory/inputs-secret.ts";
+import { isRevisionSecret } from "../../../core/plan/inventory/revision-secret.ts";
 import type { ServedKind } from "../../../ports/cluster-port.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
 import { readOrUnreadable } from "../../runtime/reads.ts";
@@ -123,11 +124,12 @@ export class LookupReader {
     });
   }
 
-  /** Hides from a chart what the policy denies, and the stored inputs and keys of any agent. */
+  /** Hides from a chart what the policy denies, and the stored inputs, revisions and keys of any agent. */
   #mayReturn(object: JsonObject): boolean {
     const id = idOf(object);
     const isAgentSecret =
-      isSecret(object) && (isInputsSecret(object) || id.name === "lockstep-digest-keys");
+      isSecret(object) &&
+      (isInputsSecret(object) || isRevisionSecret(object) || id.name === "lockstep-digest-keys");
     return !isAgentSecret && this.#cluster.policy.denyLookup(id, id.namespace !== "") === undefined;
   }
 

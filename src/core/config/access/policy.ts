@@ -2,7 +2,7 @@ import { isSameDataObject } from "../../manifests/inputs/data-objects.ts";
 import { formatLocation, type Manifest } from "../../manifests/manifest.ts";
 import { haveSameItems, memoizeScan } from "../../model/base/memoize.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { stackObjectName } from "../../model/base/stack-object-name.ts";
+import { isRevisionSecretName, stackObjectName } from "../../model/base/stack-object-name.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { AgentConfig, StackConfig } from "../agent-config.ts";
 import { isGroupLeaseName } from "../children/lease-name.ts";
@@ -14,6 +14,8 @@ const STATE_KINDS: ReadonlySet<string> = new Set([
   "Secret",
   "Lease.coordination.k8s.io",
 ]);
+
+const RESERVED = "the name is reserved for the agent";
 
 /** Do not cache `stacks`: stacks are added and removed while a policy is in use. */
 type PolicyConfig = Pick<AgentConfig, "agent" | "stacks">;
@@ -50,6 +52,7 @@ export class AccessPolicy {
    * that are not in Git, such as pods.
    */
   denyRead(id: ObjectId): string | undefined {
+    if (this.#isRevisionSecret(id)) return RESERVED;
     if (!isTenant(this.#stack)) return undefined;
     // The ConfigMaps and Secrets of `substitute.from` and `helm.valuesFrom` may be in any namespace.
     const isInputSource =
@@ -103,6 +106,14 @@ export class AccessPolicy {
     return this.#stack.namespace !== namespace || !isTopLevel || this.#hasAgentPrefix(id.name);
   }
 
+  #isRevisionSecret(id: ObjectId): boolean {
+    return (
+      id.namespace === this.#config.agent.namespace &&
+      kindKey(id) === "Secret" &&
+      isRevisionSecretName(id.name)
+    );
+  }
+
   #hasAgentPrefix(name: string): boolean {
     return ["lockstep", this.#config.agent.name].some((each) => `${name}-`.startsWith(`${each}-`));
   }
@@ -135,7 +146,7 @@ export class AccessPolicy {
     if (!this.allowsNamespace(id.namespace)) {
       return `namespace ${id.namespace} is not in the stack's allow.namespaces`;
     }
-    return this.#isReserved(id) ? "the name is reserved for the agent" : undefined;
+    return this.#isReserved(id) ? RESERVED : undefined;
   }
 
   /**
@@ -145,6 +156,7 @@ export class AccessPolicy {
   #isReserved(id: ObjectId): boolean {
     const { agent, stacks } = this.#config;
     if (id.namespace !== agent.namespace) return false;
+    if (this.#isRevisionSecret(id)) return true;
     if (id.kind === "Lease" && isGroupLeaseName(id.name)) return true;
     if (isTenant(this.#stack)) return this.#hasAgentPrefix(id.name);
     // A stack's state ConfigMap and Lease share one name. The Secret that stores its render inputs

@@ -19,7 +19,7 @@ function secretOf({ cluster }: StoreFixture, key: string): JsonObject {
 }
 
 function writesOf({ cluster }: StoreFixture): readonly string[] {
-  return cluster.requests.filter((line) => /^(?:create|patch|delete) /.test(line));
+  return cluster.requests.filter((line) => /^(?:create|apply|patch|delete) /.test(line));
 }
 
 async function commitsOf({ store }: StoreFixture): Promise<readonly string[]> {
@@ -290,7 +290,7 @@ test.each([
 });
 
 describe("a save that is refused", () => {
-  test.each(["get", "patch", "delete"])(
+  test.each(["get", "create", "patch", "delete"])(
     "writes nothing without %s, and warns once",
     async (verb) => {
       const stack = openStore();
@@ -321,6 +321,7 @@ describe("a save that is refused", () => {
     stack.cluster.allows = ({ name }) => name === "lockstep-shop.revisions";
     const fitting = await stack.render(largeFiles(12));
     await stack.save(fitting);
+    expect(writesOf(stack)).toEqual([`apply ${KEYS}`, `apply ${INDEX}`]);
     expect(stack.warnings).toEqual([]);
 
     await stack.save(await stack.render(largeFiles(45)));

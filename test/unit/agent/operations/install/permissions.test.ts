@@ -3,6 +3,7 @@ import { permissionsOf } from "../../../../../src/agent/operations/install/permi
 import { minimalPermissions } from "../../../../../src/core/config/install/rbac.ts";
 import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
 import { parseKind, parseObjectId } from "../../../../../src/core/model/object/object-id.ts";
+import { largeFiles } from "../../../../support/agent/revision-store.ts";
 
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
 const KIBANA = "Kibana.kibana.k8s.elastic.co";
@@ -36,7 +37,7 @@ function grantedPermissions({ settings = {}, inGit = [], targets = [], orphans =
   const desired = {
     manifests: inGit.map((each) => ({
       id: typeof each === "string" ? parseObjectId(each) : each,
-      body: {},
+      body: extra.body ?? {},
     })),
     graph: { edges: targets.map((each) => ({ target: parseObjectId(each) })) },
   };
@@ -85,6 +86,22 @@ test.each([
     { inGit: ["Secret/shop/db"], settings: { mode: "off" } },
     "get shop/secrets/",
     "patch shop/secrets/",
+  ],
+  [{}, "delete agents/secrets/lockstep-shop.revisions?", "get agents/secrets/"],
+  [
+    { inGit: ["Secret/shop/db"], body: { data: largeFiles(6) } },
+    "delete agents/secrets/?",
+    "list agents/secrets/",
+  ],
+  [
+    { settings: { history: { revisions: 0 } } },
+    "delete agents/secrets/lockstep-shop.revisions?",
+    "create agents/secrets/lockstep-shop.revisions",
+  ],
+  [
+    { settings: { children: { from: ["lockstep"] } } },
+    "list agents/secrets/?",
+    "watch agents/secrets/",
   ],
   [{ inGit: ["Namespace/shop"] }, "patch /namespaces/shop", "patch /namespaces/"],
   [{ orphans: ["Secret/old/db"] }, "delete old/secrets/db", "patch old/secrets/db"],

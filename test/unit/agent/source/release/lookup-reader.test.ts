@@ -15,6 +15,7 @@ const SECRETS = [
   secret("agents", "lockstep-git"),
   secret("other", "lockstep-digest-keys"),
   secret("other", "inputs", { "lockstep.dev/inputs-of": "other" }),
+  { ...secret("other", "revisions"), type: "lockstep.dev/revisions" },
 ];
 
 function findSecrets({ namespace, name }) {
@@ -71,6 +72,7 @@ test.each([
   ["Secret/agents/lockstep-git", { namespace: "agents" }, /belongs to the agent/],
   ["Secret/other/inputs", {}, /belongs to an agent/],
   ["Secret/other/lockstep-digest-keys", {}, /belongs to an agent/],
+  ["Secret/other/revisions", {}, /belongs to an agent/],
   ["Secret/other/db", TENANT, /not in the stack's allow.namespaces/],
   ["Secret//", TENANT, /reads all namespaces/],
   ["Namespace//", TENANT, /reads all namespaces/],
