@@ -91,7 +91,7 @@ export class FailureResponder {
 
   get #isRollbackOnButInactive(): boolean {
     const { setup, source, state } = this.#deps;
-    const isRolledBack = source.pins.isRollback || Boolean(state.current?.content.rollback);
+    const isRolledBack = source.target.isRollback || Boolean(state.current?.content.rollback);
     return setup.config.onFailure?.rollback === true && !isRolledBack;
   }
 

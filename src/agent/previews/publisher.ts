@@ -211,11 +211,10 @@ export class PreviewPublisher {
   /** Whether the stack has planned its tip, rejected it, or is pinned to another revision. */
   get #hasSeenTip(): boolean {
     const { source, status } = this.#stack;
-    return (
-      source.tip !== "" &&
-      status.tip === source.tip &&
-      (status.revision === source.tip || source.isTipRejected || source.pins.isPinned)
-    );
+    const { kind, tip } = source.target;
+    const isDecided =
+      status.revision === tip.commit || tip.state === "invalid" || kind === "pinned";
+    return tip.commit !== "" && status.tip === tip.commit && isDecided;
   }
 
   async #updateAll(pulls: readonly OpenPullRequest[], signal: AbortSignal): Promise<void> {

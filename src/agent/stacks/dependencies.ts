@@ -122,7 +122,7 @@ export class StackDependencies {
     // A rollback goes in reverse order, so it waits only for dependents. A dependency may have
     // failed, or be rolled back too.
     if (isRollback) {
-      const rollback = this.#deps.registry.get(config.name)?.source.pins.rollback;
+      const rollback = this.#deps.registry.get(config.name)?.source.target.pin.rollback;
       this.#waits = this.#rollbackOrder.findDependentWaits(rollback, this.#deps.currentStatus());
       return this.#waits;
     }
@@ -237,7 +237,7 @@ export class StackDependencies {
     if (window === undefined) return { status, tip };
     const { registry, setup } = this.#deps;
     const isFinishingEarlierRollout =
-      registry.get(setup.config.name)?.source.pins.areWindowsClosed === true ||
+      registry.get(setup.config.name)?.source.target.areWindowsClosed === true ||
       descendsFrom(setup.config, window.inheritedFrom ?? status.name);
     return isFinishingEarlierRollout
       ? { status: statusWithoutWindow, tip: status.revision }

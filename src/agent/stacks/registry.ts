@@ -26,6 +26,7 @@ export interface RegisteredStack
   readonly source: Pick<
     SourceTracker,
     | "tip"
+    | "target"
     | "lastSeenTip"
     | "wantedCommit"
     | "tipRevision"

@@ -107,7 +107,7 @@ export class StackReader {
     }
     const { tip, active: checkout } = localStack.source;
     if (!this.#hasParentCommit(stack, localStack)) return { ...LOADING, checkout };
-    if (localStack.source.pins.isPinned) return this.#pinnedViewOf(stack, localStack);
+    if (localStack.source.target.kind === "pinned") return this.#pinnedViewOf(stack, localStack);
     return { tip, checkout, isAtTip: isAtTip(localStack), fault: faultOf(localStack) };
   }
 
@@ -118,18 +118,13 @@ export class StackReader {
   #pinnedViewOf({ name }: StackConfig, localStack: RegisteredStack): SourceView {
     const { source, errors } = localStack;
     const { config } = this.#setup;
-    const { tip, wantedCommit, active, tipRevision } = source;
+    const { tip, target, active, tipRevision } = source;
     const isSelfOrAncestor = name === config.name || descendsFrom(config, name);
     const areBothRolledBack = [source, this.#registry.get(config.name)?.source].every(
-      (each) => each?.pins.isRollback,
+      (each) => each?.target.isRollback,
     );
     if (isSelfOrAncestor || areBothRolledBack) {
-      return {
-        tip: wantedCommit,
-        checkout: active,
-        isAtTip: source.isCurrent(wantedCommit),
-        fault: undefined,
-      };
+      return { tip: target.commit, checkout: active, isAtTip: target.isCurrent, fault: undefined };
     }
     const checkout = active ?? tipRevision;
     // The children of a pinned parent have not rendered the tip, so their objects are unknown.
@@ -327,7 +322,7 @@ function faultOf(stack: RegisteredStack, isCurrent = isAtTip(stack)): string | u
     return code === "held-by-parent" ? undefined : NO_CHECKOUT_REASONS.unreadable;
   }
   if (source.chart.isUnresolved && errors.has("chart")) return NO_CHECKOUT_REASONS.unreadable;
-  return source.isTipRejected && source.problems.length > 0
+  return source.target.tip.state === "invalid" && source.problems.length > 0
     ? NO_CHECKOUT_REASONS.invalid
     : undefined;
 }

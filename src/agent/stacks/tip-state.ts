@@ -1,3 +1,4 @@
+import { hasTipFailed } from "../../core/target/target.ts";
 import type { StackRegistry } from "./registry.ts";
 
 /** The part of the stack registry that previews and pull requests read. */
@@ -14,10 +15,7 @@ export function findTipState(
 ): "current" | "behind" | "broken" {
   const stack = localStacks.get(name);
   if (stack === undefined) return localStacks.isInTransition(name) ? "behind" : "broken";
-  const { errors, source } = stack;
-  const isRejected = source.tip !== "" && source.isTipRejected;
-  if (isRejected || source.pins.isPinned || errors.has("source") || errors.has("cluster")) {
-    return "broken";
-  }
-  return source.isCurrent(source.tip) ? "current" : "behind";
+  const { kind, tip } = stack.source.target;
+  if (kind === "pinned" || hasTipFailed(tip) || stack.errors.has("cluster")) return "broken";
+  return kind === "tip" ? "current" : "behind";
 }

@@ -404,7 +404,7 @@ export class FamilyPreview {
   }
 
   #rejectsTip(name: string): boolean {
-    return this.#family.get(name)?.source.isTipRejected === true;
+    return this.#family.get(name)?.source.target.tip.state === "invalid";
   }
 
   /** A note for a child that rejects the tip and would accept the merge, even if no object changes. */

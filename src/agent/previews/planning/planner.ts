@@ -65,14 +65,7 @@ type RenderResult = CheckOutResult & { readonly placeholders: readonly string[] 
 export interface PreviewedStack extends Pick<RegisteredStack, "setup" | "status"> {
   readonly source: Pick<
     RegisteredStack["source"],
-    | "tip"
-    | "active"
-    | "tipRevision"
-    | "pins"
-    | "desired"
-    | "inputs"
-    | "isTipRejected"
-    | "fetchTrigger"
+    "tip" | "active" | "tipRevision" | "target" | "desired" | "inputs" | "fetchTrigger"
   >;
 }
 
@@ -238,8 +231,8 @@ export class PreviewPlanner {
     const { commit, stack } = this.#stack.baseline ?? {};
     // Render with the chart version that was applied. The active revision may fail with a newer version,
     // which the pull request may fix.
-    const { inputs, pins } = stack?.source ?? {};
-    const chart = (pins?.isPinned ? inputs?.current : inputs?.activeOptions)?.helm.chart;
+    const { inputs, target } = stack?.source ?? {};
+    const chart = (target?.kind === "pinned" ? inputs?.current : inputs?.activeOptions)?.helm.chart;
     const helm = { ...this.#active.options.helm, chart };
     const active =
       this.#activeRenders.get(release) ??

@@ -227,14 +227,15 @@ export class RunningFamily {
     const isCurrentDirectChild =
       config.parent?.lineage.length === 1 &&
       config.parent.sharesCommit &&
-      !this.root.source.isTipRejected &&
+      this.root.source.target.tip.state !== "invalid" &&
       findTipState(config.name, this.ports.localStacks) === "current";
     // Compare a pinned stack with the tip, so that changes held by a rollback or window are not attributed
     // to the pull request.
+    const targets = [stack.source.target, this.root.source.target];
     const isPinnedWithValidTip =
-      [stack, this.root].some((each) => each.source.pins.isPinned) &&
+      targets.some(({ kind }) => kind === "pinned") &&
       this.isOnBranch(config) &&
-      ![stack, this.root].some((each) => each.source.isTipRejected);
+      targets.every(({ tip }) => tip.state !== "invalid");
     return {
       stack,
       source,
