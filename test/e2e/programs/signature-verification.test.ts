@@ -117,6 +117,20 @@ describe.each(["ssh", "openpgp"] as const)("%s signatures", (format) => {
     expect(await errorOf(source.findTip())).toMatch(/^unverified-commit: /);
   });
 
+  test.each(["folder", "url"] as const)(
+    "a stored copy of a commit (read by %s) is checked against the present keys, without its repository",
+    async (addressKind) => {
+      const { commit, ...repository } = await makeSignedRepository(format);
+      const copy = await (await open(repository[addressKind])).readSignedCommit(commit);
+      const source = await open(`${repository[addressKind]}-gone`);
+      await source.verifySignedCommit(commit, copy);
+      await writeFile(join(fixture.root, "keys"), exportKey("outsider"));
+      expect(await errorOf(source.verifySignedCommit(commit, copy))).toMatch(
+        /^unverified-commit: /,
+      );
+    },
+  );
+
   test("a missing program is reported with its install command", async () => {
     const source = await open((await makeSignedRepository(format)).folder, trustedKeys, {
       searchPath: "",

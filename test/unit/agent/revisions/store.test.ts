@@ -18,6 +18,15 @@ function secretOf({ cluster }: StoreFixture, key: string): JsonObject {
   return new Map<string, JsonObject>(cluster.objects).get(key) ?? {};
 }
 
+function setData(stack: StoreFixture, key: string, data: JsonObject): void {
+  const secret = secretOf(stack, key);
+  stack.cluster.put({ ...secret, data: { ...objectAt(secret, "data"), ...data } });
+}
+
+function partKey(stack: StoreFixture, index: number): string {
+  return stack.secretKeys().filter((key) => key !== INDEX)[index] ?? "";
+}
+
 function writesOf({ cluster }: StoreFixture): readonly string[] {
   return cluster.requests.filter((line) => /^(?:create|apply|patch|delete) /.test(line));
 }
@@ -194,13 +203,6 @@ test("a save continues from what another process has written meanwhile", async (
 });
 
 describe("a revision is not loaded, the cause is named, and the next save repairs it", () => {
-  function setData(stack: StoreFixture, key: string, data: JsonObject): void {
-    const secret = secretOf(stack, key);
-    stack.cluster.put({ ...secret, data: { ...objectAt(secret, "data"), ...data } });
-  }
-  function partKey(stack: StoreFixture, index: number): string {
-    return stack.secretKeys().filter((key) => key !== INDEX)[index] ?? "";
-  }
   const cases: Record<string, readonly [(stack: StoreFixture) => void, RegExp]> = {
     "a part is missing": [
       (stack) => stack.cluster.remove(partKey(stack, 0)),
@@ -287,6 +289,30 @@ test.each([
 
   expect(await second.loadAll()).toEqual([undefined]);
   expect(second.warnings).toEqual([expect.stringContaining(cause)]);
+});
+
+test("a revision whose signer is no longer trusted is not used", async () => {
+  const first = openStore();
+  const verify = { keysFile: "keys" };
+  const { config } = first.reconciler.setup;
+  Object.assign(config.source, { verify });
+  let trusted = "signed by Ann";
+  Object.assign(first.source, {
+    readSignedCommit: async () => "signed by Ann",
+    async verifySignedCommit(_: string, copy: string) {
+      if (copy !== trusted) throw new SourceError("unverified-commit", "the key is unknown");
+    },
+  });
+  const revision = await first.render(small("1"));
+  await first.save(revision);
+  first.source.error = new SourceError("unreachable", "Git is down");
+  expect(await first.loadAll()).toEqual([revision]);
+
+  trusted = "signed by Bob";
+
+  expect(await first.loadAll()).toEqual([undefined]);
+  expect(await first.store.findManifests("first", new Map([[A, undefined]]))).toEqual(new Map());
+  expect(first.warnings).toEqual([expect.stringContaining("the key is unknown")]);
 });
 
 describe("a save that is refused", () => {
