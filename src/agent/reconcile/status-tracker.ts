@@ -1,6 +1,5 @@
 import { describeDeclined } from "../../core/drift/proposals/tracking.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
-import { objectKey } from "../../core/model/object/object-id.ts";
 import { withHotfixes } from "../../core/plan/hotfixes/lifecycle.ts";
 import { lastWriteTimeOf } from "../../core/plan/inventory/agent-liveness.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
@@ -219,7 +218,7 @@ export class StatusTracker {
         nowMs,
         timeText,
       }),
-      cycles: snapshot.desired.graph.cycles.map(({ ids }) => ids.map(objectKey)),
+      cycles: plan.cycles,
       writes: this.#own.writes + execution.writes,
       now: this.#lastComparedAt,
     });

@@ -4,11 +4,24 @@ import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
-import { keysOf, type OtherStack, type OtherStackLists } from "../../core/plan/model/snapshot.ts";
+import {
+  type ForeignObject,
+  keysOf,
+  type OtherStack,
+  type OtherStackLists,
+  type Snapshot,
+} from "../../core/plan/model/snapshot.ts";
+import {
+  chooseDefinition,
+  findDefinition,
+  modeIn,
+  publicVersionOf,
+} from "../../core/plan/stacks/graph/definition.ts";
+import { followsGit } from "../../core/plan/stacks/graph/versions.ts";
 import { positionsByKey, withoutOverriddenKeys } from "../../core/plan/stacks/overrides.ts";
 import type { LoadProblem, StackWithLoadProblem } from "../../core/plan/stacks/possible-scope.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
+import { descendsFrom, followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
@@ -56,12 +69,56 @@ export class OtherStacks {
   readonly #tips = new WeakMap<StackConfig, CachedTip>();
   /** Whether the other stacks' secrets have been read since the last `invalidate`. */
   #hasReadSecrets = false;
+  #isPreview: boolean;
 
   constructor(setup: StackSetup, registry: StackRegistry, planReadOnly: PlanReadOnly) {
     this.#setup = setup;
     this.#registry = registry;
     this.#planReadOnly = planReadOnly;
     this.#reader = new StackReader(setup, registry);
+    this.#isPreview = setup.isUnmerged === true;
+  }
+
+  /** Makes the gates consult the stacks that do not run in this process too, whatever that costs. */
+  beginPreview(): void {
+    this.#isPreview = true;
+  }
+
+  /** Adds a lookup of single objects to `describe`. The stack gets a pass when an answer changes. */
+  describeForPlan(orphans: ReadonlySet<ObjectKey>): Pick<Snapshot, "otherStacks" | "foreign"> {
+    this.#registry.objects.forgetLookups(this.#setup.config.name);
+    return {
+      otherStacks: this.describe(orphans),
+      foreign: { find: (key) => this.#findObject(key), needsCheck: this.#isPreview },
+    };
+  }
+
+  #findObject(key: ObjectKey): ForeignObject | undefined {
+    const { config, isUnmerged, stacks } = this.#setup;
+    const { memos, objects } = this.#registry;
+    const candidates = this.#isPreview
+      ? this.#reader.list()
+      : [...objects.find(key, config.name)].flatMap((name) => stacks.current.get(name) ?? []);
+    // The readers of a pull request may lack access to another repository.
+    const visible = candidates.filter(
+      (each) => mayReadStack(config, each) && (isUnmerged !== true || followSameRef(config, each)),
+    );
+    const definition = chooseDefinition(
+      visible.flatMap((each) => {
+        const { checkout } = this.#reader.cachedViewOf(each);
+        return (checkout && findDefinition({ ...checkout, config: each }, key, memos)) ?? [];
+      }),
+    );
+    if (definition === undefined || modeIn(definition) === "off") return undefined;
+    const { stack, edges } = definition;
+    // A stack that is behind its tip may be about to get another version.
+    const { isAtTip, tipCheckout } = this.#reader.cachedViewOf(stack.config);
+    const isFinal = isAtTip && tipCheckout === undefined && followsGit(definition);
+    return {
+      stack: stack.config.name,
+      edges,
+      version: isFinal ? publicVersionOf(definition) : undefined,
+    };
   }
 
   /** Describes the other stacks from cached data. It sends no request. */
@@ -87,6 +144,7 @@ export class OtherStacks {
     await this.#reader.refresh();
     const { config } = this.#setup;
     const stacks = [...this.#reader.list(), ...(declaresChildren(config) ? [config] : [])];
+    for (const { name } of stacks) this.#registry.objects.invalidate(name);
     await Promise.all(stacks.map(async (each) => this.#readPossibleScope(each)));
   }
 

@@ -16,6 +16,7 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
 import type { AgentActivity } from "./agent-activity.ts";
+import { ObjectIndex } from "./object-index.ts";
 import { PossibleScopeReader } from "./possible-scope-reader.ts";
 import { SecretCollector } from "./secrets.ts";
 
@@ -86,6 +87,14 @@ export class StackRegistry {
   /** Whether the configuration file is invalid, so that the stacks run with an earlier version of it. */
   isConfigRejected = false;
   readonly possibleScopes = new PossibleScopeReader();
+  readonly objects = new ObjectIndex(
+    (name) => {
+      const { desired, target } = this.#stacks.get(name)?.source ?? {};
+      const versions = [desired, target?.kind, target?.state, target?.tip.commit];
+      return desired && { graph: desired.graph, versions };
+    },
+    (name) => this.#stacks.get(name)?.queue.requestPass(),
+  );
   readonly agentActivities = new Map<ToolName, AgentActivity>();
   readonly children = new ChildStacks(
     (name) => this.get(name),
@@ -141,6 +150,8 @@ export class StackRegistry {
     ]) {
       each.delete(name);
     }
+    this.objects.forgetLookups(name);
+    this.objects.invalidate(name);
   }
 
   /**
@@ -208,6 +219,7 @@ export class StackRegistry {
     const currentWaits = waits ??
       this.#waits.get(name) ?? { stacks: new Set(), orphans: new Map() };
     this.#setWaits(name, currentWaits);
+    this.objects.invalidate(name);
     const stack = this.#stacks.get(name);
     stack?.pullRequests.exchange.onPassEnded();
     if (stack?.cache.crossStackReferrerKeys.size === 0) this.#referringStacks.delete(name);

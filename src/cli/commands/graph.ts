@@ -4,7 +4,7 @@ import type { Manifest } from "../../core/manifests/manifest.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Mode } from "../../core/model/base/mode.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
-import { problemsOf } from "../../core/plan/stacks/graph/finding.ts";
+import { isInvalidInput, problemsOf } from "../../core/plan/stacks/graph/finding.ts";
 import type { JoinedGraph } from "../../core/plan/stacks/graph/graph.ts";
 import { renderStackGraphs } from "../../core/rollout/graph/diagram.ts";
 import { describeGraph, type GraphDocument } from "../../core/rollout/graph/document.ts";
@@ -75,10 +75,8 @@ export async function showGraph(
   ];
   if (allProblems.length === 0) return EXIT_CODES.success;
   context.stderr.write(renderValidationErrors(allProblems, context.stderr.palette));
-  const hasDuplicate = joined.findings.some(
-    ({ kind, severity }) => kind === "duplicate" && severity === "error",
-  );
-  return problems.length > 0 || hasDuplicate ? EXIT_CODES.invalidInput : EXIT_CODES.notInSync;
+  const isInvalid = problems.length > 0 || joined.findings.some(isInvalidInput);
+  return isInvalid ? EXIT_CODES.invalidInput : EXIT_CODES.notInSync;
 }
 
 interface StackDocument extends GraphDocument {

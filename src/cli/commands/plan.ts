@@ -5,6 +5,8 @@ import { rootNameOf } from "../../core/config/children/tree.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
+import { isInvalidInput } from "../../core/plan/stacks/graph/finding.ts";
+import { joinGraphs } from "../../core/plan/stacks/graph/graph.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/report/diff/markdown.ts";
 import { reviewPlan } from "../../core/report/diff/review.ts";
 import { joinSections } from "../../core/report/diff/sections.ts";
@@ -15,6 +17,7 @@ import {
   summarizeChildren,
   withChildren,
 } from "../../core/report/status/children.ts";
+import { withGraphFindings } from "../../core/report/status/graph-findings.ts";
 import type { CommandOf, PreviewSource } from "../arguments/command.ts";
 import { oneStackRequiredProblem } from "../arguments/problems.ts";
 import type { CommandContext } from "../context/command-context.ts";
@@ -22,7 +25,7 @@ import type { LoadedConfig } from "../context/config.ts";
 import { withEachStack } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showValidationErrors } from "../output/errors.ts";
-import { chooseExitCode } from "../output/exit-code.ts";
+import { chooseExitCode, EXIT_CODES } from "../output/exit-code.ts";
 import { renderPlan, withoutUnchangedChildren } from "../status/plan.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 
@@ -36,11 +39,20 @@ export async function showPlan(
   if (problems.length > 0) return showValidationErrors(command, problems, context);
   await (await context.inspect(loaded.config)).requireSupportedVersion();
   const calendar = new WindowCalendar();
-  const plans = await withEachStack(loaded, context, async ({ stack }) => ({
-    ...(await previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true })),
-    ...findClosedWindow(stack.setup, calendar, stack.source.active?.message),
-  }));
-  const stacks = withChildSummaries(plans, loaded);
+  const results = await withEachStack(loaded, context, async ({ stack }) => {
+    stack.otherStacks.beginPreview();
+    const plan: StackStatus = {
+      ...(await previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true })),
+      ...findClosedWindow(stack.setup, calendar, stack.source.active?.message),
+    };
+    // A stack that stays at an earlier commit may have objects that have since moved.
+    const desired = plan.revision === plan.tip ? stack.source.desired : undefined;
+    return { plan, rendered: desired && { config: stack.setup.config, desired } };
+  });
+  const rendered = results.flatMap((each) => each.rendered ?? []);
+  const { findings } = joinGraphs(rendered, rendered.length === loaded.config.stacks.length);
+  const plans = results.map(({ plan }) => plan);
+  const stacks = withChildSummaries(withGraphFindings(plans, findings), loaded);
   const ref = command.ref && shellQuote(command.ref);
   showDocument(command, { stacks }, context, (document, view) => {
     const hasFromOption = command.from !== undefined;
@@ -51,7 +63,8 @@ export async function showPlan(
       ? renderMarkdown(shown, ref)
       : renderPlan(shown, { ...view, ref }, command.showsContent);
   });
-  return chooseExitCode({ stacks });
+  const exitCode = chooseExitCode({ stacks });
+  return findings.some(isInvalidInput) ? Math.max(exitCode, EXIT_CODES.invalidInput) : exitCode;
 }
 
 /**

@@ -9,6 +9,7 @@ import {
 import { type PlanContext, requestQueries, selectOrphan } from "./context/plan-context.ts";
 import { decidePrune } from "./decisions/prune.ts";
 import { type Deadlocks, findDeadlocks } from "./gates/deadlocks.ts";
+import { findHoldingCycles } from "./gates/other-stacks.ts";
 import { planHookDeletes } from "./hooks/cleanup.ts";
 import { findPause, NO_PAUSE, withPauseRecord } from "./hooks/pause.ts";
 import { PlanState } from "./incremental/state.ts";
@@ -74,6 +75,10 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
     revision: snapshot.desired.revision,
     queries: [...context.queries.values()],
     ...decisions,
+    cycles: [
+      ...snapshot.desired.graph.cycles.map(({ ids }) => ids.map(objectKey)),
+      ...findHoldingCycles(decisions.active, context),
+    ],
     hookState: keepsHookState
       ? undefined
       : withPauseRecord(state.hookState, pause, decisions.active),

@@ -23,11 +23,13 @@ import {
   withoutMovedOrphans,
   withoutValues,
 } from "../../../core/report/previews/children.ts";
+import { reviewGraph } from "../../../core/report/previews/graph.ts";
 import { explainHold, findDanglingDependencies } from "../../../core/report/previews/holds.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { resolveTree } from "../../children/tree-walk.ts";
 import { ConfiguredStacks } from "../../runtime/configured-stacks.ts";
 import type { Checkout } from "../../source/checkout.ts";
+import { describeGraphChange } from "./graph-change.ts";
 import { findMovedObjects } from "./moved-objects.ts";
 import {
   type Merge,
@@ -352,10 +354,18 @@ export class FamilyPreview {
       isInvalid: (name: string): boolean =>
         !this.#mergedCheckouts.has(name) && (failingStacks.has(name) || this.#rejectsTip(name)),
     };
+    const reviewGraphOf = reviewGraph(
+      describeGraphChange(
+        this.#family,
+        { tree: this.#mergedTree, checkouts: this.#mergedCheckouts },
+        new Map([...previews].map(([{ name }, { review }]) => [name, review])),
+      ),
+    );
     const stacks = [...previews].flatMap(([affected, preview]): readonly StackReview[] => {
       const { name, change } = affected;
       const stack = this.#mergedTree.byName.get(name) ?? this.#family.root.setup.config;
-      const notes = [...affected.notes, ...this.#describeRepair(affected)];
+      const graph = reviewGraphOf(name);
+      const notes = [...affected.notes, ...this.#describeRepair(affected), ...graph.notes];
       const danglingDependencies = findDanglingDependencies(stack, this.#mergedTree);
       const declarationErrors = reviewWithProblems([
         ...this.#findNewlyRejectedDeclarations(name),
@@ -366,6 +376,7 @@ export class FamilyPreview {
       if (ownReview === undefined) return [];
       const errors = [
         ...declarationErrors,
+        ...graph.failures,
         ...reviewWithProblems(this.#checkDependsOn(stack)).failures,
       ];
       const { summary, ...reviewWithoutMoved } = withoutMovedOrphans(ownReview, (id) =>

@@ -62,7 +62,12 @@ interface Deps extends QueryDeps {
   readonly state: StateStore;
   readonly otherStacks: Pick<
     OtherStacks,
-    "closeOutdated" | "describe" | "invalidate" | "readAncestorNamespaces" | "refresh"
+    | "closeOutdated"
+    | "describe"
+    | "invalidate"
+    | "describeForPlan"
+    | "readAncestorNamespaces"
+    | "refresh"
   >;
   readonly dependencies: StackDependencies;
   readonly family: FamilyMember;
@@ -198,7 +203,7 @@ export class PlannerState {
           snapshot = { ...snapshot, external: new Map([...snapshot.external, ...external]) };
         }
         if (queryResults.some(({ type }) => type === "other-stacks")) {
-          snapshot = { ...snapshot, otherStacks: otherStacks.describe(cache.orphans) };
+          snapshot = { ...snapshot, ...otherStacks.describeForPlan(cache.orphans) };
         }
         plan = await this.#planOnce(snapshot);
       }
@@ -326,7 +331,7 @@ export class PlannerState {
       isRollback,
       upgrade: this.#deps.source.pins.upgradeHold.forPlanner,
       sourcePaths: { first: content.firstPath ?? path, current: path },
-      otherStacks: otherStacks.describe(cache.orphans),
+      ...otherStacks.describeForPlan(cache.orphans),
       stackWaits: this.#deps.dependencies.beginPass(desired, isRollback),
       family: family.familyPrunes(cache.orphans.size > 0),
       confirmedPrune:

@@ -2,10 +2,11 @@ import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/obj
 import { explainSkip } from "../../report/messages/outcomes.ts";
 import type { GateOverride } from "../../rollout/gates/result.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
-import { type PlanContext, requestQueries } from "../context/plan-context.ts";
+import { type PlanContext, requestQueries, withoutQueries } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { evaluateEdges, type GatedWrite } from "../gates/edges.ts";
 import { requestExternals } from "../gates/external.ts";
+import { explainByOtherStacks } from "../gates/other-stacks.ts";
 import { originText } from "../model/mode.ts";
 import { earliest } from "../model/plan.ts";
 import { FRESH_READ_RULES, GATE_RULES } from "../rules/apply/order.ts";
@@ -61,15 +62,16 @@ export function decideGates(
   const results = hasBlockers ? [gateResult] : [gateResult, runRules(FRESH_READ_RULES, subject)];
   const holds = results.flatMap((each) => each.holds);
   const allBlockers = holds.flatMap((each) => each.blockers ?? []);
-  const blockers =
+  const { value: blockers, queries } =
     write.kind === "change"
-      ? allBlockers
-      : allBlockers.filter(({ to }) => !isAboutToBeCreated(to, context));
+      ? explainByOtherStacks(item, allBlockers, context)
+      : withoutQueries(allBlockers.filter(({ to }) => !isAboutToBeCreated(to, context)));
+  requestQueries(context, queries);
   const waitsForCreate = allBlockers.length > 0 && blockers.length === 0;
   return {
     blockers: blockers.map((each) => withNote(each, context)),
     overrides: [...edges.gates, edges.skew].flatMap((each) => each.overrides),
-    hasQueries: results.some(({ hasQueries }) => hasQueries),
+    hasQueries: queries.length > 0 || results.some(({ hasQueries }) => hasQueries),
     waitsForNextPass: waitsForCreate || holds.some((each) => each.waitsForNextPass === true),
     // `sent`: the target is written earlier in this pass.
     after: edges.targets.flatMap(({ endpoint }) =>

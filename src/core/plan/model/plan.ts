@@ -215,6 +215,8 @@ export interface Plan {
    */
   readonly active: readonly ObjectPlan[];
   readonly orphans: readonly OrphanPlan[];
+  /** The stack's own dependency cycles, and those through other stacks that hold one of its objects. */
+  readonly cycles: readonly (readonly ObjectKey[])[];
   /** Keys in the history that are neither in Git nor orphans. */
   readonly forgotten: readonly ObjectKey[];
   /** The hook state to record before any step is executed; `undefined` keeps the recorded one. */

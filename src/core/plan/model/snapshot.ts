@@ -18,7 +18,7 @@ import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id
 import type { Observation } from "../../model/object/observation.ts";
 import type { Association } from "../../rollout/graph/associations/association-index.ts";
 import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
-import type { Graph } from "../../rollout/graph/model/edge.ts";
+import type { Edge, Graph } from "../../rollout/graph/model/edge.ts";
 import type { HealthRule, HealthRules } from "../../rollout/health-rule.ts";
 import type { AwaitedReaction } from "../../rollout/owned/operator-reaction.ts";
 import type { RestartMarks } from "../../rollout/restart/marks.ts";
@@ -28,6 +28,7 @@ import type { ConfigSourceView } from "../../rollout/restart/source-view.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import type { ExternalStatus } from "../../rollout/versions/external.ts";
+import type { Version } from "../../rollout/versions/version.ts";
 import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
 import type { FamilyPrunes } from "./family.ts";
 import type { HotfixView } from "./hotfix.ts";
@@ -117,6 +118,22 @@ export interface OtherStackLists {
   readonly all: () => readonly OtherStack[];
   /** The stacks whose live objects may refer to other objects. It may include others too. */
   readonly referring: () => readonly OtherStack[];
+}
+
+/** Looks up single objects in the Git of the other stacks. It stays valid for one pass. */
+export interface ForeignObjects {
+  /** `undefined` unless the object belongs to exactly one stack that is loaded and may be seen. */
+  readonly find: (key: ObjectKey) => ForeignObject | undefined;
+  /** The other stacks are not loaded before an `other-stacks` query, as in a preview. */
+  readonly needsCheck: boolean;
+}
+
+export interface ForeignObject {
+  readonly stack: string;
+  /** The edges that it waits for. */
+  readonly edges: readonly Edge[];
+  /** The version that it is going to run; `undefined` if that is unknown or secret. */
+  readonly version: Version | undefined;
 }
 
 /** Another stack of the same agent. */
@@ -252,6 +269,7 @@ export interface Snapshot {
   readonly ancestorNamespaces?: ReadonlySet<string>;
   /** The other stacks of the same agent. */
   readonly otherStacks: OtherStackLists;
+  readonly foreign?: ForeignObjects;
   /**
    * The objects for which the other stacks' repositories were checked since this revision became
    * active.

@@ -74,7 +74,7 @@ export function reviewPullRequest(input: PreviewInput): Review {
     ...each,
     // Hide what a blocker quotes from a private target: its version or status.
     blockers: each.blockers.map((blocker) =>
-      isPrivate(blocker.to) && blocker.reason !== "NotServed" && !isMissingPermission(blocker.have)
+      isPrivate(blocker.to) && quotesTargetState(blocker, comparison)
         ? withoutTargetState(blocker)
         : blocker,
     ),
@@ -146,6 +146,15 @@ function describeUncompared(names: readonly string[]): readonly string[] {
   return [
     `**Not compared** with what is already in the cluster: ${listNames(names.slice(0, NAMES_MAX), names.length)}. Values from Git are applied, and those that a chart generates, such as passwords, stay.`,
   ];
+}
+
+/** Another stack's version comes from the same repository, and is never a secret. */
+function quotesTargetState(
+  { to, reason, have }: BlockerStatus,
+  comparison: PullRequestComparison,
+): boolean {
+  const isFromOtherStack = reason === "VersionUnsatisfiable" && !comparison.after.has(to);
+  return !isFromOtherStack && reason !== "NotServed" && !isMissingPermission(have);
 }
 
 function withoutTargetState({

@@ -54,6 +54,28 @@ test("plan --ref plans the children declared at that ref, even if one of them is
   expect(await runJson("plan new --ref topic")).toMatchObject({ code: 1, names: ["new"] });
 }, 60_000);
 
+function after(target: string): string {
+  const annotations = { "lockstep.dev/after": `ConfigMap/${target}/settings` };
+  const metadata = { name: "settings", annotations };
+  return JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata });
+}
+
+test("plan reports a cycle and a duplicate across children as it does within one stack", async () => {
+  const { commit, runJson } = await openFamilyWorkspace();
+  await commit({
+    "apps/shop/settings.yaml": after("web"),
+    "apps/web/settings.yaml": after("shop"),
+    "apps/web/copy.yaml":
+      "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: settings, namespace: db }",
+  });
+  const message = expect.stringContaining("is in a dependency cycle");
+  const shop = { refusals: [{ code: "refused-component", message }] };
+  const what = expect.stringContaining("is already defined at apps/web/copy.yaml:1:1");
+  const db = { problems: [{ where: "values/db/settings.yaml:1:1", what }] };
+  expect(await runJson("plan")).toMatchObject({ code: 2, stacks: { shop, db } });
+  expect(await runJson("plan shop")).toMatchObject({ code: 1, stacks: { shop } });
+}, 60_000);
+
 test("sync and wait get their result from a running agent, also for a child that the commit does not change", async () => {
   const { commit, folder, run, runJson } = await openFamilyWorkspace();
   const agent = startLockstep(["run"], { folder });

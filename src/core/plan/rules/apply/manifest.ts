@@ -3,6 +3,7 @@ import { fileAndLine } from "../../../manifests/manifest.ts";
 import type { Problem } from "../../../model/base/problem.ts";
 import { describeValidationError } from "../../../report/messages/errors.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
+import type { WriteError } from "../../model/snapshot.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
@@ -13,12 +14,12 @@ import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 export function checkManifest({ item, context }: ObjectSubject): ApplyCheck {
   const problems =
     context.snapshot.desired.graph.refused.get(item.key) ?? findUnsubstitutedVariables(item);
-  if (problems === undefined) return PASS;
+  return problems === undefined ? PASS : holdWith({ error: rejectionOf(problems) }, "event");
+}
+
+export function rejectionOf(problems: readonly Problem[]): WriteError {
   const message = problems.map(describeValidationError).join("; ");
-  return holdWith(
-    { error: { code: "refused-component", message, retry: "after-change" } },
-    "event",
-  );
+  return { code: "refused-component", message, retry: "after-change" };
 }
 
 /**

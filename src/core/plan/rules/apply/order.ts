@@ -1,6 +1,7 @@
 import type { RuleList } from "../rule.ts";
 import { checkWriteBackoff } from "./backoff.ts";
 import { checkClaimTemplates } from "./claim-templates.ts";
+import { checkCycleAcrossStacks } from "./cycle.ts";
 import { checkDependencyGates } from "./dependency-gates.ts";
 import { checkDependentsRolledBack, recheckDependentsRolledBack } from "./dependents-first.ts";
 import { checkEarlierRuns } from "./earlier-runs.ts";
@@ -56,7 +57,13 @@ export const HOOK_RULES: RuleList<ObjectSubject, ApplyHold> = {
 /** Checked for each change or revert, before its gates. */
 export const WRITE_RULES: RuleList<WriteSubject, ApplyHold> = {
   stopAt: ["hold"],
-  rules: [checkUpgradeHold, checkClaimTemplates, checkCrdRevert, checkWriteBackoff],
+  rules: [
+    checkUpgradeHold,
+    checkCycleAcrossStacks,
+    checkClaimTemplates,
+    checkCrdRevert,
+    checkWriteBackoff,
+  ],
 };
 
 /**

@@ -26,26 +26,33 @@ export interface RenderedStack {
 export interface Definition {
   readonly stack: RenderedStack;
   readonly manifest: Manifest;
-  readonly mode: Mode;
   /** The edges that the object waits for, sorted by target. */
   readonly edges: readonly Edge[];
 }
 
-/** The Namespace of `createNamespace` has no definition, because it belongs to no stack. */
 export function findDefinition(
   stack: RenderedStack,
   key: ObjectKey,
   memos: Memos,
 ): Definition | undefined {
-  const { manifests, graph } = stack.desired;
+  const { manifests } = stack.desired;
   const manifest = manifests[indexOfKey(manifests, key)];
-  if (manifest === undefined || manifest.isImplicit === true) return undefined;
-  return {
-    stack,
-    manifest,
-    mode: modeOf(manifest, memos.call(modeRulesOf, stack.config)).mode,
-    edges: memos.call(indexGatedEdges, graph.edges).get(key) ?? [],
-  };
+  return manifest && definitionOf(stack, manifest, memos);
+}
+
+/** The Namespace of `createNamespace` has no definition, because it belongs to no stack. */
+export function definitionOf(
+  stack: RenderedStack,
+  manifest: Manifest,
+  memos: Memos,
+): Definition | undefined {
+  if (manifest.isImplicit === true) return undefined;
+  const edgesByDependent = memos.call(indexGatedEdges, stack.desired.graph.edges);
+  return { stack, manifest, edges: edgesByDependent.get(objectKey(manifest.id)) ?? [] };
+}
+
+export function modeIn({ stack, manifest }: Definition): Mode {
+  return modeOf(manifest, modeRulesOf(stack.config)).mode;
 }
 
 function indexGatedEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
@@ -61,7 +68,7 @@ function indexGatedEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonl
  */
 export function findContenders(definitions: readonly Definition[]): readonly Definition[] {
   if (definitions.length < 2) return definitions;
-  const managed = definitions.filter(({ mode }) => mode !== "off");
+  const managed = definitions.filter((each) => modeIn(each) !== "off");
   const names = new Set(managed.map(({ stack }) => stack.config.name));
   const formerOwners = new Set(managed.map(formerOwnerOf));
   const contenders = managed.filter(

@@ -18,3 +18,8 @@ export function problemsOf(
 ): readonly Problem[] {
   return findings.filter((each) => each.severity === severity).map(({ problem }) => problem);
 }
+
+/** Within one stack, a duplicate makes the commit invalid. Any other error rejects only its objects. */
+export function isInvalidInput({ kind, severity }: GraphFinding): boolean {
+  return kind === "duplicate" && severity === "error";
+}

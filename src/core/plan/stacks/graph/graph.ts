@@ -10,21 +10,14 @@ import { findCyclesAcrossStacks } from "./cycles.ts";
 import {
   chooseDefinition,
   type Definition,
-  findDefinition,
+  definitionOf,
   type RenderedStack,
 } from "./definition.ts";
 import { findDuplicates } from "./duplicates.ts";
 import type { GraphFinding } from "./finding.ts";
+import { findReversedEdges, type OutgoingEdge } from "./stack-order.ts";
 import { findMisspelledTarget } from "./targets.ts";
 import { findClosedGates } from "./versions.ts";
-
-/** An edge whose target is not in the dependent's stack. */
-export interface OutgoingEdge {
-  readonly edge: Edge;
-  readonly stack: string;
-  /** `undefined` if none of the stacks defines the target. */
-  readonly targetStack: string | undefined;
-}
 
 /** What the graphs of several stacks show together. Each stack's own errors are not repeated. */
 export interface JoinedGraph {
@@ -45,7 +38,7 @@ type Definitions = ReadonlyMap<ObjectKey, readonly Definition[]>;
 export function joinGraphs(stacks: readonly RenderedStack[], isComplete: boolean): JoinedGraph {
   const memos = new Memos();
   const all = stacks.flatMap((stack) =>
-    stack.desired.manifests.flatMap(({ id }) => findDefinition(stack, objectKey(id), memos) ?? []),
+    stack.desired.manifests.flatMap((each) => definitionOf(stack, each, memos) ?? []),
   );
   const definitions = groupBy(all, ({ manifest }) => objectKey(manifest.id));
   const outgoing = stacks.flatMap((each) => listOutgoingEdges(each, definitions));
@@ -61,8 +54,9 @@ export function joinGraphs(stacks: readonly RenderedStack[], isComplete: boolean
   );
   function checkEdge(edge: Edge, dependent: Definition): readonly GraphFinding[] {
     const key = objectKey(edge.target);
+    const candidates = definitions.get(key) ?? [];
     const target =
-      findDefinition(dependent.stack, key, memos) ?? chooseDefinition(definitions.get(key) ?? []);
+      candidates.find(({ stack }) => stack === dependent.stack) ?? chooseDefinition(candidates);
     if (target !== undefined) return findClosedGates(edge, dependent, target);
     const isMissing = isComplete && !definitions.has(key) && edge.target.kind !== "Namespace";
     return isMissing
@@ -75,6 +69,7 @@ export function joinGraphs(stacks: readonly RenderedStack[], isComplete: boolean
     findings: [
       ...[...definitions.values()].filter(({ length }) => length > 1).flatMap(findDuplicates),
       ...components.flatMap((each) => describeComponent(each, definitions)),
+      ...findReversedEdges(outgoing, stacks),
       ...all.flatMap((each) => each.edges.flatMap((edge) => checkEdge(edge, each))),
     ],
   };

@@ -3,7 +3,7 @@ import { objectKey } from "../../../model/object/object-id.ts";
 import { type Edge, formatGate, unmergeEdge } from "../../../rollout/graph/model/edge.ts";
 import { REASONS } from "../../../rollout/reasons.ts";
 import { compareVersions, isOutOfRange, type Version } from "../../../rollout/versions/version.ts";
-import { type Definition, mayBeSecret, publicVersionOf } from "./definition.ts";
+import { type Definition, mayBeSecret, modeIn, publicVersionOf } from "./definition.ts";
 import type { GraphFinding } from "./finding.ts";
 
 /** The version or range that a gate requires, and the one that Git gives its target. */
@@ -30,8 +30,9 @@ export function findVersionConflict(
 }
 
 /** Whether the object is going to run its version in Git. A hook runs only for a while. */
-export function followsGit({ mode, manifest }: Definition): boolean {
-  return manifest.hook === undefined && mode !== "off" && mode !== "create-only";
+export function followsGit(definition: Definition): boolean {
+  const mode = modeIn(definition);
+  return definition.manifest.hook === undefined && mode !== "off" && mode !== "create-only";
 }
 
 /** Reports the version gates of an edge that stay closed once Git is applied. */
@@ -40,7 +41,6 @@ export function findClosedGates(
   dependent: Definition,
   target: Definition,
 ): readonly GraphFinding[] {
-  if (dependent.mode === "off" || !followsGit(target)) return [];
   const key = objectKey(edge.dependent);
   const isUncertain = dependent.stack.lacksInputs === true || target.stack.lacksInputs === true;
   return unmergeEdge(edge).flatMap((each): GraphFinding | [] => {
@@ -48,7 +48,7 @@ export function findClosedGates(
     const isRange = each.gate.kind === "range";
     if (isRange ? mayBeSecret(gate, dependent.manifest) : gate !== "lockstep") return [];
     const conflict = findVersionConflict(each, publicVersionOf(dependent), publicVersionOf(target));
-    if (conflict === undefined) return [];
+    if (conflict === undefined || modeIn(dependent) === "off" || !followsGit(target)) return [];
     const subject = `${objectKey(edge.target)} (${formatLocation(target.manifest.location)})`;
     return {
       kind: "version",

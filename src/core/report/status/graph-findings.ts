@@ -1,0 +1,37 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import { type GraphFinding, isInvalidInput } from "../../plan/stacks/graph/finding.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+
+/**
+ * Adds to the plans of several stacks the findings that no single plan has: duplicates as errors,
+ * and misspelled targets and uncertain findings as warnings.
+ */
+export function withGraphFindings(
+  plans: readonly StackStatus[],
+  findings: readonly GraphFinding[],
+): readonly StackStatus[] {
+  const byName = new Map(plans.map((each) => [each.name, each]));
+  function stackOf({ kind, key, stacks }: GraphFinding): string | undefined {
+    const newcomer = stacks.find((name) =>
+      byName
+        .get(name)
+        ?.objects.find(({ id }) => id === key)
+        ?.blockers.some(({ reason }) => reason === "OwnedByOther"),
+    );
+    return (kind === "duplicate" ? newcomer : undefined) ?? stacks[0];
+  }
+  const byStack = groupBy(findings, stackOf);
+  return plans.map((plan) => {
+    const own = byStack.get(plan.name) ?? [];
+    const problems = own.filter(isInvalidInput).map(({ problem }) => problem);
+    const warnings = own
+      .filter(({ kind, severity }) => kind === "target" || severity === "warning")
+      .map(({ problem: { where, what } }) => ({ where, what }));
+    return {
+      ...plan,
+      inSync: plan.inSync && problems.length === 0,
+      problems: [...plan.problems, ...problems],
+      lints: [...plan.lints, ...warnings],
+    };
+  });
+}
