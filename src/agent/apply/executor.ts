@@ -56,7 +56,7 @@ export interface Execution {
 
 interface ExecutorDeps {
   readonly state: StateStore;
-  readonly source: Pick<SourceTracker, "inputs" | "target">;
+  readonly source: Pick<SourceTracker, "inputs" | "storeRevision" | "target">;
   readonly cache: Pick<ClusterCache, "recordWrite" | "recordDelete">;
   readonly requests: SlowRequests;
 }
@@ -150,7 +150,12 @@ export class Executor {
   async #send(plan: Plan, context: PlanContext, isAllowed: () => boolean): Promise<StepOutcomes> {
     const { source, state } = this.#deps;
     if (isAllowed()) await state.read();
-    if (!isAllowed() || !state.allowsWrites) return NOTHING_SENT;
+    if (!isAllowed()) return NOTHING_SENT;
+    if (!state.allowsWrites) {
+      // A suspended stack records its revision too, and may be resumed while Git is down.
+      await source.storeRevision(plan);
+      return NOTHING_SENT;
+    }
     // While a new revision is rendering, send only reverts, because the new revision may make a
     // pending change or prune obsolete.
     const onlyReverts = source.target.writes === "reverts";
@@ -164,6 +169,7 @@ export class Executor {
       onlyReverts && !isRevert(each) ? [] : (each.step ?? []),
     );
     await source.inputs.storeActive(steps.length > 0);
+    await source.storeRevision(plan);
     const plannedScope = scopeOf(
       [...steps.filter((step) => step.isOnlyIfAbsent !== true), ...plan.orphans].map(
         ({ ref }) => ref.id,

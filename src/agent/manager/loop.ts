@@ -11,7 +11,7 @@ import { pause, Timer, untilAborted } from "../runtime/timers.ts";
 /** How often a running pass checks whether the stack is still in sync. */
 const IN_SYNC_CHECK_MS = 1_000;
 
-/** How long the first fetch may take before the status reports that the stack is not enforced. */
+/** How long the first fetch may take before the stack goes on without it. */
 const FIRST_FETCH_MS = 10_000;
 
 export interface RunOptions {
@@ -122,29 +122,31 @@ async function fetchTip(
   if (errors.has("source") || source.desired === undefined) queue.requestPass();
 }
 
-/** Waits for the first fetch. If it is slow, the leader marks the stored status as outdated. */
+/**
+ * Waits for the first fetch. If it is slow, a running agent goes on with its stored revision.
+ * Otherwise the leader marks the stored status as outdated.
+ */
 async function awaitFirstFetch(
   stack: Reconciler,
   firstFetch: Promise<void>,
-  { onStatus }: RunOptions,
+  { onStatus, isDone }: RunOptions,
 ): Promise<void> {
   const { config, ports } = stack.setup;
   const timer = new Timer(ports.clock);
-  let statusWrite: Promise<void> | undefined;
-  timer.set(FIRST_FETCH_MS, () => {
-    if (!stack.elector.isLeader) return;
-    statusWrite = warnOnApiError(ports.log, config.name, async () => {
-      if (!(await stack.markStoredStatusOutdated())) return;
-      onStatus(stack.status);
-      await stack.recorder.flush();
-    });
+  const isSlow = await Promise.race([
+    firstFetch.then(() => false),
+    new Promise<boolean>((resolve) => timer.set(FIRST_FETCH_MS, () => resolve(true))),
+  ]).finally(() => timer.stop());
+  if (!isSlow) return;
+  let hasStoredRevision = false;
+  await warnOnApiError(ports.log, config.name, async () => {
+    hasStoredRevision = isDone === undefined && (await stack.source.loader.hasLastGood());
+    if (hasStoredRevision || !stack.elector.isLeader) return;
+    if (!(await stack.markStoredStatusOutdated())) return;
+    onStatus(stack.status);
+    await stack.recorder.flush();
   });
-  try {
-    await firstFetch;
-  } finally {
-    timer.stop();
-    await statusWrite;
-  }
+  if (!hasStoredRevision) await firstFetch;
 }
 
 async function fetchLoop(

@@ -154,14 +154,12 @@ async function readApplied(
   const digest = appliedDigestOf(live);
   const useActive = revision === "" || (revision === active.revision && digest === manifest.digest);
   if (useActive || !isMember(live, stack.setup.rules)) return active;
-  const earlierManifests = await stack.source.readEarlierManifests(
-    revision,
-    new Map([[objectKey(manifest.id), digest]]),
-  );
-  // A string is the reason why the commit cannot be read.
-  if (typeof earlierManifests === "string") return active;
-  const applied = earlierManifests.get(objectKey(manifest.id));
-  return applied?.apiVersion === manifest.apiVersion ? { applied, revision } : active;
+  const key = objectKey(manifest.id);
+  const applied = (
+    await stack.source.earlierManifests.read(revision, new Map([[key, digest]]))
+  ).get(key);
+  const isUsable = typeof applied === "object" && applied.apiVersion === manifest.apiVersion;
+  return isUsable ? { applied, revision } : active;
 }
 
 function findManifest(manifests: readonly Manifest[], requestedId: ObjectId): Manifest | undefined {

@@ -6,6 +6,7 @@ import type { Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
 import { findChildrenWithChangedDeclaration, haveSameContent } from "./revision-content.ts";
+import type { RevisionLoader } from "./revision-loader.ts";
 
 /** How long to wait before a failed comparison is repeated. */
 export const COMPARISON_RETRY_MS = 30_000;
@@ -30,6 +31,7 @@ export type CompareChildren = (
 interface Deps {
   readonly inputs: Pick<StackInputs, "find" | "current">;
   readonly renderer: Pick<ReleaseRenderer, "checkOutToCompare">;
+  readonly loader: Pick<RevisionLoader, "readToCompare">;
   readonly compareChildren: CompareChildren;
 }
 
@@ -66,7 +68,7 @@ export class Comparer {
     if (cached !== undefined && clock.now() < cached.untilMs) return cached.difference;
     const { inputs } = this.#deps;
     const difference = await this.#compare(
-      [before.commit, await inputs.find(before.inputs)],
+      [before.commit, await inputs.find(before.inputs), before],
       [after.commit, await inputs.find(after.inputs)],
       options,
     );
@@ -122,20 +124,30 @@ export class Comparer {
   }
 
   async #render(
-    [commit, inputs]: RenderRequest,
+    [commit, inputs, stored]: RenderRequest,
     suffixCommit?: string,
   ): Promise<Checkout | "invalid" | "unknown"> {
-    if (inputs === undefined) return "unknown";
-    const result = await this.#deps.renderer.checkOutToCompare(commit, {
-      ...inputs,
-      suffixCommit,
-    });
-    if (result.ok) return result.value;
-    return result.retryAtMs === undefined ? "invalid" : "unknown";
+    const { loader, renderer } = this.#deps;
+    const result =
+      inputs &&
+      (await renderer
+        .checkOutToCompare(commit, { ...inputs, suffixCommit })
+        .catch((error: unknown) => {
+          if (!(error instanceof SourceError)) throw error;
+          return undefined;
+        }));
+    if (result?.ok === true) return result.value;
+    if (result !== undefined && result.retryAtMs === undefined) return "invalid";
+    return (stored && (await loader.readToCompare(stored))) ?? "unknown";
   }
 }
 
-type RenderRequest = readonly [commit: string, inputs: InputOptions | undefined];
+/** `stored` is compared instead if the commit cannot be read, as after a force-push. */
+type RenderRequest = readonly [
+  commit: string,
+  inputs: InputOptions | undefined,
+  stored?: CommitWithInputs,
+];
 
 export function isKnownUnchanged(difference: ChangedStacks): boolean {
   return typeof difference !== "string" && difference.size === 0;

@@ -3,38 +3,69 @@ import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
+import type { EarlierManifest } from "../../core/plan/model/snapshot.ts";
 import { explainLostCommit } from "../../core/report/messages/errors.ts";
+import type { RevisionStore } from "../revisions/store.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 
-/**
- * `lost`: the commit is invalid, missing or unverified, or cannot be rendered. `unreachable`: the
- * Git server or the work folder is temporarily unavailable.
- */
-export type EarlierManifests = ReadonlyMap<ObjectKey, Manifest> | "lost" | "unreachable";
-
 interface Deps {
-  readonly setup: StackSetup;
-  readonly inputs: StackInputs;
-  readonly readManifests: (inputs: InputOptions) => Promise<readonly Manifest[]>;
+  readonly store: Pick<RevisionStore<unknown>, "findManifests">;
+  readonly inputs: Pick<StackInputs, "activeOptions" | "readHistory">;
+  readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
+}
+
+/** The digest that each object's manifest must have; `undefined` accepts any. */
+type WantedDigests = ReadonlyMap<ObjectKey, string | undefined>;
+
+/** Finds the manifests that objects were applied with: in the stored revisions, or else in Git. */
+export class EarlierManifests {
+  readonly #setup: StackSetup;
+  readonly #deps: Deps;
+
+  constructor(setup: StackSetup, deps: Deps) {
+    this.#setup = setup;
+    this.#deps = deps;
+  }
+
+  /**
+   * @param commit Untrusted, because it comes from an annotation.
+   * @param beforeRender Called only if Git is needed.
+   * @returns a result for each wanted object. @throws {ClusterError}
+   */
+  async read(
+    commit: string,
+    wanted: WantedDigests,
+    beforeRender?: () => Promise<unknown>,
+  ): Promise<ReadonlyMap<ObjectKey, EarlierManifest>> {
+    const stored = await this.#deps.store.findManifests(commit, wanted);
+    const missing = new Map([...wanted].filter(([key]) => !stored.has(key)));
+    if (missing.size === 0) return stored;
+    await beforeRender?.();
+    const rendered = await render(commit, missing, { ...this.#deps, setup: this.#setup });
+    const results = new Map<ObjectKey, EarlierManifest>(stored);
+    for (const key of missing.keys()) {
+      results.set(key, typeof rendered === "string" ? rendered : (rendered.get(key) ?? "lost"));
+    }
+    return results;
+  }
 }
 
 /**
- * Reads the manifests that were applied at a commit. The commit is rendered with the active
- * inputs (such as Helm values and variables), then with earlier ones, until each object has the
- * wanted digest. An object without a match is left out of the result.
- * @param commit Untrusted, because it comes from an annotation.
- * @param wantedDigests The digest that each object's manifest must have; `undefined` accepts any.
+ * Renders a commit with the active inputs (such as Helm values and variables), then with earlier
+ * ones, until each object has the wanted digest. An object without a match is left out.
+ * @returns `lost` if the commit is invalid, missing or unverified, or cannot be rendered;
+ * `unreachable` if the Git server or the work folder is temporarily unavailable.
  */
-export async function readEarlierManifests(
+async function render(
   commit: string,
-  wantedDigests: ReadonlyMap<ObjectKey, string | undefined>,
-  { setup, ...deps }: Deps,
-): Promise<EarlierManifests> {
+  wantedDigests: WantedDigests,
+  { setup, ...deps }: Deps & { readonly setup: StackSetup },
+): Promise<ReadonlyMap<ObjectKey, Manifest> | "lost" | "unreachable"> {
   if (!isValidRevisionId(setup.config.source, commit)) return "lost";
   const foundManifests = new Map<ObjectKey, Manifest>();
   async function renderAndCollect(inputs: InputOptions): Promise<void> {
-    const manifests = await deps.readManifests(inputs);
+    const manifests = await deps.readManifests(commit, inputs);
     for (const [key, digest] of wantedDigests) {
       const manifest = foundManifests.has(key) ? undefined : manifests[indexOfKey(manifests, key)];
       if (manifest !== undefined && (digest ?? manifest.digest) === manifest.digest) {

@@ -153,8 +153,7 @@ export class StackInputs {
 
   /** The id of the inputs. It ignores the cluster's capabilities and the Helm revision. */
   async idOf(options: InputOptions): Promise<string> {
-    const { capabilities: _, release: __, variables, ...settings } = options;
-    return this.#history.identify({ ...settings, variables: valueOf(variables) });
+    return this.#history.identify(settingsOf(options));
   }
 
   /**
@@ -177,8 +176,17 @@ export class StackInputs {
 
   /** Stores inputs that were not applied, so that `find` returns them after a restart. */
   async storeUnapplied(options: InputOptions): Promise<void> {
-    const { capabilities: _, release: __, variables, ...settings } = options;
-    await this.#history.addUnapplied({ ...settings, variables: valueOf(variables) });
+    await this.#history.addUnapplied(settingsOf(options));
+  }
+
+  /** The options that a stored revision was rendered with. */
+  restore(inputs: Inputs): InputOptions {
+    return this.#optionsOf({ ...inputs, release: undefined });
+  }
+
+  /** The cluster's capabilities in these options. `undefined` unless a renderer has needed any. */
+  async readUsedCapabilities(options: InputOptions): Promise<Capabilities | undefined> {
+    return this.#capabilities && options.capabilities();
   }
 
   /** The inputs with this id, with the cluster's current capabilities. `undefined` if they are not stored. */
@@ -301,19 +309,14 @@ export class StackInputs {
       return;
     }
     await this.#checkDigestKeyUnchanged(active);
-    const { helm, kustomize, commonMetadata, variables, secrets, capabilities } = active.options;
     const [newest] = await this.#history.read();
     const usedCapabilities =
-      this.#capabilities === undefined ? newest?.capabilities : await capabilities();
+      (await this.readUsedCapabilities(active.options)) ?? newest?.capabilities;
     const release = this.#releaseToStore(active, newest, hasWrites);
     try {
       await this.#history.add({
         release,
-        helm,
-        kustomize,
-        commonMetadata,
-        variables: valueOf(variables),
-        secrets,
+        ...settingsOf(active.options),
         capabilities: hasWrites ? usedCapabilities : (newest?.capabilities ?? usedCapabilities),
       });
     } catch (error) {
@@ -454,6 +457,12 @@ export class StackInputs {
     };
     return this.#capabilities;
   }
+}
+
+/** The inputs as data, without the cluster's capabilities and the Helm revision. */
+export function settingsOf(options: InputOptions): Inputs {
+  const { helm, kustomize, commonMetadata, variables, secrets } = options;
+  return { helm, kustomize, commonMetadata, variables: valueOf(variables), secrets };
 }
 
 function hasSettings({ helm, kustomize, commonMetadata, variables }: InputOptions): boolean {

@@ -2,9 +2,7 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { ActivationFacts, PinForChildren, WindowDecision } from "../../core/target/facts.ts";
 import { inheritRollback } from "../../core/target/inheritance.ts";
 import type { Target, TargetNeed } from "../../core/target/target.ts";
@@ -64,10 +62,6 @@ export class Pins {
   #previewedRollback: StoredRollback | undefined;
   #storedRollback: { readonly text: string; readonly rollback?: StoredRollback | undefined } = {
     text: "",
-  };
-  #storedRollouts: { readonly text: string; readonly records: readonly RolloutRecord[] } = {
-    text: "",
-    records: [],
   };
   #loadFailure: { readonly key: string; readonly untilMs: number } | undefined;
 
@@ -148,14 +142,10 @@ export class Pins {
 
   /** The facts that need no request. */
   readFacts(): Pick<Facts, "stack" | "rollback" | "rollouts" | "parent" | "isSuspended"> {
-    const text = this.#deps.state.current?.content.rollouts ?? "";
-    if (text !== this.#storedRollouts.text) {
-      this.#storedRollouts = { text, records: parseRollouts(text) };
-    }
     return {
       stack: this.#setup.config,
       rollback: this.requestedRollback,
-      rollouts: this.#storedRollouts.records,
+      rollouts: this.#parts.loader.history.rollouts,
       parent: this.#deps.parentPin(),
       isSuspended: this.#deps.state.suspension !== undefined,
     };

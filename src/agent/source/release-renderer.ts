@@ -1,4 +1,5 @@
 import type { Manifest } from "../../core/manifests/manifest.ts";
+import { RenderError } from "../../core/manifests/render/error.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { withLiveEdits } from "../../core/plan/desired/live-release.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
@@ -7,10 +8,12 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { CheckOutResult, Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import { readHelmRecord, warnOfDroppedObjects } from "./release/helm-records.ts";
+import type { Lookups } from "./release/lookups.ts";
 import {
   digestOutput,
   type ReleaseRevision,
   releaseIdOf,
+  type StoredRelease,
   warnOfDenials,
 } from "./release/release.ts";
 import {
@@ -47,7 +50,7 @@ export class ReleaseRenderer {
   /** The result of `#readUntrackedInstall`, once it has run. */
   #untrackedInstall: { readonly baseline: ReleaseBaseline | undefined } | undefined;
   #newestRevision: ReleaseRevision | undefined;
-  /** The id of the last edited lookups that had no effect. `renderLiveEdits` skips them. */
+  /** The id of the last edited lookups that had no effect. `findLiveEdits` skips them. */
   #ineffectiveLookupsId = "";
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
@@ -117,6 +120,43 @@ export class ReleaseRenderer {
   }
 
   /**
+   * The Helm revision under which a stored render runs. Unless it is the one that was last applied, it
+   * gets the next number, as with `helm rollback`.
+   * @param purpose `applied` repeats no `lookup`. Only the tip must have been rendered with its number.
+   * @returns `isOutdated` if a render is likely to give other objects.
+   */
+  async reopen(
+    stored: StoredRelease,
+    inputs: InputOptions,
+    purpose: "tip" | "applied" | "rollback",
+  ): Promise<{ readonly release: ReleaseRevision; readonly isOutdated: boolean }> {
+    if (stored.lookups === undefined) {
+      this.#untrackedInstall ??= { baseline: { kind: "applied", ...stored } };
+    }
+    const baseline = await this.#readBaseline(stored.key, inputs);
+    this.#baseline = baseline;
+    const isOtherOutput =
+      baseline.kind === "applied" && baseline.outputDigest !== stored.outputDigest;
+    const revision = isOtherOutput
+      ? this.#revisions.nextNumber(baseline)
+      : this.#revisions.numberFor(baseline, stored.key);
+    // A render without `lookup` is never stored under a number of its own.
+    const responses = stored.lookups ?? (revision === stored.revision ? undefined : []);
+    const release = this.#revisions.restore({ ...stored, revision, lookups: responses });
+    const isRenumbered =
+      revision !== stored.revision && (purpose === "tip" || this.#revisions.isMissing);
+    if (purpose === "applied" || isRenumbered) return { release, isOutdated: isRenumbered };
+    const lookups = await release.lookups
+      ?.refresh(isBaseline(baseline, release))
+      .catch((error: unknown) => {
+        if (!(error instanceof RenderError)) throw error;
+        return undefined;
+      });
+    if (purpose === "tip") this.#newestRevision = release;
+    return { release, isOutdated: lookups !== release.lookups };
+  }
+
+  /**
    * Checks the number of the active Helm revision against the live objects, which the checkout could not
    * see.
    * @returns `wrong-revision` if the revision needs another number, and so must not be applied.
@@ -145,35 +185,33 @@ export class ReleaseRenderer {
     return this.#revisions.isMissing && !wasMissing ? "release-missing" : "confirmed";
   }
 
-  /**
-   * Renders the same revision again if a user has edited a value that the chart preserves with `lookup`.
-   * Returns `undefined` if there is no such edit, or if the output is unchanged or invalid.
-   */
-  async renderLiveEdits(
+  /** The release's lookups with the edits of values that the chart preserves. `undefined` if there are none. */
+  findLiveEdits({ lookups }: ReleaseRevision, snapshot: Snapshot): Lookups | undefined {
+    const edited = lookups?.with(lookups.responses.map((each) => withLiveEdits(each, snapshot)));
+    return edited === lookups || edited?.id === this.#ineffectiveLookupsId ? undefined : edited;
+  }
+
+  /** Renders the same revision again, with the lookups of `findLiveEdits`. */
+  async renderEdits(
     release: ReleaseRevision,
+    commit: string,
     inputs: InputOptions,
-    snapshot: Snapshot,
-  ): Promise<RenderedCheckout | undefined> {
-    const lookups = release.lookups?.with(
-      release.lookups.responses.map((each) => withLiveEdits(each, snapshot)),
-    );
-    if (
-      lookups === undefined ||
-      lookups === release.lookups ||
-      lookups.id === this.#ineffectiveLookupsId
-    ) {
-      return undefined;
+  ): Promise<
+    { checkout: Checkout; release: ReleaseRevision | undefined } | "unchanged" | "failed"
+  > {
+    const rendered = await this.#checkOut(commit, inputs, async () => release);
+    const { result } = rendered;
+    if (result.ok && this.#hasOutputChanged(release, result.value)) {
+      const recorded = this.#recordOutput(rendered);
+      return {
+        checkout: recorded.result.ok ? recorded.result.value : result.value,
+        release: recorded.release,
+      };
     }
-    const rendered = await this.#checkOut(snapshot.desired.revision, inputs, async () => ({
-      ...release,
-      lookups,
-    }));
-    if (rendered.result.ok && this.#hasOutputChanged(release, rendered.result.value)) {
-      return this.#recordOutput(rendered);
+    if (result.ok || result.retryAtMs === undefined) {
+      this.#ineffectiveLookupsId = release.lookups?.id ?? "";
     }
-    const isRetryPointless = rendered.result.ok || rendered.result.retryAtMs === undefined;
-    if (isRetryPointless) this.#ineffectiveLookupsId = lookups.id;
-    return undefined;
+    return result.ok ? "unchanged" : "failed";
   }
 
   async #checkOut(

@@ -1,20 +1,37 @@
+import { dequal } from "dequal";
+import { describeSourcePath } from "../../core/config/agent-config.ts";
+import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
+import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
+import { withEditedValues } from "../../core/plan/desired/live-release.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { describeValidationError } from "../../core/report/messages/errors.ts";
-import type { CommitWithInputs } from "../../core/target/facts.ts";
+import type { RevisionEntry } from "../../core/revisions/entry.ts";
+import type { CommitWithInputs, PinForChildren } from "../../core/target/facts.ts";
+import { findRolloutBefore } from "../../core/target/inheritance.ts";
+import { findEntry, type RolloutHistory } from "../../core/target/stored-revisions.ts";
+import type { StoredRevision } from "../revisions/restoration.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import type { StateStore } from "../state/store.ts";
 import type { CheckOutResult, Checkout } from "./checkout.ts";
+import { findFallbackInputs } from "./fallback.ts";
+import type { Inputs } from "./input-history.ts";
 import type { InputOptions, RenderedInputs, StackInputs } from "./inputs.ts";
-import type { ReleaseRenderer, RenderedCheckout } from "./release-renderer.ts";
+import type { ReleaseRenderer } from "./release-renderer.ts";
 import { digestContent } from "./revision-content.ts";
+import type { Restored, RevisionRestorer } from "./revision-restorer.ts";
 
 /** A valid checkout that can be activated. */
-export interface LoadedRevision extends RenderedInputs {
-  readonly commit: string;
+export interface LoadedRevision extends RenderedInputs, Pick<RevisionEntry, "commit" | "location"> {
   /** With the commit message, which may confirm deletes above the prune limit. */
   readonly checkout: Checkout & { readonly message: string };
+  /** The secret values that went into the checkout. */
+  readonly secrets: readonly string[];
+  /** Set if the revision was read from the store instead of being rendered. */
+  readonly stored?: StoredRevision<Inputs> | undefined;
 }
 
 export type LoadResult =
@@ -22,21 +39,40 @@ export type LoadResult =
   | Extract<CheckOutResult, { ok: false }>;
 
 interface Deps {
+  readonly state: Pick<StateStore, "current" | "read">;
   readonly inputs: StackInputs;
   readonly renderer: ReleaseRenderer;
+  readonly restorer: RevisionRestorer;
+  readonly parentPin: () => PinForChildren | undefined;
 }
 
-/** Loads a stack's revisions. Async methods throw `ClusterError` and `SourceError`. */
+/**
+ * Loads a stack's revisions from the store, and renders those that it lacks. Async methods throw
+ * `ClusterError` and `SourceError`.
+ */
 export class RevisionLoader {
   readonly #setup: StackSetup;
   readonly #deps: Deps;
   readonly #digestContent = memoize((manifests: readonly Manifest[]) =>
     digestContent(manifests, this.#setup.ports.digest),
   );
+  #rollouts: { readonly text: string; readonly records: readonly RolloutRecord[] } = {
+    text: "",
+    records: [],
+  };
+  /** Once this process has rendered the tip, its cache of files is cheaper than the store. */
+  #hasRenderedTip = false;
 
   constructor(setup: StackSetup, deps: Deps) {
     this.#setup = setup;
     this.#deps = deps;
+  }
+
+  get history(): RolloutHistory {
+    const text = this.#deps.state.current?.content.rollouts ?? "";
+    if (text !== this.#rollouts.text) this.#rollouts = { text, records: parseRollouts(text) };
+    const comparesContent = !declaresChildren(this.#setup.config);
+    return { rollouts: this.#rollouts.records, comparesContent };
   }
 
   /** The digest that a rollout's record stores as `content`. */
@@ -44,43 +80,207 @@ export class RevisionLoader {
     return this.#digestContent(manifests);
   }
 
-  async loadTip(commit: string, inputs: InputOptions): Promise<LoadResult> {
-    return this.#complete(commit, inputs, await this.#deps.renderer.checkOutTip(commit, inputs));
+  /**
+   * The tip. It is not rendered if a stored revision was rendered from the same files and inputs.
+   * @param newest Saves reading the store again, if it came from there.
+   */
+  async loadTip(
+    commit: string,
+    inputs: InputOptions,
+    newest: LoadedRevision | undefined,
+  ): Promise<LoadResult> {
+    const { rolledBackAt, undone } = this.#deps.parentPin() ?? {};
+    const isRollback = rolledBackAt !== undefined;
+    // A force-push may have removed the commit that the parent was rolled back to.
+    const followsParent = undone !== undefined && this.#setup.config.parent?.sharesCommit === true;
+    return orElse(
+      this.#reuseOrRender(commit, inputs, { isRollback, known: newest?.stored }),
+      async () => {
+        const rollout = followsParent
+          ? findRolloutBefore(undone, this.history.rollouts)
+          : undefined;
+        const restored = rollout && (await this.#restore(rollout, { commit, isRollback }));
+        return restored && { ...restored.revision, inputs };
+      },
+    );
   }
 
-  /** Renders a revision that was applied before. */
-  async render(commit: string, inputs: InputOptions): Promise<LoadResult> {
-    const rendered = await this.#deps.renderer.checkOutApplied(commit, inputs);
-    return this.#complete(commit, inputs, rendered);
+  /**
+   * The revision that the cluster records, for use while the tip cannot be.
+   * @param tip A commit that has just failed with the current inputs.
+   */
+  async loadLastGood(tip: string): Promise<LoadResult | undefined> {
+    const { inputs, restorer, state } = this.#deps;
+    const { content } = await state.read();
+    const entry = await this.#findLastGood();
+    const restored = entry && (await restorer.restore(entry, { isRollback: false }));
+    if (restored?.isOutdated === false) return { ok: true, value: restored.revision };
+    const options = await findFallbackInputs(this.#setup.config, content, { inputs, tip });
+    return orElse(options && this.render(content.revision, options, "applied"), async () => {
+      // No change has been written since the newest rollout, so its revision is what runs.
+      const [rollout] = this.history.rollouts;
+      return (restored ?? (rollout && (await this.#restore(rollout, { isRollback: false }))))
+        ?.revision;
+    });
   }
 
-  async load(
-    { commit, inputs: id }: CommitWithInputs,
-    isRollback: boolean,
-  ): Promise<LoadedRevision> {
-    const inputs = await this.#deps.inputs.find(id);
-    if (inputs === undefined) {
-      const message = "the settings and variables of that rollout are no longer stored";
-      throw new SourceError("not-found", message);
-    }
-    // As with `helm rollback`, the release gets a new Helm revision. Its lookups are fresh.
-    const result = await (isRollback ? this.loadTip(commit, inputs) : this.render(commit, inputs));
+  /** Whether the revision that the cluster records is stored. */
+  async hasLastGood(): Promise<boolean> {
+    return (await this.#findLastGood()) !== undefined;
+  }
+
+  /** An earlier revision. As with `helm rollback`, a rollback gives the release a new Helm revision. */
+  async load(at: CommitWithInputs, isRollback: boolean): Promise<LoadedRevision> {
+    const restored = await this.#restore(at, { commit: at.commit, isRollback });
+    if (restored?.isOutdated === false) return restored.revision;
+    const result = await orElse(
+      this.#renderEarlier(at, isRollback),
+      async () => restored?.revision,
+    );
     if (result.ok) return result.value;
     const detail = result.problems.slice(0, 1).map((each) => describeValidationError(each));
     throw new SourceError("not-found", `it is no longer valid: ${detail.join("")}`);
   }
 
-  async #complete(
+  /**
+   * The revision with the values that a user has edited and that its chart preserves with `lookup`.
+   * `undefined` if that changes nothing.
+   */
+  async withLiveEdits(
+    revision: LoadedRevision,
+    snapshot: Snapshot,
+  ): Promise<LoadedRevision | undefined> {
+    const { renderer } = this.#deps;
+    const { checkout, inputs, release, stored } = revision;
+    const lookups = release && renderer.findLiveEdits(release, snapshot);
+    if (release === undefined || lookups === undefined) return undefined;
+    const edited = { ...release, lookups };
+    const rendered = this.#canRender(revision)
+      ? await renderer.renderEdits(edited, revision.commit, inputs).catch((error: unknown) => {
+          if (!(error instanceof SourceError)) throw error;
+          if (stored === undefined) throw new ClusterError("unreachable", error.message);
+          return "failed" as const;
+        })
+      : "failed";
+    if (typeof rendered === "object") {
+      const parts = { checkout: { ...checkout, ...rendered.checkout }, release: rendered.release };
+      return { ...revision, ...parts, stored: undefined };
+    }
+    if (rendered === "unchanged" || stored === undefined) return undefined;
+    const before = release.lookups?.responses ?? [];
+    const manifests = withEditedValues(checkout.desired.manifests, before, lookups.responses);
+    return {
+      ...revision,
+      checkout: { ...checkout, desired: { ...checkout.desired, manifests } },
+      release: edited,
+      stored: { ...stored, renderDigest: undefined },
+    };
+  }
+
+  /** Whether a kind is served now whose scope the render had to guess. It must then be repeated. */
+  async hasGuessedScopes(revision: LoadedRevision): Promise<boolean> {
+    const kinds = await this.#deps.restorer.findServedKinds(revision.checkout);
+    return kinds.length > 0 && this.#canRender(revision);
+  }
+
+  /** Whether the stack still has the namespace and path that the revision was rendered with. */
+  #canRender({ location }: LoadedRevision): boolean {
+    return dequal(location, locationOf(this.#setup.config));
+  }
+
+  /** A stored checkout to compare a new one with. A chart has none: its output depends on the Helm revision. */
+  async readToCompare(at: CommitWithInputs): Promise<Checkout | undefined> {
+    const { restorer } = this.#deps;
+    const entries = await restorer.list();
+    // A revision has no id of inputs if it depends on none.
+    const entry =
+      findEntry(entries, at, this.history) ??
+      findEntry(entries, { commit: at.commit }, this.history);
+    const stored = entry && (await restorer.read(entry));
+    return stored?.inputs.release ? undefined : stored?.checkout;
+  }
+
+  /** @param lookups Whether Helm's `lookup` reads the cluster again, or repeats what was applied. */
+  async render(
     commit: string,
     inputs: InputOptions,
-    { result, release }: RenderedCheckout,
+    lookups: "fresh" | "applied",
   ): Promise<LoadResult> {
-    if (!result.ok) return result;
     const { config, ports } = this.#setup;
+    const { renderer } = this.#deps;
+    const secrets = new Set<string>();
+    function onSecrets(found: readonly string[]): void {
+      for (const each of found) secrets.add(each);
+      inputs.onSecrets?.(found);
+    }
+    const { result, release } = await (lookups === "fresh"
+      ? renderer.checkOutTip(commit, { ...inputs, onSecrets })
+      : renderer.checkOutApplied(commit, { ...inputs, onSecrets }));
+    if (!result.ok) return result;
     // A removed child is at its parent's commit, which its own repository may not have.
     const message = config.parent?.isRemoved ? "" : (await ports.source.readCommit(commit)).message;
     const inputsId = await this.#deps.inputs.idIfUsedBy(inputs, result.value);
     const checkout = { ...result.value, message };
-    return { ok: true, value: { commit, checkout, inputs, inputsId, release } };
+    const origin = { commit, location: locationOf(config), inputs, inputsId };
+    return { ok: true, value: { ...origin, checkout, release, secrets: [...secrets] } };
   }
+
+  async #reuseOrRender(
+    ...[commit, inputs, options]: Parameters<RevisionRestorer["findUnchanged"]>
+  ): Promise<LoadResult> {
+    if (!this.#hasRenderedTip || options.isRollback) {
+      const value = await this.#deps.restorer.findUnchanged(commit, inputs, options);
+      if (value !== undefined) return { ok: true, value };
+    }
+    this.#hasRenderedTip = true;
+    return this.render(commit, inputs, "fresh");
+  }
+
+  async #findLastGood(): Promise<RevisionEntry | undefined> {
+    const { revision } = (await this.#deps.state.read()).content;
+    if (revision === "") return undefined;
+    return (await this.#deps.restorer.list()).find(({ commit }) => commit === revision);
+  }
+
+  async #renderEarlier(at: CommitWithInputs, isRollback: boolean): Promise<LoadResult> {
+    const rollout = this.history.rollouts.find(
+      (each) => each.commit === at.commit && each.inputs === at.inputs,
+    );
+    const { path } = locationOf(this.#setup.config);
+    // The files in the present folder of that commit may never have been applied.
+    if (isRollback && (rollout?.location?.path ?? path) !== path) {
+      throw new SourceError("not-found", "it had another source.path, and is no longer stored");
+    }
+    const inputs = await this.#deps.inputs.find(at.inputs);
+    if (inputs === undefined) {
+      const message = "the settings and variables of that rollout are no longer stored";
+      throw new SourceError("not-found", message);
+    }
+    return this.render(at.commit, inputs, isRollback ? "fresh" : "applied");
+  }
+
+  async #restore(
+    at: CommitWithInputs,
+    options: { readonly commit?: string; readonly isRollback: boolean },
+  ): Promise<Restored | undefined> {
+    const { restorer } = this.#deps;
+    const entry = findEntry(await restorer.list(), at, this.history);
+    return entry && restorer.restore(entry, options);
+  }
+}
+
+export function locationOf(config: StackSetup["config"]): RevisionEntry["location"] {
+  return { namespace: config.namespace, path: describeSourcePath(config) };
+}
+
+/** The result of a render or, if it fails, the stored revision. Without one, the failure stands. */
+async function orElse<Result extends LoadResult | undefined>(
+  render: Promise<Result> | Result,
+  restore: () => Promise<LoadedRevision | undefined>,
+): Promise<Result | LoadResult> {
+  const [rendered] = await Promise.allSettled([render]);
+  const hasFailed =
+    rendered.status === "fulfilled" ? !rendered.value?.ok : rendered.reason instanceof SourceError;
+  const value = hasFailed ? await restore() : undefined;
+  return value === undefined ? render : { ok: true, value };
 }

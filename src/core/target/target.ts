@@ -2,6 +2,7 @@ import type { StackStatus } from "../report/documents/status-document.ts";
 import type {
   ActivationFacts,
   CommitWithInputs,
+  LatestFacts,
   PinForChildren,
   SourceFacts,
   Tip,
@@ -47,8 +48,10 @@ export type Target<Revision> = TargetChoice<Revision> & {
   readonly state: "reached" | "pending" | "failed";
   /** Whether `revision` may still be rolled out, because nothing usable is known to replace it. */
   readonly isCurrent: boolean;
-  /** Which writes may be sent. A revision that is still rendering may make all but reverts obsolete. */
+  /** Which writes may be sent. A tip that is still being read may make all but reverts obsolete. */
   readonly writes: "all" | "reverts" | "none";
+  /** False for a last good revision until this process has read Git, which may have the orphans again. */
+  readonly mayPrune: boolean;
   /** A stack is in sync only if this is `newest`. `deciding`: a newer revision may be on its way. */
   readonly freshness: "newest" | "deciding" | "behind";
   /** The rollback and window that apply, the stack's own or its ancestors'. */
@@ -76,9 +79,9 @@ export function chooseTarget<Revision extends { readonly commit: string }>(
   const pin = findPinForChildren(facts, choice.revision?.commit, facts.isNewestTip && !ownPin);
   const status = need === undefined ? describePin(facts, ownPin, pin) : undefined;
   const areWindowsClosed = window?.kind === "held" || window?.kind === "unchanged";
-  const isRendering = choice.kind === "last-good" && tip.state === "rendering";
-  const isCurrent = choice.revision !== undefined && choice.kind !== "superseded" && !isRendering;
-  const writes = isCurrent ? "all" : isRendering ? "reverts" : "none";
+  const isWaiting = choice.kind === "last-good" && isTipOnItsWay(facts);
+  const isCurrent = choice.revision !== undefined && choice.kind !== "superseded" && !isWaiting;
+  const writes = isCurrent ? "all" : isWaiting ? "reverts" : "none";
   const isHeld = Object.keys(status ?? {}).length > 0;
   const target: Target<Revision> = {
     ...choice,
@@ -87,6 +90,7 @@ export function chooseTarget<Revision extends { readonly commit: string }>(
     state: stateOf(choice, tip),
     isCurrent,
     writes: facts.isSuspended ? "none" : writes,
+    mayPrune: choice.kind !== "last-good" || facts.lastSeenTip !== undefined,
     freshness: isDeciding(facts, ownPin)
       ? "deciding"
       : isHeld || !isNewest(choice, facts, areWindowsClosed)
@@ -157,12 +161,17 @@ function stateOf({ kind, revision }: TargetChoice<unknown>, tip: Tip): Target<un
   return kind !== "superseded" && hasTipFailed(tip) ? "failed" : "pending";
 }
 
+/** Whether a slow render, or the first fetch of this process, is still running. */
+function isTipOnItsWay({ tip, lastSeenTip }: LatestFacts): boolean {
+  return tip.state === "rendering" || (tip.state === "not-fetched" && lastSeenTip === undefined);
+}
+
 function isDeciding(facts: SourceFacts<unknown>, pin: Pin | undefined): boolean {
-  const { tip, window } = facts;
+  const { window } = facts;
   return (
     facts.awaitsParentCommit ||
     facts.isChartProvisional ||
-    (tip.state === "rendering" && pin === undefined) ||
+    (isTipOnItsWay(facts) && pin === undefined) ||
     (window?.kind === "held" && window.difference === "pending")
   );
 }

@@ -272,8 +272,8 @@ export class PlannerState {
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, family, otherStacks, requests, state } = this.#deps;
     const { config, ports, stacks } = this.#setup;
-    const path = describeSourcePath(config);
-    const { isRollback } = this.#deps.source.pins;
+    const { isRollback, mayPrune, revision } = this.#deps.source.target;
+    const path = revision?.location.path ?? describeSourcePath(config);
     const rules = await this.otherAgent.beginPass();
     const { unknownKinds } = active;
     if (active.desired.revision !== this.#lastRevision || stacks.current !== this.#lastStackSet) {
@@ -324,6 +324,7 @@ export class PlannerState {
       desired,
       // Files that could not be parsed (`fault` is the reason), so their objects are unknown.
       unparsed: active.skippedInputs.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
+      isSourceUnread: !mayPrune,
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,

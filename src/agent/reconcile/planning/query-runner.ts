@@ -1,4 +1,5 @@
 import { groupBy } from "../../../core/model/base/group-by.ts";
+import { once } from "../../../core/model/base/memoize.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { Query } from "../../../core/plan/model/plan.ts";
 import { manifestAtKey } from "../../../core/plan/model/snapshot.ts";
@@ -30,7 +31,7 @@ const EXTENDED_WAIT_TTL_MS = 120_000;
 const GIT_WAIT_MS = 10_000;
 
 export interface QueryDeps {
-  readonly source: Pick<SourceTracker, "desired" | "fetch" | "readEarlierManifests">;
+  readonly source: Pick<SourceTracker, "desired" | "fetch" | "earlierManifests">;
   readonly state: Pick<StateStore, "applySetIds" | "current">;
   readonly otherStacks: Pick<OtherStacks, "refresh">;
   readonly requests: SlowRequests;
@@ -162,25 +163,19 @@ export class QueryRunner {
     queries: readonly QueryOf<"manifest-at">[],
   ): Promise<readonly QueryResult[]> {
     const { source } = this.#deps;
-    // Fetch first: another process may have applied a newer commit. If the tip has moved, this pass
-    // writes nothing.
-    await source.fetch();
+    // A commit that is not stored may be a newer one that another process has applied. If the tip has
+    // moved, this pass writes nothing.
+    const fetch = once(async () => source.fetch());
     const results: QueryResult[] = [];
     for (const [commit, group] of groupBy(queries, (each) => each.commit)) {
       const wantedDigests = new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest]));
-      const manifestsOrError = await source.readEarlierManifests(commit, wantedDigests);
-      for (const [object, digest] of wantedDigests) {
-        // `lost`: the manifest can no longer be found or rendered.
-        const value =
-          typeof manifestsOrError === "string"
-            ? manifestsOrError
-            : (manifestsOrError.get(object) ?? "lost");
-        results.push({
-          type: "manifest-at",
-          object,
-          key: manifestAtKey(object, commit, digest),
-          value,
-        });
+      for (const [object, value] of await source.earlierManifests.read(
+        commit,
+        wantedDigests,
+        fetch,
+      )) {
+        const key = manifestAtKey(object, commit, wantedDigests.get(object));
+        results.push({ type: "manifest-at", object, key, value });
       }
     }
     return results;

@@ -86,7 +86,8 @@ async function rollBack(
     const where = command.to === undefined ? "" : "--to";
     return showValidationErrors(command, [{ where, what: choice.message, expected: "" }], context);
   }
-  const targetProblem = choice.kind === "chosen" ? findTargetProblem(stack, choice) : undefined;
+  const targetProblem =
+    choice.kind === "chosen" ? findTargetProblem(stack, choice, storedStatus) : undefined;
   if (targetProblem !== undefined) return showValidationErrors(command, [targetProblem], context);
   const { rollback } = choice;
   // Planning needs Git, which is not read if the configuration came from the installed agent.
@@ -163,10 +164,14 @@ function findRollbackProblem(
   return { where: "", what, expected: "a stack in mode enforce" };
 }
 
-/** Rejects a rollback to a commit that was rolled out with another namespace or `source.path`. */
-function findTargetProblem({ setup }: Reconciler, choice: ChosenRollback): Problem | undefined {
+/** Rejects a rollback to a commit that was rolled out in another namespace, or from another `source.path` and is not stored. */
+function findTargetProblem(
+  { setup }: Reconciler,
+  choice: ChosenRollback,
+  status: StackStatus | undefined,
+): Problem | undefined {
   const { name, parent } = setup.config;
-  const settingChange = explainNamespaceOrPathChange(choice);
+  const settingChange = explainNamespaceOrPathChange(choice, status?.movedCommits);
   if (settingChange === undefined) return undefined;
   const advice =
     parent === undefined

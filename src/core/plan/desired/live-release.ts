@@ -76,6 +76,31 @@ export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
 }
 
 /**
+ * Copies the edits that `withLiveEdits` found into the manifests, for a chart that cannot be rendered.
+ * Whatever the chart derives from such a value, such as a checksum, follows with the next render.
+ */
+export function withEditedValues(
+  manifests: readonly Manifest[],
+  before: readonly Lookup[],
+  after: readonly Lookup[],
+): readonly Manifest[] {
+  const edited = [...manifests];
+  for (const [position, { objects }] of after.entries()) {
+    const [object, original] = [objects[0], before[position]?.objects[0]];
+    if (object === undefined || object === original) continue;
+    const index = indexOfKey(manifests, objectKey(idOf(object)));
+    const manifest = manifests[index];
+    if (manifest === undefined) continue;
+    const edits = dataEntriesOf(object).filter(
+      ([name, value]) => value !== textAt(original, "data", name),
+    );
+    const data = { ...objectAt(manifest.body, "data"), ...Object.fromEntries(edits) };
+    edited[index] = { ...manifest, body: { ...manifest.body, data } };
+  }
+  return edited;
+}
+
+/**
  * Copies into the last applied manifests the values that the chart preserves with Helm's `lookup`.
  * Otherwise a rotated password would be reverted as drift while its Secret's change is held.
  */

@@ -89,17 +89,19 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
 }
 
 /**
- * Describes a change of the stack's namespace or path since `target`, if any. Such a change
- * rules out a rollback, which renders the old commit with the current namespace and path. It would
- * apply objects that no commit declared, and prune those that `target` had deployed.
+ * Describes a change of the stack's namespace or path since `target`, if it rules out a rollback.
+ * A render of the old commit with the current settings would apply objects that no commit declared,
+ * and prune those that `target` had deployed.
+ * @param storedCommits The commits that need no render, so that their path does not matter.
  */
-export function explainNamespaceOrPathChange({
-  target,
-  undone,
-}: Pick<ChosenRollback, "target" | "undone">): string | undefined {
+export function explainNamespaceOrPathChange(
+  { target, undone }: Pick<ChosenRollback, "target" | "undone">,
+  storedCommits: readonly string[] = [],
+): string | undefined {
   const [before, now] = [target.location, undone[0]?.location];
   if (before === undefined || now === undefined) return undefined;
   const key = (["namespace", "path"] as const).find((each) => before[each] !== now[each]);
+  if (key === "path" && storedCommits.includes(target.commit)) return undefined;
   const setting = key === "path" ? "source.path" : key;
   return (
     key &&

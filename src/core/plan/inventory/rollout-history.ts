@@ -77,7 +77,7 @@ export function findLastGood(
 }
 
 /** One rollout for each good pair of commit and inputs, newest first. */
-function listGood(
+export function listGood(
   records: readonly RolloutRecord[],
   { from, comparesContent }: GoodRolloutOptions = {},
 ): readonly RolloutRecord[] {

@@ -148,6 +148,8 @@ export interface ObjectPlan {
   readonly drifts: readonly PlannedDrift[];
   readonly version: { readonly declared: string | undefined; readonly running: readonly string[] };
   readonly appliedRevision: string;
+  /** Set if the apply at `appliedRevision` is known to equal what this revision declares. */
+  readonly isAppliedAsDeclared?: true;
   /** The field managers from which the first apply takes the object over. */
   readonly takesOver: readonly string[];
   /** A hook that is `Done`, although Lockstep has not run it. */

@@ -230,6 +230,8 @@ export interface Snapshot {
    * objects.
    */
   readonly unparsed: readonly string[];
+  /** Whether this is the last good revision, and Git has not been read since the agent started. */
+  readonly isSourceUnread?: boolean;
   /** All live autoscalers in the stack's namespaces, including those outside the stack. */
   readonly autoscalers: {
     readonly live: readonly JsonObject[];

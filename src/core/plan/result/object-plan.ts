@@ -14,6 +14,7 @@ import {
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import { findJobResultToStore } from "../desired/job-result.ts";
 import {
+  equalsLastApplied,
   holdsSecrets,
   type ObjectState,
   readAppliedDigest,
@@ -91,6 +92,7 @@ export function buildObjectPlan(
       running: versions === undefined ? [] : listShownVersions(versions),
     },
     appliedRevision: appliedRevisionOf(item, rules),
+    ...(equalsLastApplied(item.lastApplied, item.wanted) && { isAppliedAsDeclared: true }),
     takesOver: findPreviousManagers(item, decision, rules),
     error: decision.error,
     cause: phase.cause,

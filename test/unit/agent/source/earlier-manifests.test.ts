@@ -1,7 +1,15 @@
 import { expect, test, vi } from "vitest";
-import { readEarlierManifests } from "../../../../src/agent/source/earlier-manifests.ts";
+import { EarlierManifests } from "../../../../src/agent/source/earlier-manifests.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
+
+async function readOne({ setup, source }, commit, readManifests) {
+  const store = { findManifests: async () => new Map() };
+  const reader = new EarlierManifests(setup, { store, inputs: source.inputs, readManifests });
+  return (await reader.read(commit, new Map([["ConfigMap/shop/a", undefined]]))).get(
+    "ConfigMap/shop/a",
+  );
+}
 
 test.each([
   { what: "from before the stack's folder moved", isInGit: true, warnings: 0 },
@@ -10,14 +18,13 @@ test.each([
   "the manifests of a commit $what count as lost, with $warnings warnings",
   async ({ isInGit, warnings }) => {
     const fake = openFakeStack();
-    const { setup, source } = fake.reconciler;
+    const { setup } = fake.reconciler;
     const commit = isInGit ? fake.source.commit({}) : "a".repeat(40);
     vi.spyOn(setup.ports.source, "readTree").mockRejectedValue(
       new SourceError("not-found", "no folder"),
     );
 
-    const reader = { setup, inputs: source.inputs, readManifests: async () => [] };
-    expect(await readEarlierManifests(commit, new Map(), reader)).toBe("lost");
+    expect(await readOne(fake.reconciler, commit, async () => [])).toBe("lost");
     expect(fake.warnings).toHaveLength(warnings);
   },
 );
@@ -26,14 +33,13 @@ test.each(["fetch", "render"])(
   "a commit counts as unreachable, not as lost, if a full disk prevents its %s",
   async (step) => {
     const fake = openFakeStack();
-    const { setup, source } = fake.reconciler;
+    const { setup } = fake.reconciler;
     const commit = fake.source.commit({});
     const fail = vi
       .fn<() => Promise<never>>()
       .mockRejectedValue(new SourceError("no-work-folder", "the disk is full"));
     if (step === "fetch") vi.spyOn(setup.ports.source, "readTree").mockImplementation(fail);
 
-    const reader = { setup, inputs: source.inputs, readManifests: fail };
-    expect(await readEarlierManifests(commit, new Map(), reader)).toBe("unreachable");
+    expect(await readOne(fake.reconciler, commit, fail)).toBe("unreachable");
   },
 );

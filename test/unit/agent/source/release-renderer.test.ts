@@ -22,8 +22,10 @@ test.each([
     );
     const release = { revision: 1, lookups: { responses: [], with: () => ({ id: "edited" }) } };
     const snapshot = { desired: { revision: "a" } };
-    await renderer.renderLiveEdits(release, {}, snapshot);
-    await renderer.renderLiveEdits(release, {}, snapshot);
+    for (let pass = 0; pass < 2; pass += 1) {
+      const lookups = renderer.findLiveEdits(release, snapshot);
+      if (lookups !== undefined) await renderer.renderEdits({ ...release, lookups }, "a", {});
+    }
     expect(renderCount).toBe(expected);
   },
 );

@@ -15,6 +15,7 @@ import { checkRunningJob } from "./running-job.ts";
 import { checkStackRollouts } from "./stack-rollouts.ts";
 import type { PruneHold, PruneSubject } from "./subject.ts";
 import { checkUnparsedFiles } from "./unparsed-files.ts";
+import { checkUnreadSource } from "./unread-source.ts";
 import { checkUnreadableObjects } from "./unreadable-objects.ts";
 import { checkUpgradeHold } from "./upgrade.ts";
 
@@ -26,6 +27,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
   stopAt: ["hold"],
   rules: [
     checkUpgradeHold,
+    checkUnreadSource,
     checkFailedLists,
     checkUnparsedFiles,
     checkUnreadableObjects,

@@ -1,0 +1,146 @@
+import { declaresChildren } from "../../core/config/children/tree.ts";
+import { haveSameItems } from "../../core/model/base/memoize.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import type { Plan } from "../../core/plan/model/plan.ts";
+import { findEntry, selectEntriesToKeep } from "../../core/target/stored-revisions.ts";
+import { digestRenderInputs } from "../revisions/render-digest.ts";
+import type { StoredRevision } from "../revisions/restoration.ts";
+import type { RevisionUse } from "../revisions/retention.ts";
+import type { RevisionStore } from "../revisions/store.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { StateStore } from "../state/store.ts";
+import type { Inputs } from "./input-history.ts";
+import { type StackInputs, settingsOf } from "./inputs.ts";
+import type { Pins } from "./pins.ts";
+import type { LoadedRevision, RevisionLoader } from "./revision-loader.ts";
+
+interface Deps {
+  readonly store: RevisionStore<Inputs>;
+  readonly state: Pick<StateStore, "current">;
+  readonly inputs: Pick<StackInputs, "readUsedCapabilities">;
+  readonly loader: Pick<RevisionLoader, "digestContent" | "history">;
+  readonly pins: Pick<Pins, "requestedRollback">;
+}
+
+/** Stores the revision that a stack runs, and says which earlier ones are still needed. */
+export class RevisionKeeper {
+  readonly #setup: StackSetup;
+  readonly #deps: Deps;
+  /** What the last save depended on. */
+  #savedKey: readonly unknown[] = [];
+  #lastStored: { readonly of: LoadedRevision; readonly stored: StoredRevision<Inputs> } | undefined;
+  #movedCommits: readonly string[] = [];
+
+  constructor(setup: StackSetup, deps: Deps) {
+    this.#setup = setup;
+    this.#deps = deps;
+  }
+
+  /** The commits that were rolled out from another `source.path`, and are still stored. */
+  get movedCommits(): readonly string[] {
+    return this.#movedCommits;
+  }
+
+  get warnings(): RevisionStore<Inputs>["warnings"] {
+    return this.#deps.store.warnings;
+  }
+
+  /** Makes the next `keep` save again, because another process may have written the store. */
+  reset(): void {
+    this.#savedKey = [];
+    this.#deps.store.reset();
+  }
+
+  /** Call it before the plan's first write, and after its outcome is recorded. @throws {ClusterError} */
+  async keep(revision: LoadedRevision, plan: Plan): Promise<void> {
+    const { loader, pins, state, store } = this.#deps;
+    const { config } = this.#setup;
+    const { revision: recordedCommit = "", rollouts } = state.current?.content ?? {};
+    const rollback = pins.requestedRollback;
+    if (recordedCommit !== revision.commit && this.#isIdleRestart(revision, plan)) return;
+    const { held, carriedOver } = findAppliedObjects(plan);
+    const key = [revision, recordedCommit, rollouts, rollback, held.length, carriedOver.length];
+    if (haveSameItems(key, this.#savedKey) && !store.isRetryDue) return;
+    const stored = await this.#toStored(revision);
+    const { commit, content, inputsId } = stored;
+    const targets = selectEntriesToKeep(await store.list(), {
+      ...loader.history,
+      running: { commit, content, ...(inputsId !== undefined && { inputs: inputsId }) },
+      recordedCommit,
+      rollback,
+      targetsMax: config.history.revisions,
+    });
+    const commits = new Map(
+      carriedOver.map((each) => [objectKey(each.ref.id), each.appliedRevision]),
+    );
+    const appliedAt: RevisionUse["appliedAt"] = (each) => commits.get(each) ?? commit;
+    await store.save(stored, { appliedAt, held, targets });
+    this.#movedCommits = await this.#listMovedCommits(revision);
+    this.#savedKey = key;
+  }
+
+  /**
+   * Whether a restarted child only got a later commit of its parent that changes nothing for it.
+   * Storing that commit would cost a write for each child.
+   */
+  #isIdleRestart({ stored }: LoadedRevision, plan: Plan): boolean {
+    const { config } = this.#setup;
+    return (
+      stored !== undefined &&
+      config.parent?.sharesCommit === true &&
+      !declaresChildren(config) &&
+      stored.content === this.#deps.loader.history.rollouts[0]?.content &&
+      plan.active.every(({ step }) => step === undefined)
+    );
+  }
+
+  async #toStored(revision: LoadedRevision): Promise<StoredRevision<Inputs>> {
+    if (this.#lastStored?.of === revision) return this.#lastStored.stored;
+    const { commit, checkout, inputs: options, inputsId, location, secrets } = revision;
+    const settings = settingsOf(options);
+    const release = revision.release && {
+      ...revision.release,
+      lookups: revision.release.lookups?.responses,
+    };
+    const { inputs, renderDigest, content } = revision.stored ?? {
+      inputs: { ...settings, capabilities: await this.#deps.inputs.readUsedCapabilities(options) },
+      renderDigest:
+        this.#setup.config.history.revisions === 0
+          ? undefined
+          : await digestRenderInputs(this.#setup, commit, checkout.footprint, settings),
+      content: this.#deps.loader.digestContent(checkout.desired),
+    };
+    const stored = { commit, checkout, inputsId, location, secrets, renderDigest, content };
+    this.#lastStored = { of: revision, stored: { ...stored, inputs: { ...inputs, release } } };
+    return this.#lastStored.stored;
+  }
+
+  async #listMovedCommits({ location }: LoadedRevision): Promise<readonly string[]> {
+    const { loader, store } = this.#deps;
+    const { history } = loader;
+    const entries = (await store.list()).filter((each) => each.location.path !== location.path);
+    const moved = history.rollouts.filter((each) => findEntry(entries, each, history));
+    return [...new Set(moved.map(({ commit }) => commit))];
+  }
+}
+
+/**
+ * `carriedOver`: the objects that run this revision's manifest, but were written at an earlier
+ * commit. `held`: those that may run another manifest.
+ */
+function findAppliedObjects({ objects, revision }: Plan): {
+  readonly held: RevisionUse["held"];
+  readonly carriedOver: Plan["objects"];
+} {
+  const held = objects
+    .filter((each) => each.isAppliedAsDeclared !== true && each.appliedRevision !== "")
+    .map(({ ref, appliedRevision, nextHistory }) => ({
+      key: objectKey(ref.id),
+      commit: appliedRevision,
+      digest: nextHistory.appliedDigest,
+    }));
+  const carriedOver = objects.filter(
+    (each) => each.isAppliedAsDeclared === true && each.appliedRevision !== revision,
+  );
+  return { held, carriedOver };
+}

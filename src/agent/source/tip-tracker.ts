@@ -1,0 +1,309 @@
+import { needsDefaultBranch } from "../../core/config/children/default-branch.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
+import type { Tip } from "../../core/target/facts.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import type { StackErrors } from "../runtime/errors.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { SlowRequests } from "../runtime/slow-requests.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
+import type { ChartTracker } from "./chart-tracker.ts";
+import { HistoryCheck } from "./history-check.ts";
+import type { InputOptions, StackInputs } from "./inputs.ts";
+import type { LoadedRevision, LoadResult, RevisionLoader } from "./revision-loader.ts";
+
+/**
+ * How long the first render of the tip may take before the last good revision is rendered in
+ * parallel. The wait is long, so that a large stack is not rendered twice at each start.
+ */
+const FIRST_RENDER_MS = 10_000;
+
+export interface TipDeps {
+  readonly findTip: SourcePort["findTip"];
+  readonly onTipMoved: () => void;
+  readonly errors: StackErrors;
+  readonly requests: Pick<SlowRequests, "run" | "movesToBackground">;
+  readonly queue: WorkQueue;
+}
+
+interface Parts {
+  readonly inputs: Pick<StackInputs, "current">;
+  readonly chart: ChartTracker;
+  readonly loader: RevisionLoader;
+}
+
+interface RejectedTip {
+  /** Set to "" to force another render of the tip. `problems` are still reported meanwhile. */
+  readonly commit: string;
+  readonly problems: readonly Problem[];
+  /** Set if the errors may go away without a new commit. */
+  readonly retryAtMs: number | undefined;
+}
+
+/** A checkout of the tip that has not been activated yet. */
+interface TipRender {
+  readonly commit: string;
+  readonly inputs: InputOptions;
+  readonly rendered: Promise<LoadResult>;
+  readonly epoch: number;
+  readonly isSettled: boolean;
+}
+
+/** Fetches and renders the tip of a stack's source, and keeps the newest valid revision. */
+export class TipTracker {
+  /** Empty until the first successful fetch. */
+  commit = "";
+  /** Like `commit`, but `reset` keeps it unless the stack was in sync at that commit. */
+  lastSeen: string | undefined;
+  fetchedAtMs: number | undefined;
+  /** The tip, or else the last good revision. */
+  newest: LoadedRevision | undefined;
+  /** Counts resets, so that a result from before a reset can be dropped. */
+  epoch = 0;
+  readonly #setup: StackSetup;
+  readonly #deps: TipDeps & Parts;
+  readonly #historyCheck: HistoryCheck;
+  /** A slow checkout of the tip, which continues while passes run without it. */
+  #backgroundRender: TipRender | undefined;
+  /** Whether to check out the tip again: a Helm `lookup` may be stale, or a checkout threw. */
+  #mustRenderAgain = false;
+  #defaultBranch: string | undefined;
+  #rejected: RejectedTip | undefined;
+  /** The tip whose checkout caused the current source error, such as a registry outage. */
+  #unreadableCommit: string | undefined;
+
+  constructor(setup: StackSetup, deps: TipDeps & Parts) {
+    this.#setup = setup;
+    this.#deps = deps;
+    this.#historyCheck = new HistoryCheck(setup);
+  }
+
+  get state(): Tip["state"] {
+    if (this.#backgroundRender !== undefined) return "rendering";
+    if (this.#deps.errors.has("source")) return "unreadable";
+    if (this.commit === "") return "not-fetched";
+    if (this.#isRejected) return "invalid";
+    return this.newest?.commit === this.commit ? "valid" : "new";
+  }
+
+  get problems(): readonly Problem[] {
+    return this.#rejected?.problems ?? this.#deps.chart.problems;
+  }
+
+  get retryAtMs(): number | undefined {
+    return this.#rejected?.retryAtMs ?? this.#deps.chart.retryAtMs;
+  }
+
+  /** Whether the newest valid revision is of the tip, even if Git has failed since. */
+  get isNewestTip(): boolean {
+    return this.newest?.commit === this.commit && !this.#isRejected;
+  }
+
+  /** The newest valid revision, if it is the tip with the current inputs and need not be checked again. */
+  get rendered(): LoadedRevision | undefined {
+    const { commit, newest } = this;
+    const toRecheck = [
+      this.#rejected?.commit,
+      this.#unreadableCommit,
+      this.#backgroundRender?.commit,
+    ];
+    const isRendered =
+      newest?.commit === commit &&
+      newest.inputs === this.#deps.inputs.current &&
+      !this.#mustRenderAgain &&
+      !toRecheck.includes(commit);
+    return isRendered ? newest : undefined;
+  }
+
+  /** @param wasInSyncAt The commit at which the stack was in sync, if it was. */
+  reset(wasInSyncAt: string | undefined): void {
+    this.epoch += 1;
+    if (wasInSyncAt === this.commit) this.lastSeen = "";
+    this.commit = "";
+    this.#historyCheck.reset();
+  }
+
+  forgetRevisions(): void {
+    this.newest = undefined;
+    this.#rejected = undefined;
+    this.#backgroundRender = undefined;
+  }
+
+  /** Makes the next `load` render a rejected tip again. @returns whether there is one. */
+  retryRejected(): boolean {
+    this.#rejected &&= { ...this.#rejected, commit: "", retryAtMs: undefined };
+    return this.#rejected !== undefined;
+  }
+
+  requestRender(): void {
+    this.#mustRenderAgain = true;
+    this.#deps.queue.requestPass();
+  }
+
+  /** An error leaves the newest revision in place. @returns whether the tip moved. */
+  async fetch(): Promise<boolean> {
+    const { epoch } = this;
+    try {
+      const commit = await this.#deps.findTip();
+      await this.#recheckDefaultBranch();
+      return epoch === this.epoch && this.observe(commit);
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      this.#deps.errors.set("source", error);
+      return false;
+    }
+  }
+
+  /** Records a fetched tip, and requests a pass if it has moved. @returns whether it has moved. */
+  observe(commit: string): boolean {
+    const { config, ports } = this.#setup;
+    if (commit !== this.#unreadableCommit) {
+      if (commit !== this.#historyCheck.failedCommit) this.#clearSourceError();
+      this.fetchedAtMs = ports.clock.now();
+    }
+    if (commit === this.commit) return false;
+    // Log a child's first commit at debug level, because thousands of children may start at once.
+    const level = config.parent !== undefined && this.commit === "" ? "debug" : "info";
+    ports.log[level]("the source points to a new commit", { stack: config.name, commit });
+    this.commit = commit;
+    this.lastSeen = commit;
+    this.#deps.onTipMoved();
+    this.#deps.queue.requestPass();
+    return true;
+  }
+
+  /**
+   * Renders the tip if needed. A slow render continues in the background; a later call finishes it.
+   * @param options.isIdle Whether the stack has nothing else to enforce meanwhile.
+   */
+  async load(options: { readonly isForced: boolean; readonly isIdle: boolean }): Promise<void> {
+    // `parent.invalid` describes this stack's own declaration. `isWaiting` means that the
+    // declaration refers to an object that has not been read yet.
+    const { problems, isWaiting } = this.#setup.config.parent?.invalid ?? {};
+    if (problems === undefined && !options.isForced && this.rendered !== undefined) {
+      // The branch may have been reset from a rejected commit back to this valid one.
+      this.#rejected = undefined;
+      this.#backgroundRender = undefined;
+    } else if (this.commit !== "" && !this.#deps.chart.isUnresolved && !isWaiting) {
+      if (problems === undefined) await this.#render(options.isIdle);
+      else this.#rejected = { commit: this.commit, problems, retryAtMs: undefined };
+    }
+  }
+
+  /** Falls back to the revision that the cluster records. */
+  async loadLastGood(): Promise<void> {
+    await this.#accept(this.#deps.loader.loadLastGood(this.commit));
+    // Wait for the tip's render: without a revision there is no drift to revert meanwhile.
+    if (this.newest === undefined && this.#backgroundRender !== undefined) {
+      await this.#finishRender(this.#backgroundRender);
+    }
+  }
+
+  /** Makes a new render of an applied revision the newest. */
+  async renderAgain({ commit, inputs }: LoadedRevision): Promise<void> {
+    await this.#accept(this.#deps.loader.render(commit, inputs, "applied"));
+  }
+
+  /**
+   * Compares a commit with the one that the cluster records, and warns if history was rewritten.
+   * @param commit `undefined` for a pinned revision, which is older on purpose.
+   * @returns false if nothing may be applied: a new leader's commit may be older than the recorded
+   * one, or `reset` was called meanwhile.
+   */
+  async checkHistory(recordedCommit: string, commit: string | undefined): Promise<boolean> {
+    const { epoch } = this;
+    const error =
+      commit === undefined
+        ? undefined
+        : await this.#historyCheck.check(recordedCommit, commit, commit === this.commit);
+    if (epoch !== this.epoch) return false;
+    if (error !== undefined) {
+      this.#deps.errors.set("source", error);
+      return false;
+    }
+    const hasFailed = this.#historyCheck.failedCommit !== undefined;
+    if (hasFailed && this.#unreadableCommit === undefined) this.#clearSourceError();
+    return true;
+  }
+
+  get #isRejected(): boolean {
+    return this.#rejected?.commit === this.commit || this.#deps.chart.isUnresolved;
+  }
+
+  /** Requests a render if the server's `HEAD` names another branch now, which needs no commit. */
+  async #recheckDefaultBranch(): Promise<void> {
+    const { config, ports } = this.#setup;
+    if (!needsDefaultBranch(config)) return;
+    const branch = await ports.source.findDefaultBranch?.();
+    if (branch === this.#defaultBranch) return;
+    this.#defaultBranch = branch;
+    this.requestRender();
+  }
+
+  async #render(isIdle: boolean): Promise<void> {
+    const { loader, requests } = this.#deps;
+    const { commit, epoch } = this;
+    const inputs = this.#deps.inputs.current;
+    const previous = this.#backgroundRender;
+    if (previous?.commit === commit && previous.inputs === inputs) {
+      if (previous.isSettled || !requests.movesToBackground) await this.#finishRender(previous);
+      return;
+    }
+    this.#backgroundRender = undefined;
+    const isRetryDue = this.#setup.ports.clock.now() >= (this.retryAtMs ?? Infinity);
+    if (this.#isRejected && !isRetryDue && !this.#mustRenderAgain) return;
+    this.#mustRenderAgain = false;
+    const rendered = loader.loadTip(commit, inputs, this.newest);
+    const render = { commit, inputs, rendered, epoch, isSettled: false };
+    await requests.run({
+      keys: [],
+      waitMs: isIdle ? FIRST_RENDER_MS : undefined,
+      async send() {
+        await Promise.allSettled([rendered]);
+        render.isSettled = true;
+      },
+    });
+    if (render.isSettled) await this.#finishRender(render);
+    else if (epoch === this.epoch) this.#backgroundRender = render;
+  }
+
+  async #finishRender({ commit, rendered, epoch }: TipRender): Promise<void> {
+    try {
+      if (epoch === this.epoch) await this.#accept(rendered, commit);
+    } catch (error) {
+      // A cluster read failed. Retry, because this render may have been due to a stale `lookup`.
+      this.#mustRenderAgain = true;
+      throw error;
+    } finally {
+      this.#backgroundRender = undefined;
+    }
+  }
+
+  /**
+   * Makes a valid revision the newest.
+   * @param tip Set if the revision is the tip's. Validation errors are reported for the tip only.
+   */
+  async #accept(loading: Promise<LoadResult | undefined>, tip?: string): Promise<void> {
+    const { epoch } = this;
+    try {
+      const result = await loading;
+      if (result === undefined || epoch !== this.epoch) return;
+      if (result.ok) this.newest = result.value;
+      if (tip === undefined) return;
+      this.#rejected = result.ok
+        ? undefined
+        : { commit: tip, problems: result.problems, retryAtMs: result.retryAtMs };
+      if (tip === this.#unreadableCommit) this.#clearSourceError();
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      this.#unreadableCommit = tip ?? this.#unreadableCommit;
+      this.#deps.errors.set("source", error);
+    }
+  }
+
+  #clearSourceError(): void {
+    this.#historyCheck.clearFailure();
+    this.#unreadableCommit = undefined;
+    if (this.#deps.errors.clear("source")) this.#deps.queue.requestPass();
+  }
+}

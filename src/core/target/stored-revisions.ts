@@ -1,0 +1,56 @@
+import { listGood, type Revision } from "../plan/inventory/rollout-history.ts";
+import type { StoredRollback } from "../plan/inventory/stored-rollback.ts";
+import type { RolloutRecord } from "../report/documents/rollout-record.ts";
+import type { RevisionEntry } from "../revisions/entry.ts";
+import type { CommitWithInputs } from "./facts.ts";
+
+type Entry = Pick<RevisionEntry, "commit" | "inputsId" | "content">;
+
+export interface RolloutHistory {
+  /** Newest first. */
+  readonly rollouts: readonly RolloutRecord[];
+  /** Whether equal objects make equal revisions. They do not for a parent, whose commit also sets its children's. */
+  readonly comparesContent: boolean;
+}
+
+/**
+ * The stored revision of a commit and its inputs. One of a later commit will do if it has the
+ * content of that commit's rollout, which may be older than the store.
+ */
+export function findEntry<Stored extends Entry>(
+  entries: readonly Stored[],
+  { commit, inputs }: CommitWithInputs,
+  { rollouts, comparesContent }: RolloutHistory,
+): Stored | undefined {
+  const candidates = entries.filter(({ inputsId }) => inputsId === inputs);
+  const rollout = rollouts.find((each) => each.commit === commit && each.inputs === inputs);
+  return (
+    candidates.find((each) => each.commit === commit) ??
+    candidates.find(({ content }) => comparesContent && content === rollout?.content)
+  );
+}
+
+/** The stored revisions that a restart, a window or a rollback may need beside the running one. */
+export function selectEntriesToKeep<Stored extends Entry>(
+  entries: readonly Stored[],
+  facts: RolloutHistory & {
+    readonly running: Revision;
+    /** The commit in the state ConfigMap. A restart returns to it until the running one is recorded. */
+    readonly recordedCommit: string;
+    readonly rollback: StoredRollback | undefined;
+    readonly targetsMax: number;
+  },
+): readonly Stored[] {
+  const { rollouts, running, recordedCommit, rollback, comparesContent } = facts;
+  const wanted = [
+    ...rollouts.slice(0, 1),
+    ...listGood(rollouts, { from: running, comparesContent }).slice(0, facts.targetsMax),
+    // A new commit is compared with this one, to see whether it ends the rollback.
+    ...(rollback ? [{ commit: rollback.from, inputs: rollback.fromInputs }] : []),
+  ];
+  const kept = new Set(wanted.map((each) => findEntry(entries, each, facts)));
+  if (recordedCommit !== running.commit) {
+    kept.add(entries.find(({ commit }) => commit === recordedCommit));
+  }
+  return entries.filter((each) => kept.has(each));
+}

@@ -1,0 +1,201 @@
+import { describe, expect, test } from "vitest";
+import { findRolloutBefore } from "../../../../src/core/target/inheritance.ts";
+import { findEntry, selectEntriesToKeep } from "../../../../src/core/target/stored-revisions.ts";
+import { chooseTarget } from "../../../../src/core/target/target.ts";
+
+const [OLD, NEW] = [{ commit: "old" }, { commit: "new" }];
+const ROLLBACK = { to: "old", from: "new", since: "2026-01-03", reason: "" };
+const PINNED = { at: OLD, revision: OLD };
+const WINDOW = { opensAt: "", mayOverride: true };
+const HELD = { kind: "held", begunRollout: OLD, difference: new Set(["web"]), status: WINDOW };
+
+/** A stack that runs its valid tip, with every need answered. */
+function choose(changes = {}) {
+  return chooseTarget({
+    stack: { name: "web", parent: { name: "prod", sharesCommit: true } },
+    newest: NEW,
+    isNewestTip: true,
+    isSuspended: false,
+    rollback: undefined,
+    rollouts: [],
+    parent: undefined,
+    window: { kind: "open" },
+    upgrade: { pin: undefined },
+    tip: { commit: "new", state: "valid" },
+    lastSeenTip: "new",
+    hasRollbackChanged: false,
+    awaitsParentCommit: false,
+    isChartProvisional: false,
+    ...changes,
+  });
+}
+
+function lastGood(state, commit = "newer") {
+  return { tip: { commit, state }, isNewestTip: false };
+}
+
+// Each result is: kind, revision, state, writes and freshness.
+test.each([
+  ["a valid tip", {}, "tip new reached all newest"],
+  ["a suspension", { isSuspended: true }, "tip new reached none newest"],
+  ["a tip that has just moved", lastGood("new"), "superseded new pending none behind"],
+  ["an invalid tip", lastGood("invalid"), "last-good new failed all behind"],
+  [
+    "Git failing at the same commit",
+    lastGood("unreadable", "new"),
+    "last-good new failed all behind",
+  ],
+  ["a slow render", lastGood("rendering"), "last-good new pending reverts deciding"],
+  [
+    "a slow first fetch",
+    { ...lastGood("not-fetched", ""), lastSeenTip: undefined },
+    "last-good new pending reverts deciding",
+  ],
+  ["a new leader", lastGood("not-fetched", ""), "last-good new pending all newest"],
+  [
+    "a new leader that saw a newer commit",
+    { ...lastGood("not-fetched", ""), lastSeenTip: "newer" },
+    "last-good new pending all behind",
+  ],
+  [
+    "a new leader in a closed window",
+    { ...lastGood("not-fetched", ""), window: { kind: "unchanged" } },
+    "last-good new pending all behind",
+  ],
+  [
+    "no revision at all",
+    { ...lastGood("unreadable"), newest: undefined, wasLastGoodRead: true },
+    "unknown - failed none behind",
+  ],
+  ["a rollback", { rollback: ROLLBACK, pinned: PINNED }, "pinned old reached all behind"],
+  [
+    "a rollback without Git",
+    { ...lastGood("unreadable"), rollback: ROLLBACK, pinned: PINNED },
+    "pinned old reached all behind",
+  ],
+  [
+    "a rollback that cannot be loaded",
+    { rollback: ROLLBACK, pinned: { at: OLD } },
+    "pinned - failed none behind",
+  ],
+  [
+    "a rollback that was just requested",
+    { hasRollbackChanged: true },
+    "superseded new pending none behind",
+  ],
+  ["a closed window", { window: HELD, pinned: PINNED }, "pinned old reached all behind"],
+  [
+    "a closed window before the first rollout",
+    { window: { ...HELD, begunRollout: undefined } },
+    "pinned - failed none behind",
+  ],
+  [
+    "a window that waits for a child",
+    { window: { ...HELD, difference: "pending" }, pinned: PINNED },
+    "pinned old reached all deciding",
+  ],
+  [
+    "an upgrade of the agent",
+    { upgrade: { pin: OLD }, pinned: PINNED },
+    "pinned old reached all behind",
+  ],
+  [
+    "the parent's rollback",
+    { parent: { rolledBackAt: "2026", rollback: ROLLBACK } },
+    "tip new reached all behind",
+  ],
+  [
+    "the parent's window over this child",
+    { parent: { window: { status: WINDOW, stacks: new Set(["web"]) } } },
+    "tip new reached all behind",
+  ],
+  [
+    "the parent's window over another child",
+    { parent: { window: { status: WINDOW, stacks: new Set(["db"]) } } },
+    "tip new reached all newest",
+  ],
+  [
+    "a commit that the parent has not passed on",
+    { awaitsParentCommit: true },
+    "tip new reached all deciding",
+  ],
+  ["an unchecked chart range", { isChartProvisional: true }, "tip new reached all deciding"],
+])("the target with %s", (_, facts, expected) => {
+  const { target, need } = choose(facts);
+  const { kind, revision, state, writes, freshness } = target;
+  expect([kind, revision?.commit ?? "-", state, writes, freshness].join(" ")).toBe(expected);
+  expect(need).toBeUndefined();
+});
+
+test.each([
+  [{ newest: undefined }, { type: "last-good" }],
+  [{ window: undefined }, { type: "window" }],
+  [
+    { newest: undefined, window: undefined, rollback: ROLLBACK },
+    { type: "pinned", cause: "rollback", at: OLD },
+  ],
+  [{ window: undefined, rollback: { ...ROLLBACK, seen: { isHeld: true } } }, { type: "window" }],
+  [{ window: HELD }, { type: "pinned", cause: "window", at: OLD }],
+  [{ upgrade: undefined }, { type: "upgrade" }],
+])("the facts %j need %j", (facts, need) => {
+  expect(choose(facts).need).toEqual(need);
+});
+
+test("nothing is pruned until the process has read Git, except by a rollback", () => {
+  const unread = { ...lastGood("unreadable", ""), lastSeenTip: undefined };
+  const facts = [unread, lastGood("unreadable"), { ...unread, rollback: ROLLBACK, pinned: PINNED }];
+  expect(facts.map((each) => choose(each).target.mayPrune)).toEqual([false, true, true]);
+});
+
+/** Successful rollouts, newest first. The content of each is its commit in upper case. */
+function rolloutsOf(...commits) {
+  return commits.map((commit, index) => ({
+    commit,
+    content: commit.toUpperCase(),
+    number: commits.length - index,
+    start: `2026-01-0${commits.length - index}`,
+    outcome: "succeeded",
+    trigger: "commit",
+  }));
+}
+
+test("a child of a rolled-back parent returns to its last rollout before the undone ones", () => {
+  const rollback = { ...ROLLBACK, to: "b", since: "2026-02" };
+  const { undone } = choose({
+    rollback,
+    pinned: { at: { commit: "b" }, revision: { commit: "b" } },
+    rollouts: rolloutsOf("d", "c", "b", "a"),
+  }).target.pin;
+  const [d, , , a] = rolloutsOf("d", "c", "b", "a");
+  // With several replicas, a child may record its rollout before its parent does.
+  const earlyC = { commit: "c", start: "2026-01-02T23:59" };
+  expect(findRolloutBefore(undone, [d, earlyC, a])).toBe(a);
+  expect(findRolloutBefore(undone, [d])).toBeUndefined();
+});
+
+describe("stored revisions", () => {
+  const entries = [..."fedcba"].map((commit) => ({ commit, content: commit.toUpperCase() }));
+
+  test("the newest good rollouts are kept, and the recorded commit until it is replaced", () => {
+    function keep(changes) {
+      const facts = { comparesContent: true, recordedCommit: "f", targetsMax: 2, ...changes };
+      const history = { rollouts: rolloutsOf(..."fedcba"), running: entries[0], ...facts };
+      return selectEntriesToKeep(entries, history)
+        .map(({ commit }) => commit)
+        .join("");
+    }
+    expect(keep({})).toBe("fed");
+    expect(keep({ recordedCommit: "a" })).toBe("feda");
+    expect(keep({ rollback: { from: "b" } })).toBe("fedb");
+  });
+
+  test("a later commit with the same content stands for a rollout, unless the stack is a parent", () => {
+    const rollouts = [{ commit: "older", content: "A" }];
+    function find(at, comparesContent) {
+      return findEntry(entries, at, { rollouts, comparesContent })?.commit;
+    }
+    expect(find({ commit: "older" }, true)).toBe("a");
+    expect(find({ commit: "older" }, false)).toBeUndefined();
+    expect(find({ commit: "a", inputs: "other" }, true)).toBeUndefined();
+  });
+});
