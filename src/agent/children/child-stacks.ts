@@ -30,7 +30,7 @@ import { compareChildren } from "./comparison.ts";
 import { FamilyMember } from "./family-member.ts";
 import { listFollowers } from "./feed/affected.ts";
 import { ParentFeed } from "./feed/feed.ts";
-import { FIRST_RECORD } from "./feed/record.ts";
+import { FIRST_RECORD, pinFor } from "./feed/record.ts";
 import { explainKeptByRename, findPredecessors } from "./predecessors.ts";
 import { PruneTotals } from "./prune-totals.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
@@ -78,6 +78,7 @@ export class ChildStacks {
       index: () => this.#memos.call(indexTree, this.#tree),
       feedOf: (name) => this.#feeds.get(name),
       recordOf: (name) => this.#feeds.get(name)?.record ?? FIRST_RECORD,
+      recordedNames: () => this.#stateWatch?.owners.keys() ?? [],
       stateConfigMapOf: (name) => this.#stateWatch?.stateConfigMapOf(name),
       endedJobs: () => this.#stateWatch?.endedJobs,
     };
@@ -168,6 +169,12 @@ export class ChildStacks {
     return parentConfig !== undefined && this.hasRendered(parentConfig, commit);
   }
 
+  /** Whether a trailer has let a stack, or the ancestor between them, go ahead of `ancestor`. */
+  isReleasedFrom(ancestor: string, { name, parent }: StackConfig): boolean {
+    const { released } = this.#lookup.recordOf(ancestor);
+    return [...(parent?.lineage ?? []), name].some((each) => released.has(each));
+  }
+
   /** Stops watching the state ConfigMaps. */
   close(): void {
     this.#stateWatch?.stop();
@@ -219,22 +226,25 @@ export class ChildStacks {
     { agentNamespace, config, ports }: Pick<StackSetup, "agentNamespace" | "config" | "ports">,
     stack: RunningStack,
   ): SourceLink {
+    const { lineage = [] } = config.parent ?? {};
     const declaredConfig = this.#tree.byName.get(config.name);
     const isBeingReplaced = (): boolean =>
       config.parent !== undefined && this.#findRunningStack(config.name) !== stack;
     return {
       // An instance that is being replaced still has its old declaration, so it must not follow the
       // parent's new pin.
-      parentPin: () =>
-        this.#findRunningStack(config.name) === stack
-          ? this.#feeds.get(config.parent?.name ?? "")?.record.pin
-          : undefined,
+      parentPin: () => {
+        const record = this.#feeds.get(config.parent?.name ?? "")?.record;
+        return isBeingReplaced() ? undefined : record && pinFor(record, config.name);
+      },
       ancestorPins: () =>
         this.#findRunningStack(config.name) === stack
-          ? (config.parent?.lineage ?? []).map((name) => this.#lookup.recordOf(name).pin)
+          ? lineage.map((name, index) =>
+              pinFor(this.#lookup.recordOf(name), lineage[index + 1] ?? config.name),
+            )
           : undefined,
       compareDeclarations: async () => {
-        const names = [...(config.parent?.lineage ?? []), config.name];
+        const names = [...lineage, config.name];
         const changes = names.slice(1).map(async (name, index) => {
           const { active, pins } = this.#findRunningStack(names[index] ?? "")?.source ?? {};
           return active && pins ? pins.upgradeHold.compareDeclaration(name, active) : "same";
@@ -257,9 +267,7 @@ export class ChildStacks {
         return isBeingReplaced() ? stack.source.tip : tip;
       },
       awaitsParentCommit: () =>
-        (config.parent?.lineage ?? []).some((name) =>
-          this.#feeds.get(name)?.isDelayed(config.name),
-        ) ||
+        lineage.some((name) => this.#feeds.get(name)?.isDelayed(config.name)) ||
         // If the declaration changed, only the replacing instance gets the commit that changed it.
         (isBeingReplaced() && this.#tree.byName.get(config.name) !== declaredConfig),
       onTipMoved: () => {
@@ -308,8 +316,9 @@ export class ChildStacks {
    */
   listRolloutChildren(parent: StackConfig): readonly ChildRollout[] {
     const { stacks = [] } = this.#tree.children.get(parent.name) ?? {};
+    const { released } = this.#lookup.recordOf(parent.name);
     return stacks
-      .filter((each) => !["observe", "off"].includes(each.mode))
+      .filter((each) => !["observe", "off"].includes(each.mode) && !released.has(each.name))
       .flatMap(({ name, parent: { sharesCommit } }) => {
         const child = this.#findRunningStack(name);
         if (!sharesCommit && child === undefined && !this.#lookup.isInTransition(name)) return [];
@@ -322,8 +331,11 @@ export class ChildStacks {
    * Makes a child's ancestors store their rollouts before the child begins its own.
    * @throws {ClusterError}
    */
-  async recordAncestorRollouts({ parent }: StackConfig, rolloutStart: RolloutStart): Promise<void> {
-    if (parent === undefined) return;
+  async recordAncestorRollouts(
+    { name, parent }: StackConfig,
+    rolloutStart: RolloutStart,
+  ): Promise<void> {
+    if (parent === undefined || this.#lookup.recordOf(parent.name).released.has(name)) return;
     await this.#findRunningStack(parent.name)?.rollouts.recordForChildren(
       parent.sharesCommit ? [rolloutStart] : [],
     );

@@ -79,6 +79,9 @@ export async function compareChildren(
       [changes, changesFromActiveToBefore].some((each) => each.touches(footprint));
     if (!mayHaveChanged) return new Set<string>();
     const result = await child.pins.comparer.compareCommits(before, revision, options);
+    if (result === "unknown" && options.countsUnknown === true && changes.touches(footprint)) {
+      return new Set([config.name]);
+    }
     return typeof result === "string" || result.size === 0
       ? result
       : new Set([config.name, ...result]);
@@ -98,7 +101,7 @@ function isStarting(child: RunningStack | undefined): boolean {
   // `refusals` are API, Git or forge errors. `held-by-parent` only means that the child is waiting
   // for a commit from its parent.
   const isBlocked =
-    source.pins.isPinned ||
+    source.target.kind === "pinned" ||
     status.problems.length > 0 ||
     status.refusals.some(({ code }) => code !== "held-by-parent");
   return source.active === undefined && !isBlocked;

@@ -82,7 +82,7 @@ export class PruneTotals {
       if (active?.desired.revision !== revision) return false;
       return (
         stack?.state.current?.content.confirmedPrune === revision ||
-        (stack?.source.pins.isRollback !== true &&
+        (stack?.source.target.isRollback !== true &&
           names.some((each) => confirmsPrune(active.message, each)))
       );
     });
@@ -211,16 +211,14 @@ export class PruneTotals {
       this.#lookup.feedOf(parent?.name ?? "")?.isAtTip === true;
     if (isAboutToGetParentCommit) return undefined;
     if (isBroken(stack)) return { orphans: 0, members: plannedCount?.members ?? 0 };
-    return plannedCount?.revision === source.wantedCommit ? plannedCount : undefined;
+    return plannedCount?.revision === source.target.commit ? plannedCount : undefined;
   }
 }
 
 function isBroken({ errors, source }: RunningStack): boolean {
   const clusterError = errors.get("cluster");
-  const lacksWantedRevision = source.pins.isPinned
-    ? source.active === undefined
-    : errors.has("source") || (source.tip !== "" && source.isTipRejected);
   return (
-    lacksWantedRevision || (clusterError !== undefined && !TRANSIENT_ERRORS.has(clusterError.code))
+    source.target.state === "failed" ||
+    (clusterError !== undefined && !TRANSIENT_ERRORS.has(clusterError.code))
   );
 }

@@ -6,12 +6,12 @@ import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/
 import { isLeftOut } from "../../core/config/children/undeclared.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
-import type { JsonObject } from "../../core/model/object/json.ts";
 import { descendsFrom, StackSet } from "../../core/plan/stacks/stack-set.ts";
+import { hasTipFailed } from "../../core/target/target.ts";
 import type { EndedJobs } from "./ended-jobs.ts";
 import type { Family } from "./feed/affected.ts";
 import type { ParentFeed } from "./feed/feed.ts";
-import { hasSourceFailed, type RunningStack } from "./running-stack.ts";
+import type { RunningStack } from "./running-stack.ts";
 
 /** Read access to the stacks of this process, for the decisions that depend on several. */
 export interface StackLookup extends Family {
@@ -20,8 +20,6 @@ export interface StackLookup extends Family {
   /** Whether this process is starting, restarting or stopping the stack. */
   readonly isInTransition: (name: string) => boolean;
   readonly feedOf: (name: string) => ParentFeed | undefined;
-  /** A stack's state ConfigMap, as last watched. */
-  readonly stateConfigMapOf: (name: string) => JsonObject | undefined;
   readonly endedJobs: () => EndedJobs | undefined;
 }
 
@@ -102,7 +100,7 @@ function findDependent(child: StackConfig, lookup: StackLookup): string | undefi
 export function findKeptDependent(child: StackConfig, lookup: StackLookup): string | undefined {
   const name = findDependent(child, lookup);
   const dependent = name === undefined ? undefined : lookup.running(name);
-  if (dependent?.source.pins.isRollback !== true) return undefined;
+  if (dependent?.source.target.isRollback !== true) return undefined;
   const { children, orphans, rollout } = dependent.status;
   return rollout === "complete" && orphans.length + (children?.total ?? 0) > 0 ? name : undefined;
 }
@@ -155,7 +153,7 @@ function explainPossibleDeclaration(
     // Do not wait for a Flux or Argo CD stack whose source has failed. Instead, each orphan that
     // its files mention is held.
     const runningToolStack = each.parent?.tool && lookup.running(each.name);
-    if (runningToolStack && hasSourceFailed(runningToolStack)) return false;
+    if (runningToolStack && hasTipFailed(runningToolStack.source.target.tip)) return false;
     const { declarations } = lookup.recordOf(each.name);
     const isKnownNotToDeclare =
       lookup.feedOf(each.name)?.isAtTip === true &&

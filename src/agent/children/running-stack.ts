@@ -13,13 +13,11 @@ export interface RunningStack {
   readonly source: Pick<
     SourceTracker,
     | "tip"
-    | "lastSeenTip"
-    | "wantedCommit"
+    | "target"
     | "pins"
     | "active"
     | "tipRevision"
     | "isCurrent"
-    | "isTipRejected"
     | "observeTip"
     | "fetch"
     | "fetchTrigger"
@@ -46,9 +44,4 @@ export interface RunningStack {
   readonly health: StackHealth;
   /** Whether no pass, slow write or report commit is running. */
   readonly isIdle: boolean;
-}
-
-/** Whether the stack has rejected its newest commit, or cannot read it. */
-export function hasSourceFailed({ source, errors }: RunningStack): boolean {
-  return (source.tip !== "" && source.isTipRejected) || errors.has("source");
 }

@@ -23,8 +23,11 @@ import {
 } from "../publish/branch-pull-request.ts";
 import type { PublisherContext } from "../publish/context.ts";
 import { findWithholdReason, planOwnEdits } from "../publish/pull-request/edits.ts";
+import type { SourceTracker } from "../source/tracker.ts";
 
-type Deps = Omit<PublisherContext, "currentStatus">;
+export type HotfixContext = Omit<PublisherContext, "currentStatus"> & {
+  readonly source: Pick<SourceTracker, "target" | "readEarlierManifests">;
+};
 
 interface Entry {
   readonly publisher: BranchPullRequest;
@@ -39,10 +42,10 @@ interface Entry {
  * records.
  */
 export class HotfixPullRequests {
-  readonly #deps: Deps;
+  readonly #deps: HotfixContext;
   readonly #entries = new Map<string, Entry>();
 
-  constructor(deps: Deps) {
+  constructor(deps: HotfixContext) {
     this.#deps = deps;
   }
 
@@ -108,7 +111,7 @@ export class HotfixPullRequests {
         edits.map(({ drift }) => [driftIdentity(drift), canonicalText(drift.desired ?? null)]),
         record.untilMs,
         record.reason,
-        Object.keys(source.pins.status),
+        Object.keys(source.target.status ?? {}),
         // If no edit could be proposed, try again at each new commit. Otherwise a new commit causes no
         // push, because a push may dismiss reviews.
         entry.proposal?.paths.length === 0 ? source.desired?.revision : "",
@@ -136,7 +139,7 @@ export class HotfixPullRequests {
     };
     if (adoption.edited.length === 0) return undefined;
     const names = { stack: setup.config.name, cluster: setup.clusterName };
-    const pin = source.pins.status;
+    const pin = source.target.status ?? {};
     // If the pin is inherited, the child's `tip` is the commit that its parent is pinned to, not
     // the head of the branch. So the base counts as behind even if it equals `tip`.
     const isBehindTip =
@@ -155,8 +158,8 @@ export class HotfixPullRequests {
     active: DesiredState,
     drifts: readonly ProposedDrift[],
   ): Promise<{ readonly adoption: Adoption<ProposedDrift>; readonly base: string }> {
-    const { tipRevision, pins } = this.#deps.source;
-    if (pins.isPinned && tipRevision !== undefined) {
+    const { tipRevision, target } = this.#deps.source;
+    if (target.kind === "pinned" && tipRevision !== undefined) {
       const adoption = await planOwnEdits(this.#deps, tipRevision.desired, drifts);
       // `git-moved` means that Git has changed the field since the edit was detected.
       const hasConflict = adoption.unadopted.some(({ reason }) => reason === "git-moved");
@@ -174,7 +177,7 @@ export class HotfixPullRequests {
   }
 }
 
-function explainNoPullRequest({ ports }: Deps["setup"]): string {
+function explainNoPullRequest({ ports }: HotfixContext["setup"]): string {
   return ports.pullRequests === undefined
     ? "no pull request: reports.pullRequest is not set, so commit the fix yourself"
     : "no pull request: the stack follows another repository or ref than its forge, so commit the fix yourself";

@@ -25,12 +25,11 @@ import type { AnnotatedRequest, HotfixView } from "../../core/plan/model/hotfix.
 import type { Plan, PlannedDrift } from "../../core/plan/model/plan.ts";
 import { findHotfixRequest, isNewRequest } from "../../core/plan/policy/hotfix-request.ts";
 import type { Watches } from "../cache/watches.ts";
-import type { PublisherContext } from "../publish/context.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { StateStore } from "../state/store.ts";
-import { HotfixPullRequests } from "./pull-requests.ts";
+import { type HotfixContext, HotfixPullRequests } from "./pull-requests.ts";
 
-type Deps = Omit<PublisherContext, "currentStatus"> & {
+type Deps = HotfixContext & {
   readonly state: Pick<StateStore, "current">;
   readonly cache: { readonly watches: Pick<Watches, "listen"> };
 };

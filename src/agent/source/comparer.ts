@@ -19,6 +19,8 @@ export type { ChangedStacks };
 export interface CompareOptions {
   /** Whether to ignore the commit id that `helm.versionSuffix` appends to a chart's version. */
   readonly ignoresSuffix?: boolean;
+  /** Whether a child counts as changed if its files differ, but cannot be compared. */
+  readonly countsUnknown?: boolean;
 }
 
 /** Compares the children that share the stack's commits. */
@@ -60,6 +62,7 @@ export class Comparer {
       after.commit,
       after.inputs,
       options.ignoresSuffix,
+      options.countsUnknown,
     ].join();
     if (before.commit === after.commit && before.inputs === after.inputs) return NO_DIFFERENCE;
     const { clock } = this.#setup.ports;

@@ -2,20 +2,26 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { WINDOW_TRAILER, type WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { hasTrailer } from "../../core/model/base/trailer.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { WindowHoldStatus } from "../../core/report/documents/incident-status.ts";
 import {
   HELD_STACK_PREFIX,
   type RolloutRecord,
 } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import type { ChangedStacks, CommitWithInputs, WindowDecision } from "../../core/target/facts.ts";
+import type {
+  ChangedStacks,
+  CommitWithInputs,
+  PinForChildren,
+  WindowDecision,
+} from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import { type Comparer, isKnownUnchanged } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 
 interface Deps {
-  readonly setup: Pick<StackSetup, "config" | "ports">;
+  readonly setup: Pick<StackSetup, "config" | "ports" | "stacks">;
   readonly state: Pick<
     InheritingStateStore,
     "read" | "readStatus" | "ancestorRollouts" | "suspension"
@@ -23,6 +29,7 @@ interface Deps {
   readonly inputs: Pick<StackInputs, "readLastApplied" | "idOf">;
   readonly comparer: Comparer;
   readonly calendar: WindowCalendar;
+  readonly parentPin: () => PinForChildren | undefined;
 }
 
 /** The newest valid revision, which the windows may hold back. */
@@ -41,16 +48,18 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
   if (!modeAllowsWrites || deps.calendar.assess(config, nowMs, "").kind === "open") {
     return { kind: "open" };
   }
-  const records = parseRollouts((await deps.state.read()).content.rollouts);
+  const { content } = await deps.state.read();
+  const records = parseRollouts(content.rollouts);
   const [newestRollout] = records;
   // An override trailer counts only for the commit's first rollout, not for a later change of inputs or a
   // return to the commit after a rollback.
   const message = records.some(({ commit }) => commit === candidate.commit)
     ? ""
     : candidate.message;
-  const isAncestorRolloutPending = deps.state.ancestorRollouts.some((each) =>
-    isStillPendingFor(each, newestRollout, config),
-  );
+  // A released child is ahead of its ancestors, so its commit is part of none of their rollouts.
+  const isAncestorRolloutPending =
+    deps.parentPin()?.isReleased !== true &&
+    deps.state.ancestorRollouts.some((each) => isStillPendingFor(each, newestRollout, config));
   const wasSkipped = await wasSkippedByAncestorRollout(isAncestorRolloutPending, deps.state);
   const hasBegunInAncestor =
     candidate.areAncestorWindowsOverridden || (isAncestorRolloutPending && !wasSkipped);
@@ -66,9 +75,13 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
     deps,
   );
   if (isKnownUnchanged(difference)) return { kind: "unchanged" };
+  const mayRelease = verdict.mayOverride && parseRollback(content.rollback) === undefined;
+  const heldStacks = [...(typeof difference === "string" ? [] : difference)].filter(
+    (name) => !mayRelease || deps.setup.stacks.current.get(name)?.parent?.sharesCommit !== true,
+  );
   const status = {
     ...statusOf(verdict, wasSkipped),
-    ...findIgnoredOverride(message, difference, config),
+    ...findIgnoredOverride(message, heldStacks, config),
   };
   return { kind: "held", begunRollout, difference, status };
 }
@@ -91,7 +104,7 @@ async function compareWithBegunRollout(
   }
   const begunRollout = await findBegunRollout(newest, deps);
   const difference = begunRollout
-    ? await deps.comparer.compare(begunRollout, candidate)
+    ? await deps.comparer.compare(begunRollout, candidate, { countsUnknown: true })
     : new Set([config.name]);
   return { begunRollout, difference };
 }
@@ -124,15 +137,14 @@ async function withLastAppliedInputs(
 
 /**
  * Finds an override trailer that had no effect, because the commit is held anyway. Only a trailer that
- * names this stack, an ancestor or a changed descendant is reported.
+ * names this stack, an ancestor or a descendant that stays held is reported.
  */
 function findIgnoredOverride(
   message: string,
-  difference: ChangedStacks,
+  heldStacks: readonly string[],
   { name, parent }: Deps["setup"]["config"],
 ): Pick<WindowHoldStatus, "ignoredOverride"> {
-  const changedStacks = typeof difference === "string" ? [] : difference;
-  const namedStack = [name, ...(parent?.lineage ?? []), ...changedStacks].find(
+  const namedStack = [name, ...(parent?.lineage ?? []), ...heldStacks].find(
     (each) => message.includes(each) && hasTrailer(message, WINDOW_TRAILER, each),
   );
   return namedStack === undefined ? {} : { ignoredOverride: namedStack };
@@ -143,23 +155,14 @@ function findIgnoredOverride(
  * @param message The commit message, whose trailer may override the windows.
  */
 export function findClosedWindow(
-  { config, ports }: Deps["setup"],
+  { config, ports }: Pick<StackSetup, "config" | "ports">,
   calendar: WindowCalendar,
   message = "",
 ): Pick<StackStatus, "closedWindow"> {
   if (["observe", "off"].includes(config.mode)) return {};
-  const { parent, windows = [] } = config;
-  // Check the inherited windows under the parent's name too. A child that syncs its parent's commit is
-  // held whenever the parent is, even if the trailer names that child.
-  const withParentWindows = parent?.sharesCommit === true && {
-    ...config,
-    name: parent.name,
-    windows: windows.filter(({ inheritedFrom }) => inheritedFrom !== undefined),
-  };
-  const closed = (withParentWindows ? [config, withParentWindows] : [config])
-    .map((each) => calendar.assess(each, ports.clock.now(), message))
-    .find((each) => each.kind === "closed");
-  return closed === undefined ? {} : { closedWindow: { opensAt: statusOf(closed, false).opensAt } };
+  const verdict = calendar.assess(config, ports.clock.now(), message);
+  if (verdict.kind !== "closed") return {};
+  return { closedWindow: { opensAt: statusOf(verdict, false).opensAt } };
 }
 
 function statusOf(

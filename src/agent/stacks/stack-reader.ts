@@ -119,7 +119,9 @@ export class StackReader {
     const { source, errors } = localStack;
     const { config } = this.#setup;
     const { tip, target, active, tipRevision } = source;
-    const isSelfOrAncestor = name === config.name || descendsFrom(config, name);
+    // A stack that is ahead of its ancestor may have moved an object to a sibling that is still held.
+    const isAhead = this.#registry.children.isReleasedFrom(name, config);
+    const isSelfOrAncestor = name === config.name || (descendsFrom(config, name) && !isAhead);
     const areBothRolledBack = [source, this.#registry.get(config.name)?.source].every(
       (each) => each?.target.isRollback,
     );

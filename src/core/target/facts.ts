@@ -47,6 +47,8 @@ export interface PinForChildren {
   readonly window?: { readonly status: WindowHoldStatus; readonly stacks: ReadonlySet<string> };
   /** Whether a commit trailer let the revision roll out although the windows were closed. */
   readonly overrodeWindow?: boolean;
+  /** Set for a child that a trailer has released from the window that holds its parent. */
+  readonly isReleased?: true;
   readonly origin?: DeclarationsOrigin | undefined;
 }
 

@@ -2,6 +2,7 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { StackTree } from "../../../core/config/children/tree.ts";
 import { TreeChanges } from "../../../core/manifests/files/footprint.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import type { RunningStack } from "../running-stack.ts";
 import { commitFor, type ParentRecord } from "./record.ts";
@@ -14,6 +15,10 @@ export interface Family {
   /** `undefined` unless the stack runs in this process with its current settings. */
   readonly running: (name: string) => RunningStack | undefined;
   readonly recordOf: (parent: string) => ParentRecord;
+  /** The stacks that have a state ConfigMap. */
+  readonly recordedNames: () => Iterable<string>;
+  /** A stack's state ConfigMap, as last watched. */
+  readonly stateConfigMapOf: (name: string) => JsonObject | undefined;
 }
 
 interface CommitChanges {
@@ -56,7 +61,12 @@ export function findUntouched(
   for (const { name, children } of listFollowers(parent, family)) {
     const child = family.running(name);
     if (child === undefined || changes === undefined || needsCommit(child, changes)) continue;
-    const commit = commitFor(family.recordOf(parent), name, child.source.tip);
+    const record = family.recordOf(parent);
+    // The changes are those since the parent's commit, which a released child has left.
+    const commit = record.released.has(name)
+      ? undefined
+      : commitFor(record, name, child.source.tip);
+    if (commit === undefined) continue;
     // Until the child has rendered its commit, it is unknown which files it depends on.
     if (child.source.active?.desired.revision !== commit || mayTouch(child, changes)) continue;
     // With `children.folders`, a new folder declares a new descendant.

@@ -1,12 +1,20 @@
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
-import { shortCommit } from "../../../core/model/base/text.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import { pause } from "../../runtime/timers.ts";
-import { hasSourceFailed, type RunningStack } from "../running-stack.ts";
+import type { RunningStack } from "../running-stack.ts";
 import { type Family, findUntouched, listAffected, readChanges } from "./affected.ts";
-import { areSamePins, commitFor, FIRST_RECORD, nextRecord, type ParentRecord } from "./record.ts";
+import {
+  areSamePins,
+  commitFor,
+  explainHold,
+  FIRST_RECORD,
+  isNewCommit,
+  nextRecord,
+  type ParentRecord,
+} from "./record.ts";
+import { findWindowOverrides } from "./window-overrides.ts";
 
 /** How long a child waits for its parent's fetch before it reports `held-by-parent`. */
 const FETCH_WAIT_MS = 120_000;
@@ -44,17 +52,16 @@ export class ParentFeed {
 
   /** Whether the record is that of the parent's tip, or of its pin. */
   get isAtTip(): boolean {
-    const parent = this.#family.running(this.#name);
-    return parent?.source.wantedCommit === this.#record.commit && explainHold(parent) === undefined;
+    const { commit, state } = this.#family.running(this.#name)?.source.target ?? {};
+    return state === "reached" && commit === this.#record.commit;
   }
 
   /** Whether the parent may have a tip that it has not published. False while it is pinned. */
   get isBehind(): boolean {
-    const source = this.#family.running(this.#name)?.source;
-    if (source === undefined) return true;
-    if (source.pins.isPinned) return false;
+    const target = this.#family.running(this.#name)?.source.target;
+    if (target?.kind === "pinned") return false;
     const { commit, rejectedTip } = this.#record;
-    return source.tip === "" || ![commit, rejectedTip].includes(source.tip);
+    return !target?.commit || ![commit, rejectedTip].includes(target.commit);
   }
 
   /** Whether `tip` is the child's commit for the parent's tip or pin. */
@@ -77,12 +84,14 @@ export class ParentFeed {
   /** @throws {SourceError} while the parent has no commit to give. */
   async findTip(child: string): Promise<string> {
     const { hold } = (await this.requestFetch()) ?? FIRST_RECORD;
-    if (hold !== undefined) {
+    const commit = commitFor(this.#record, child, this.#family.running(child)?.source.tip ?? "");
+    if (hold !== undefined || commit === undefined) {
       this.#heldChildren.add(child);
-      throw new SourceError("held-by-parent", `its parent, stack ${this.#name}, ${hold}`);
+      const cause = hold ?? "has no valid newest commit that declares it";
+      throw new SourceError("held-by-parent", `its parent, stack ${this.#name}, ${cause}`);
     }
     this.#heldChildren.delete(child);
-    return commitFor(this.#record, child, this.#family.running(child)?.source.tip ?? "");
+    return commit;
   }
 
   /**
@@ -111,7 +120,7 @@ export class ParentFeed {
         // The parent's own pass reports API errors.
         if (!(error instanceof ClusterError)) throw error;
       });
-      const hold = this.isAtTip ? undefined : (explainHold(parent) ?? FIRST_RECORD.hold);
+      const hold = this.isAtTip ? undefined : explainHold(parent.source.target);
       this.#record = { ...this.#record, hold };
       request.answered.abort();
     };
@@ -119,17 +128,19 @@ export class ParentFeed {
 
   /** Call it after each activation of the parent. Calls must not overlap. */
   async publish(parent: RunningStack, { source }: StackSetup["ports"]): Promise<void> {
-    const { active, pins, wantedCommit: commit } = parent.source;
-    const [hold, hasFailed] = [explainHold(parent), hasSourceFailed(parent)];
+    const { active, target } = parent.source;
+    const { commit } = target;
     const previous = this.#record;
-    const isNewlyRejected = hasFailed && !["", previous.rejectedTip].includes(commit);
-    const isNew = commit !== previous.commit && (hold === undefined || isNewlyRejected);
+    const isNew = isNewCommit(previous, target);
     const changes = isNew ? await readChanges(previous.commit, commit, source) : undefined;
     if (this.#family.running(this.#name) !== parent || parent.source.active !== active) return;
     const untouched = isNew ? findUntouched(this.#name, changes, this.#family) : undefined;
-    const { declarations } = active ?? {};
-    const facts = { commit, hold, hasFailed, declarations, pin: pins.pinForChildren };
-    const record = nextRecord(previous, facts, untouched ?? previous.staysAt);
+    const record = nextRecord(previous, {
+      target,
+      declarations: active?.declarations,
+      staysAt: untouched ?? previous.staysAt,
+      overrides: findWindowOverrides(this.#name, parent, this.#family),
+    });
     this.#record = record;
     const keys = ["declarations", "hasFirstResult"] as const;
     if (keys.some((key) => record[key] !== previous[key])) this.#onDeclarationsChanged();
@@ -143,14 +154,15 @@ export class ParentFeed {
   onTipMoved(parent: RunningStack, { clock, source }: StackSetup["ports"]): void {
     const delayed = this.#delayed ?? new Set();
     this.#delayed = delayed;
+    const { tip } = parent.source;
     clock.after(DELAY_MS, () => {
       if (this.#delayed !== delayed || this.#family.running(this.#name) !== parent) return;
-      void this.#addDelayed(delayed, parent.source.lastSeenTip, source);
+      void this.#addDelayed(delayed, parent.source.tip || tip, source);
     });
   }
 
   async #addDelayed(delayed: Set<string>, tip: string, source: SourcePort): Promise<void> {
-    if (!this.isBehind || tip === "") return;
+    if (!this.isBehind) return;
     const changes = await readChanges(this.#record.commit, tip, source);
     for (const name of listAffected(this.#name, changes, this.#family)) delayed.add(name);
     this.#requeue(delayed);
@@ -159,33 +171,32 @@ export class ParentFeed {
   /** @param untouched Set if the parent has activated or rejected a new commit. */
   #wakeChildren(previous: ParentRecord, untouched: ParentRecord["staysAt"] | undefined): void {
     const record = this.#record;
-    const hasPinChanged = !areSamePins(previous.pin, record.pin);
+    const isSamePin = areSamePins(previous.pin, record.pin);
     for (const { name, parent } of this.#family.tree().children.get(this.#name)?.stacks ?? []) {
-      const { queue, source } = this.#family.running(name) ?? {};
-      if (hasPinChanged) queue?.requestPass();
-      if (source === undefined || !parent.sharesCommit) continue;
-      if (record.hold !== undefined) {
-        // The fetch fails with `held-by-parent`, which the child then reports.
-        if (untouched?.has(name) === false) source.fetchTrigger.fire();
-        continue;
+      const child = this.#family.running(name);
+      if (child === undefined) continue;
+      if (!isSamePin || previous.released.has(name) !== record.released.has(name)) {
+        child.queue.requestPass();
       }
-      const commit = commitFor(record, name, source.tip);
-      // A child without a tip takes only the answer to its own request.
-      if (!["", commit].includes(source.tip)) source.observeTip(commit);
-      if (this.isAtTip && this.#heldChildren.delete(name)) source.fetchTrigger.fire();
+      if (!parent.sharesCommit) continue;
+      if (record.hold === undefined) this.#giveCommit(name, child);
+      // The fetch fails with `held-by-parent`, which the child then reports.
+      else if (untouched?.has(name) === false) child.source.fetchTrigger.fire();
+    }
+  }
+
+  #giveCommit(name: string, { source }: RunningStack): void {
+    const commit = commitFor(this.#record, name, source.tip);
+    if (commit === undefined) return;
+    // A child without a tip takes only the answer to its own request.
+    if (!["", commit].includes(source.tip)) source.observeTip(commit);
+    if (this.#heldChildren.has(name) && this.isAtTip) {
+      this.#heldChildren.delete(name);
+      source.fetchTrigger.fire();
     }
   }
 
   #requeue(stacks: Iterable<string>): void {
     for (const name of stacks) this.#family.running(name)?.queue.requestPass();
   }
-}
-
-/** Why the commit that a parent should be at is not active; `undefined` if it is. */
-function explainHold({ source, errors }: RunningStack): string | undefined {
-  const isActive = source.isCurrent(source.wantedCommit);
-  if (source.pins.isPinned) return isActive ? undefined : "has no revision that it may apply";
-  if (errors.has("source")) return "cannot read its repository";
-  if (source.tip !== "" && source.isTipRejected) return `rejects commit ${shortCommit(source.tip)}`;
-  return isActive ? undefined : FIRST_RECORD.hold;
 }

@@ -1,7 +1,15 @@
 import { dequal } from "dequal";
-import type { Declarations } from "../../../core/config/children/declarations.ts";
+import type { Declaration, Declarations } from "../../../core/config/children/declarations.ts";
 import { haveSameItems } from "../../../core/model/base/memoize.ts";
+import { shortCommit } from "../../../core/model/base/text.ts";
+import { hasTipFailed, type Target } from "../../../core/target/target.ts";
 import type { PinForChildren } from "../../source/pins.ts";
+
+/** A child's part of the parent's tip. */
+interface Release {
+  readonly commit: string;
+  readonly declaration: Declaration;
+}
 
 /** What a parent publishes to its children. A change replaces the whole record. */
 export interface ParentRecord {
@@ -12,6 +20,11 @@ export interface ParentRecord {
   readonly commit: string;
   /** The earlier commit of each child that `commit` does not concern. Staying there saves work and writes. */
   readonly staysAt: ReadonlyMap<string, string>;
+  /**
+   * The children that a trailer has released from the window that holds the parent. They follow the parent's
+   * tip, and the window that they inherit holds its later commits. `undefined` while no such tip is known.
+   */
+  readonly released: ReadonlyMap<string, Release | undefined>;
   /** Why the parent has no commit to give. */
   readonly hold: string | undefined;
   /** A newer tip that is invalid or unreadable, or else empty. */
@@ -22,49 +35,119 @@ export interface ParentRecord {
   readonly pin: PinForChildren;
 }
 
+const NOT_READ = "has not read its newest commit yet";
+
 export const FIRST_RECORD: ParentRecord = {
   commit: "",
   staysAt: new Map(),
-  hold: "has not read its newest commit yet",
+  released: new Map(),
+  hold: NOT_READ,
   rejectedTip: "",
   declarations: undefined,
   hasFirstResult: false,
   pin: {},
 };
 
-/** A parent after an activation. `commit` is the one that it should be at, which it is unless `hold` is set. */
-export interface ParentFacts
-  extends Pick<ParentRecord, "commit" | "hold" | "declarations" | "pin"> {
-  readonly hasFailed: boolean;
+/** What may release children from the window that holds their parent. */
+export interface WindowOverrides {
+  /** The children that the tip's trailer names. */
+  readonly named: readonly string[];
+  /** The children that have rolled out a later commit than their parent, by an earlier trailer. */
+  readonly ahead: readonly string[];
+  readonly tip:
+    | { readonly commit: string; readonly declarations: Declarations | undefined }
+    | undefined;
 }
 
-export function nextRecord(
-  previous: ParentRecord,
-  { commit, hold, hasFailed, pin, ...facts }: ParentFacts,
-  staysAt: ParentRecord["staysAt"],
-): ParentRecord {
+type ParentTarget = Pick<Target<unknown>, "kind" | "commit" | "state" | "tip" | "pin">;
+
+/** A parent after an activation. */
+interface ParentFacts extends Pick<ParentRecord, "declarations" | "staysAt"> {
+  readonly target: ParentTarget;
+  readonly overrides?: WindowOverrides | undefined;
+}
+
+export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRecord {
+  const { target, staysAt } = facts;
+  const { commit, pin, state } = target;
+  const released = findReleases(previous, facts);
   // A fallback revision may be older than the children, so its declarations only fill a gap.
   const wanted =
-    hold === undefined ? facts.declarations : (previous.declarations ?? facts.declarations);
+    state === "reached"
+      ? withReleases(facts.declarations, released)
+      : (previous.declarations ?? facts.declarations);
   const declarations = areSame(previous.declarations, wanted) ? previous.declarations : wanted;
-  const hasFirstResult = previous.hasFirstResult || declarations !== undefined || hasFailed;
-  const common = { hold, declarations, hasFirstResult };
-  if (hold === undefined) return { ...common, commit, staysAt, pin, rejectedTip: "" };
+  const hasFirstResult =
+    previous.hasFirstResult || declarations !== undefined || hasTipFailed(target.tip);
+  const common = { declarations, hasFirstResult };
+  if (state === "reached") {
+    return { ...common, commit, staysAt, released, pin, hold: undefined, rejectedTip: "" };
+  }
   return {
     ...previous,
     ...common,
-    rejectedTip: hasFailed && commit !== previous.commit ? commit : previous.rejectedTip,
+    hold: explainHold(target),
+    rejectedTip: isNewCommit(previous, target) ? commit : previous.rejectedTip,
     // The children keep their commit and their pin. Only the end of a rollback reaches them at once.
     pin: { ...previous.pin, rollback: pin.rollback && previous.pin.rollback },
   };
+}
+
+/** Whether the parent has activated or rejected a commit that the record does not know. */
+export function isNewCommit(record: ParentRecord, { commit, state, tip }: ParentTarget): boolean {
+  if (commit === record.commit || commit === "") return false;
+  return state === "reached" || (hasTipFailed(tip) && commit !== record.rejectedTip);
+}
+
+/** Why a parent has no commit to give. */
+export function explainHold({ kind, tip }: ParentTarget): string {
+  if (kind === "pinned") return "has no revision that it may apply";
+  if (tip.state === "unreadable") return "cannot read its repository";
+  return tip.state === "invalid" ? `rejects commit ${shortCommit(tip.commit)}` : NOT_READ;
+}
+
+/** A release lasts until the parent moves on. It neither adds a child nor removes one. */
+function findReleases(
+  previous: ParentRecord,
+  { target, declarations, overrides }: ParentFacts,
+): ParentRecord["released"] {
+  if (overrides === undefined) return FIRST_RECORD.released;
+  const { named, ahead, tip } = overrides;
+  const released = new Map(previous.commit === target.commit ? previous.released : []);
+  for (const name of new Set([...released.keys(), ...named, ...ahead])) {
+    if (declarations?.children.some((each) => each.name === name) !== true) continue;
+    const declaration = tip?.declarations?.children.find((each) => each.name === name);
+    if (tip && declaration) released.set(name, { commit: tip.commit, declaration });
+    else if (ahead.includes(name)) released.set(name, released.get(name));
+  }
+  return released;
+}
+
+function withReleases(
+  declarations: Declarations | undefined,
+  released: ParentRecord["released"],
+): Declarations | undefined {
+  if (declarations === undefined || released.size === 0) return declarations;
+  const children = declarations.children.map(
+    (each) => released.get(each.name)?.declaration ?? each,
+  );
+  return { ...declarations, children };
 }
 
 /**
  * The commit that a child should be at, or was last given if the record has a `hold`.
  * @param tip The child's tip. It is empty after a start or a change of leader, when it may have missed commits.
  */
-export function commitFor({ commit, staysAt }: ParentRecord, child: string, tip: string): string {
-  return staysAt.get(child) === tip ? tip : commit;
+export function commitFor(record: ParentRecord, child: string, tip: string): string | undefined {
+  if (record.released.has(child)) return record.released.get(child)?.commit;
+  return record.staysAt.get(child) === tip ? tip : record.commit;
+}
+
+export function pinFor({ pin, released }: ParentRecord, child: string): PinForChildren {
+  if (!released.has(child)) return pin;
+  // The child's declaration is from another commit, so a change of it is a change in Git.
+  const declared = [...(pin.origin?.declared ?? []), released.get(child)?.commit];
+  return { isReleased: true, origin: pin.origin && { ...pin.origin, declared } };
 }
 
 export function areSamePins(a: PinForChildren, b: PinForChildren): boolean {

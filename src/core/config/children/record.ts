@@ -117,6 +117,10 @@ export function restoreDeclaration(
   return spec && { declaration: { ...recordedDeclarationOf(recorded), spec }, isPartial };
 }
 
+export function sharesCommitOf({ settings }: RecordedChild): boolean {
+  return valueAt(parseSettings(settings), "sharesCommit") === true;
+}
+
 /** Whether a child runs without the settings of any valid declaration, and so renders nothing. */
 export function hasPlaceholderSettings({ parent }: StackConfig): boolean {
   return parent?.invalid?.hasLastGood === false && parent.invalid.restored === undefined;

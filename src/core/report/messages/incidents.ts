@@ -117,7 +117,7 @@ export function noteActiveHook(id: string): IncidentNote {
 }
 
 function noteWindow(
-  { inheritedFrom, mayOverride, opensAt }: WindowHoldStatus,
+  { mayOverride, opensAt }: WindowHoldStatus,
   stackName: string,
   nowMs?: number,
 ): IncidentNote {
@@ -125,7 +125,7 @@ function noteWindow(
     opensAt === "" ? "none opens within a year" : `opens at ${deadlineText(opensAt, nowMs)}`;
   const override = [
     "; to deploy now, push a commit with the trailer ",
-    { code: `${WINDOW_TRAILER}: ${inheritedFrom ?? stackName}` },
+    { code: `${WINDOW_TRAILER}: ${stackName}` },
   ];
   return {
     label: "window",

@@ -1,17 +1,24 @@
 import { expect, test } from "vitest";
 import { FIRST_RECORD, nextRecord } from "../../../../../src/agent/children/feed/record.ts";
+import type { Tip } from "../../../../../src/core/target/facts.ts";
 
-function factsAt(commit: string, hold?: string) {
-  const children = [{ name: commit, spec: {}, file: "", where: "", problems: [] }];
-  const declarations = { children, isComplete: true };
-  return { commit, hold, hasFailed: hold !== undefined, declarations, pin: {} };
+/** A parent that runs the commit `active`, which declares one child of that name. */
+function factsAt(active: string, tip: Tip): Parameters<typeof nextRecord>[1] {
+  const children = [{ name: active, spec: {}, file: "", where: "", problems: [] }];
+  const common = { tip, commit: tip.commit, pin: {} };
+  return {
+    target:
+      tip.state === "valid"
+        ? { ...common, kind: "tip", state: "reached" }
+        : { ...common, kind: "last-good", state: "failed" },
+    declarations: { children, isComplete: true },
+    staysAt: new Map(),
+  };
 }
 
-const NONE = new Map<string, string>();
-
 test("a parent that starts without Git lists the children of its fallback, but gives no commit", () => {
-  const facts = { ...factsAt("old", "cannot read its repository"), commit: "" };
-  expect(nextRecord(FIRST_RECORD, facts, NONE)).toMatchObject({
+  const facts = factsAt("old", { commit: "", state: "unreadable" });
+  expect(nextRecord(FIRST_RECORD, facts)).toMatchObject({
     commit: "",
     hold: "cannot read its repository",
     declarations: facts.declarations,
@@ -20,9 +27,8 @@ test("a parent that starts without Git lists the children of its fallback, but g
 });
 
 test("a fallback replaces neither the commit nor the declarations that the children have", () => {
-  const record = nextRecord(FIRST_RECORD, factsAt("new"), NONE);
-  const facts = { ...factsAt("old", "rejects commit bad"), commit: "bad" };
-  expect(nextRecord(record, facts, NONE)).toEqual({
+  const record = nextRecord(FIRST_RECORD, factsAt("new", { commit: "new", state: "valid" }));
+  expect(nextRecord(record, factsAt("old", { commit: "bad", state: "invalid" }))).toEqual({
     ...record,
     hold: "rejects commit bad",
     rejectedTip: "bad",

@@ -146,14 +146,18 @@ test("a new leader is not in sync in a closed window until it has fetched", asyn
 
 // Columns: the stack that the trailer names, the window's `allowOverride`, and the reason given.
 test.each([
-  ["web", true, "stack prod holds the commit for all its children; name prod instead"],
+  ["new", true, "stack prod holds the commit for all its children; name prod instead"],
+  ["web", false, "a window that holds the commit lacks allowOverride"],
   ["prod", false, "a window that holds the commit lacks allowOverride"],
 ])(
   "the status says why the trailer Lockstep-Override-Window: %s has no effect",
   async (name, allowOverride, why) => {
     const prod = await runProd({ windows: [{ ...FREEZE, allowOverride }] });
     await prod.advanceToFreeze();
-    await prod.push(app("web", "2"), `Fix\n\nLockstep-Override-Window: ${name}`);
+    await prod.push(
+      { ...app("web", "2"), ...app("new", "1") },
+      `Fix\n\nLockstep-Override-Window: ${name}`,
+    );
     expect(prod.values()).toEqual(["1", "1"]);
     expect(prod.notes().at(-1)).toContain(`${name} has no effect, because ${why}`);
   },

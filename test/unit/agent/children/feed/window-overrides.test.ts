@@ -1,0 +1,164 @@
+import { expect, test } from "vitest";
+import { SourceError } from "../../../../../src/core/model/base/errors.ts";
+import {
+  CHART,
+  CHART_RENDERER,
+  SOURCE_WITH_CHARTS,
+} from "../../../../support/agent/chart-renderer.ts";
+import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { liveValue, requestRollback } from "../../../../support/agent/pins.ts";
+import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
+
+/** Denies rollouts from 00:17 to 00:22. The fake clock starts at 00:16:40. */
+const FREEZE = { kind: "deny", schedule: "17 0 * * *", duration: "5m", allowOverride: true };
+
+function app(name: string, value: string) {
+  return { [`apps/${name}/a.yaml`]: configMapText("a", value) };
+}
+
+function chart(version: string) {
+  const helm = { chart: { ...CHART, version }, releaseName: "db", values: { x: "{{version}}" } };
+  return { "clusters/prod/db.yaml": stackDocument("db", { helm }) };
+}
+
+function teamApps(value: string) {
+  return {
+    "team/one/a.yaml": configMapText("one", value),
+    "team/two/a.yaml": configMapText("two", value),
+  };
+}
+
+function overriding(name: string): string {
+  return `Fix\n\nLockstep-Override-Window: ${name}`;
+}
+
+/** Runs `prod` with the children `mail` and `web`, in a freeze that holds a change of `mail`. */
+async function runFrozen(files = {}) {
+  const manager = runFakeManager();
+  manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
+  const agent = await runParent(
+    { ...app("mail", "1"), ...app("web", "1"), ...files },
+    { source: SOURCE_WITH_CHARTS, windows: [FREEZE] },
+    manager,
+  );
+  await agent.clock.advance(15_000);
+  await agent.push(app("mail", "2"));
+  return {
+    ...agent,
+    values: (ids = ["mail/a", "web/a"]) => ids.map((id) => liveValue(agent.cluster, id)),
+    openWindow: async () => agent.clock.advance(22.5 * 60_000 - agent.clock.now()),
+    /** The applies of managed objects since the last call or restart. */
+    takeWrites: () =>
+      agent.cluster.requests.splice(0).filter((line) => /^apply \w+\/(?!agents\/)/.test(line)),
+  };
+}
+
+test("a trailer releases one child, through later commits, restarts and the opening of the window", async () => {
+  const agent = await runFrozen();
+  const fix = await agent.push(app("web", "fix"), overriding("web"));
+  expect(agent.values()).toEqual(["1", "fix"]);
+  expect(agent.statusOf("web")).toMatchObject({ inSync: true, revision: fix });
+  expect(agent.statusOf("prod")?.window?.ignoredOverride).toBeUndefined();
+
+  await agent.restart(app("mail", "3"));
+  expect([agent.values(), agent.statusOf("web")?.inSync]).toEqual([["1", "fix"], true]);
+  await agent.push(app("web", "later"));
+  await agent.restart();
+  expect(agent.values()).toEqual(["1", "fix"]);
+  for (const name of ["mail", "web"]) expect(agent.statusOf(name)?.window).toBeDefined();
+  expect(agent.stackOf("prod")?.rollouts.records).toHaveLength(1);
+
+  await agent.openWindow();
+  expect([agent.values(), agent.statusOf("prod")?.inSync]).toEqual([["3", "later"], true]);
+  expect(agent.takeWrites()).toHaveLength(2);
+});
+
+test("a released child is not written again when the window opens", async () => {
+  const agent = await runFrozen();
+  await agent.push(app("web", "fix"), overriding("web"));
+  await agent.restart();
+  await agent.openWindow();
+  expect([agent.values(), agent.takeWrites().length]).toEqual([["2", "fix"], 1]);
+});
+
+test("a trailer releases a change of the child's declaration", async () => {
+  const agent = await runFrozen(chart("1.0.0"));
+  await agent.push(chart("1.0.1"), overriding("db"));
+  expect(agent.values(["mail/a", "shop/db"])).toEqual(["1", "1.0.1"]);
+  await agent.restart(chart("2.0.0"));
+  expect(agent.values(["mail/a", "shop/db"])).toEqual(["1", "1.0.1"]);
+  await agent.openWindow();
+  expect(agent.values(["mail/a", "shop/db"])).toEqual(["2", "2.0.0"]);
+});
+
+test("a trailer releases a grandchild without its siblings", async () => {
+  const team = stackDocument("team", {
+    source: { path: "team" },
+    children: { folders: ["/team/*"] },
+  });
+  const agent = await runFrozen({ "clusters/prod/team.yaml": team, ...teamApps("1") });
+  await agent.push(teamApps("2"), overriding("one"));
+  const ids = ["mail/a", "one/one", "two/two"];
+  expect(agent.values(ids)).toEqual(["1", "2", "1"]);
+  await agent.restart(app("mail", "3"));
+  expect([agent.values(ids), agent.statusOf("one")?.inSync]).toEqual([["1", "2", "1"], true]);
+});
+
+test("a trailer ends the rollback of the child that it names", async () => {
+  const agent = await runFrozen();
+  await agent.push(app("web", "bad"), overriding("web"));
+  requestRollback(agent.cluster, "web", agent.clock.now());
+  await agent.restart(app("mail", "3"));
+  expect(agent.values()).toEqual(["1", "1"]);
+  await agent.push(app("web", "fix"), overriding("web"));
+  expect([agent.values(), agent.statusOf("web")?.inSync]).toEqual([["1", "fix"], true]);
+});
+
+test("a released change of a child's declaration ends that child's rollback", async () => {
+  const agent = await runFrozen(chart("1.0.0"));
+  await agent.push(chart("1.0.1"), overriding("db"));
+  requestRollback(agent.cluster, "db", agent.clock.now());
+  await agent.clock.advance(10_000);
+  expect(agent.values(["shop/db"])).toEqual(["1.0.0"]);
+  await agent.push(chart("1.0.2"), overriding("db"));
+  expect(agent.values(["mail/a", "shop/db"])).toEqual(["1", "1.0.2"]);
+});
+
+test("a released child keeps its fix if the window opens while Git is down", async () => {
+  const agent = await runFrozen();
+  await agent.push(app("web", "fix"), overriding("web"));
+  agent.repository("prod").findTip = async () =>
+    Promise.reject(new SourceError("unreachable", "down"));
+  await agent.restart();
+  await agent.openWindow();
+  expect(agent.values()).toEqual(["1", "fix"]);
+});
+
+test("a released child does not prune an object that moves to a held child", async () => {
+  const moving = configMapText("b", "1").replace("name: b", "name: b, namespace: web");
+  const agent = await runFrozen({ "apps/web/b.yaml": moving });
+  const move = { "apps/web/b.yaml": null, "apps/mail/b.yaml": moving };
+  await agent.push({ ...app("web", "fix"), ...move }, overriding("web"));
+  expect(agent.values()).toEqual(["1", "fix"]);
+  await agent.openWindow();
+  expect([agent.deletes(), agent.statusOf("prod")?.inSync]).toEqual([[], true]);
+});
+
+test("naming the parent releases every child once, and none of them from later commits", async () => {
+  const agent = await runFrozen();
+  await agent.push(app("web", "fix"), overriding("prod"));
+  await agent.push(app("web", "later"));
+  expect(agent.values()).toEqual(["2", "fix"]);
+  expect(agent.statusOf("web")?.window?.inheritedFrom).toBe("prod");
+});
+
+test("a child whose held files cannot be read reports the window", async () => {
+  const agent = await runFrozen();
+  agent.repository("prod").onRequest = (line) => {
+    if (line === "blob") throw new SourceError("unreachable", "down");
+  };
+  await agent.push(app("web", "unreadable"));
+  expect(agent.statusOf("web")).toMatchObject({ inSync: false, window: { inheritedFrom: "prod" } });
+});
