@@ -8,9 +8,9 @@ import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import { descendsFrom, StackSet } from "../../core/plan/stacks/stack-set.ts";
 import { hasTipFailed } from "../../core/target/target.ts";
+import type { Family } from "./affected-children.ts";
 import type { EndedJobs } from "./ended-jobs.ts";
-import type { Family } from "./feed/affected.ts";
-import type { ParentFeed } from "./feed/feed.ts";
+import type { ParentFeed } from "./parent-feed.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** Read access to the stacks of this process, for the decisions that depend on several. */

@@ -1,11 +1,11 @@
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import type { StackTree } from "../../../core/config/children/tree.ts";
-import { TreeChanges } from "../../../core/manifests/files/footprint.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
-import type { JsonObject } from "../../../core/model/object/json.ts";
-import type { SourcePort } from "../../../ports/source-port.ts";
-import type { RunningStack } from "../running-stack.ts";
-import { commitFor, type ParentRecord } from "./record.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { StackTree } from "../../core/config/children/tree.ts";
+import { TreeChanges } from "../../core/manifests/files/footprint.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import { commitFor, type ParentRecord } from "./parent-record.ts";
+import type { RunningStack } from "./running-stack.ts";
 
 /** Matches a Lockstep trailer. A trailer may apply to a child whose files did not change. */
 const HAS_TRAILER = /^Lockstep-[\w-]+[ \t]*:/im;

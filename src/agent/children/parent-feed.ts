@@ -1,10 +1,9 @@
-import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
-import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { SourcePort } from "../../../ports/source-port.ts";
-import type { StackSetup } from "../../runtime/setup.ts";
-import { pause } from "../../runtime/timers.ts";
-import type { RunningStack } from "../running-stack.ts";
-import { type Family, findUntouched, listAffected, readChanges } from "./affected.ts";
+import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { pause } from "../runtime/timers.ts";
+import { type Family, findUntouched, listAffected, readChanges } from "./affected-children.ts";
 import {
   areSamePins,
   commitFor,
@@ -13,7 +12,8 @@ import {
   isNewCommit,
   nextRecord,
   type ParentRecord,
-} from "./record.ts";
+} from "./parent-record.ts";
+import type { RunningStack } from "./running-stack.ts";
 import { findWindowOverrides } from "./window-overrides.ts";
 
 /** How long a child waits for its parent's fetch before it reports `held-by-parent`. */

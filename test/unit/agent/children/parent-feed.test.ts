@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { runParent } from "../../../../support/agent/child-stacks.ts";
-import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
 
 /** Runs `prod` with the child `web`. From then on, each fetch of the parent lasts until `endFetch`. */
 async function runWithSlowFetches() {

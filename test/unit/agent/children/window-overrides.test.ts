@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
-import { SourceError } from "../../../../../src/core/model/base/errors.ts";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import {
   CHART,
   CHART_RENDERER,
   SOURCE_WITH_CHARTS,
-} from "../../../../support/agent/chart-renderer.ts";
-import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
-import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
-import { configMapText } from "../../../../support/agent/fake-stack.ts";
-import { liveValue, requestRollback } from "../../../../support/agent/pins.ts";
-import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
+} from "../../../support/agent/chart-renderer.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { liveValue, requestRollback } from "../../../support/agent/pins.ts";
+import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 
 /** Denies rollouts from 00:17 to 00:22. The fake clock starts at 00:16:40. */
 const FREEZE = { kind: "deny", schedule: "17 0 * * *", duration: "5m", allowOverride: true };

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { FIRST_RECORD, nextRecord } from "../../../../../src/agent/children/feed/record.ts";
-import type { Tip } from "../../../../../src/core/target/facts.ts";
+import { FIRST_RECORD, nextRecord } from "../../../../src/agent/children/parent-record.ts";
+import type { Tip } from "../../../../src/core/target/facts.ts";
 
 /** A parent that runs the commit `active`, which declares one child of that name. */
 function factsAt(active: string, tip: Tip): Parameters<typeof nextRecord>[1] {

@@ -1,12 +1,12 @@
-import { sharesCommitOf } from "../../../core/config/children/record.ts";
-import { WINDOW_TRAILER } from "../../../core/config/windows/calendar.ts";
-import { hasTrailer } from "../../../core/model/base/trailer.ts";
-import { textAt } from "../../../core/model/object/json.ts";
-import { readRecordedChild } from "../../../core/plan/inventory/child-record.ts";
-import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
-import type { RunningStack } from "../running-stack.ts";
-import type { Family } from "./affected.ts";
-import type { WindowOverrides } from "./record.ts";
+import { sharesCommitOf } from "../../core/config/children/record.ts";
+import { WINDOW_TRAILER } from "../../core/config/windows/calendar.ts";
+import { hasTrailer } from "../../core/model/base/trailer.ts";
+import { textAt } from "../../core/model/object/json.ts";
+import { readRecordedChild } from "../../core/plan/inventory/child-record.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import type { Family } from "./affected-children.ts";
+import type { WindowOverrides } from "./parent-record.ts";
+import type { RunningStack } from "./running-stack.ts";
 
 /** `undefined` unless the parent's own window holds it. Its rollback applies to every child. */
 export function findWindowOverrides(
