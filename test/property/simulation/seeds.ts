@@ -22,12 +22,7 @@ export const ONE_STACK: Simulation = {
 
 export const FAMILY: Simulation = {
   seedCount: suiteSize({ sample: 8, soak: 2000 }),
-  async play(seed) {
-    const { violations, trace } = await new FamilyScenario(seed).run();
-    // These laws hold only once stored revisions are enforced.
-    const pending = /^(?:Listed|Stored first|In sync|[\w ]+ without Git):/;
-    return { violations: violations.filter((each) => !pending.test(each)), trace };
-  },
+  play: async (seed) => new FamilyScenario(seed).run(),
 };
 
 /** Seeds from `from` up to, but excluding, `to`. */

@@ -38,9 +38,9 @@ export class StoreLaws implements WorldObserver {
       }
     }
     for (const name of names) {
-      const count = this.#storedCommitsOf(name).length;
-      if (count > 1 + settings.revisions) {
-        this.#world.report("Accumulation", `${name} stores ${count} revisions`);
+      const commits = this.#storedCommitsOf(name).map((id) => id.slice(0, 3));
+      if (commits.length > 1 + settings.revisions) {
+        this.#world.report("Accumulation", `${name} stores ${commits.join(", ")}`);
       }
     }
   }
