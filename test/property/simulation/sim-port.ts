@@ -12,6 +12,7 @@ import type {
   ApplyRequest,
   ApplyResult,
   ClusterPort,
+  CreateRequest,
   DeleteRequest,
   JsonPatchOperation,
   KindSearchResult,
@@ -120,12 +121,19 @@ export class SimPort implements ClusterPort {
     return { object: send(), isCreated: false };
   }
 
-  /**
-   * Returns the body without storing it. The agent calls this only for objects that have no
-   * manifest.
-   */
-  async create({ body }: { body: JsonObject }): Promise<JsonObject> {
-    return Promise.resolve(body);
+  /** The agent calls this only for objects that have no manifest. Only its Secrets are stored. */
+  async create({ ref, body }: CreateRequest): Promise<JsonObject> {
+    const key = objectKey(ref.id);
+    if (!isStoreKey(key)) return body;
+    await this.#request("apply", key);
+    if (this.#server.read(key) !== undefined) {
+      throw new ClusterError("conflict", `${key}: exists already`);
+    }
+    return this.#server.apply(body, { isDryRun: false });
+  }
+
+  async isAllowed(): Promise<boolean> {
+    return Promise.resolve(true);
   }
 
   async dryRunCreate({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
@@ -192,6 +200,10 @@ export class SimPort implements ClusterPort {
     key: string,
     send: () => unknown = () => undefined,
   ): Promise<void> {
+    if (isStoreKey(key)) {
+      if (this.isDead) throw new KilledError();
+      return;
+    }
     this.#hooks.onBegin({ verb, key });
     await Promise.resolve();
     if (this.isDead) throw new KilledError();
@@ -199,6 +211,14 @@ export class SimPort implements ClusterPort {
     if (this.isDead) throw new KilledError();
     this.deliver();
   }
+}
+
+/**
+ * Whether the object belongs to the store of revisions. Its requests draw no random events, so a
+ * seed plays the same scenario with and without it. The family scenarios interrupt them.
+ */
+function isStoreKey(key: string): boolean {
+  return /^Secret\/agents\/lockstep-(?:digest-keys|shop\.revisions)/.test(key);
 }
 
 /** One watch. While it lags, it keeps its old objects. */

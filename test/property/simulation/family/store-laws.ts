@@ -4,7 +4,7 @@ import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts"
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { AGENT_NAMESPACE, releaseNumberOf } from "./cluster.ts";
-import { memberOf } from "./history.ts";
+import { MEMBERS, memberOf } from "./history.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 
 /** Checks that each revision is stored before it is applied, and that none is kept without need. */
@@ -37,10 +37,15 @@ export class StoreLaws implements WorldObserver {
         this.#world.report("Accumulation", `${key} outlives its stack`);
       }
     }
-    for (const name of names) {
-      const commits = this.#storedCommitsOf(name).map((id) => id.slice(0, 3));
-      if (commits.length > 1 + settings.revisions) {
-        this.#world.report("Accumulation", `${name} stores ${commits.join(", ")}`);
+    for (const member of MEMBERS) {
+      const commits = this.#storedCommitsOf(git.tip.names[member]);
+      // A child may list the running content under two commits, which share all their parts.
+      const contents = commits.map((id) =>
+        member === "prod" ? id : git.find(id)?.releases[member],
+      );
+      if (Math.max(new Set(contents).size, commits.length - 1) > 1 + settings.revisions) {
+        const ids = commits.map((id) => id.slice(0, 3));
+        this.#world.report("Accumulation", `${member} stores ${ids.join(", ")}`);
       }
     }
   }
