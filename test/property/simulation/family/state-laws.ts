@@ -133,7 +133,7 @@ export class StateLaws implements WorldObserver {
 
   /** The commit that a member must move to now, with the name of the law that says so. */
   #findDueCommit(member: Member): readonly [string, FamilyCommit] | undefined {
-    const { git, isWindowOpen } = this.#world;
+    const { cluster, git, isWindowOpen } = this.#world;
     const { fetched, failingSinceMs } = git;
     const [rollback, other] = this.#onCall.rollbacksOf(member);
     if (other !== undefined || fetched === undefined) return undefined;
@@ -142,9 +142,11 @@ export class StateLaws implements WorldObserver {
       return rollback.isToLastGood ? ["Rollback without Git", rollback.to] : undefined;
     }
     const isReadable = failingSinceMs === undefined && !git.isDown;
-    // A trailer counts only for the commit's first rollout, and so not after a rollback.
+    // A trailer counts only for the commit's first rollout, and so not after a rollback. It cannot
+    // release a child whose declaration is still held.
     const isOverridden =
-      (fetched.overrides === member || fetched.overrides === "prod") &&
+      (fetched.overrides === "prod" ||
+        (fetched.overrides === member && cluster.states().has(fetched.names[member]))) &&
       this.#onCall.rollbacksOf(member, 0).length === 0;
     const mayBegin = (isWindowOpen || isOverridden) && fetched.releases.prod.quality !== "invalid";
     return isReadable && mayBegin ? ["Progress", fetched] : undefined;
