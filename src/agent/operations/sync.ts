@@ -9,7 +9,7 @@ import type { SchedulePort } from "../../ports/schedule-port.ts";
 import { runStack } from "../manager/loop.ts";
 import type { PassOutcome, Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
-import { readCoveredCommits } from "../state/child-progress.ts";
+import { isStatusOfTip } from "../state/child-progress.ts";
 
 /** How often the status is read while another agent holds the Lease. */
 const HOLDER_POLL_MS = 1_000;
@@ -224,19 +224,8 @@ async function readHolderStatus(
     !isResetPending &&
     assess(status).isQuiescent &&
     !stillAsksForConfirmation(stack, status, options) &&
-    (await describesTip(stack, status));
+    (await isStatusOfTip(stack.setup, status, stack.source.tip));
   return isDone ? status : undefined;
-}
-
-/**
- * Whether the status is current for the tip. A child stays at the last commit that changed it, so
- * its status also counts if an ancestor stack at the tip agrees with it.
- */
-async function describesTip({ setup, source }: Reconciler, status: StackStatus): Promise<boolean> {
-  if (status.tip === source.tip) return true;
-  if (setup.config.parent === undefined) return false;
-  // The first commit is the child's own revision, and the rest are those of its ancestors.
-  return (await readCoveredCommits(setup, status)).slice(1).includes(source.tip);
 }
 
 async function startWaiting(stack: Reconciler, holder: string): Promise<void> {

@@ -5,7 +5,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
-import { readCoveredCommits } from "../state/child-progress.ts";
+import { isStatusOfTip, readCoveredCommits } from "../state/child-progress.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 
 const POLL_MS = 1_000;
@@ -70,7 +70,8 @@ export async function waitForCommit(
       const isCommitActive = hasCommit && !hasUnappliedInputs(status);
       const isRolledOut = isCommitActive && rolloutOf(status) === "complete" && !isStackOff(status);
       const isHeld =
-        !isCommitActive && (await includesCommit(findHeldCommits(status, deadlineMs), status));
+        !isCommitActive &&
+        (await includesCommit(await readHeldCommits(setup, status, deadlineMs), status));
       onProgress({ status, hasCommit, isRolledOut, ...(isHeld && { isHeld }) });
       if (isRolledOut || isHeld) return;
     } catch (error) {
@@ -98,10 +99,19 @@ function hasUnappliedInputs(status: StackStatus): boolean {
  * The commits that will not roll out in time: one that was rolled back, and the tip if it waits for a
  * window that opens after the deadline.
  */
-function findHeldCommits(
-  { rollback, tip, window }: StackStatus,
+async function readHeldCommits(
+  setup: StackSetup,
+  status: StackStatus,
   deadlineMs: number,
-): readonly string[] {
+): Promise<readonly string[]> {
+  const { rollback, window } = status;
   const opensInTime = window === undefined || Date.parse(window.opensAt) <= deadlineMs;
-  return [...(rollback === undefined ? [] : [rollback.from]), ...(opensInTime ? [] : [tip])];
+  const rolledBack = rollback === undefined ? [] : [rollback.from];
+  if (opensInTime) return rolledBack;
+  const { inheritedFrom } = window;
+  if (inheritedFrom === undefined) return [...rolledBack, status.tip];
+  // A child's tip is the commit at which its ancestor is held. The ancestor's tip may release the child.
+  const { status: holder } = await readStoredStatus(setup, inheritedFrom);
+  const isFinal = await isStatusOfTip(setup, status, holder.tip);
+  return [...rolledBack, isFinal ? holder.tip : status.tip];
 }
