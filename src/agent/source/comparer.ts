@@ -19,7 +19,7 @@ export type { ChangedStacks };
 export interface CompareOptions {
   /** Whether to ignore the commit id that `helm.versionSuffix` appends to a chart's version. */
   readonly ignoresSuffix?: boolean;
-  /** Whether a child counts as changed if its files differ, but cannot be compared. */
+  /** Whether a child counts as changed if its files differ, but are invalid or cannot be compared. */
   readonly countsUnknown?: boolean;
 }
 
@@ -98,7 +98,7 @@ export class Comparer {
     try {
       const after = await this.#render(later);
       // An invalid commit is never applied, so it changes nothing.
-      if (after === "invalid") return NO_DIFFERENCE;
+      if (after === "invalid") return options.countsUnknown === true ? "unknown" : NO_DIFFERENCE;
       const before = await this.#render(
         earlier,
         options.ignoresSuffix === true ? later[0] : undefined,

@@ -103,10 +103,17 @@ async function compareWithBegunRollout(
     return compareModeAnnotations(candidate, deps);
   }
   const begunRollout = await findBegunRollout(newest, deps);
-  const difference = begunRollout
-    ? await deps.comparer.compare(begunRollout, candidate, { countsUnknown: true })
-    : new Set([config.name]);
-  return { begunRollout, difference };
+  if (begunRollout === undefined) return { begunRollout, difference: new Set([config.name]) };
+  const difference = await deps.comparer.compare(begunRollout, candidate);
+  if (isKnownUnchanged(difference) || !declaresChildren(config)) {
+    return { begunRollout, difference };
+  }
+  // Invalid files of a child hold no commit. But while it is held, that child is not in sync either.
+  const options = { countsUnknown: true };
+  return {
+    begunRollout,
+    difference: await deps.comparer.compare(begunRollout, candidate, options),
+  };
 }
 
 /**

@@ -154,6 +154,12 @@ test("naming the parent releases every child once, and none of them from later c
   expect(agent.statusOf("web")?.window?.inheritedFrom).toBe("prod");
 });
 
+test("a child whose held files are invalid reports the window", async () => {
+  const agent = await runFrozen();
+  await agent.push({ "apps/web/a.yaml": "kind: [" });
+  expect(agent.statusOf("web")).toMatchObject({ inSync: false, window: { inheritedFrom: "prod" } });
+});
+
 test("a child whose held files cannot be read reports the window", async () => {
   const agent = await runFrozen();
   agent.repository("prod").onRequest = (line) => {
