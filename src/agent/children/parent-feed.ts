@@ -5,8 +5,8 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { type Family, findUntouched, listAffected, readChanges } from "./affected-children.ts";
 import {
-  areSamePins,
   commitFor,
+  comparePins,
   explainHold,
   FIRST_RECORD,
   isNewCommit,
@@ -144,7 +144,9 @@ export class ParentFeed {
     this.#record = record;
     const keys = ["declarations", "hasFirstResult"] as const;
     if (keys.some((key) => record[key] !== previous[key])) this.#onDeclarationsChanged();
-    this.#wakeChildren(previous, untouched);
+    // A pin that ends before Git has ever been read leaves each child at a commit that is not the tip.
+    const isOutdated = record.isPinned && target.state === "failed" && commit === "";
+    this.#wakeChildren(previous, isOutdated ? new Map() : untouched);
     if (this.isBehind) return;
     this.#requeue(this.#delayed ?? []);
     this.#delayed = undefined;
@@ -171,17 +173,17 @@ export class ParentFeed {
   /** @param untouched Set if the parent has activated or rejected a new commit. */
   #wakeChildren(previous: ParentRecord, untouched: ParentRecord["staysAt"] | undefined): void {
     const record = this.#record;
-    const isSamePin = areSamePins(previous.pin, record.pin);
+    const hasPinChanged = comparePins(previous, record);
     for (const { name, parent } of this.#family.tree().children.get(this.#name)?.stacks ?? []) {
       const child = this.#family.running(name);
       if (child === undefined) continue;
-      if (!isSamePin || previous.released.has(name) !== record.released.has(name)) {
-        child.queue.requestPass();
-      }
+      if (hasPinChanged(name)) child.queue.requestPass();
       if (!parent.sharesCommit) continue;
       if (record.hold === undefined) this.#giveCommit(name, child);
       // The fetch fails with `held-by-parent`, which the child then reports.
-      else if (untouched?.has(name) === false) child.source.fetchTrigger.fire();
+      else if (untouched?.has(name) === false && !this.#heldChildren.has(name)) {
+        child.source.fetchTrigger.fire();
+      }
     }
   }
 

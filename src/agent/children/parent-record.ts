@@ -18,6 +18,7 @@ export interface ParentRecord {
    * back to, because a child may already be ahead of that revision.
    */
   readonly commit: string;
+  readonly isPinned: boolean;
   /** The earlier commit of each child that `commit` does not concern. Staying there saves work and writes. */
   readonly staysAt: ReadonlyMap<string, string>;
   /**
@@ -39,6 +40,7 @@ const NOT_READ = "has not read its newest commit yet";
 
 export const FIRST_RECORD: ParentRecord = {
   commit: "",
+  isPinned: false,
   staysAt: new Map(),
   released: new Map(),
   hold: NOT_READ,
@@ -81,7 +83,15 @@ export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRe
     previous.hasFirstResult || declarations !== undefined || hasTipFailed(target.tip);
   const common = { declarations, hasFirstResult };
   if (state === "reached") {
-    return { ...common, commit, staysAt, released, pin, hold: undefined, rejectedTip: "" };
+    const window = pin.window && { window: { commit: target.tip.commit, ...pin.window } };
+    const given = {
+      commit,
+      isPinned: target.kind === "pinned",
+      staysAt,
+      released,
+      pin: { ...pin, ...window },
+    };
+    return { ...common, ...given, hold: undefined, rejectedTip: "" };
   }
   return {
     ...previous,
@@ -150,9 +160,24 @@ export function pinFor({ pin, released }: ParentRecord, child: string): PinForCh
   return { isReleased: true, origin: pin.origin && { ...pin.origin, declared } };
 }
 
-export function areSamePins(a: PinForChildren, b: PinForChildren): boolean {
-  const keys = ["rolledBackAt", "rollback", "window", "overrodeWindow"] as const;
-  return keys.every((key) => dequal(a[key] || undefined, b[key] || undefined));
+/** Returns whether a child needs a pass for the change of its pin between two records. */
+export function comparePins(a: ParentRecord, b: ParentRecord): (child: string) => boolean {
+  const [before, after] = [a, b].map(
+    ({ pin: { rolledBackAt, rollback, window, overrodeWindow } }) => [
+      rolledBackAt,
+      rollback,
+      window?.status,
+      window?.stacks,
+      overrodeWindow === true,
+    ],
+  );
+  const concernsAll = !dequal(before, after);
+  const { commit, stacks } = b.pin.window ?? {};
+  const heldStacks = commit === a.pin.window?.commit ? undefined : stacks;
+  return (child) =>
+    concernsAll ||
+    heldStacks?.has(child) === true ||
+    a.released.has(child) !== b.released.has(child);
 }
 
 function areSame(a: Declarations | undefined, b: Declarations | undefined): boolean {

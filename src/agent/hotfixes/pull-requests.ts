@@ -23,10 +23,10 @@ import {
 } from "../publish/branch-pull-request.ts";
 import type { PublisherContext } from "../publish/context.ts";
 import { findWithholdReason, planOwnEdits } from "../publish/pull-request/edits.ts";
-import type { SourceTracker } from "../source/tracker.ts";
+import type { HeldSource } from "./held-commit.ts";
 
 export type HotfixContext = Omit<PublisherContext, "currentStatus"> & {
-  readonly source: Pick<SourceTracker, "target" | "readEarlierManifests">;
+  readonly source: HeldSource;
 };
 
 interface Entry {
@@ -183,11 +183,11 @@ function explainNoPullRequest({ ports }: HotfixContext["setup"]): string {
     : "no pull request: the stack follows another repository or ref than its forge, so commit the fix yourself";
 }
 
-function explainClose({ end, untilMs }: HotfixRecord, nowMs: number): string {
+function explainClose({ committed, end, untilMs }: HotfixRecord, nowMs: number): string {
   if (end?.why === "ended") {
     return "Closing because the hot-fix was ended. Lockstep reverts its edits.";
   }
-  return nowMs >= untilMs
+  return nowMs >= untilMs && committed === undefined
     ? `Closing because the hot-fix expired at ${expiryText(untilMs)}. Lockstep reverts its edits; reopen and merge this to get them back.`
     : "Closing because nothing is left to propose: the edits were undone or committed, or cannot be written to Git.";
 }

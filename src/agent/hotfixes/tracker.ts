@@ -9,6 +9,7 @@ import {
   describeHotfixes,
   type HotfixClock,
   type HotfixFields,
+  mergedAtMsOf,
   nextChangeAtMs,
   withExpiry,
 } from "../../core/plan/hotfixes/lifecycle.ts";
@@ -27,12 +28,15 @@ import { findHotfixRequest, isNewRequest } from "../../core/plan/policy/hotfix-r
 import type { Watches } from "../cache/watches.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { StateStore } from "../state/store.ts";
+import { HeldCommit } from "./held-commit.ts";
 import { type HotfixContext, HotfixPullRequests } from "./pull-requests.ts";
 
 type Deps = HotfixContext & {
   readonly state: Pick<StateStore, "current">;
   readonly cache: { readonly watches: Pick<Watches, "listen"> };
 };
+
+type PathsById = ReadonlyMap<string, readonly string[] | undefined>;
 
 /**
  * How long a standby replica keeps a hot-fix request from its watch, in case the leader stops before
@@ -48,6 +52,7 @@ export class HotfixTracker {
   readonly pullRequests: HotfixPullRequests;
   readonly #deps: Deps;
   readonly #timer: Timer;
+  readonly #heldCommit: HeldCommit;
   /** The requests from hot-fix annotations that are not stored yet, by object id. */
   readonly #pendingRequests = new Map<string, { request: AnnotatedRequest; seenAtMs: number }>();
   readonly #parse = memoize((state: { readonly hotfixes?: string | undefined }) =>
@@ -60,6 +65,7 @@ export class HotfixTracker {
   constructor(deps: Deps) {
     this.#deps = deps;
     this.pullRequests = new HotfixPullRequests(deps);
+    this.#heldCommit = new HeldCommit(deps.source);
     this.#timer = new Timer(deps.setup.ports.clock);
     deps.cache.watches.listen((live) => this.#onWatchedObject(live));
   }
@@ -141,8 +147,11 @@ export class HotfixTracker {
       return this.stop();
     }
     if (isLeader()) {
+      const committedPaths = await this.#findCommittedPaths(plan);
       const isWritten = await state.write(({ hotfixes = "" }) => {
-        const next = serializeHotfixes(this.#advance(parseHotfixes(hotfixes), plan));
+        const next = serializeHotfixes(
+          this.#advance(parseHotfixes(hotfixes), plan, committedPaths),
+        );
         return isLeader() && next !== hotfixes ? { hotfixes: next } : {};
       });
       if (isWritten) queue.requestPass();
@@ -151,7 +160,9 @@ export class HotfixTracker {
     const nowMs = this.#now();
     let retryAtMs = Infinity;
     this.pullRequests.publish(isLeader() ? records : [], (record) => {
-      const edits = findEdits(record, plan);
+      const edits = findEdits(record, plan)?.filter(
+        ({ drift }) => record.committed?.paths.includes(drift.path) !== true,
+      );
       if (edits?.some((each) => withheldEdits?.has(each) === true) !== true) return edits;
       retryAtMs = nowMs + WITHHELD_RETRY_MS;
       return undefined;
@@ -169,7 +180,18 @@ export class HotfixTracker {
     this.pullRequests.stop();
   }
 
-  #advance(stored: StoredHotfixes, plan: Plan | undefined): StoredHotfixes {
+  /** For each active hot-fix, the paths of the edits that a held commit already has. */
+  async #findCommittedPaths(plan: Plan | undefined): Promise<PathsById> {
+    const paths = new Map<string, readonly string[] | undefined>();
+    for (const record of this.#withRequestsAndExpiry(this.#currentHotfixes()).records) {
+      if (record.end !== undefined) continue;
+      const edits = findEdits(record, plan);
+      paths.set(record.id, await this.#heldCommit.findCommittedPaths(edits ?? []));
+    }
+    return paths;
+  }
+
+  #advance(stored: StoredHotfixes, plan: Plan | undefined, committed: PathsById): StoredHotfixes {
     const { records, requests } = this.#withRequestsAndExpiry(stored);
     return {
       requests,
@@ -178,7 +200,11 @@ export class HotfixTracker {
         return (
           advanceHotfix(
             record,
-            { editedPaths, ...this.pullRequests.observe(record) },
+            {
+              editedPaths,
+              committedPaths: committed.get(record.id),
+              ...this.pullRequests.observe(record),
+            },
             this.#now(),
           ) ?? []
         );
@@ -227,9 +253,11 @@ export class HotfixTracker {
 
 /** The live edits of a hot-fix, or `undefined` if the plan does not show them all. */
 function findEdits(
-  { id, end, mergedAtMs }: HotfixRecord,
+  record: HotfixRecord,
   plan: Plan | undefined,
 ): readonly PlannedDrift[] | undefined {
+  const { id, end } = record;
+  const mergedAtMs = mergedAtMsOf(record);
   if (plan === undefined) return undefined;
   const object = plan.objects.find(({ ref }) => objectKey(ref.id) === id);
   // An object that is no longer in Git is not checked for drift, so its edits are unknown until the hot-fix

@@ -44,7 +44,12 @@ export interface PinForChildren {
   /** With `rolledBackAt`: the rollouts that the rollback undoes, newest first. */
   readonly undone?: readonly Pick<RolloutRecord, "commit" | "start">[] | undefined;
   /** Set while a window holds a revision. `stacks` are those that it is known to change. */
-  readonly window?: { readonly status: WindowHoldStatus; readonly stacks: ReadonlySet<string> };
+  readonly window?: {
+    readonly status: WindowHoldStatus;
+    readonly stacks: ReadonlySet<string>;
+    /** In an ancestor's record: the commit that is held. */
+    readonly commit?: string;
+  };
   /** Whether a commit trailer let the revision roll out although the windows were closed. */
   readonly overrodeWindow?: boolean;
   /** Set for a child that a trailer has released from the window that holds its parent. */

@@ -22,6 +22,8 @@ const ENDED_KEPT_MS_MAX = HOTFIX_MS_MAX;
 export interface HotfixObservation {
   /** The paths of the hot-fix's live edits. `undefined` if the object was not checked. */
   readonly editedPaths?: readonly string[] | undefined;
+  /** Those of `editedPaths` that a held commit already has. `undefined` if no such commit is known. */
+  readonly committedPaths?: readonly string[] | undefined;
   /** `undefined` until the forge has been read. */
   readonly pullRequest?:
     | { readonly state: "none" }
@@ -47,13 +49,18 @@ export interface HotfixClock {
   readonly leadingSinceMs: number;
 }
 
+export function mergedAtMsOf({ committed, mergedAtMs }: HotfixRecord): number | undefined {
+  return mergedAtMs ?? committed?.atMs;
+}
+
 /** When the hot-fix expires. A merge extends it, to leave time for applying the merged commit. */
-function expiryMsOf({ mergedAtMs, untilMs }: HotfixRecord): number {
-  return mergedAtMs === undefined ? untilMs : mergedAtMs + HOTFIX_MS_MAX;
+function expiryMsOf(record: HotfixRecord): number {
+  const mergedAtMs = mergedAtMsOf(record);
+  return mergedAtMs === undefined ? record.untilMs : mergedAtMs + HOTFIX_MS_MAX;
 }
 
 function expiryWithForgeWaitMsOf(record: HotfixRecord, { leadingSinceMs }: HotfixClock): number {
-  return record.isProposed === true && record.pullRequest !== undefined
+  return record.isProposed === true && record.pullRequest !== undefined && !record.committed
     ? Math.max(record.untilMs, leadingSinceMs) + FORGE_WAIT_MS
     : expiryMsOf(record);
 }
@@ -96,10 +103,28 @@ export function advanceHotfix(
     ...(noPullRequestReason !== undefined && { note: noPullRequestReason, isProposed: undefined }),
   };
   if (previous.end !== undefined) return afterEnd(updated, observation, nowMs - previous.end.atMs);
-  const record = withPullRequest(updated, observation, nowMs);
+  const record = withPullRequest(withCommitted(updated, observation, nowMs), observation, nowMs);
   if (record.end !== undefined) return record;
   if (record.mergedAtMs !== undefined) return afterMerge(record, editedPaths, nowMs);
   return noPullRequestReason === undefined ? withPullRequestIntent(record, nowMs) : record;
+}
+
+/** Keeps the edits that a held commit has until it is applied, as if their pull request were merged. */
+function withCommitted(
+  record: HotfixRecord,
+  { committedPaths, editedPaths }: HotfixObservation,
+  nowMs: number,
+): HotfixRecord {
+  if (editedPaths === undefined) return record;
+  const { atMs = nowMs, paths: previous = [] } = record.committed ?? {};
+  const paths = [...(committedPaths ?? previous)].filter((each) => editedPaths.includes(each));
+  if (paths.length > 0) return { ...record, committed: { atMs, paths } };
+  const isApplied = previous.length > 0 && editedPaths.length === 0;
+  return {
+    ...record,
+    committed: undefined,
+    ...(isApplied && { end: { atMs: nowMs, why: "merged" } }),
+  };
 }
 
 function afterEnd(
@@ -119,7 +144,8 @@ function afterEnd(
  * stored before the forge is called.
  */
 function withPullRequestIntent(record: HotfixRecord, nowMs: number): HotfixRecord {
-  const needsPullRequest = record.edits > 0 && nowMs < record.untilMs;
+  const needsPullRequest =
+    record.edits > (record.committed?.paths.length ?? 0) && nowMs < record.untilMs;
   if (record.isProposed !== true) {
     return needsPullRequest ? { ...record, isProposed: true } : record;
   }
@@ -147,7 +173,7 @@ function withPullRequest(
   if (record.isWithdrawn !== true) {
     return { ...withFinishedPullRequest, end: { atMs: nowMs, why: "closed" } };
   }
-  return nowMs < record.untilMs
+  return nowMs < expiryMsOf(record)
     ? withoutPullRequest(record)
     : { ...withFinishedPullRequest, end: { atMs: nowMs, why: "expired" } };
 }
@@ -170,8 +196,8 @@ function afterMerge(
 
 /** Clears the record's pull request and starts the next `round`, so that the hot-fix can open another one. */
 function withoutPullRequest(record: HotfixRecord): HotfixRecord {
-  const { id, reason, sinceMs, untilMs, edits, round } = record;
-  return { id, reason, sinceMs, untilMs, edits, round: round + 1 };
+  const { id, reason, sinceMs, untilMs, edits, committed, end, round } = record;
+  return { id, reason, sinceMs, untilMs, edits, committed, end, round: round + 1 };
 }
 
 export type HotfixFields = Pick<StackStatus, "hotfixes" | "endedHotfixes">;
@@ -182,7 +208,7 @@ export function describeHotfixes(records: readonly HotfixRecord[], nowMs: number
     .map((each) => ({
       ...commonFieldsOf(each),
       until: formatTime(expiryMsOf(each)),
-      state: each.mergedAtMs === undefined ? ("active" as const) : ("merged" as const),
+      state: mergedAtMsOf(each) === undefined ? ("active" as const) : ("merged" as const),
       edits: each.edits,
       ...(each.note !== undefined && { note: each.note }),
     }));

@@ -20,6 +20,8 @@ export const hotfixRecordSchema = z.object({
   /** Set before Lockstep closes the pull request, so that this is not mistaken for a user closing it. */
   isWithdrawn: z.boolean().optional(),
   mergedAtMs: z.number().optional(),
+  /** The edits that a commit already has, which a window holds. They count as merged since `atMs`. */
+  committed: z.object({ atMs: z.number(), paths: z.array(z.string()) }).optional(),
   end: z.object({ atMs: z.number(), why: endedHotfixSchema.shape.why }).optional(),
 });
 

@@ -119,6 +119,48 @@ test("a merged hot-fix stays live until the deployment window opens", async () =
   });
 });
 
+describe.each([
+  ["a stack's own window", "clusters/prod/a.yaml", "shop/a", "prod"],
+  ["an inherited window", PATH, "web/a", "web"],
+])("in %s", (_, path, id, stack) => {
+  async function runHotfixInWindow(heldFirst?: string) {
+    const agent = await runParentWithStatefulSets({ [path]: manifest("old") }, DENY_WINDOW);
+    await agent.wait(60_000);
+    if (heldFirst !== undefined) await agent.push({ [path]: manifest(heldFirst) });
+    await agent.hotfix(id, "2m");
+    await agent.edit(id, { data: { x: "fix" } });
+    return agent;
+  }
+
+  test("an edit that equals the held commit counts as merged", async () => {
+    const agent = await runHotfixInWindow("fix");
+    await agent.clock.advance(180_000);
+    expect(agent.statusOf(stack)?.hotfixes).toMatchObject([{ state: "merged" }]);
+    expect([agent.find(id)["data"], newestProposal(agent).body]).toEqual([
+      { x: "fix", w: "git" },
+      undefined,
+    ]);
+    await agent.clock.advance(400_000);
+    expect(agent.statusOf(stack)).toMatchObject({
+      inSync: true,
+      endedHotfixes: [{ why: "merged" }],
+    });
+  });
+
+  test("a commit of the edit closes its pull request, and counts until it is changed again", async () => {
+    const agent = await runHotfixInWindow("other");
+    expect(agent.statusOf(stack)?.hotfixes).toMatchObject([{ state: "active", pullRequest: {} }]);
+    await agent.push({ [path]: manifest("fix") });
+    await agent.clock.advance(180_000);
+    expect([...agent.forge.branches.values()].flatMap(({ pulls }) => pulls)).toMatchObject([
+      { state: "closed" },
+    ]);
+    expect(agent.find(id)["data"]).toMatchObject({ x: "fix" });
+    await agent.push({ [path]: manifest("third") });
+    expect(agent.find(id)["data"]).toMatchObject({ x: "old" });
+  });
+});
+
 test("a recreate waits for the end of the hot-fix", async () => {
   const recreateAllowed = "{ lockstep.dev/recreate: allowed }";
   const agent = await runParentWithStatefulSets(

@@ -104,6 +104,19 @@ test("children follow the rollback while the tip cannot be fetched", async () =>
   expect(agent.values().slice(0, 2)).toEqual(ROLLED_BACK_VALUES.slice(0, 2));
 });
 
+test("children are not in sync if a rollback ends before Git has been read", async () => {
+  const agent = await runParentWithBadCommit();
+  await agent.rollBack("prod");
+  agent.repository("prod").findTip = async () =>
+    Promise.reject(new SourceError("unreachable", "down"));
+  await agent.restart();
+  await agent.editState("prod", { rollback: "" });
+  expect(agent.statusOf("web")).toMatchObject({
+    inSync: false,
+    refusals: [{ code: "held-by-parent" }],
+  });
+});
+
 test("a chart child can be rolled back on its own, until its declaration changes", async () => {
   const agent = await runParentWithBadCommit();
   await agent.rollBack("db");

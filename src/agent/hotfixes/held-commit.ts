@@ -1,0 +1,54 @@
+import { findRenderedField } from "../../core/drift/adopt/built/render-comparison.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import type { PlannedDrift } from "../../core/plan/model/plan.ts";
+import type { SourceTracker } from "../source/tracker.ts";
+
+export type HeldSource = Pick<
+  SourceTracker,
+  "desired" | "earlierManifests" | "target" | "tipRevision"
+>;
+
+/** Compares the edits of hot-fixes with the commit that a window holds. */
+export class HeldCommit {
+  readonly #source: HeldSource;
+  /** The manifests that were read from a commit that an ancestor holds, by object id. */
+  #read = { commit: "", manifests: new Map<string, readonly Manifest[]>() };
+
+  constructor(source: HeldSource) {
+    this.#source = source;
+  }
+
+  /**
+   * The paths of an object's edits whose live values are in the held commit.
+   * @returns `undefined` if no commit is held, or it cannot be read.
+   * @throws {ClusterError}
+   */
+  async findCommittedPaths(edits: readonly PlannedDrift[]): Promise<readonly string[] | undefined> {
+    const held = edits[0] && (await this.#readManifests(edits[0]));
+    if (held === undefined) return undefined;
+    const active = this.#source.desired?.manifests ?? [];
+    return (
+      edits
+        .filter(({ drift }) => findRenderedField(held, drift) === "already")
+        // A path that no manifest spells out, such as a Secret's `data`, seems removed from both.
+        .filter(({ drift }) => findRenderedField(active, drift) !== "already")
+        .map(({ drift }) => drift.path)
+    );
+  }
+
+  async #readManifests({ drift }: PlannedDrift): Promise<readonly Manifest[] | undefined> {
+    const { earlierManifests, target, tipRevision } = this.#source;
+    const commit = target.pin.window?.commit;
+    if (target.status?.window === undefined) return undefined;
+    if (commit === undefined) return tipRevision?.desired.manifests;
+    if (commit !== this.#read.commit) this.#read = { commit, manifests: new Map() };
+    const { manifests } = this.#read;
+    const key = objectKey(drift.id);
+    if (!manifests.has(key)) {
+      const found = (await earlierManifests.read(commit, new Map([[key, undefined]]))).get(key);
+      if (found !== "unreachable") manifests.set(key, typeof found === "object" ? [found] : []);
+    }
+    return manifests.get(key);
+  }
+}
