@@ -99,6 +99,7 @@ export class StateLaws implements WorldObserver {
     // The gate between `api` and `db` may hold a create.
     const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
     if (live === undefined ? !isMissing : !isEdited(live)) return;
+    if (git.isDown && this.#isRolledBackAcrossRename(member)) return;
     const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
     this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
   }
@@ -139,7 +140,8 @@ export class StateLaws implements WorldObserver {
     if (other !== undefined || fetched === undefined) return undefined;
     if (rollback !== undefined) {
       if (!git.isDown) return ["Rollback", rollback.to];
-      return rollback.isToLastGood ? ["Rollback without Git", rollback.to] : undefined;
+      const isStored = rollback.isToLastGood && !this.#isRolledBackAcrossRename(member);
+      return isStored ? ["Rollback without Git", rollback.to] : undefined;
     }
     const isReadable = failingSinceMs === undefined && !git.isDown;
     // A trailer counts only for the commit's first rollout, and so not after a rollback. It cannot
@@ -150,6 +152,14 @@ export class StateLaws implements WorldObserver {
       this.#onCall.rollbacksOf(member, 0).length === 0;
     const mayBegin = (isWindowOpen || isOverridden) && fetched.releases.prod.quality !== "invalid";
     return isReadable && mayBegin ? ["Progress", fetched] : undefined;
+  }
+
+  /** Such a rollback needs Git, because the revisions of a former name are deleted with it. */
+  #isRolledBackAcrossRename(member: Member): boolean {
+    const { fetched } = this.#world.git;
+    return this.#onCall
+      .rollbacksOf(member)
+      .some(({ to }) => to.names[member] !== fetched?.names[member]);
   }
 
   #suspect(law: string, text: string, limitMs: number): void {
