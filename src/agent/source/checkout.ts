@@ -10,21 +10,14 @@ import {
 } from "../../core/manifests/inputs/rendering.ts";
 import { SecretValues } from "../../core/manifests/inputs/secret-values.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
-import type {
-  Manifest,
-  ParsedManifest,
-  ScopeOf,
-  SkippedInput,
-} from "../../core/manifests/manifest.ts";
+import type { Manifest, ParsedManifest, SkippedInput } from "../../core/manifests/manifest.ts";
 import { mergeRepeatedWarnings } from "../../core/manifests/repeated-warnings.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
-import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/model/object/object-id.ts";
+import { kindKey, type ObjectId, parseKind } from "../../core/model/object/object-id.ts";
 import type { Checkout } from "../../core/revisions/checkout.ts";
 import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { indexPodTemplatePaths } from "../../core/rollout/restart/rules.ts";
-import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { findCelProblems } from "../runtime/health-rules.ts";
-import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { isApplicationSetStack } from "./render/application-set.ts";
 import {
   type ContentOptions,
@@ -211,37 +204,6 @@ function kindsOf(parsedManifests: readonly ParsedManifest[]): readonly GroupKind
   return [...new Set(parsedManifests.map(({ id }) => kindKey(id)))].map(parseKind);
 }
 
-/** The options for checking out a stack's commit, whether or not the stack runs in this process. */
-export function buildCheckOutOptions(
-  {
-    config,
-    stateId,
-    renderers,
-    policy,
-  }: Pick<StackSetup, "config" | "stateId" | "renderers"> & Pick<CheckOutOptions, "policy">,
-  {
-    cluster,
-    ...dependencies
-  }: Pick<CheckOutOptions, "source" | "cache"> & Pick<StackPorts, "cluster" | "clock">,
-): CheckOutOptions {
-  return {
-    ...checkOutSettingsOf(config),
-    source: dependencies.source,
-    cache: dependencies.cache,
-    renderers,
-    helm: config.helm,
-    secrets: config.parent?.secrets,
-    declarationProblems: config.parent?.invalid?.problems,
-    capabilities: async () => cluster.readCapabilities(false),
-    now: () => dependencies.clock.now(),
-    health: config.health,
-    policy,
-    ownObjects: new Set([objectKey(stateId)]),
-    findScopes: async (parsedManifests, targetKinds) =>
-      findScopes(cluster, [...kindsOf(parsedManifests), ...targetKinds.map(parseKind)]),
-  };
-}
-
 /** The options that follow from a stack's settings alone. */
 export function checkOutSettingsOf(
   config: StackConfig,
@@ -284,15 +246,4 @@ async function findSettingProblems({
   if (declarationProblems !== undefined) return declarationProblems;
   const problems = await findCelProblems(health);
   return problems.length > 0 ? problems : undefined;
-}
-
-async function findScopes(cluster: ClusterPort, kinds: readonly GroupKind[]): Promise<ScopeOf> {
-  const scopes = new Map<string, "namespaced" | "cluster">();
-  for (const kind of kinds) {
-    const servedKind = await cluster.findKind(kind);
-    if (servedKind !== undefined) {
-      scopes.set(kindKey(kind), servedKind.isNamespaced ? "namespaced" : "cluster");
-    }
-  }
-  return (kind) => scopes.get(kindKey(kind));
 }

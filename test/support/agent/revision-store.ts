@@ -2,8 +2,7 @@ import { createHash } from "node:crypto";
 import type { StoredRevision } from "../../../src/agent/revisions/restoration.ts";
 import type { RevisionUse } from "../../../src/agent/revisions/retention.ts";
 import { RevisionStore } from "../../../src/agent/revisions/store.ts";
-import { buildCheckOutOptions, checkOut } from "../../../src/agent/source/checkout.ts";
-import { openSourceCache } from "../../../src/agent/source/render/source-cache.ts";
+import { StackRenderer, toRenderable } from "../../../src/agent/source/stack-renderer.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { configMapText, type FakeStack, openFakeStack } from "./fake-stack.ts";
 
@@ -25,13 +24,13 @@ export function openStore(options: Parameters<typeof openFakeStack>[0] = {}): St
   const stack = openFakeStack(options);
   const { setup } = stack.reconciler;
   const store = new RevisionStore<JsonObject>(setup, { mayWrite: () => true });
-  const checkOutOptions = buildCheckOutOptions(setup, { ...setup.ports, cache: openSourceCache() });
+  const renderer = new StackRenderer(toRenderable(setup), { kind: "live" });
   return {
     ...stack,
     store,
     async render(files) {
       const commit = stack.source.commit(files);
-      const result = await checkOut(commit, checkOutOptions);
+      const result = await renderer.render(commit);
       if (!result.ok) throw new Error(JSON.stringify(result.problems));
       return {
         commit,
@@ -47,7 +46,7 @@ export function openStore(options: Parameters<typeof openFakeStack>[0] = {}): St
     save: async (revision, use) =>
       store.save(revision, { appliedAt: () => "first", held: [], targets: [], ...use }),
     loadAll: async () =>
-      Promise.all((await store.list()).map(async (each) => store.load(each, checkOutOptions))),
+      Promise.all((await store.list()).map(async (each) => store.load(each, renderer.options))),
     secretKeys: () => [...stack.cluster.objects.keys()].filter((key) => key.includes(".revisions")),
   };
 }
