@@ -223,6 +223,7 @@ export function checkOutSettingsOf(
     children: config.children,
     needsDefaultBranch: needsDefaultBranch(config),
     allow: config.allow,
+    declaringParent: config.parent?.tool === undefined ? config.parent?.name : undefined,
     topLevelStack: config.parent === undefined ? config : undefined,
     applicationSetStack: isApplicationSetStack(config) ? config : undefined,
     isChartOnly: config.parent?.isChartOnly,

@@ -9,6 +9,7 @@ import { renderGroupPage, renderOverview } from "./overview.ts";
 import type { Route } from "./route.ts";
 import { renderSearch, renderSearchForm } from "./search.ts";
 import { renderStack, stackState, stateLine } from "./stack.ts";
+import { findIncomingEdges } from "./stack-context.ts";
 
 /** A rendered route. */
 export interface Page {
@@ -44,7 +45,8 @@ function renderContent(
   memos: Memos,
 ): { readonly summary: string; readonly content: ElementContent; readonly isFound?: boolean } {
   function renderInFull(stack: PageStack): PageNode {
-    return memos.call(renderStack, stack, ...renderChildren(stack, stacks));
+    const incoming = findIncomingEdges(stack, stacks, memos);
+    return memos.call(renderStack, stack, ...renderChildren(stack, stacks), incoming);
   }
   switch (route.kind) {
     case "home":

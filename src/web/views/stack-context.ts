@@ -1,4 +1,5 @@
 import { addTo } from "../../core/model/base/group-by.ts";
+import type { Memos } from "../../core/model/base/memoize.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
@@ -28,7 +29,36 @@ export interface StackContext {
 /** The most objects of one stack that get a card (a box with their status) on the page. */
 const CARDS_MAX = 2000;
 
-export function createStackContext(stack: PageStack): StackContext {
+/**
+ * The edges from other stacks to this one's objects, each with the dependent's stack in its origin.
+ * Without any it is `undefined`, so that the stack's cached rendering stays valid.
+ */
+export function findIncomingEdges(
+  stack: PageStack,
+  stacks: readonly PageStack[],
+  memos: Memos,
+): PageStack["edges"] | undefined {
+  const incoming = stacks
+    .flatMap((each) => (each === stack ? [] : memos.call(listOutgoingEdges, each)))
+    .filter(({ to }) => memos.call(idsOf, stack).has(to));
+  return incoming.length === 0 ? undefined : incoming;
+}
+
+function listOutgoingEdges(stack: PageStack): PageStack["edges"] {
+  const ids = idsOf(stack);
+  return stack.edges
+    .filter(({ to }) => !ids.has(to))
+    .map((edge) => ({ ...edge, origin: `${edge.origin} in stack ${stack.status.name}` }));
+}
+
+function idsOf({ status }: PageStack): ReadonlySet<string> {
+  return new Set(status.objects.map(({ id }) => id));
+}
+
+export function createStackContext(
+  stack: PageStack,
+  incoming: PageStack["edges"] = [],
+): StackContext {
   const { status, edges } = stack;
   // No object gets a card while Lockstep cannot compare the cluster with Git (`notEnforcing`).
   const cardIds = new Map(
@@ -38,7 +68,7 @@ export function createStackContext(stack: PageStack): StackContext {
   );
   const targets = new Map<string, EdgeView[]>();
   const dependents = new Map<string, EdgeView[]>();
-  for (const { from, to, gate, origin } of edges) {
+  for (const { from, to, gate, origin } of [...edges, ...incoming]) {
     addTo(targets, from, { id: to, gate, origin });
     addTo(dependents, to, { id: from, gate, origin });
   }

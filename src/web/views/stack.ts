@@ -60,10 +60,11 @@ export function renderStack(
   stack: PageStack,
   unsyncedChildren: ElementContent,
   syncedChildren: ElementContent,
+  incoming?: PageStack["edges"],
 ): PageNode {
   const { name } = stack.status;
   const headingId = elementId("stack-name", name);
-  const context = createStackContext(stack);
+  const context = createStackContext(stack, incoming);
   return element(
     "section",
     { id: elementId("stack", name), class: "stack", "aria-labelledby": headingId },

@@ -40,7 +40,9 @@ import { findNamespaceWarnings, withNamespace } from "./namespace.ts";
 import { type RenderOptions, type RenderOutputs, renderFiles } from "./outputs.ts";
 import { mayUseVariables, parseRendered } from "./parsing.ts";
 
-export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "children" | "allow"> {
+export interface ContentOptions
+  extends RenderOptions,
+    Pick<ChildOptions, "children" | "allow" | "declaringParent"> {
   readonly source: SourcePort;
   /** The stack's folder or its only file; `.` for the repository's root. */
   readonly path: string;

@@ -12,6 +12,7 @@ import {
 import {
   declareFolder,
   matchFolders,
+  nameFolder,
   withFolderDefaults,
 } from "../../../core/config/children/folders.ts";
 import {
@@ -47,6 +48,8 @@ export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "al
   readonly source: Pick<SourcePort, "readRepositoryTree">;
   readonly path: string;
   readonly defaultNamespace: string;
+  /** The name of the stack's parent, if that declares it by a folder or a Stack document. */
+  readonly declaringParent?: string | undefined;
 }
 
 /** The folders and documents of a commit that declare child stacks, before they are interpreted. */
@@ -163,14 +166,18 @@ export function rejectMisspelledKinds(
 
 export function rejectUnexpectedDeclarations(
   documents: readonly ParsedManifest[],
-  { children }: ChildOptions,
+  { children, declaringParent }: ChildOptions,
 ): readonly Problem[] {
   if (children?.from.includes("lockstep") === true) return [];
-  return documents.map(({ location }) => ({
-    where: formatLocation(location),
-    what: "the document declares a child stack, but this stack has none",
-    expected: "children.from: [lockstep] in the stack's settings",
-  }));
+  const what = "the document declares a child stack, but this stack has none";
+  const problem =
+    declaringParent === undefined
+      ? { what, expected: "children.from: [lockstep] in the stack's settings" }
+      : {
+          what: `${what}; move the document under the source.path of its parent, stack ${declaringParent}`,
+          expected: "",
+        };
+  return documents.map(({ location }) => ({ where: formatLocation(location), ...problem }));
 }
 
 /** Reports the declarations that the stack's Argo CD AppProjects do not permit. */
@@ -280,7 +287,7 @@ export class DeclarationCache {
 
   #readDocumentsAndFolders(
     { folders, documents, unparsed }: ChildContent,
-    { allow }: ChildOptions,
+    { allow, children, path }: ChildOptions,
     secrets: SecretValues,
   ): Declarations["children"] {
     const documentDeclarations = documents.map((document) => {
@@ -295,7 +302,8 @@ export class DeclarationCache {
     this.#byFolder = new Map(
       folders.map((each) => [
         each,
-        this.#byFolder.get(each) ?? declareFolder(each, mayCreateNamespace),
+        this.#byFolder.get(each) ??
+          declareFolder(each, nameFolder(each, children, path), mayCreateNamespace),
       ]),
     );
     // A Stack document replaces the declaration of the child folder that it names.

@@ -1,5 +1,6 @@
 import { normalizeFolder, type TreeEntry } from "../../manifests/files/source-tree.ts";
 import { joinWithStars } from "../../model/base/glob.ts";
+import type { StackConfig } from "../agent-config.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import type { Declaration } from "./declarations.ts";
 
@@ -51,9 +52,33 @@ function escapeRegex(text: string): string {
   return text.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
 }
 
-/** The child for a folder: it has the folder's name, and a namespace of that name. */
-export function declareFolder(folder: string, mayCreateNamespace: boolean): Declaration {
-  const name = folder.slice(folder.lastIndexOf("/") + 1);
+/**
+ * The name of a folder's child. Under `nameFrom: wildcard`, it joins the names of the folders that the
+ * pattern's wildcards match with dashes.
+ */
+export function nameFolder(
+  folder: string,
+  children: Pick<NonNullable<StackConfig["children"]>, "folders" | "nameFrom"> | undefined,
+  base: string,
+): string {
+  const names = folder.split("/");
+  const pattern = (children?.nameFrom === "wildcard" ? children.folders : []).findLast(
+    (each) =>
+      !each.startsWith("!") && compileFolderPattern(each, base).exec(`${folder}/`)?.[0] === folder,
+  );
+  const segments = normalizeFolder(pattern ?? ".").split("/");
+  const matched = names
+    .slice(-segments.length)
+    .filter((_, index) => segments[index]?.includes("*"));
+  return (matched.length > 0 ? matched : names.slice(-1)).join("-");
+}
+
+/** The child for a folder, in a namespace of its own name. */
+export function declareFolder(
+  folder: string,
+  name: string,
+  mayCreateNamespace: boolean,
+): Declaration {
   const spec = { namespace: name, createNamespace: mayCreateNamespace, source: { path: folder } };
   return { name, spec, file: folder, where: folder, problems: [] };
 }

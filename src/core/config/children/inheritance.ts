@@ -344,7 +344,10 @@ function mergeChildren(
   parent: StackConfig["children"],
   own: StackConfig["children"],
 ): StackConfig["children"] {
-  return parent && { ...parent, folders: own?.folders ?? [], from: own?.from ?? [] };
+  if (parent === undefined) return undefined;
+  const { nameFrom: _, ...limits } = parent;
+  const { folders = [], from = [], nameFrom } = own ?? {};
+  return { ...limits, folders, from, ...(nameFrom && { nameFrom }) };
 }
 
 function mergeLists(

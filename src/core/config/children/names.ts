@@ -84,8 +84,14 @@ function checkName(declaration: Declaration): Problem | undefined {
   return { where, what: `the stack's name ${checked.what}`, expected: checked.expected + hint };
 }
 
-function describeClash(name: string, parent: StackConfig): Omit<Problem, "where"> {
-  const what = `the name ${name} is used by another stack`;
+function describeClash(declaration: Declaration, parent: StackConfig): Omit<Problem, "where"> {
+  const what = `the name ${declaration.name} is used by another stack`;
+  const { folders = [], nameFrom } = parent.children ?? {};
+  const hasInnerWildcard = folders.some((each) => /^[^!]*\*.*\/./.test(each));
+  if (isFolderDeclaration(declaration) && hasInnerWildcard && nameFrom !== "wildcard") {
+    const expected = "children.nameFrom: wildcard, which names each child after what * matches";
+    return { what, expected };
+  }
   const cause = findRefMismatch(parent);
   return cause === undefined
     ? { what, expected: "a unique name" }
@@ -126,7 +132,7 @@ export class StackNames {
     if (nameError !== undefined) return nameError;
     const { name, where } = declaration;
     if (this.#usedNames.has(name) || this.#isClaimedByAnotherParent(name, parent)) {
-      return { where, ...describeClash(name, parent) };
+      return { where, ...describeClash(declaration, parent) };
     }
     const owner = this.#input.states?.get(name);
     const conflict = findStateConflict(name, owner, parent, this.#findPreviousStack);

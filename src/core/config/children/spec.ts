@@ -57,7 +57,7 @@ const CHILD_KEYS: ReadonlyMap<string, readonly string[] | "all"> = new Map<
   ["health", "all"],
   ["ignore", "all"],
   ["applicationSet", "all"],
-  ["children", ["folders", "from"]],
+  ["children", ["folders", "nameFrom", "from"]],
 ]);
 
 const KEY_PREFIX = "spec.";

@@ -13,6 +13,12 @@ export const childrenConfig = section({
     .array(text(checkFolderPattern))
     .default([])
     .describe("Patterns of folders that each become a child, such as `/apps/*`."),
+  nameFrom: z
+    .enum(["folder", "wildcard"])
+    .optional()
+    .describe(
+      "Names a folder's child after the `folder` itself (the default), or after the folders that the pattern's `wildcard` matches.",
+    ),
   from: z
     .array(z.enum(DECLARATION_FORMATS))
     .default([])

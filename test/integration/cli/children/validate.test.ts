@@ -48,6 +48,28 @@ test("a child's folder is validated without the errors of its siblings", async (
   expect(await run("validate checkout/apps/shop")).toMatchObject({ code: 0 });
 });
 
+test("a Stack document in a child's folder gets the advice to move it", async () => {
+  const document = stackDocument("web", { source: { path: "apps/web" }, dependsOn: ["shop"] });
+  const run = await openCheckout({ "apps/web/stack.yaml": document });
+  const advice = /stack.yaml:1.*move the document under the source.path of its parent, stack prod/;
+  expect(await run("validate checkout")).toMatchObject({ stderr: expect.stringMatching(advice) });
+});
+
+test("folders of one name are rejected until their children are named after the wildcard", async () => {
+  function parent(children: object) {
+    const spec = {
+      source: { path: "values/db" },
+      children: { folders: ["/o/*/prod"], ...children },
+    };
+    return { "clusters/prod/envs.yaml": stackDocument("envs", spec) };
+  }
+  const files = { "o/a/prod/x.yaml": settings("a"), "o/b/prod/x.yaml": settings("b") };
+  const before = await openCheckout({ ...files, ...parent({}) });
+  expect((await before("validate checkout")).stderr).toContain("children.nameFrom: wildcard");
+  const after = await openCheckout({ ...files, ...parent({ nameFrom: "wildcard" }) });
+  expect(await after("validate checkout -n b")).toMatchObject({ code: 0 });
+});
+
 test("a folder that no stack reads is an error", async () => {
   const run = await openCheckout({ "docs/README.md": "" });
   await expect(run("validate checkout/docs")).rejects.toThrow("no stack has the path docs");

@@ -164,6 +164,12 @@ test("top-level stacks form one graph too", async () => {
   expect(await run("validate", CYCLE, config)).toMatchObject({ code: 2, stderr });
 });
 
+test("a dependency against the order of dependsOn gets a warning", async () => {
+  const db = stackDocument("db", { source: { path: "apps/db" }, dependsOn: ["api"] });
+  const stdout = expect.stringContaining(`waits for ${DB}, but stack db waits for stack api`);
+  expect(await run("validate", { "prod/db.yaml": db })).toMatchObject({ code: 0, stdout });
+});
+
 const ORDERED = {
   "prod/api.yaml": stackDocument("api", { source: { path: "apps/api" }, dependsOn: ["db"] }),
 };

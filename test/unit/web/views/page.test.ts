@@ -12,7 +12,7 @@ import {
 } from "../../../support/documents/status-builder.ts";
 import { emptyPage, newStacksPage } from "../../../support/web/empty-pages.ts";
 import { largePage } from "../../../support/web/large-page.ts";
-import { pageOf, pageStack, passRecord } from "../../../support/web/page-builder.ts";
+import { pageEdge, pageOf, pageStack, passRecord } from "../../../support/web/page-builder.ts";
 import { driftPage, fightPage, heldPage } from "../../../support/web/page-documents.ts";
 import { pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
 import { stalledPage } from "../../../support/web/stalled-page.ts";
@@ -279,4 +279,17 @@ test("the list of passes shows what each did, and counts the idle ones", () => {
     "nothing written",
     "1m ago 1a2b3c4 took 84 ms then 1 pass without changes",
   ]);
+});
+
+test("an object is required by its dependents in other stacks", () => {
+  const [db, api] = ["StatefulSet.apps/db/db", "Deployment.apps/api/api"];
+  const edges = [pageEdge(api, db, "lockstep", "annotation:lockstep.dev/after")];
+  const document = pageOf(
+    pageStack(stackStatus({ name: "db", objects: [objectStatus(db)] })),
+    pageStack(stackStatus({ name: "api", objects: [objectStatus(api)] }), { edges }),
+  );
+  const { main } = renderRoute(document, { kind: "stack", name: "db" }, new Memos());
+  expect(pageLines(main).join("\n")).toContain(
+    "Required by\nDeployment/api/api lockstep · annotation:lockstep.dev/after in stack api",
+  );
 });

@@ -101,7 +101,7 @@ export function publicVersionOf({ manifest, stack }: Definition): Version | unde
  * Whether a text from the manifest may be a secret value, or a part of one. Only its own stack
  * knows how to mask that, so no finding may depend on it.
  */
-export function mayBeSecret(text: string, { rendering }: Manifest): boolean {
+export function mayBeSecret(text: string, { rendering }: Pick<Manifest, "rendering">): boolean {
   if (rendering?.isSensitive !== true) return false;
   const secrets = [rendering.decrypted ?? [], rendering.secretFields ?? []]
     .flat()
