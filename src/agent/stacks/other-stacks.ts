@@ -21,7 +21,7 @@ import { followsGit } from "../../core/plan/stacks/graph/versions.ts";
 import { positionsByKey, withoutOverriddenKeys } from "../../core/plan/stacks/overrides.ts";
 import type { LoadProblem, StackWithLoadProblem } from "../../core/plan/stacks/possible-scope.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
-import { descendsFrom, followSameRef } from "../../core/plan/stacks/stack-set.ts";
+import { descendsFrom, followSameRef, type StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
@@ -116,6 +116,8 @@ export class OtherStacks {
     const isFinal = isAtTip && tipCheckout === undefined && followsGit(definition);
     return {
       stack: stack.config.name,
+      sharesCommit:
+        commitOwnerOf(stack.config, stacks.current) === commitOwnerOf(config, stacks.current),
       edges,
       version: isFinal ? publicVersionOf(definition) : undefined,
     };
@@ -388,6 +390,12 @@ export class OtherStacks {
         : EMPTY_MAP,
     };
   }
+}
+
+/** The stack that fetches this one's commits: itself, or an ancestor. */
+function commitOwnerOf({ name, parent }: StackConfig, stacks: StackSet): string {
+  const parentConfig = parent?.sharesCommit === true ? stacks.get(parent.name) : undefined;
+  return parentConfig === undefined ? name : commitOwnerOf(parentConfig, stacks);
 }
 
 function describeKeys(

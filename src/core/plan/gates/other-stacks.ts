@@ -2,7 +2,7 @@ import { formatLocation, type Manifest } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
-import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import { buildGraph, cycleProblemsOf } from "../../rollout/graph/graph.ts";
 import { type Edge, formatGate, type Graph, unmergeEdge } from "../../rollout/graph/model/edge.ts";
@@ -42,71 +42,102 @@ function findExits({ edges, tiers }: Graph): Exits {
   return { targets, edgesFrom };
 }
 
-function findComponents(
+/** The cycles through other stacks that this stack's objects lead to. */
+interface Walk {
+  readonly components: ReadonlyMap<ObjectKey, CyclicComponent>;
+  /** False if the walk ended at an object that no loaded stack has. */
+  readonly isComplete: boolean;
+}
+
+function walkOtherStacks(
   foreign: ForeignObjects,
   { targets, edgesFrom }: Exits,
   { tiers }: Graph,
-): ReadonlyMap<ObjectKey, CyclicComponent> {
-  const components = findCyclesAcrossStacks(targets, (key) =>
-    tiers.has(key) ? { stack: "", edges: edgesFrom.get(key) ?? [] } : foreign.find(key),
-  );
-  return new Map(components.flatMap((each) => each.members.map((key) => [key, each] as const)));
+): Walk {
+  let isComplete = true;
+  const components = findCyclesAcrossStacks(targets, (key) => {
+    const node = tiers.has(key)
+      ? { stack: "", edges: edgesFrom.get(key) ?? [] }
+      : foreign.find(key);
+    // A created or shared Namespace belongs to no single stack.
+    isComplete &&= node !== undefined || key.startsWith("Namespace/");
+    return node;
+  });
+  const members = components.flatMap((each) => each.members.map((key) => [key, each] as const));
+  return { components: new Map(members), isComplete };
 }
 
-function findComponent(key: ObjectKey, { snapshot }: PlanContext): CyclicComponent | undefined {
+/** `undefined` if none of the object's dependencies leads out of the stack. */
+function walkFrom(key: ObjectKey, { snapshot }: PlanContext): Walk | undefined {
   const { desired, memos } = snapshot;
   const exits = memos.call(findExits, desired.graph);
   if (!exits.edgesFrom.has(key) || snapshot.foreign === undefined) return undefined;
-  return memos.call(findComponents, snapshot.foreign, exits, desired.graph).get(key);
+  return memos.call(walkOtherStacks, snapshot.foreign, exits, desired.graph);
 }
 
 /**
  * The errors of an object whose change would close a cycle through other stacks. The members that
- * already run with their dependencies have none, so they keep rolling out.
+ * already run with their dependencies have none, so they keep rolling out. Nor has a hook, which is
+ * new in every run.
  */
 export function findNewCycle(item: ObjectState, context: PlanContext): Queried<readonly Problem[]> {
-  const { key, live, manifest } = item;
+  const { key, lastApplied, manifest } = item;
   const { snapshot } = context;
-  const exits = snapshot.memos.call(findExits, snapshot.desired.graph);
-  if (!exits.edgesFrom.has(key) || snapshot.isRollback === true) return withoutQueries([]);
-  const component = findComponent(key, context);
-  const members = new Set(component?.members);
-  const isNewcomer =
-    component !== undefined &&
-    (live === undefined ||
-      findAddedTargets(manifest, live, component.members, context).some((each) =>
-        members.has(each),
-      ));
-  // A stack that is still starting may have the rest of a cycle.
+  const isExempt = snapshot.isRollback === true || manifest.hook !== undefined;
+  const walk = isExempt ? undefined : walkFrom(key, context);
+  if (walk === undefined) return withoutQueries([]);
+  const running = lastApplied.kind === "known" ? lastApplied.desired.body : item.live;
+  const component = walk.components.get(key);
+  if (component !== undefined && isNewMember(item, running, component, context)) {
+    const where = formatLocation(manifest.location);
+    const problems = cycleProblemsOf(component).filter((each) => each.key === key);
+    const value = problems.map(({ problem }) => ({ where, ...problem }));
+    return { value, queries: checkOtherStacks(item, context) };
+  }
+  // After a restart, the rest of a cycle may be in a stack that is still starting.
   const mustCheck =
-    isNewcomer ||
     snapshot.foreign?.needsCheck === true ||
-    (live !== undefined &&
-      findAddedTargets(manifest, live, [], context).some((each) => exits.targets.has(each)));
-  const where = formatLocation(manifest.location);
-  const problems = isNewcomer ? cycleProblemsOf(component).filter((each) => each.key === key) : [];
-  return {
-    value: problems.map(({ problem }) => ({ where, ...problem })),
-    queries: mustCheck ? checkOtherStacks(item, context) : [],
-  };
+    (!walk.isComplete &&
+      running !== undefined &&
+      findAddedTargets(manifest, running, [], context).some((each) => !context.states.has(each)));
+  return { value: [], queries: mustCheck ? checkOtherStacks(item, context) : [] };
+}
+
+function isNewMember(
+  { manifest }: ObjectState,
+  running: JsonObject | undefined,
+  { members }: CyclicComponent,
+  context: PlanContext,
+): boolean {
+  return (
+    running === undefined ||
+    findAddedTargets(manifest, running, members, context).some((each) => members.includes(each))
+  );
 }
 
 /**
- * The targets that the manifest has and the live object lacks.
+ * The targets that the manifest has and the running object lacks.
  * @param neighbours Objects that may be targets. Some edges are found only if their target is given.
  */
 function findAddedTargets(
   manifest: Manifest,
-  live: JsonObject,
+  running: JsonObject,
   neighbours: readonly ObjectKey[],
-  { snapshot: { rules }, states }: PlanContext,
+  { edgesFrom, snapshot: { rules }, states }: PlanContext,
 ): readonly ObjectKey[] {
   const key = objectKey(manifest.id);
   const others = neighbours.flatMap((each) =>
     each === key ? [] : (states.get(each)?.manifest ?? []),
   );
-  const [after = [], before = []] = [manifest.body, live].map((body) =>
-    buildGraph({ ...rules, manifests: [{ ...manifest, body }, ...others] })
+  const clusterKinds = new Set(
+    edgesFrom.get(key)?.flatMap(({ target }) => (target.namespace === "" ? kindKey(target) : [])),
+  );
+  const [after = [], before = []] = [manifest.body, running].map((body) =>
+    buildGraph({
+      ...rules,
+      manifests: [{ ...manifest, body }, ...others],
+      scopeOf: (kind) => (clusterKinds.has(kindKey(kind)) ? "cluster" : undefined),
+    })
       .edges.filter((edge) => !edge.informational && objectKey(edge.dependent) === key)
       .map(({ target }) => objectKey(target)),
   );
@@ -128,7 +159,9 @@ export function findHoldingCycles(
       .filter(({ error }) => error?.code === "refused-component")
       .map(({ ref }) => objectKey(ref.id)),
   );
-  const components = new Set([...heldKeys].flatMap((key) => findComponent(key, context) ?? []));
+  const components = new Set(
+    [...heldKeys].flatMap((key) => walkFrom(key, context)?.components.get(key) ?? []),
+  );
   return [...components]
     .flatMap(({ cycles }) => cycles.map(({ ids }) => ids.map(objectKey)))
     .flatMap((keys) => {
@@ -158,7 +191,11 @@ export function explainByOtherStacks(
   });
   const mustCheck =
     snapshot.foreign?.needsCheck === true ||
-    value.some(({ reason }, index) => reason !== blockers[index]?.reason);
+    value.some(
+      ({ reason, to }, index) =>
+        reason !== blockers[index]?.reason &&
+        snapshot.foreign?.find(objectKey(to))?.sharesCommit !== true,
+    );
   return { value, queries: mustCheck ? checkOtherStacks(item, context) : [] };
 }
 

@@ -130,6 +130,8 @@ export interface ForeignObjects {
 
 export interface ForeignObject {
   readonly stack: string;
+  /** Whether its stack gets the same commits as this one, and so cannot have missed a fetch. */
+  readonly sharesCommit: boolean;
   /** The edges that it waits for. */
   readonly edges: readonly Edge[];
   /** The version that it is going to run; `undefined` if that is unknown or secret. */

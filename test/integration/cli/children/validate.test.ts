@@ -55,14 +55,15 @@ test("a Stack document in a child's folder gets the advice to move it", async ()
   expect(await run("validate checkout")).toMatchObject({ stderr: expect.stringMatching(advice) });
 });
 
+function parent(children: object) {
+  const spec = {
+    source: { path: "values/db" },
+    children: { folders: ["/o/*/prod"], ...children },
+  };
+  return { "clusters/prod/envs.yaml": stackDocument("envs", spec) };
+}
+
 test("folders of one name are rejected until their children are named after the wildcard", async () => {
-  function parent(children: object) {
-    const spec = {
-      source: { path: "values/db" },
-      children: { folders: ["/o/*/prod"], ...children },
-    };
-    return { "clusters/prod/envs.yaml": stackDocument("envs", spec) };
-  }
   const files = { "o/a/prod/x.yaml": settings("a"), "o/b/prod/x.yaml": settings("b") };
   const before = await openCheckout({ ...files, ...parent({}) });
   expect((await before("validate checkout")).stderr).toContain("children.nameFrom: wildcard");

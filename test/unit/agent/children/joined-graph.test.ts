@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 
 const DB = "StatefulSet.apps/db/db";
@@ -107,6 +108,14 @@ test("objects that already run in a cycle still roll out", async () => {
   expect(["api/api", "db/db"].map(agent.tagOf)).toEqual(["1.2.0", "1.2.0"]);
 });
 
+test("a cycle through a cluster-scoped object holds its newcomer", async () => {
+  const metadata = { name: "shared", annotations: { "lockstep.dev/after": DB } };
+  const namespace = JSON.stringify({ apiVersion: "v1", kind: "Namespace", metadata });
+  const agent = await runFamily({ ...db("1.0.0"), "apps/infra/namespace.yaml": namespace });
+  await agent.release(db("1.1.0", "Namespace/shared"));
+  expect(agent.statusOf("db")?.cycles).toEqual([[DB, "Namespace/shared"]]);
+});
+
 test("one commit can reverse a dependency between children", async () => {
   const agent = await runFamily();
   await agent.release({ ...db("1.1.0", API), "apps/api/api.yaml": workload("api", "1.0.0") });
@@ -129,4 +138,15 @@ test("a missing target that another child has in Git is not said to be missing t
   const agent = await runFamily({ ...db("1.0.0", "ConfigMap/db/missing"), ...api("1.0.0") });
   const have = "it is in stack db, which has not created it";
   expect(agent.blockersOf("api")).toMatchObject([{ reason: "TargetNotFound", have }]);
+});
+
+test("top-level stacks see each other's versions too", async () => {
+  const agent = runFakeManager();
+  agent.repository("db").commit({ "db.yaml": workload("db", "1.0.0") });
+  agent.repository("api").commit(api("2.0.0"));
+  for (const name of ["api", "db"]) agent.cluster.namespaces.add(name);
+  await agent.install({ api: { namespace: "api" }, db: { namespace: "db" } });
+  await agent.clock.advance(10_000);
+  const blockers = [{ reason: "VersionUnsatisfiable" }];
+  expect(agent.statusOf("api")?.objects).toMatchObject([{ blockers }]);
 });
