@@ -42,7 +42,7 @@ import {
 import type { Execution } from "../apply/executor.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { digestContent, digestDeclarations, mayContainSecret } from "../source/revision-content.ts";
+import { digestDeclarations, mayContainSecret } from "../source/revision-content.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
@@ -131,14 +131,14 @@ export class RolloutRecorder {
   async recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void> {
     const { elector, source, state } = this.#deps;
     await this.#childRecordQueue(async () => {
-      const { desired, pins } = source;
+      const { desired, target } = source;
       function mayWrite(): boolean {
         return elector.isLeader && state.allowsWrites && source.isCurrent(desired?.revision ?? "");
       }
       if (desired === undefined || !mayWrite()) return;
       const { records } = this;
       const base = state.current?.content.rollouts;
-      const origin = this.#origin({ desired, isRollback: pins.isRollback });
+      const origin = this.#origin({ desired, isRollback: target.isRollback });
       if (!(await this.#beginsWithoutWrites(origin, childRollouts))) return;
       const rollouts = this.#serialize(await this.#beginAfterAncestors(records, origin));
       await state.write((newest) => (mayWrite() && newest.rollouts === base ? { rollouts } : {}));
@@ -234,15 +234,15 @@ export class RolloutRecorder {
   /** What is being rolled out, and what triggered it. */
   #origin({ desired, isRollback }: Pick<Snapshot, "desired" | "isRollback">): RolloutOrigin {
     const { digest } = this.#deps.setup.ports;
-    const { active, inputs, pins } = this.#deps.source;
+    const { active, inputs, loader, target } = this.#deps.source;
     const declarations =
       active?.declarations && this.#memos.call(digestDeclarations, active.declarations, digest);
     const revision: Omit<RolloutOrigin, "trigger"> = {
       commit: desired.revision,
       ...(inputs.activeId !== undefined && { inputs: inputs.activeId }),
       location: this.#location,
-      ...(pins.overrodeWindow && { overrodeWindow: true }),
-      content: this.#memos.call(digestContent, desired.manifests, digest),
+      ...(target.pin.overrodeWindow && { overrodeWindow: true }),
+      content: loader.digestContent(desired),
       ...(declarations !== undefined && { declarations }),
     };
     if (isRollback === true) return { trigger: "rollback", ...revision };

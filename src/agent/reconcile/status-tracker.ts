@@ -198,7 +198,7 @@ export class StatusTracker {
         ...(source.active?.warnings ?? []),
         ...planning.overrideWarnings,
         ...explainListForbidden(snapshot.listForbidden.keys()),
-        ...source.pins.warnings,
+        ...source.warnings,
         ...this.#configWarnings,
         ...staleWarnings,
         ...orphanWarnings,
@@ -242,7 +242,7 @@ export class StatusTracker {
       ...this.#describeProgress(rollout, isFullyObserved),
       ...this.#otherAgent,
       ...(suspendedInGit !== undefined && { suspendedInGit }),
-      ...source.pins.status,
+      ...source.target.status,
       ...this.#deps.failures.status,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
     };
@@ -255,14 +255,8 @@ export class StatusTracker {
   /** Whether nothing newer than this revision may be waiting, and no object had a slow request. */
   #isUpToDate(revision: string): boolean {
     const { planning, source } = this.#deps;
-    return (
-      !source.mayBeOutdatedUntilFetch(revision) &&
-      !source.pins.isBehind &&
-      !source.awaitsParentCommit &&
-      !source.chart.isProvisional &&
-      !planning.hasSlowObjects &&
-      source.isCurrent(revision)
-    );
+    const { freshness, revision: target } = source.target;
+    return freshness === "newest" && target?.commit === revision && !planning.hasSlowObjects;
   }
 
   /** Adds the other reasons to be out of sync: unmet health checks, hot-fixes, manual repairs. */
@@ -283,9 +277,9 @@ export class StatusTracker {
    * Until a revision has been chosen, they keep their restored values.
    */
   #withPins(status: StackStatus): StackStatus {
-    const { pins } = this.#deps.source;
+    const { status: pinFields } = this.#deps.source.target;
     const { rollback: _, window: __, heldAfterUpgrade: ___, ...otherFields } = status;
-    return pins.hasChosen ? { ...otherFields, ...pins.status } : status;
+    return pinFields === undefined ? status : { ...otherFields, ...pinFields };
   }
 
   /**
@@ -320,13 +314,11 @@ export class StatusTracker {
     const chart = source.chart.describe(source.inputs.activeOptions.helm.chart);
     const { release } = source.inputs;
     const fields = { ...(chart && { chart }), ...(release && { helmRevision: release.revision }) };
-    const awaitsRevision = source.isRendering || source.awaitsParentCommit;
-    if (awaitsRevision || source.chart.isProvisional || source.pins.isWindowDecisionPending) {
-      return { ...fields, reconciling: true };
-    }
+    const { freshness, kind } = source.target;
+    if (freshness === "deciding") return { ...fields, reconciling: true };
     // A new chart version needs no commit, so report the rollout as incomplete until it is applied.
     // Dependent stacks must wait for it.
-    if (!source.pins.isPinned && (chart?.pending !== undefined || source.chart.isUnresolved)) {
+    if (kind !== "pinned" && (chart?.pending !== undefined || source.chart.isUnresolved)) {
       return { ...fields, rollout: "incomplete" };
     }
     return isFullyObserved || rollout === "incomplete" ? { ...fields, rollout } : fields;

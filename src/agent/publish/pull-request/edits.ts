@@ -112,8 +112,9 @@ const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "
  */
 export async function planEdits(context: PullRequestContext): Promise<PlannedEdits | undefined> {
   const { pullRequestState } = context;
-  const { desired, pins, tip } = context.source;
-  if (desired === undefined || desired.revision !== tip || pins.isPinned) return undefined;
+  const { desired, target, tip } = context.source;
+  if (desired === undefined || desired.revision !== tip || target.kind === "pinned")
+    return undefined;
   const activeProposals = withoutDeclinedOrResolved(pullRequestState.proposals);
   const children = context.exchange.findEditableChildren(activeProposals);
   if (children === undefined) return undefined;
@@ -366,14 +367,14 @@ export function isUpToDate(context: PullRequestContext): boolean {
 }
 
 export function currentInputs(
-  { source: { desired, pins, tip }, reports, pullRequestState, exchange }: PullRequestContext,
+  { source: { desired, target, tip }, reports, pullRequestState, exchange }: PullRequestContext,
   resolvedIds: ReadonlySet<string> = new Set(),
 ): PullRequestInputs {
   const proposals = withoutDeclinedOrResolved(pullRequestState.proposals);
   const children = exchange.findEditableChildren(
     proposals.filter(({ drift }) => !resolvedIds.has(driftIdentity(drift))),
   );
-  const isAtTip = desired?.revision === tip && !pins.isPinned && children !== undefined;
+  const isAtTip = desired?.revision === tip && target.kind !== "pinned" && children !== undefined;
   return {
     revisionKey: isAtTip ? [tip, ...children.keys()].join(" ") : "",
     reportFiles: reports.files,

@@ -74,12 +74,19 @@ export function assessObstacles({
     const text = "no pass has compared the commit with the cluster; a request or a render is slow";
     return { kind: "blocked", obstacles: [{ text }] };
   }
-  const waitsForRollout = unfinishedObjects.some(({ blockers }) =>
-    blockers.some(isStackRollingOut),
+  return { kind: assessWait(status, unfinishedObjects) };
+}
+
+function assessWait(
+  status: StackStatus,
+  unfinishedObjects: readonly ObjectStatus[],
+): "progressing" | "waiting" | "unblocked" {
+  const isProgressing = unfinishedObjects.some(
+    (each) => isChanging(each) || each.blockers.some(isStackRollingOut),
   );
-  if (waitsForRollout || unfinishedObjects.some(isChanging)) return { kind: "progressing" };
+  if (isProgressing) return "progressing";
   const hasPendingPrunes = status.orphans.some(({ action }) => action !== "keep");
-  return { kind: hasPendingPrunes || waitsForChildRollbacks(status) ? "waiting" : "unblocked" };
+  return hasPendingPrunes || waitsForChildRollbacks(status) ? "waiting" : "unblocked";
 }
 
 function waitsForChildRollbacks(status: StackStatus): boolean {
