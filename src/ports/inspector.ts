@@ -22,6 +22,8 @@ export interface ClusterInspector {
   /** Checks the server's version, as every write does. Throws only `cluster-too-old`. */
   requireSupportedVersion(): Promise<void>;
   listResources(): Promise<readonly ResourceNames[]>;
+  /** Like `kubectl auth whoami`. `undefined` if the server does not say. */
+  findUser(): Promise<string | undefined>;
   /** Like `kubectl auth can-i`: for the connection's own user, or by impersonating `user`. */
   isAllowed(permission: Permission, user: string | undefined): Promise<boolean>;
 }

@@ -1,4 +1,5 @@
 import { maskCredentials } from "../../core/model/base/masking.ts";
+import { textAt } from "../../core/model/object/json.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
@@ -111,6 +112,8 @@ function secretsOf({ headers, tls }: Credentials): readonly string[] {
   return [value, login.replace(/^[^:]*:/, ""), String(tls.key ?? "")];
 }
 
+const USER_REVIEWS_PATH = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
+
 function createInspector(
   client: ApiClient,
   version: ServerVersion,
@@ -121,6 +124,11 @@ function createInspector(
     ...connection,
     requireSupportedVersion: async () => version.requireSupported(),
     listResources: async () => (await discovery.all()).kinds,
+    async findUser() {
+      const body = { apiVersion: "authentication.k8s.io/v1", kind: "SelfSubjectReview" };
+      const response = await client.send({ method: "POST", path: USER_REVIEWS_PATH, body });
+      return textAt(response.body, "status", "userInfo", "username");
+    },
     isAllowed: async (permission, user) =>
       reviewAccess(user === undefined ? client : client.impersonating(user), permission),
   };

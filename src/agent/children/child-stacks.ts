@@ -15,7 +15,7 @@ import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import type { ChildRollout, RolloutStart } from "../../core/report/history/children.ts";
+import type { RolloutStart } from "../../core/report/history/children.ts";
 import {
   type ChildState,
   childStateOf,
@@ -311,20 +311,12 @@ export class ChildStacks {
   }
 
   /**
-   * The children that are included in a parent's rollouts. For a child that another replica leads,
-   * `newest` is the rollout that the other replica stored.
+   * The children that follow a parent's rollouts. One that a trailer has released from the parent's window
+   * is ahead of them.
    */
-  listRolloutChildren(parent: StackConfig): readonly ChildRollout[] {
-    const { stacks = [] } = this.#tree.children.get(parent.name) ?? {};
-    const { released } = this.#lookup.recordOf(parent.name);
-    return stacks
-      .filter((each) => !["observe", "off"].includes(each.mode) && !released.has(each.name))
-      .flatMap(({ name, parent: { sharesCommit } }) => {
-        const child = this.#findRunningStack(name);
-        if (!sharesCommit && child === undefined && !this.#lookup.isInTransition(name)) return [];
-        const status = child?.state.current && currentStatusOf(child);
-        return { name, hasOwnSource: !sharesCommit, status, newest: child?.rollouts.records[0] };
-      });
+  listFollowers({ name }: StackConfig): readonly StackConfig[] {
+    const { released } = this.#lookup.recordOf(name);
+    return this.#tree.children.get(name)?.stacks.filter((each) => !released.has(each.name)) ?? [];
   }
 
   /**
@@ -440,7 +432,7 @@ export class ChildStacks {
  * The child's status, or `undefined` if it comes from a pass that began before the child's newest commit or
  * manual sync.
  */
-function currentStatusOf(child: RunningStack): StackStatus | undefined {
+export function currentStatusOf(child: RunningStack): StackStatus | undefined {
   return child.status.tip === child.source.tip && !statusPredatesSync(child)
     ? child.status
     : undefined;

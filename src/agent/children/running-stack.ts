@@ -36,6 +36,7 @@ export interface RunningStack {
   readonly rollouts: {
     /** Newest first. */
     readonly records: readonly RolloutRecord[];
+    readonly lastChange: { readonly commit: string | undefined };
     recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void>;
   };
   readonly status: StackStatus;

@@ -1,5 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { leaseNameOf } from "../../core/config/children/lease-name.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
 import { assessAgentLiveness } from "../../core/plan/inventory/agent-liveness.ts";
@@ -11,11 +12,13 @@ import {
 } from "../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withParentStatus } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { inheritSuspension, withSuspension } from "../../core/report/status/suspension.ts";
 import { withVerdict } from "../../core/report/verdict/assessment.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
+import { readStoredStatus } from "../state/stored-status.ts";
 
 /**
  * Reads the stored status, and adds `watch`: whether an agent is keeping the status current.
@@ -103,4 +106,34 @@ export async function readChildStatuses(
     statuses.push({ ...withSuspension(status, suspended), watch });
   }
   return statuses;
+}
+
+/**
+ * Corrects the stored statuses of a stack and its descendants by those of their ancestors.
+ * @param statuses The status of `stack`, then each descendant after its parent.
+ */
+export async function withAncestorStatuses(
+  { setup }: Reconciler,
+  statuses: readonly StackStatus[],
+  configs: readonly StackConfig[],
+): Promise<readonly StackStatus[]> {
+  const ancestors = await Promise.all(
+    (setup.config.parent?.lineage ?? []).map(async (name) =>
+      // A team may have access to the state of its own stack only.
+      readStoredStatus(setup, name).catch((error: unknown) => {
+        if (error instanceof ClusterError && error.code === "forbidden") return undefined;
+        throw error;
+      }),
+    ),
+  );
+  const links = new Map(
+    [...setup.stacks.current.all, ...configs].map(({ name, parent }) => [name, parent]),
+  );
+  const byName = new Map<string, StackStatus>();
+  for (const status of [...ancestors.flatMap((each) => each?.status ?? []), ...statuses]) {
+    const parent = byName.get(status.parent ?? "");
+    const sharesCommit = links.get(status.name)?.sharesCommit === true;
+    byName.set(status.name, parent ? withParentStatus(status, parent, sharesCommit) : status);
+  }
+  return statuses.map((each) => byName.get(each.name) ?? each);
 }

@@ -1,7 +1,18 @@
 import { LRUCache } from "lru-cache";
 import { ForgeError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import { describeCommitStatuses } from "../../core/report/messages/commit-status.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import {
+  type ChildRollout,
+  findChangedDescendants,
+  listDescendants,
+} from "../../core/report/history/children.ts";
+import {
+  type CommitState,
+  describeCommitStatuses,
+  describeEarlierCommit,
+} from "../../core/report/history/commit-status.ts";
 import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
@@ -24,13 +35,22 @@ const UPDATES_MAX = 100;
 /** The number of commits whose last status is remembered. */
 const COMMITS_MAX = 20;
 
-type Context = Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "errors">;
+interface Context extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "errors"> {
+  readonly rollouts: {
+    readonly records: readonly RolloutRecord[];
+    readonly children: readonly ChildRollout[];
+  };
+}
+
+type DesiredStatus = PostedStatus & Pick<CommitState, "child">;
 
 interface TrackedCommit {
   readonly commit: string;
   /** What the forge shows. */
   postedStatus: PostedStatus | "unknown" | "none";
   postCount: number;
+  /** The children that it last waited for as the active commit, if it waited for nothing else. */
+  awaitedChildren?: readonly string[] | undefined;
   /** States that the forge will not accept for this commit. */
   readonly rejectedStates: Set<PostedStatus["state"]>;
   /** The earliest time for the next progress update. */
@@ -40,7 +60,7 @@ interface TrackedCommit {
 
 interface Update {
   readonly trackedCommit: TrackedCommit;
-  readonly desiredStatus: PostedStatus;
+  readonly desiredStatus: DesiredStatus;
   readonly dueAtMs: number;
 }
 
@@ -103,29 +123,32 @@ export class CommitStatusPublisher {
     this.#timer.stop();
   }
 
-  #track(commit: string): void {
-    if (this.#commits.get(commit) !== undefined) return;
-    this.#commits.set(commit, {
+  #track(commit: string): TrackedCommit {
+    const trackedCommit = this.#commits.get(commit) ?? {
       commit,
       postedStatus: "unknown",
       postCount: 0,
       rejectedStates: new Set(),
       nextUpdateAtMs: 0,
       retryAtMs: 0,
-    });
+    };
+    this.#commits.set(commit, trackedCommit);
+    return trackedCommit;
   }
 
   #findUpdates(forge: ForgePort): readonly Update[] {
     const status = this.#context.currentStatus();
-    const currentStatuses = describeCommitStatuses(status, forge.limits.description);
-    for (const { commit } of currentStatuses) this.#track(commit);
-    const supersededStatus: PostedStatus | undefined =
-      status.revision === ""
-        ? undefined
-        : { state: "superseded", description: `superseded by ${shortCommit(status.revision)}` };
+    const { children, records } = this.#context.rollouts;
+    const lengthMax = forge.limits.description;
+    const changed = findChangedDescendants(children, [status.revision], records);
+    const currentStatuses = describeCommitStatuses(status, lengthMax, changed);
+    for (const each of currentStatuses)
+      this.#track(each.commit).awaitedChildren = each.awaitedChildren;
     return [...this.#commits.values()].toReversed().flatMap((trackedCommit) => {
       const desiredStatus =
-        currentStatuses.find(({ commit }) => commit === trackedCommit.commit) ?? supersededStatus;
+        currentStatuses.find(({ commit }) => commit === trackedCommit.commit) ??
+        followChildren(trackedCommit, children, status, lengthMax) ??
+        describeSuperseded(trackedCommit.commit, status);
       if (desiredStatus === undefined) return [];
       const dueAtMs = findDueTime(trackedCommit, desiredStatus);
       return dueAtMs === undefined ? [] : [{ trackedCommit, desiredStatus, dueAtMs }];
@@ -134,10 +157,10 @@ export class CommitStatusPublisher {
 
   /** Sends one request: a read if the forge's status is unknown, and otherwise the update. */
   async #deliver(forge: ForgePort, { trackedCommit, desiredStatus }: Update): Promise<void> {
-    const { clusterName, config, mask, ports } = this.#context.setup;
+    const { clusterName, config, mask, pageUrl, ports } = this.#context.setup;
     const context = `lockstep/${clusterName}/${config.name}`;
     const { commit, postedStatus } = trackedCommit;
-    const { state, description } = desiredStatus;
+    const { state, description, child = config.name } = desiredStatus;
     try {
       if (postedStatus === "unknown") {
         trackedCommit.postedStatus = (await forge.findCommitStatus(commit, context)) ?? "none";
@@ -149,6 +172,7 @@ export class CommitStatusPublisher {
         context,
         state,
         description: mask.apply(description),
+        ...(state === "failure" && { url: `${pageUrl}/stacks/${child}` }),
         branch: config.source.branch,
       });
       trackedCommit.postedStatus = desiredStatus;
@@ -166,6 +190,32 @@ export class CommitStatusPublisher {
       this.#rateLimitedUntilMs = error.retryAtMs ?? 0;
     }
   }
+}
+
+/** A later commit for other stacks does not supersede one whose children are still rolling it out. */
+function followChildren(
+  { awaitedChildren = [], commit, postedStatus }: TrackedCommit,
+  children: readonly ChildRollout[],
+  status: StackStatus,
+  lengthMax: number,
+): DesiredStatus | undefined {
+  const posted = typeof postedStatus === "string" ? undefined : postedStatus;
+  if (posted?.state === "success" || awaitedChildren.length === 0) return undefined;
+  const names = new Set(awaitedChildren);
+  const awaited = listDescendants(children).filter(
+    ({ changedBy = commit, name }) => names.has(name) && changedBy === commit,
+  );
+  if (awaited.length < names.size) return undefined;
+  const next = describeEarlierCommit(status, lengthMax, { commit, changed: awaited });
+  // The description also counts other children, whose progress is no news for this commit.
+  return next.state === posted?.state ? posted : next;
+}
+
+/** The newest commit replaces it, even if a window holds that one. */
+function describeSuperseded(commit: string, status: StackStatus): DesiredStatus | undefined {
+  const newest = status.tip || status.revision;
+  if (newest === "" || newest === commit) return undefined;
+  return { state: "superseded", description: `superseded by ${shortCommit(newest)}` };
 }
 
 /** When the next update is due, or `undefined` if the forge needs none. */

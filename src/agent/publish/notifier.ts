@@ -172,8 +172,10 @@ export class Notifier {
     const ancestorErrors = (setup.config.parent?.lineage ?? []).flatMap(
       (name) => registry.get(name)?.status.refusals.filter(({ id }) => id === "") ?? [],
     );
+    // For a child with its own source, `lastChange` names a commit of another repository.
+    const { lastChange: _, ...statusOfOwnSource } = status;
     return {
-      status,
+      status: setup.config.parent?.sharesCommit === true ? status : statusOfOwnSource,
       suspension: activeSuspension(state.current?.content, nowMs),
       rollouts: rollouts.records,
       isAutomaticRollbackOn: setup.config.onFailure?.rollback === true,

@@ -156,13 +156,13 @@ export class Reconciler {
       planner: overrides.planner ?? new Planner(),
     });
     this.executor = new Executor(setup, deps);
-    this.rollouts = new RolloutRecorder({ ...deps, children: registry.children });
+    this.rollouts = new RolloutRecorder(deps);
     const { executor, hotfixes, planning, rollouts } = this;
 
     this.promoter = new Promoter(deps);
     this.reports = new ReportPublisher({ ...deps, rollouts });
     this.pullRequests = new PullRequestPublisher(deps, this.reports);
-    this.commitStatuses = new CommitStatusPublisher(deps);
+    this.commitStatuses = new CommitStatusPublisher({ ...deps, rollouts });
     this.failures = new FailureResponder(this, registry);
     this.notifier = new Notifier({ ...deps, rollouts, failures: this.failures });
     const { commitStatuses, notifier, promoter, pullRequests, reports } = this;
@@ -503,6 +503,7 @@ export class Reconciler {
     for (let attempt = 1; ; attempt += 1) {
       await source.activate();
       if (isLeader() && (await source.reviewRollback(isLeader))) await source.activate();
+      await this.rollouts.lastChange.update();
       if (source.active === undefined) return undefined;
       const planned = await planning.plan(source.active, {
         mayWrite: isLeader() && state.allowsWrites,

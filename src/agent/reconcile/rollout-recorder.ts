@@ -13,11 +13,14 @@ import type { StoredState } from "../../core/plan/inventory/state-config-map.ts"
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import { isGoodRollout, type RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
+  type ChildRollout,
+  findChangedDescendants,
   findChildChanges,
   findChildRollouts,
+  listDescendants,
   listSameSourceRollouts,
   type RolloutStart,
   withChildProgress,
@@ -40,12 +43,13 @@ import {
   type RolloutOrigin,
 } from "../../core/report/history/transitions.ts";
 import type { Execution } from "../apply/executor.ts";
-import type { ChildStacks } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { digestDeclarations, mayContainSecret } from "../source/revision-content.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
+import { listChildRollouts, type RolloutRegistry } from "./child-rollouts.ts";
+import { LastChange } from "./last-change.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 
 type Records = readonly RolloutRecord[];
@@ -55,7 +59,7 @@ interface Deps {
   readonly source: SourceTracker;
   readonly state: Pick<StateStore, "allowsWrites" | "current" | "suspension" | "write">;
   readonly elector: Pick<LeaderElector, "isLeader">;
-  readonly children: Pick<ChildStacks, "listRolloutChildren" | "recordAncestorRollouts">;
+  readonly registry: RolloutRegistry;
 }
 
 /**
@@ -64,6 +68,7 @@ interface Deps {
  * status write.
  */
 export class RolloutRecorder {
+  readonly lastChange: LastChange;
   readonly #deps: Deps;
   #parsed: { readonly text: string; readonly records: Records } = { text: "", records: [] };
   /** A history that is not stored yet. It is valid only while the stored history equals `base`. */
@@ -75,6 +80,11 @@ export class RolloutRecorder {
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.lastChange = new LastChange(deps);
+  }
+
+  get children(): readonly ChildRollout[] {
+    return listChildRollouts(this.#deps.setup.config, this.records, this.#deps.registry);
   }
 
   /** The rollouts, newest first, including any outcome that is not stored yet. */
@@ -92,13 +102,13 @@ export class RolloutRecorder {
 
   restore(status: StackStatus | undefined): void {
     this.#unstored = undefined;
+    this.lastChange.restore(status);
     this.#rolledOutCommit = status && rolloutOf(status) === "complete" ? status.revision : "";
   }
 
   /** The history to store before the plan's steps, or `undefined` if it is unchanged. */
   async prepare({ plan, snapshot }: PlannedPass): Promise<string | undefined> {
-    const { records } = this;
-    const children = this.#deps.children.listRolloutChildren(this.#deps.setup.config);
+    const { children, records } = this;
     const ownChanges = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
     const mayBeginWithoutWrites =
       snapshot.isRollback === true ||
@@ -170,20 +180,23 @@ export class RolloutRecorder {
     execution: Execution,
     status: StackStatus,
   ): Promise<void> {
-    const { children, setup, source, state } = this.#deps;
+    const { source, state } = this.#deps;
     if (state.current === undefined || state.suspension !== undefined) return;
     if (status.otherAgent !== undefined || !source.isCurrent(status.revision)) return;
     const { rollouts: base = "" } = state.current.content;
     const { records } = this;
-    if (records[0]?.outcome === "succeeded") {
+    if (isGoodRollout(records[0])) {
       if (status.rollout === "complete") this.#rolledOutCommit = status.revision;
       return;
     }
-    const progress = withChildProgress(
-      this.#withFirstFailure(assessProgress(status, execution.results), records),
-      children.listRolloutChildren(setup.config),
-      records,
-    );
+    const { children } = this;
+    const ownProgress = this.#withFirstFailure(assessProgress(status, execution.results), records);
+    const commits = [records[0]?.commit ?? status.revision, status.revision];
+    const changed = findChangedDescendants(children, commits, records);
+    const progress = {
+      ...withChildProgress(ownProgress, changed),
+      isPartial: !withChildProgress(ownProgress, listDescendants(children)).isDone,
+    };
     const currentRecords = await this.#findRecordsToEnd(records, snapshot, progress);
     if (currentRecords === undefined) return;
     if (progress.isDone) this.#rolledOutCommit = status.revision;
@@ -210,23 +223,22 @@ export class RolloutRecorder {
   /**
    * Returns the history with the active revision's rollout first, or `undefined` if no rollout
    * ends. A revision that is complete without any write gets a record only if it is the stack's
-   * first, or follows a rollout that did not succeed.
+   * first, or follows a rollout that was not good.
    */
   async #findRecordsToEnd(
     records: Records,
     snapshot: Snapshot,
-    { isDone, cause }: RolloutProgress,
+    { isDone, isPartial, cause }: RolloutProgress & { readonly isPartial: boolean },
   ): Promise<Records | undefined> {
-    const { children, setup } = this.#deps;
+    const { setup } = this.#deps;
     const [newest] = records;
     if (!isDone && (cause === undefined || newest?.outcome !== "in-progress")) return undefined;
     const origin = this.#origin(snapshot);
     // A commit that repairs a child leaves the parent's content unchanged, so compare commits
     // instead.
-    const mayBeRepair =
-      newest?.outcome === "failed" && children.listRolloutChildren(setup.config).length > 0;
+    const mayBeRepair = newest?.outcome !== "in-progress" && this.children.length > 0;
     if (mayBeRepair ? isRolloutOf(newest, origin) : hasSameContent(newest, origin)) return records;
-    if (!isDone || ["observe", "off"].includes(setup.config.mode)) return undefined;
+    if (isPartial || ["observe", "off"].includes(setup.config.mode)) return undefined;
     // The trigger `found` means that the cluster already matched Git when the history began.
     return this.#begin(records, newest === undefined ? { ...origin, trigger: "found" } : origin);
   }
@@ -288,8 +300,8 @@ export class RolloutRecorder {
   }
 
   async #beginAfterAncestors(records: Records, origin: RolloutOrigin): Promise<Records> {
-    const { children, setup } = this.#deps;
-    await children.recordAncestorRollouts(setup.config, { ...origin, start: this.#now });
+    const { registry, setup } = this.#deps;
+    await registry.children.recordAncestorRollouts(setup.config, { ...origin, start: this.#now });
     return this.#begin(records, origin);
   }
 
@@ -303,7 +315,12 @@ export class RolloutRecorder {
             if (!(error instanceof SourceError)) throw error;
             return { message: source.active?.message ?? "", author: "" };
           });
-    return beginRollout(records, { ...origin, message, author, now: this.#now }, this.#mask);
+    const rollback = origin.trigger === "rollback" ? source.target.pin.rollback : undefined;
+    return beginRollout(
+      records,
+      { ...origin, message, author, rollback, now: this.#now },
+      this.#mask,
+    );
   }
 
   #serialize(records: Records): string {

@@ -43,7 +43,7 @@ interface Deps {
   >;
   readonly hotfixes: Pick<HotfixTracker, "status">;
   readonly failures: Pick<FailureResponder, "status">;
-  readonly rollouts: Pick<RolloutRecorder, "withManualRepairs">;
+  readonly rollouts: Pick<RolloutRecorder, "lastChange" | "withManualRepairs">;
   readonly promoter: Pick<Promoter, "status">;
   readonly pullRequests: Pick<PullRequestPublisher, "pullRequestState">;
 }
@@ -112,7 +112,11 @@ export class StatusTracker {
     const own = this.#own;
     const { parent } = setup.config;
     const summary = this.#children.summarize(setup.config);
-    const statusWithParent = parent === undefined ? own : { ...own, parent: parent.name };
+    const lastChange = this.#deps.rollouts.lastChange.status;
+    const statusWithParent =
+      parent === undefined
+        ? own
+        : { ...own, parent: parent.name, ...(lastChange && { lastChange }) };
     const statusWithChildren =
       summary === undefined ? statusWithParent : withChildren(statusWithParent, summary);
     const status =
@@ -129,7 +133,14 @@ export class StatusTracker {
 
   /** Restores a stored status, so that each condition keeps its start time. */
   restore(status: StackStatus): void {
-    const { rollout: _, children: __, parent: ___, removed: ____, ...storedFields } = status;
+    const {
+      rollout: _,
+      children: __,
+      parent: ___,
+      removed: ____,
+      lastChange: _____,
+      ...storedFields
+    } = status;
     const { setup, state } = this.#deps;
     this.#lastComparedAt =
       status.notEnforcing?.lastSeenAt ?? lastWriteTimeOf(state.current?.live, setup.rules.manager);

@@ -8,6 +8,7 @@ import {
   type StackConfig,
 } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
+import { urlOfListener } from "../../core/config/values/network.ts";
 import { compileManagerPattern } from "../../core/drift/ownership/rules/field-managers.ts";
 import type { ProposalRules } from "../../core/drift/proposals/tracking.ts";
 import type { IgnoreRule } from "../../core/drift/unmanaged/unmanaged-path.ts";
@@ -87,6 +88,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly config: StackConfig;
   readonly rules: StackRules & { readonly health: LazyHealthRules };
   readonly clusterName: string;
+  /** Where users open the status page. */
+  readonly pageUrl: string;
   readonly agentNamespace: string;
   readonly concurrency: number;
   /** The state ConfigMap. */
@@ -223,6 +226,7 @@ export function createSetup(
       proposalMs: stack.reports.proposalMs,
     },
     clusterName: config.cluster.name,
+    pageUrl: config.agent.pageUrl ?? urlOfListener(config.agent.page),
     agentNamespace: config.agent.namespace,
     concurrency: config.agent.concurrency,
     version: options.version,

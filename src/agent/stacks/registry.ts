@@ -31,6 +31,7 @@ export interface RegisteredStack
     | "lastSeenTip"
     | "wantedCommit"
     | "tipRevision"
+    | "target"
     | "pins"
     | "active"
     | "isTipRejected"

@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { StackManager } from "../../agent/manager/manager.ts";
 import type { PassOutcome, Reconciler } from "../../agent/reconcile/reconciler.ts";
-import type { AgentConfig, ListenAddress, StackConfig } from "../../core/config/agent-config.ts";
+import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
+import { urlOfListener } from "../../core/config/values/network.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import { reportPaths } from "../../core/report/plan.ts";
@@ -187,13 +188,10 @@ function logSource({ name, source }: StackConfig, { log }: CommandContext): void
 }
 
 function logAddresses(config: AgentConfig, { log }: CommandContext): void {
-  log.info(`status page at ${urlOf(config.agent.page)}`);
+  log.info(`status page at ${urlOfListener(config.agent.page)}`);
   const { hooks } = config.agent;
-  if (hooks !== undefined) log.info(`listening for webhooks at ${urlOf(hooks.listen)}/hooks/git`);
-}
-
-function urlOf({ host, port }: ListenAddress): string {
-  return `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
+  if (hooks !== undefined)
+    log.info(`listening for webhooks at ${urlOfListener(hooks.listen)}/hooks/git`);
 }
 
 /** The commands to try once the example is in sync. */
@@ -206,7 +204,13 @@ function renderExampleHint(
   const { branch, path } = stack.reports;
   const report = reportPaths({ path, cluster: config.cluster.name, stack: stack.name }).markdown;
   return paintLines(
-    exampleHintLines({ kubeconfig, repository, pageUrl: urlOf(config.agent.page), branch, report }),
+    exampleHintLines({
+      kubeconfig,
+      repository,
+      pageUrl: urlOfListener(config.agent.page),
+      branch,
+      report,
+    }),
     context.stderr.palette,
   );
 }

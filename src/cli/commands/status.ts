@@ -1,4 +1,8 @@
-import { readChildStatuses, readStatusWithLiveness } from "../../agent/operations/status.ts";
+import {
+  readChildStatuses,
+  readStatusWithLiveness,
+  withAncestorStatuses,
+} from "../../agent/operations/status.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { findClosedWindow } from "../../agent/source/window-hold.ts";
 import { isRemoteUrl } from "../../core/config/git/address.ts";
@@ -63,7 +67,11 @@ export async function readStatuses(
         return live !== undefined && descendsFrom(config, status.name) ? [{ config, live }] : [];
       });
       const windowFields = findClosedWindow(stack.setup, calendar);
-      return [{ ...status, ...windowFields }, ...(await readChildStatuses(stack, children))];
+      const statuses = [
+        { ...status, ...windowFields },
+        ...(await readChildStatuses(stack, children)),
+      ];
+      return withAncestorStatuses(stack, statuses, loaded.stacks);
     },
   );
   return withLaggingChildren(statusesPerTopmostStack.flat());

@@ -5,6 +5,7 @@ import type {
   StackHistory,
 } from "../../core/report/documents/history-document.ts";
 import {
+  authorOf,
   describeDuration,
   describeOutcome,
   describeVersionChange,
@@ -112,15 +113,17 @@ function cellsOf(rollout: ListedRollout): readonly string[] {
     describeOutcome(rollout),
     describeDuration(rollout),
     shortCommit(rollout.commit),
-    truncate(rollout.author, AUTHOR_LENGTH_MAX),
+    truncate(authorOf(rollout), AUTHOR_LENGTH_MAX),
     rollout.subject,
   ];
 }
 
 function listDetails(rollout: ListedRollout): readonly Line[] {
-  const { cause, compareUrl, held = [], outcome, versions } = rollout;
+  const { cause, compareUrl, held = [], outcome, reason, requestedBy = "", versions } = rollout;
   const changes = truncateList(versions.map((each) => `${each.id} ${describeVersionChange(each)}`));
   const lines: readonly (Line | false)[] = [
+    requestedBy.length > AUTHOR_LENGTH_MAX && [`requested by: ${requestedBy}`],
+    reason !== undefined && [`reason: ${reason}`],
     ...changes.map((text): Line => [{ text, tone: "faint" }]),
     cause !== undefined && [{ text: "cause", tone: "bad" }, `: ${cause}`],
     held.length > 0 && [{ text: "held", tone: "wait" }, `: ${truncateList(held).join(", ")}`],

@@ -18,7 +18,7 @@ import { maxTextWidth, padText } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 import { overflowNotice } from "./findings.ts";
-import { renderStatus, statusAgeText } from "./report.ts";
+import { adviseOnUnwatched, renderStatus, statusAgeText } from "./report.ts";
 import { findingLine } from "./summary.ts";
 
 /** Each group's colour, and the maximum number of its stacks to list. */
@@ -93,13 +93,14 @@ function warnOfStaleStatuses(
   stacks: readonly StackStatus[],
   state: Exclude<WatchStatus["state"], "watched">,
 ): readonly Line[] {
-  const names = stacks.filter(({ watch }) => watch?.state === state).map(({ name }) => name);
+  const staleStacks = stacks.filter(({ watch }) => watch?.state === state);
+  const names = staleStacks.map(({ name }) => name);
   if (names.length === 0) return [];
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
   const subject = `${countText(names.length, "stack")} (${names.slice(0, NAMES_MAX).join(", ")}${more})`;
   const text =
     state === "unwatched"
-      ? `no agent holds the Lease of ${subject}: the status may be stale, and drift is not being reverted; start one with lockstep run`
+      ? `no agent holds the Lease of ${subject}: the status may be stale, and drift is not being reverted; ${adviseOnUnwatched(staleStacks.map(({ watch }) => watch))}`
       : `cannot read the Lease of ${subject}, so the status may be stale; check your access to Leases`;
   return [findingLine("unwatched", text, "wait")];
 }

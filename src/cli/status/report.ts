@@ -55,6 +55,13 @@ export function statusAgeText({ watch }: Pick<StackStatus, "watch">, nowMs: numb
   return age === "" ? "" : `, as of ${age} ago`;
 }
 
+/** What to do about stacks whose Lease nobody holds. */
+export function adviseOnUnwatched(watches: readonly StackStatus["watch"][]): string {
+  return watches.every((each) => each?.ancestorHolder !== undefined)
+    ? "an agent runs the parent, so see the parent's status"
+    : "start one with lockstep run";
+}
+
 /** Warns if no agent keeps the status current, or if that is unknown. */
 function listUnwatchedWarning({ watch }: Pick<StackStatus, "watch">): readonly Line[] {
   switch (watch?.state) {
@@ -62,8 +69,7 @@ function listUnwatchedWarning({ watch }: Pick<StackStatus, "watch">): readonly L
     case "watched":
       return [];
     case "unwatched": {
-      const text =
-        "no agent holds the stack's Lease: this status may be stale, and drift is not being reverted; start one with lockstep run";
+      const text = `no agent holds the stack's Lease: this status may be stale, and drift is not being reverted; ${adviseOnUnwatched([watch])}`;
       return [findingLine("unwatched", text, "wait")];
     }
     case "unknown": {

@@ -1,5 +1,6 @@
 import { countText } from "../../core/model/base/text.ts";
 import { readablePath } from "../../core/model/object/pointer.ts";
+import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import { findDriftTime } from "../../core/report/documents/drift-entries.ts";
 import {
   DRIFTS_KEPT_MAX,
@@ -9,7 +10,7 @@ import {
   type RestartStatus,
   type StackStatus,
 } from "../../core/report/documents/status-document.ts";
-import { isOpenDrift } from "../../core/report/documents/status-predicates.ts";
+import { isOpenDrift, isStackOff } from "../../core/report/documents/status-predicates.ts";
 import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
 import {
   ALLOW_HINT,
@@ -108,19 +109,32 @@ function renderPromotion({ promotion }: StackStatus): readonly PageNode[] {
 
 /** Shows present and recently reverted drift. Older reverts are collapsed. */
 function renderDrifts(context: StackContext): PageNode | undefined {
-  const { drift, objects } = context.stack.status;
+  const { drift } = context.stack.status;
   const revertedDrift = drift.filter(({ action }) => action === "reverted");
   const collapsedDrift = new Set(revertedDrift.slice(REVERTED_MAX));
   const expandedDrift = drift.filter((each) => !collapsedDrift.has(each));
   return renderList(context, "Drift", {
     entries: expandedDrift.map((each) => renderDrift(each, context)),
-    emptyText: objects.length === 0 ? "" : "No drift detected.",
+    emptyText: explainNoDrift(context.stack.status),
     collapsed: [...collapsedDrift].map((each) => renderDrift(each, context)),
     note:
       revertedDrift.length === 0
         ? ""
         : `Reverted drift stays in this list until ${DRIFTS_KEPT_MAX} newer entries replace it. If the status is too large for the state ConfigMap, this history is not stored and is lost on restart.`,
   });
+}
+
+/** Only a pass that compared every object shows that there is no drift. */
+function explainNoDrift(status: StackStatus): string {
+  const { children, notEnforcing, objects } = status;
+  if (objects.length === 0 || isStackOff(status)) return "";
+  const rollout = rolloutOf(status);
+  if (notEnforcing !== undefined || rollout === undefined) return "Drift is unknown.";
+  // An unfinished rollout is reported even if some objects could not be compared.
+  if (rollout === "incomplete") return "";
+  return (children?.total ?? 0) > 0
+    ? "No drift detected in its own objects."
+    : "No drift detected.";
 }
 
 interface FindingList {

@@ -6,6 +6,7 @@ import {
 } from "../../core/report/documents/rollout-record.ts";
 import { compareUrl, pullRequestUrl } from "../../core/report/messages/forge-urls.ts";
 import {
+  authorOf,
   describeDuration,
   describeOutcome,
   describeVersionChange,
@@ -112,17 +113,19 @@ function renderEntry(entry: Entry, context: StackContext): PageNode {
 }
 
 function renderFacts({ record, previous }: Entry, stack: PageStack): PageNode {
-  const { author, start, trigger } = record;
+  const { reason, start, trigger } = record;
+  const author = trigger === "inputs" ? "" : authorOf(record);
   const duration = describeDuration(record);
   const comparison = findCommitRange(record, previous);
-  // The commit's author and pull request did not cause a rollback or a change of inputs, so they
-  // are omitted there. `found` means that the stack was already in sync when the history began.
+  // The commit's pull request did not cause a rollback or a change of inputs, so it
+  // is omitted there. `found` means that the stack was already in sync when the history began.
   const showsCommitDetails = trigger === "commit" || trigger === "found";
   const pullRequest = showsCommitDetails ? pullRequestNumberOf(record) : undefined;
   return entryDetails(
     element("span", { class: "tag" }, describeOutcome(record)),
     element("span", {}, timeElement(start), " ago"),
-    showsCommitDetails && author !== "" ? element("span", {}, `by ${author}`) : undefined,
+    author === "" ? undefined : element("span", {}, `by ${author}`),
+    reason === undefined ? undefined : element("span", {}, reason),
     duration === "" ? undefined : element("span", {}, `took ${duration}`),
     comparison &&
       link(

@@ -102,6 +102,7 @@ export async function runFakeCommand(
       findServerAndContext: async () => ({ server: "https://cluster.example", context: "staging" }),
       requireSupportedVersion: async () => undefined,
       listResources: async () => RESOURCES,
+      findUser: async () => "alice",
       isAllowed: async () => true,
     }),
     temporaryFolder: async () => "/unused",

@@ -78,6 +78,7 @@ async function rollBack(
     current: parseRollback(content.rollback),
     to: command.to,
     reason: command.reason,
+    requestedBy: command.isDryRun ? undefined : await (await context.inspect(config)).findUser(),
     nowMs: context.now(),
     comparesContent: !declaresChildren(stack.setup.config),
   };

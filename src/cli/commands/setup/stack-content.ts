@@ -23,6 +23,7 @@ import {
 } from "../../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../../core/plan/inventory/stored-rollback.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import { isGoodRollout } from "../../../core/report/documents/rollout-record.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
 import type { ChildRef } from "../../context/children/declared.ts";
@@ -141,7 +142,7 @@ function findChildWithOwnSource(
 
 function findRollbackCommit(state: StoredState | undefined): string | undefined {
   const records = parseRollouts(state?.rollouts);
-  const lastGood = records[0]?.outcome === "succeeded" ? undefined : findLastGood(records);
+  const lastGood = isGoodRollout(records[0]) ? undefined : findLastGood(records);
   return parseRollback(state?.rollback)?.to ?? lastGood?.commit;
 }
 

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { DEFAULTS } from "../values/defaults.ts";
 import { checkDuration } from "../values/duration.ts";
+import { checkPageUrl } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { section, text, wholeNumber } from "./fields.ts";
 
@@ -67,6 +68,9 @@ export const agentConfig = section({
       "Directory for disposable clones and caches, and for the embedded cluster's only copy of its data.",
     ),
   page: listenAddress(DEFAULTS.page).describe("Address of the status page and `/status.json`."),
+  pageUrl: text(checkPageUrl)
+    .optional()
+    .describe("URL at which users open the status page, for links. If unset, `agent.page`."),
   probes: listenAddress(DEFAULTS.probes).describe(
     "Address of `/healthz`, `/readyz` and `/metrics`.",
   ),

@@ -74,6 +74,17 @@ function validHostOrEmpty(name: string): string {
   return isValid ? name : "";
 }
 
+/** Validates the public address of the status page, and removes a trailing slash. */
+export function checkPageUrl(text: string): Checked<string> {
+  return /^https?:\/\/([\w.-]{1,253}|\[[\da-f:.]+\])(:\d{1,5})?\/?$/i.test(text)
+    ? { ok: true, value: text.replace(/\/$/, "") }
+    : invalid("is not a valid address", "a URL without a path, such as https://lockstep.example");
+}
+
+export function urlOfListener({ host, port }: ListenAddress): string {
+  return `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
+}
+
 /**
  * Validates a webhook URL that notifications are sent to. Errors never quote it, because its path
  * is often a secret.

@@ -1,6 +1,10 @@
 import { quoted, shortCommit } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
-import { changedSecretsField, type RolloutRecord } from "../../report/documents/rollout-record.ts";
+import {
+  changedSecretsField,
+  isGoodRollout,
+  type RolloutRecord,
+} from "../../report/documents/rollout-record.ts";
 import { findLastGood, type Revision } from "./rollout-history.ts";
 import type { StoredRollback } from "./stored-rollback.ts";
 
@@ -13,6 +17,7 @@ export interface RollbackRequest {
   /** The commit to return to, or a prefix of it. By default, the last good commit. */
   readonly to?: string | undefined;
   readonly reason: string;
+  readonly requestedBy?: string | undefined;
   readonly nowMs: number;
   readonly isAutomatic?: boolean;
   /**
@@ -80,6 +85,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
     from: from.commit,
     since: formatTime(request.nowMs),
     reason: request.reason,
+    ...(request.requestedBy !== undefined && { requestedBy: request.requestedBy }),
     ...(request.isAutomatic === true && { automatic: true as const }),
     ...changedSecretsField(undone),
     ...(target.inputs !== undefined && { toInputs: target.inputs }),
@@ -138,7 +144,7 @@ function findRolloutOfCommit(
     return refuse("ambiguous-commit", `${quoted(to)} matches several commits: ${names}`);
   }
   const name = shortCommit(commit);
-  const goodMatches = matches.filter(({ outcome }) => outcome === "succeeded");
+  const goodMatches = matches.filter(isGoodRollout);
   const target = goodMatches.find((each) => !isSameRevision(each, from));
   if (target !== undefined) return target;
   if (goodMatches.length === 0) {

@@ -1,7 +1,11 @@
 import { takeFitting } from "../../model/base/encoding.ts";
 import { parseTime } from "../../model/base/time.ts";
 import { parseJson } from "../../model/object/json.ts";
-import { type RolloutRecord, rolloutRecordSchema } from "../../report/documents/rollout-record.ts";
+import {
+  isGoodRollout,
+  type RolloutRecord,
+  rolloutRecordSchema,
+} from "../../report/documents/rollout-record.ts";
 
 export const ROLLOUTS_MAX = 20;
 
@@ -91,9 +95,7 @@ export function listGood(
     const newer = records[index - 1];
     const wasRolledBack = newer?.trigger === "rollback" && newer.number === record.number + 1;
     const isGood =
-      record.outcome === "succeeded" &&
-      !wasRolledBack &&
-      !keys.some((each) => excludedKeys.has(each));
+      isGoodRollout(record) && !wasRolledBack && !keys.some((each) => excludedKeys.has(each));
     if (wasRolledBack || isGood) for (const key of keys) excludedKeys.add(key);
     return isGood;
   });

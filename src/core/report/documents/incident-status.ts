@@ -12,6 +12,8 @@ export const rollbackSchema = z.object({
   /** RFC 3339. */
   since: z.string(),
   reason: z.string(),
+  /** The Kubernetes user who asked for it, as the command reported it. */
+  requestedBy: z.string().exactOptional(),
   /** Set if `onFailure.rollback` started it. */
   automatic: z.literal(true).exactOptional(),
   /** The ids of the Secrets that get earlier values again. Bounded. */

@@ -24,11 +24,17 @@ export const rolloutRecordSchema = z.object({
   declarations: z.string().exactOptional(),
   subject: z.string(),
   author: z.string(),
+  /** For a rollback: the Kubernetes user who asked for it, or `onFailure`. Absent if unknown. */
+  requestedBy: z.string().exactOptional(),
+  /** For a rollback: why it was asked for. */
+  reason: z.string().exactOptional(),
   start: z.string(),
   /** Absent while it is in progress. */
   end: z.string().exactOptional(),
   /** `superseded`: another rollout began before it ended. A failed rollout may still succeed. */
   outcome: z.enum(["in-progress", "succeeded", "failed", "superseded"]),
+  /** It succeeded for the stacks that it changes, but another child is not rolled out. */
+  partial: z.literal(true).exactOptional(),
   /** Why it failed. */
   cause: z.string().exactOptional(),
   /** The ids of the objects and child stacks whose changes the failure held back. Bounded. */
@@ -45,6 +51,11 @@ export const rolloutRecordSchema = z.object({
   overrodeWindow: z.literal(true).exactOptional(),
 });
 export type RolloutRecord = ReadonlyOutput<typeof rolloutRecordSchema>;
+
+/** Whether a rollback may return to it. For a parent, that needs every child. */
+export function isGoodRollout(record: RolloutRecord | undefined): boolean {
+  return record?.outcome === "succeeded" && record.partial !== true;
+}
 
 const SECRETS_MAX = 20;
 

@@ -430,6 +430,8 @@ const watch = z.object({
   asOf: z.string(),
   /** The holder of the Lease; empty if there is none or it is unknown. */
   holder: z.string(),
+  /** With `unwatched`, for a child: the agent that holds the Lease of an ancestor. */
+  ancestorHolder: z.string().exactOptional(),
 });
 export type WatchStatus = ReadonlyOutput<typeof watch>;
 
@@ -439,6 +441,8 @@ export const stackSchema = z.object({
   parent: z.string().exactOptional(),
   /** Set for a child that its parent no longer declares, until its objects and its state are gone. */
   removed: z.literal(true).exactOptional(),
+  /** For a child: the commit of its parent that last changed it, and a digest of the result. */
+  lastChange: z.object({ commit: z.string(), digest: z.string() }).exactOptional(),
   /** For a parent. Its `inSync` and `rollout` include the children. */
   children: childrenSchema.exactOptional(),
   /** The active commit; empty before the first one. */

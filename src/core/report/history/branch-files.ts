@@ -5,6 +5,7 @@ import type { RolloutRecord } from "../documents/rollout-record.ts";
 import { commitUrl, type LinkedStack } from "../messages/forge-urls.ts";
 import { markdownCode, markdownRow, sanitizeForCommitMessage } from "../messages/markdown.ts";
 import {
+  authorOf,
   describeDuration,
   describeOutcome,
   describeVersionChange,
@@ -153,13 +154,14 @@ function renderHeader({ cluster, stack }: HistoryLocation, number: number): stri
 }
 
 function renderRow(record: RolloutRecord, links: LinkedStack): string {
-  const { author, cause, commit, held = [], number, start, subject, versions } = record;
+  const { cause, commit, held = [], number, reason, start, subject, versions } = record;
   const url = commitUrl(links, commit);
   const name = markdownCode(shortCommit(commit));
   const duration = describeDuration(record);
   const outcome = describeOutcome(record) + (duration === "" ? "" : ` after ${duration}`);
   const details = [
     ...versions.map((each) => markdownCode(`${each.id} ${describeVersionChange(each)}`)),
+    ...(reason === undefined ? [] : [`reason: ${markdownCode(reason)}`]),
     ...(cause === undefined ? [] : [`cause: ${markdownCode(cause)}`]),
     ...(held.length === 0 ? [] : [`held: ${markdownCode(held.join(", "))}`]),
     ...listRolloutNotes(record, undefined),
@@ -170,7 +172,7 @@ function renderRow(record: RolloutRecord, links: LinkedStack): string {
     record.outcome === "failed" ? `**${outcome}**` : outcome,
     url === undefined ? name : `[${name}](${url})`,
     markdownCode(subject),
-    markdownCode(author),
+    markdownCode(authorOf(record)),
     details.join("<br>"),
   ]);
 }

@@ -1,4 +1,8 @@
-import { HELD_STACK_PREFIX, type RolloutRecord } from "../documents/rollout-record.ts";
+import {
+  HELD_STACK_PREFIX,
+  isGoodRollout,
+  type RolloutRecord,
+} from "../documents/rollout-record.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { describeValidationError } from "../messages/errors.ts";
@@ -9,10 +13,19 @@ export interface ChildRollout {
   readonly name: string;
   /** Set if it follows another repository or ref than its parent. */
   readonly hasOwnSource?: boolean;
-  /** `undefined` while it is starting, or has not assessed its commit. */
+  /** Set for mode `observe` or `off`, in which it has no rollouts. */
+  readonly isObserved?: boolean;
+  /** Set if it does not run, and is not about to. */
+  readonly isStopped?: boolean;
+  /** Without the stacks in `children`. `undefined` while it is starting, or has not assessed its commit. */
   readonly status: StackStatus | undefined;
-  /** The child's newest rollout. */
-  readonly newest: RolloutRecord | undefined;
+  /** The commit of the parent that last changed it. `undefined` while that is unknown. */
+  readonly changedBy: string | undefined;
+  /** Newest first. */
+  readonly records: readonly RolloutRecord[];
+  readonly parentRecords: readonly RolloutRecord[];
+  /** Empty if it has its own source. */
+  readonly children: readonly ChildRollout[];
 }
 
 type Revision = Pick<RolloutRecord, "commit" | "inputs" | "trigger">;
@@ -26,7 +39,9 @@ export type RolloutStart = Pick<RolloutRecord, "commit" | "trigger" | "start">;
 export function listSameSourceRollouts(
   children: readonly ChildRollout[],
 ): readonly RolloutRecord[] {
-  return children.flatMap(({ hasOwnSource, newest }) => (hasOwnSource ? [] : (newest ?? [])));
+  return children.flatMap(({ hasOwnSource, isObserved, records }) =>
+    hasOwnSource || isObserved ? [] : (records[0] ?? []),
+  );
 }
 
 /**
@@ -56,7 +71,7 @@ export function findChildRollouts<Rollout extends RolloutStart>(
 
 /** When the declarations of the children first changed after the parent's last good rollout. */
 function findDeclarationChangeTime(records: readonly RolloutRecord[]): string | undefined {
-  const goodIndex = records.findIndex(({ outcome }) => outcome === "succeeded");
+  const goodIndex = records.findIndex(isGoodRollout);
   const sinceLastGood = goodIndex === -1 ? records : records.slice(0, goodIndex);
   return sinceLastGood.findLast((each) => each.declarations !== records[goodIndex]?.declarations)
     ?.start;
@@ -64,7 +79,7 @@ function findDeclarationChangeTime(records: readonly RolloutRecord[]): string | 
 
 /** The newest rollout of a child with its own source, if a change of its declaration may have caused it. */
 function findRolloutForChangedDeclaration(
-  { hasOwnSource, newest }: ChildRollout,
+  { hasOwnSource, records: [newest] }: ChildRollout,
   declarationsChangedAt: string | undefined,
 ): RolloutRecord | undefined {
   return hasOwnSource &&
@@ -93,18 +108,42 @@ export function findChildChanges(
   ];
 }
 
-/** Adds the progress of the children to that of their parent's own objects. */
+export function listDescendants(children: readonly ChildRollout[]): readonly ChildRollout[] {
+  return children.flatMap((each) => [each, ...listDescendants(each.children)]);
+}
+
+/**
+ * The descendants that one of `commits` changes, or may change. A rollback is judged by all of them.
+ * @param records The parent's rollouts.
+ */
+export function findChangedDescendants(
+  children: readonly ChildRollout[],
+  commits: readonly string[],
+  records: readonly RolloutRecord[],
+): readonly ChildRollout[] {
+  const descendants = listDescendants(children);
+  const isNewestOfCommits = commits.includes(records[0]?.commit ?? "");
+  if (isNewestOfCommits && records[0]?.trigger === "rollback") return descendants;
+  // New inputs or a new declaration of the parent start rollouts, but may leave `changedBy` as it is.
+  const caused = new Set(isNewestOfCommits ? findChildChanges(descendants, records) : []);
+  return descendants.filter(
+    ({ changedBy, records: [newest] }) =>
+      changedBy === undefined ||
+      commits.includes(changedBy) ||
+      (newest !== undefined && (caused.has(newest) || commits.includes(newest.commit))),
+  );
+}
+
+/** Adds the progress of these descendants to that of their ancestor's own objects. */
 export function withChildProgress(
   ownProgress: RolloutProgress,
-  children: readonly ChildRollout[],
-  records: readonly RolloutRecord[],
+  descendants: readonly ChildRollout[],
 ): RolloutProgress {
-  const declarationsChangedAt = findDeclarationChangeTime(records);
   const progresses = [
     ownProgress,
-    ...children.map((each) =>
-      each.hasOwnSource ? assessChildWithOwnSource(each, declarationsChangedAt) : assessChild(each),
-    ),
+    ...descendants
+      .filter(({ isObserved }) => isObserved !== true)
+      .map((each) => (each.hasOwnSource ? assessChildWithOwnSource(each) : assessChild(each))),
   ];
   return {
     isDone: progresses.every(({ isDone }) => isDone),
@@ -117,11 +156,9 @@ export function withChildProgress(
  * The progress of a child with its own source. Only a change of its declaration is part of the parent's
  * rollout, not the commits of its source.
  */
-function assessChildWithOwnSource(
-  child: ChildRollout,
-  declarationsChangedAt: string | undefined,
-): RolloutProgress {
-  const { name, status } = child;
+function assessChildWithOwnSource(child: ChildRollout): RolloutProgress {
+  const { name, parentRecords, status } = child;
+  const declarationsChangedAt = findDeclarationChangeTime(parentRecords);
   if (declarationsChangedAt === undefined || status?.suspended !== undefined) {
     return { isDone: true, held: [] };
   }
@@ -129,10 +166,10 @@ function assessChildWithOwnSource(
   const newest = findRolloutForChangedDeclaration(child, declarationsChangedAt);
   if (newest === undefined) return { isDone: true, held: [] };
   // The child records a changed declaration with the trigger `inputs`, which `assessChild` would ignore.
-  return assessChild({ ...child, newest: { ...newest, trigger: "commit" } });
+  return assessChild({ ...child, records: [{ ...newest, trigger: "commit" }] });
 }
 
-function assessChild({ name, status, newest }: ChildRollout): RolloutProgress {
+function assessChild({ name, status, records: [newest] }: ChildRollout): RolloutProgress {
   if (status === undefined) return { isDone: false, held: [] };
   if (status.suspended !== undefined) return { isDone: true, held: [] };
   const notAppliedReason = explainNotApplied(status);

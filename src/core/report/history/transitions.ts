@@ -1,7 +1,12 @@
 import { dequal } from "dequal";
 import { maskCredentials } from "../../model/base/masking.ts";
 import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
-import { changedSecretsField, type RolloutRecord } from "../documents/rollout-record.ts";
+import type { RollbackStatus } from "../documents/incident-status.ts";
+import {
+  changedSecretsField,
+  isGoodRollout,
+  type RolloutRecord,
+} from "../documents/rollout-record.ts";
 import type { RolloutChanges, RolloutProgress } from "./observation.ts";
 
 /** The maximum number of versions, and of held objects, in one record. */
@@ -54,11 +59,13 @@ export function beginRollout(
   details: RolloutOrigin & {
     readonly message: string;
     readonly author: string;
+    readonly rollback?: RollbackStatus | undefined;
     readonly now: string;
   },
   mask: Mask,
 ): Records {
-  const { message, author, now, ...origin } = details;
+  const { message, author, rollback, now, ...origin } = details;
+  const requestedBy = rollback?.automatic === true ? "onFailure" : rollback?.requestedBy;
   const [previous, ...older] = records;
   // Clocks differ between replicas, and the report branch relies on the order of the start times.
   const start = previous !== undefined && previous.start > now ? previous.start : now;
@@ -68,6 +75,8 @@ export function beginRollout(
     subject: toMaskedLine(message.trim().split(/\r?\n/, 1)[0] ?? "", LENGTHS_MAX.subject, mask),
     // The pattern removes the email address.
     author: toMaskedLine(author.replace(/(?<=\S)\s*<[^<>]*>$/, ""), LENGTHS_MAX.author, mask),
+    ...(requestedBy && { requestedBy: toMaskedLine(requestedBy, LENGTHS_MAX.author, mask) }),
+    ...(rollback?.reason && { reason: toMaskedLine(rollback.reason, LENGTHS_MAX.cause, mask) }),
     start,
     outcome: "in-progress",
     versions: [],
@@ -112,18 +121,21 @@ export function addChanges(
 /**
  * Ends the newest rollout if it is done or has failed. A crash-looping object leaves `Stalled` repeatedly,
  * so a failure and its first cause are kept until the rollout succeeds.
+ * @param progress `isPartial` if a child that the rollout does not change is not rolled out.
  */
 export function endRolloutIfDoneOrFailed(
   records: Records,
-  { isDone, cause, held, now }: RolloutProgress & { readonly now: string },
+  progress: RolloutProgress & { readonly isPartial?: boolean; readonly now: string },
   mask: Mask,
 ): Records {
+  const { isDone, isPartial, cause, held, now } = progress;
   const [newest, ...older] = records;
-  if (newest === undefined || newest.outcome === "succeeded") return records;
+  if (newest === undefined || isGoodRollout(newest)) return records;
+  const { cause: _, held: __, partial: ___, ...rest } = newest;
+  if (newest.outcome === "succeeded") return isDone && !isPartial ? [rest, ...older] : records;
   const end = now > newest.start ? now : newest.start;
   if (isDone) {
-    const { cause: _, held: __, ...rest } = newest;
-    return [{ ...rest, end, outcome: "succeeded" }, ...older];
+    return [{ ...rest, end, outcome: "succeeded", ...(isPartial && { partial: true }) }, ...older];
   }
   if (cause === undefined || newest.outcome === "failed") return records;
   const failure = {

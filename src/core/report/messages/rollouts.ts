@@ -14,6 +14,11 @@ export function describeOutcome({ outcome, trigger }: RolloutRecord): string {
   return `${trigger === "rollback" ? "rollback " : ""}${OUTCOME_NAMES[outcome]}`;
 }
 
+/** Who caused a rollout. The author of a rollback's commit did not. */
+export function authorOf({ author, requestedBy = "", trigger }: RolloutRecord): string {
+  return trigger === "rollback" ? requestedBy : author;
+}
+
 /** How long a rollout took. Empty if it is in progress, or was only `found` already in sync. */
 export function describeDuration({ end = "", start, trigger }: RolloutRecord): string {
   const durationMs = Date.parse(end) - Date.parse(start);
@@ -26,11 +31,12 @@ export function describeDuration({ end = "", start, trigger }: RolloutRecord): s
  * @param next The rollout after it.
  */
 export function listRolloutNotes(
-  { overrodeWindow, startedHooks, trigger }: RolloutRecord,
+  { overrodeWindow, partial, startedHooks, trigger }: RolloutRecord,
   next: RolloutRecord | undefined,
 ): readonly string[] {
   return [
     ...(next?.trigger === "rollback" ? ["rolled back"] : []),
+    ...(partial === true ? ["other children not rolled out"] : []),
     ...(trigger === "inputs" ? ["inputs changed"] : []),
     ...(overrodeWindow === true ? ["overrode a window"] : []),
     ...(startedHooks === true ? ["ran hooks"] : []),

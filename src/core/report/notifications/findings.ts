@@ -1,7 +1,7 @@
 import { isHotfixDrift } from "../../drift/drift.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../documents/notification.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { findFirstFailedCommit } from "../history/transitions.ts";
@@ -39,7 +39,7 @@ export function listFindingKeys(
     listsOnlyStalledObjects ? phase === "Stalled" : phase !== "Ready",
   );
   return [
-    ...(status.problems.length === 0 ? [] : [`tip ${status.tip}`]),
+    ...(status.problems.length === 0 ? [] : [rejectionKey(status)]),
     ...(status.children?.rejected ?? []).map(({ what }) => `declaration ${what}`),
     ...unready.map(({ id, appliedRevision }) => `stall ${id} ${appliedRevision}`),
     ...status.fights.filter((each) => each.contested).map((each) => `fight ${fieldKey(each)}`),
@@ -60,7 +60,7 @@ export function findUnreportedFindings(
 ): readonly Change[] {
   const { status } = input;
   const { name, problems, tip, revision } = status;
-  const hasNewProblems = problems.length > 0 && markReported(`tip ${tip}`);
+  const hasNewProblems = problems.length > 0 && markReported(rejectionKey(status));
   // A rejected declaration creates no child stack, so the parent has to report it.
   const rejectedDeclarations = (status.children?.rejected ?? []).filter(({ what }) =>
     markReported(`declaration ${what}`),
@@ -103,6 +103,11 @@ export function findUnreportedFindings(
   return changes.filter(({ details }) => details.length > 0);
 }
 
+/** An invalid child is given every commit, but only one that changes it is reported as rejected. */
+function rejectionKey({ lastChange, tip }: StackStatus): string {
+  return `tip ${lastChange?.commit ?? tip}`;
+}
+
 function mentionFirstFailedCommit({ status, rollouts }: FindingsInput): string {
   const firstFailedCommit = findFirstFailedCommit(rollouts, status.children !== undefined);
   return firstFailedCommit === undefined
@@ -119,7 +124,7 @@ function adviseOnStall({
   const { name, rollback } = status;
   if (rollback !== undefined) return `lockstep status ${name}`;
   const [newest, ...earlier] = rollouts;
-  if (!earlier.some(({ outcome }) => outcome === "succeeded")) return "push a fix";
+  if (!earlier.some(isGoodRollout)) return "push a fix";
   const manualAdvice = `push a fix, or run lockstep rollback ${name}`;
   if (isAutomaticRollbackOn !== true || newest?.outcome !== "failed") return manualAdvice;
   const noRollbackReason = explainNoRollback?.();

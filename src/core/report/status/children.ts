@@ -39,6 +39,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
   }
   const { revision, tip, rollout } = status;
   const { hold, isQuiescent, progress, reasons } = assess(status);
+  const isStopped = progress === "stops" && !reasons.includes("Reconciling");
   const isInSync = reasons.length === 0;
   // A rollback or a deployment window pins a stack to a revision before its newest commit (`tip`).
   const isAssessed = (revision === tip || isPinned(status)) && rollout !== undefined;
@@ -49,8 +50,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     isRolledOut: isAssessed && hasRolledOutTip(status),
     // A removed child counts as pruning, except in a rollback, which keeps children with data.
     isPruning: rollout === "pruning" || (status.removed === true && status.rollback === undefined),
-    isProgressing:
-      !isInSync && progress !== "stops" && hold === undefined && !(isAssessed && isQuiescent),
+    isProgressing: !isInSync && !isStopped && hold === undefined && !(isAssessed && isQuiescent),
     // The deepest come first, because they are why the stacks above them are not in sync.
     unsyncedDescendants: (status.children?.notInSync ?? [])
       .flatMap((each) => [...(each.below ?? []), each.name])
@@ -108,21 +108,53 @@ export function withChildren(ownStatus: StackStatus, children: ChildrenStatus): 
 }
 
 /**
- * A child may store its status a moment after its parent has counted it as in sync. Such a parent is
+ * Corrects a child's stored status by its parent's. The child does not rewrite its status when the parent loses
+ * Git, and cannot if the agent was unable to start it.
+ */
+export function withParentStatus(
+  stored: StackStatus,
+  parent: StackStatus,
+  sharesCommit: boolean,
+): StackStatus {
+  const { refusals, watch } = stored;
+  const ancestorHolder = parent.watch?.holder || parent.watch?.ancestorHolder;
+  const isUnwatched = watch?.state === "unwatched";
+  const status =
+    isUnwatched && ancestorHolder ? { ...stored, watch: { ...watch, ancestorHolder } } : stored;
+  if (!hasNoCommit(parent)) return status;
+  const isStopped = isUnwatched || parent.children?.total === 0;
+  if (!isStopped && !sharesCommit) return status;
+  const message = `its parent, stack ${parent.name}, cannot read its repository`;
+  const error = { id: "", code: "held-by-parent", message, service: "repository" } as const;
+  const held = {
+    ...(isStopped && { notEnforcing: { lastSeenAt: watch?.asOf ?? "" } }),
+    ...status,
+    refusals: refusals.some(({ code }) => code === error.code) ? refusals : [error, ...refusals],
+  };
+  return withVerdict(held, false);
+}
+
+/** Whether a stack's fetch has failed, or its first one hangs. */
+function hasNoCommit({ notEnforcing, problems, refusals }: StackStatus): boolean {
+  const isFetching = notEnforcing !== undefined && refusals.length + problems.length === 0;
+  return isFetching || refusals.some(({ service }) => service === "repository");
+}
+
+/**
+ * A child may store its status a moment after its parent has counted it as in sync, or `withParentStatus` may have
+ * corrected it. Such a parent is
  * summarized again, so that the stored statuses do not contradict each other.
  * @param statuses Ordered so that each child comes after its parent.
  */
 export function withLaggingChildren(statuses: readonly StackStatus[]): readonly StackStatus[] {
   const byName = new Map(statuses.map((each) => [each.name, each]));
   const byParent = groupBy(statuses, ({ parent }) => parent);
-  for (const parent of statuses.filter(({ inSync }) => inSync).toReversed()) {
+  for (const parent of statuses.filter((each) => each.inSync || hasNoCommit(each)).toReversed()) {
     const children = byParent.get(parent.name) ?? [];
     const states = children.map(({ name }) => childStateOf(name, byName.get(name)));
     if (states.every(({ isInSync }) => isInSync)) continue;
-    byName.set(
-      parent.name,
-      withChildren(parent, summarizeChildren(states, [], parent.children?.warnings)),
-    );
+    const { rejected = [], warnings } = parent.children ?? {};
+    byName.set(parent.name, withChildren(parent, summarizeChildren(states, rejected, warnings)));
   }
   return [...byName.values()];
 }

@@ -108,7 +108,6 @@ export const EFFECTS = {
   ObjectsHeldAfterUpgrade: {
     ...HOLD,
     hold: "upgrade",
-    commitStatus: "none",
     history: "in-progress",
     notifies: "blocked",
   },
@@ -125,7 +124,7 @@ export const EFFECTS = {
   /** `rollout` says so for a cause that the status does not list, such as a child or a new chart version. */
   NotRolledOut: { ...FAULT, ...INCOMPLETE, hold: "none" },
   /** Likewise, for a child's prunes or a failed list that may hide orphans. */
-  NotPruned: { ...FAULT, ...UNPRUNED, hold: "none" },
+  NotPruned: { ...FAULT, ...UNPRUNED, hold: "none", commitStatus: "pending" },
   /** No pass has compared every object with the newest commit and found nothing to write. */
   Unverified: FAULT,
 } as const satisfies Readonly<Record<string, Effects>>;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import { describeCommitStatuses } from "../../../../src/core/report/messages/commit-status.ts";
+import { describeCommitStatuses } from "../../../../src/core/report/history/commit-status.ts";
 import { emptyStatus } from "../../../../src/core/report/status/empty-status.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

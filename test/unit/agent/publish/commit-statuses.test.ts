@@ -13,9 +13,9 @@ const BROKEN_TIP = { tip: "b", problems: [{ where: "a.yaml", what: "no kind", ex
 
 function openPublisher() {
   const { reconciler, forge, clock } = openFakeStack({ config: PROPOSAL_CONFIG });
-  const { setup, elector, errors } = reconciler;
+  const { setup, elector, errors, rollouts } = reconciler;
   let currentStatus = reconciler.status;
-  const context = { setup, elector, errors, currentStatus: () => currentStatus };
+  const context = { setup, elector, errors, rollouts, currentStatus: () => currentStatus };
   let publisher = new CommitStatusPublisher(context);
   return {
     forge,

@@ -3,6 +3,7 @@ import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { isGoodRollout } from "../../../../src/core/report/documents/rollout-record.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import type { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
@@ -252,8 +253,14 @@ describe("a parent", () => {
     await agent.push({ "apps/a/x.yaml": configMapText("x", "1") });
     expect(outcomes(agent.cluster, "prod").slice(0, 3)).toEqual([
       "4 commit succeeded",
-      "3 commit failed",
+      "3 commit succeeded",
       "2 commit failed",
+    ]);
+    expect(storedRollouts(agent.cluster, "prod").map(isGoodRollout)).toEqual([
+      true,
+      false,
+      false,
+      true,
     ]);
     expect(storedRollouts(agent.cluster, "prod")[2]?.cause).toMatch(/^stack a: .*denied by policy/);
   });

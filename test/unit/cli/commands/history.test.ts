@@ -39,7 +39,15 @@ test("the text names the newest and the last good commit, and why a rollout fail
   } as const;
   const fake = await openStackWithRecords([
     { ...fourth, ...failure, subject: "Release \u001B[2J" },
-    { ...first, number: 3, start: third.start, end: third.end, trigger: "rollback", versions: [] },
+    {
+      ...first,
+      number: 3,
+      start: third.start,
+      end: third.end,
+      trigger: "rollback",
+      requestedBy: "alice",
+      versions: [],
+    },
     { ...second, startedHooks: true },
     { ...first, trigger: "found", versions: [] },
   ]);
@@ -58,7 +66,7 @@ test("the text names the newest and the last good commit, and why a rollout fail
            cause: Deployment.apps/shop/api: pod api-1: ImagePullBackOff
            held: Deployment.apps/shop/web
            changes: https://git.example/team/stack/compare/6b86b273ff34fce19d6b804eff5a3f5747ada4ea...4b227777d4dd1fc61c6f884f48641d02b4d121d3
-      3    2020-01-01 03:00  rollback succeeded  42s   6b86b27  release-bot  Release 1.1.0  (last good)
+      3    2020-01-01 03:00  rollback succeeded  42s   6b86b27  alice        Release 1.1.0  (last good)
       2    2020-01-01 02:00  succeeded           42s   d4735e3  release-bot  Release 1.2.0  (rolled back, ran hooks)
            Deployment.apps/shop/api 1.1.0 → 1.2.0
            Deployment.apps/shop/web 1.1.0 → 1.2.0

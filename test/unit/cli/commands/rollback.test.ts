@@ -202,3 +202,11 @@ test.each([
   const text = renderOutcome(document, { nowMs: 0, palette: PLAIN });
   expect(text.includes(`${to} depends on the newer version; roll back its stack`)).toBe(isAdvised);
 });
+
+test("`history` shows who asked for a rollback, and why", async () => {
+  const { fake, run } = await openAfterTwoCommits();
+  await run("rollback shop --reason INC-1");
+  await fake.reconciler.pass();
+  const { stdout } = await run("history shop");
+  expect(stdout).toMatch(/\n {2}3 .* rollback .* alice .*\n +reason: INC-1\n/);
+});

@@ -78,7 +78,9 @@ describe("a commit", () => {
     const agent = await runReportingParent(APPS);
     agent.notifications.length = 0;
     await agent.push({ "apps/a/x.yaml": INVALID_MANIFEST, "apps/c/x.yaml": INVALID_MANIFEST });
-    expect(agent.forge.statuses.at(-1)).toMatch(/ failure 2 of 3 children not in sync: a, c$/);
+    expect(agent.forge.statuses.at(-1)).toMatch(
+      / failure 2 of 3 children not in sync: a, c; a: apps\/a\/x.yaml:1:1: /,
+    );
     expect(agent.notifications).toMatchObject([
       {
         event: "commit-rejected",
@@ -98,7 +100,7 @@ describe("a commit", () => {
     const commit = await agent.push({ "db/a.yaml": INVALID_MANIFEST });
     const statuses = agent.forge.statuses.filter((each) => each.startsWith(commit.slice(0, 7)));
     expect(statuses.filter((each) => !each.includes(" pending "))).toEqual([
-      expect.stringMatching(/ failure 1 of 1 children not in sync: team \(db, unit\)$/),
+      expect.stringMatching(/ failure 1 of 1 children not in sync: team .*; db: db\/a.yaml:1:1: /),
     ]);
   });
 

@@ -119,7 +119,10 @@ test("a parent's commit fails if its declaration breaks a child in another repos
   await prod.push(declareWeb("bad"));
   await prod.restart(parentFilesWith("2"));
   const failed = { outcome: "failed", cause: expect.stringMatching(/^stack web: .*not allowed/) };
-  expect(prod.records().slice(0, 2)).toMatchObject([failed, failed]);
+  expect(prod.records().slice(0, 2)).toMatchObject([
+    { outcome: "succeeded", partial: true },
+    failed,
+  ]);
   await prod.push(declareWeb("b"));
   prod.repository("other").commit({ "one/b.yaml": configMapText("b", "bad") });
   await prod.push(parentFilesWith("3"));

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { suspendStack } from "../../../../../src/agent/operations/controls.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { describeCommitStatuses } from "../../../../../src/core/report/messages/commit-status.ts";
+import { describeCommitStatuses } from "../../../../../src/core/report/history/commit-status.ts";
 import { listIncidentNotes, noteText } from "../../../../../src/core/report/messages/incidents.ts";
 import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
 import { stackDocument } from "../../../../support/agent/child-stacks.ts";

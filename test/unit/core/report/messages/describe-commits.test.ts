@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
-import { describeCommitStatuses } from "../../../../../src/core/report/messages/commit-status.ts";
+import { describeCommitStatuses } from "../../../../../src/core/report/history/commit-status.ts";
 import { childStateOf, summarizeChildren } from "../../../../../src/core/report/status/children.ts";
 import {
   blockerStatus,

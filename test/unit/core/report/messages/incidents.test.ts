@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { findIncidentEvents } from "../../../../../src/agent/publish/incident-events.ts";
 import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
-import { describeCommitStatuses } from "../../../../../src/core/report/messages/commit-status.ts";
+import { describeCommitStatuses } from "../../../../../src/core/report/history/commit-status.ts";
 import { listIncidentNotes, noteText } from "../../../../../src/core/report/messages/incidents.ts";
 import { describeStack } from "../../../../../src/core/report/messages/overview.ts";
 import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";

@@ -1,0 +1,49 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { ChildRollout } from "../../core/report/history/children.ts";
+import { summarizeChildren, withChildren } from "../../core/report/status/children.ts";
+import { currentStatusOf } from "../children/child-stacks.ts";
+import type { RegisteredStack, StackRegistry } from "../stacks/registry.ts";
+
+export type RolloutRegistry = Pick<StackRegistry, "children" | "get" | "isInTransition">;
+
+/**
+ * The children that are included in a parent's rollouts. For a child that another replica leads,
+ * `records` are those that the other replica stored.
+ */
+export function listChildRollouts(
+  parent: StackConfig,
+  parentRecords: ChildRollout["records"],
+  registry: RolloutRegistry,
+): readonly ChildRollout[] {
+  return registry.children.listFollowers(parent).flatMap((config) => {
+    const { name, mode } = config;
+    const child = registry.get(name);
+    const hasOwnSource = config.parent?.sharesCommit !== true;
+    if (hasOwnSource && child === undefined && !registry.isInTransition(name)) return [];
+    const records = child?.rollouts.records ?? [];
+    const children = hasOwnSource ? [] : listChildRollouts(config, records, registry);
+    return {
+      name,
+      hasOwnSource,
+      isObserved: mode === "observe" || mode === "off",
+      isStopped: child === undefined && !registry.isInTransition(name),
+      status: child && statusOf(child, children.length > 0),
+      changedBy: child?.rollouts.lastChange.commit,
+      records,
+      parentRecords,
+      children,
+    };
+  });
+}
+
+function statusOf(child: RegisteredStack, hasListedChildren: boolean): StackStatus | undefined {
+  const status = child.state.current && currentStatusOf(child);
+  // While the tip is rendered, the status may still have the errors of the commit before it.
+  if (status?.reconciling && child.rollouts.lastChange.commit === undefined) return undefined;
+  if (status === undefined || !hasListedChildren) return status;
+  return withChildren(
+    { ...child.ownStatus, ...(status.removed && { removed: true }) },
+    summarizeChildren([], status.children?.rejected ?? []),
+  );
+}

@@ -1,0 +1,206 @@
+import { maskCredentials } from "../../model/base/masking.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { countText, shortCommit, truncate } from "../../model/base/text.ts";
+import type { ChildrenStatus } from "../documents/children-status.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+import { isTipRejected } from "../documents/status-predicates.ts";
+import { explainHeld } from "../messages/blockers.ts";
+import { listNames, nameChild } from "../messages/child-names.ts";
+import { explainWindow, onHoldCountsSuffix } from "../messages/incidents.ts";
+import { createObjectNamer, groupByTier } from "../messages/objects.ts";
+import { describeStack } from "../messages/overview.ts";
+import { type ChildState, childStateOf, summarizeChildren } from "../status/children.ts";
+import { assess, type StackVerdict } from "../verdict/assessment.ts";
+import type { ChildRollout } from "./children.ts";
+
+/** Forges cut a description short, and the cause follows the names of the children. */
+const NAMES_MAX = 3;
+
+/** A commit status for a forge. */
+export interface CommitState {
+  readonly commit: string;
+  readonly state: "pending" | "success" | "failure";
+  /** One line. */
+  readonly description: string;
+  /** The child whose page explains the state. */
+  readonly child?: string | undefined;
+  /** Set if only these children keep the commit from succeeding. */
+  readonly awaitedChildren?: readonly string[] | undefined;
+}
+
+type Verdict = Omit<CommitState, "commit" | "description"> & { readonly text: string };
+
+/**
+ * The commit statuses of the active revision and of newer commits that were rejected, rolled back or
+ * wait for a window.
+ *
+ * @param lengthMax The length limit of a description, in UTF-16 units.
+ * @param changed The descendants that the active commit changes. By default, all children count.
+ */
+export function describeCommitStatuses(
+  stack: StackStatus,
+  lengthMax: number,
+  changed?: readonly ChildRollout[],
+): readonly CommitState[] {
+  const { revision, rollback, tip } = stack;
+  const verdicts = new Map<string, Verdict>();
+  if (revision !== "") verdicts.set(revision, describeActiveCommit(stack, changed));
+  if (rollback !== undefined) {
+    const reason = rollback.reason === "" ? "" : `: ${rollback.reason}`;
+    const target = shortCommit(rollback.to);
+    if (tip !== revision) {
+      const text = `not applied: the stack is rolled back to ${target}${reason}`;
+      verdicts.set(tip, { state: "failure", text });
+    }
+    if (rollback.from !== revision) {
+      verdicts.set(rollback.from, { state: "failure", text: `rolled back to ${target}${reason}` });
+    }
+  }
+  if (stack.window !== undefined && tip !== revision && tip !== rollback?.from) {
+    verdicts.set(tip, { state: "pending", text: explainWindow(stack.window, stack) });
+  }
+  if (isTipRejected(stack)) {
+    verdicts.set(tip, { state: "failure", text: problemText(stack.problems) });
+  }
+  return [...verdicts].map(([commit, verdict]) => toCommitState(commit, verdict, lengthMax));
+}
+
+/** The commit status of a commit that is no longer active, but whose changes to these children still are. */
+export function describeEarlierCommit(
+  stack: StackStatus,
+  lengthMax: number,
+  { commit, changed }: { readonly commit: string; readonly changed: readonly ChildRollout[] },
+): CommitState {
+  const children = { ...(stack.children ?? summarizeChanged(changed)), rejected: [] };
+  const ownVerdict: Verdict = { state: "success", text: `rolled out ${shortCommit(commit)}` };
+  return toCommitState(commit, withChildren(ownVerdict, children, changed), lengthMax);
+}
+
+/**
+ * The commit status of the active revision. Errors of the whole stack (`refusals` without an object
+ * id), such as outages, are not blamed on the commit.
+ */
+function describeActiveCommit(stack: StackStatus, changed?: readonly ChildRollout[]): Verdict {
+  const { notEnforcing: _, children, window, rollout, ...rest } = stack;
+  const { revision } = stack;
+  const ownStatus: StackStatus = {
+    ...rest,
+    ...(rollout && children?.pruning === undefined && { rollout }),
+    tip: revision,
+    problems: isTipRejected(stack) ? [] : stack.problems,
+    refusals: stack.refusals.filter(({ id }) => id !== ""),
+  };
+  const verdict = assess(ownStatus);
+  const { commitStatus: state, hold } = verdict;
+  // Despite the stack's own window, rollback or hot-fix, the active commit counts as rolled out.
+  const isOnHold = state === "success" && (hold ?? window) !== undefined;
+  const text = isOnHold ? `rolled out ${shortCommit(revision)}` : explainState(ownStatus, verdict);
+  const result = children ? withChildren({ state, text }, children, changed) : { state, text };
+  const isChildrenOnly = state === "success" && (children?.rejected.length ?? 0) === 0;
+  return {
+    ...result,
+    awaitedChildren: isChildrenOnly ? changed?.map(({ name }) => name) : undefined,
+  };
+}
+
+function explainState(status: StackStatus, verdict: StackVerdict): string {
+  const { commitStatus, group, reasons, rollout } = verdict;
+  const { cause, state } = describeStack({ status });
+  const parts = [state, ...(reasons[0] === "Stalled" ? [cause] : []), ...describeHeldTiers(status)];
+  // A posted success is never updated, so it waits for prunes.
+  if (commitStatus === "pending" && rollout === "pruning" && group !== "paused") {
+    const reason = status.orphans.find(({ action }) => action !== "keep")?.reason ?? "";
+    parts.unshift(reason === "" ? "waiting to prune" : `waiting to prune: ${reason}`);
+  }
+  return parts.filter((part) => part !== "").join("; ");
+}
+
+/** Adds the children to a commit status. The text counts all of them, but only `changed` decide the state. */
+function withChildren(
+  own: Verdict,
+  children: NonNullable<StackStatus["children"]>,
+  changed: readonly ChildRollout[] | undefined,
+): Verdict {
+  const { total, inSync, notInSync, rejected } = children;
+  const ownText = own.state === "success" ? "" : `; ${own.text}`;
+  if (rejected.length > 0) return { state: "failure", text: problemText(rejected) + ownText };
+  if (inSync === total) {
+    return { ...own, text: `${own.text}; ${inSync} of ${total} children in sync` };
+  }
+  const names = listNames(notInSync.slice(0, NAMES_MAX).map(nameChild), total - inSync);
+  const text = `${total - inSync} of ${total} children not in sync${onHoldCountsSuffix(children)}: ${names}`;
+  const outcome = judgeChildren(changed === undefined ? children : summarizeChanged(changed));
+  if (outcome === "failure" && own.state !== "failure") {
+    const { cause, child } = findFailedChild(changed ?? []);
+    return { state: "failure", text: text + cause, child };
+  }
+  if (own.state !== "success") return { ...own, text: text + ownText };
+  if (outcome === "success") return { state: "success", text: `rolled out; ${text}` };
+  return { state: "pending", text: outcome === "pruning" ? `waiting to prune; ${text}` : text };
+}
+
+/**
+ * Children succeed once all have rolled out and pruned, and fail once the remaining ones cannot
+ * progress. A child that waits for its deployment window has not failed.
+ */
+function judgeChildren(
+  children: NonNullable<StackStatus["children"]>,
+): CommitState["state"] | "pruning" {
+  const { onHold, progressing, pruning, rolledOut, total } = children;
+  if (progressing > 0) return "pending";
+  if (rolledOut < total) return rolledOut + (onHold?.window ?? 0) >= total ? "pending" : "failure";
+  return pruning === undefined ? "success" : "pruning";
+}
+
+function summarizeChanged(changed: readonly ChildRollout[]): ChildrenStatus {
+  return summarizeChildren(changed.map(stateOf), []);
+}
+
+function stateOf({ isStopped, name, status }: ChildRollout): ChildState {
+  return { ...childStateOf(name, status), ...(isStopped && { isProgressing: false }) };
+}
+
+function findFailedChild(changed: readonly ChildRollout[]): { cause: string; child?: string } {
+  const unfinished = changed.filter(
+    (each) => judgeChildren(summarizeChanged([each])) === "failure",
+  );
+  // A child that is only held may be waiting for one that has failed.
+  const failed =
+    unfinished.find(({ status }) => status && assess(status).group === "failing") ?? unfinished[0];
+  if (failed === undefined) return { cause: "" };
+  const { hasOwnSource, name, status } = failed;
+  // The errors of a child from another repository may quote what that repository holds.
+  const row = !hasOwnSource && status !== undefined ? describeStack({ status }) : undefined;
+  return { cause: row === undefined ? "" : `; ${name}: ${row.cause || row.state}`, child: name };
+}
+
+/** Describes the first held object of each tier. */
+function describeHeldTiers(stack: StackStatus): readonly string[] {
+  const name = createObjectNamer(stack);
+  const held = stack.objects.filter(({ blockers }) => blockers.length > 0);
+  return groupByTier(held).flatMap(([tier, [first, ...more]]) => {
+    const blocker = first?.blockers[0];
+    if (first === undefined || blocker === undefined) return [];
+    const overflowText = more.length === 0 ? "" : ` (and ${more.length} more)`;
+    return [`tier ${tier} held: ${name(first.id)} ${explainHeld(blocker, name)}${overflowText}`];
+  });
+}
+
+function problemText(problems: readonly Problem[]): string {
+  const [first, ...more] = problems;
+  if (first === undefined) return "not applied";
+  const overflowText = more.length === 0 ? "" : `, and ${countText(more.length, "more error")}`;
+  return `not applied: ${first.where}: ${first.what}${overflowText}`;
+}
+
+function toCommitState(
+  commit: string,
+  { text, ...verdict }: Verdict,
+  lengthMax: number,
+): CommitState {
+  // A validation error may quote a manifest.
+  const masked = maskCredentials(text.replaceAll(/\s+/g, " "));
+  // GitHub refuses a description with characters above U+FFFF.
+  const line = masked.replaceAll(/[\u{10000}-\u{10FFFF}]/gu, "\uFFFD");
+  return { commit, ...verdict, description: truncate(line, lengthMax) };
+}

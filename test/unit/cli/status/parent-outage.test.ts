@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import { chooseExitCode } from "../../../../src/cli/output/exit-code.ts";
+import { renderStatusOrOverview } from "../../../../src/cli/status/overview.ts";
+import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import {
+  withLaggingChildren,
+  withParentStatus,
+} from "../../../../src/core/report/status/children.ts";
+import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
+
+const WATCHED = { state: "watched", asOf: "", holder: "agent-0" } as const;
+const UNWATCHED = { state: "unwatched", asOf: "2026-03-01T11:00:00Z", holder: "" } as const;
+const NO_GIT = { id: "", code: "unreachable", message: "no route", service: "repository" } as const;
+
+const children = {
+  total: 12,
+  inSync: 12,
+  rolledOut: 12,
+  progressing: 0,
+  notInSync: [],
+  rejected: [],
+};
+const healthyParent = stackStatus({ name: "staging", children, watch: WATCHED });
+const parent: StackStatus = { ...healthyParent, inSync: false, refusals: [NO_GIT] };
+
+function storedChild(name: string, watch: StackStatus["watch"]): StackStatus {
+  const objects = [objectStatus("Deployment.apps/worker/worker")];
+  return stackStatus({ name, parent: "staging", objects, watch });
+}
+
+function render(stacks: readonly StackStatus[], selected?: string): string {
+  return renderStatusOrOverview({ stacks }, { nowMs: 0, palette: PLAIN }, selected);
+}
+
+function family(watch: StackStatus["watch"]): readonly StackStatus[] {
+  const stored = Array.from({ length: 12 }, (_, index) => storedChild(`app-${index}`, watch));
+  return withLaggingChildren([
+    parent,
+    ...stored.map((each) => withParentStatus(each, parent, true)),
+  ]);
+}
+
+test("while Git is unreadable, only the parent is failing, and no child is in sync", () => {
+  expect(render(family(WATCHED))).toMatch(/^13 stacks.*: 1 failing, 12 waiting for a parent\n/);
+  expect(render(family(WATCHED), "staging")).toContain("children: 0 of 12 in sync");
+});
+
+test("a failing parent is listed before its failing children", () => {
+  expect(render(family(UNWATCHED))).toMatch(/\nfailing\n {2}staging +no route/);
+});
+
+test("a child that the agent could not start is not enforcing, and the advice is not to start an agent", () => {
+  const child = withParentStatus(storedChild("worker", UNWATCHED), parent, true);
+  expect(chooseExitCode({ stacks: [child] })).toBe(1);
+  expect(render([child])).toMatch(/^worker: not enforcing;.*worker +Unknown/s);
+  expect(render([child]) + render(family(UNWATCHED))).not.toContain("lockstep run");
+});
+
+test.each([
+  ["its parent reads Git", healthyParent, true],
+  ["it runs, and has its own repository", parent, false],
+])("a child stays in sync if %s", (_, parentStatus, sharesCommit) => {
+  const child = storedChild("worker", WATCHED);
+  expect(withParentStatus(child, parentStatus, sharesCommit)).toBe(child);
+});
