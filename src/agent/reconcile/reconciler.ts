@@ -471,6 +471,7 @@ export class Reconciler {
     if (mayWrite) {
       await this.rollouts.recordOutcome(planned.snapshot, execution, this.ownStatus);
       await this.recorder.record({ ...summary, ...planned, plan, previous }, isLeader);
+      if (isLeader()) await source.storeRevision(planned.plan);
       await planning.family.onRecorded(planned, stacks, isLeader);
     }
     if (!isPreview) await this.failures.respond(planned.snapshot, this.ownStatus, isLeader);

@@ -1,5 +1,4 @@
 import pLimit from "p-limit";
-import { describeSourcePath } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
@@ -45,6 +44,7 @@ import {
 import type { Execution } from "../apply/executor.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { digestDeclarations, mayContainSecret } from "../source/revision-content.ts";
+import { locationOf } from "../source/revision-loader.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
@@ -331,8 +331,8 @@ export class RolloutRecorder {
   }
 
   get #location(): NonNullable<RolloutRecord["location"]> {
-    const { config } = this.#deps.setup;
-    return { namespace: config.namespace, path: describeSourcePath(config) };
+    const { setup, source } = this.#deps;
+    return source.target.revision?.location ?? locationOf(setup.config);
   }
 
   get #now(): string {

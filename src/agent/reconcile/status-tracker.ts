@@ -252,6 +252,7 @@ export class StatusTracker {
       refusals,
       ...this.#describeProgress(rollout, isFullyObserved),
       ...this.#otherAgent,
+      ...(source.movedCommits.length > 0 && { movedCommits: source.movedCommits }),
       ...(suspendedInGit !== undefined && { suspendedInGit }),
       ...source.target.status,
       ...this.#deps.failures.status,
