@@ -16,7 +16,7 @@ export interface PublisherContext {
   readonly currentStatus: () => Masked<StackStatus>;
   readonly source: Pick<
     SourceTracker,
-    "tip" | "tipRevision" | "desired" | "pins" | "target" | "inputs" | "privateValues"
+    "tip" | "tipRevision" | "desired" | "target" | "inputs" | "privateValues"
   >;
   readonly elector: Pick<LeaderElector, "isLeader">;
   readonly state: Pick<StateStore, "write">;
