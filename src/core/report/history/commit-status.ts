@@ -76,26 +76,22 @@ export function describeEarlierCommit(
   return toCommitState(commit, withChildren(ownVerdict, children, changed), lengthMax);
 }
 
-/**
- * The commit status of the active revision. Errors of the whole stack (`refusals` without an object
- * id), such as outages, are not blamed on the commit.
- */
 function describeActiveCommit(stack: StackStatus, changed?: readonly ChildRollout[]): Verdict {
-  const { notEnforcing: _, children, window, rollout, ...rest } = stack;
-  const { revision } = stack;
-  const ownStatus: StackStatus = {
-    ...rest,
-    ...(rollout && children?.pruning === undefined && { rollout }),
-    tip: revision,
-    problems: isTipRejected(stack) ? [] : stack.problems,
-    refusals: stack.refusals.filter(({ id }) => id !== ""),
-  };
+  const { children, revision, window } = stack;
+  const ownStatus = statusOfRevision(stack);
   const verdict = assess(ownStatus);
   const { commitStatus: state, hold } = verdict;
   // Despite the stack's own window, rollback or hot-fix, the active commit counts as rolled out.
   const isOnHold = state === "success" && (hold ?? window) !== undefined;
-  const text = isOnHold ? `rolled out ${shortCommit(revision)}` : explainState(ownStatus, verdict);
-  const result = children ? withChildren({ state, text }, children, changed) : { state, text };
+  // A posted success is never updated, so it waits for prunes.
+  const isPruning =
+    state === "pending" && verdict.rollout === "pruning" && verdict.group !== "paused";
+  const text = isOnHold
+    ? `rolled out ${shortCommit(revision)}`
+    : explainState(ownStatus, verdict, isPruning);
+  const result = children
+    ? withChildren({ state, text, isPruning }, children, changed)
+    : { state, text };
   const isChildrenOnly = state === "success" && (children?.rejected.length ?? 0) === 0;
   return {
     ...result,
@@ -103,12 +99,22 @@ function describeActiveCommit(stack: StackStatus, changed?: readonly ChildRollou
   };
 }
 
-function explainState(status: StackStatus, verdict: StackVerdict): string {
-  const { commitStatus, group, reasons, rollout } = verdict;
+/** Leaves out the children, newer commits, and errors of the whole stack, such as outages. */
+function statusOfRevision(stack: StackStatus): StackStatus {
+  const { notEnforcing: _, window: __, children, rollout, ...rest } = stack;
+  return {
+    ...rest,
+    ...(rollout && children?.pruning === undefined && { rollout }),
+    tip: stack.revision,
+    problems: isTipRejected(stack) ? [] : stack.problems,
+    refusals: stack.refusals.filter(({ id }) => id !== ""),
+  };
+}
+
+function explainState(status: StackStatus, { reasons }: StackVerdict, isPruning: boolean): string {
   const { cause, state } = describeStack({ status });
   const parts = [state, ...(reasons[0] === "Stalled" ? [cause] : []), ...describeHeldTiers(status)];
-  // A posted success is never updated, so it waits for prunes.
-  if (commitStatus === "pending" && rollout === "pruning" && group !== "paused") {
+  if (isPruning) {
     const reason = status.orphans.find(({ action }) => action !== "keep")?.reason ?? "";
     parts.unshift(reason === "" ? "waiting to prune" : `waiting to prune: ${reason}`);
   }
@@ -117,7 +123,7 @@ function explainState(status: StackStatus, verdict: StackVerdict): string {
 
 /** Adds the children to a commit status. The text counts all of them, but only `changed` decide the state. */
 function withChildren(
-  own: Verdict,
+  { isPruning, ...own }: Verdict & { readonly isPruning?: boolean },
   children: NonNullable<StackStatus["children"]>,
   changed: readonly ChildRollout[] | undefined,
 ): Verdict {
@@ -130,7 +136,8 @@ function withChildren(
   const names = listNames(notInSync.slice(0, NAMES_MAX).map(nameChild), total - inSync);
   const text = `${total - inSync} of ${total} children not in sync${onHoldCountsSuffix(children)}: ${names}`;
   const outcome = judgeChildren(changed === undefined ? children : summarizeChanged(changed));
-  if (outcome === "failure" && own.state !== "failure") {
+  // A child may fail only until its parent's objects exist, such as its namespace.
+  if (outcome === "failure" && (own.state === "success" || isPruning === true)) {
     const { cause, child } = findFailedChild(changed ?? []);
     return { state: "failure", text: text + cause, child };
   }

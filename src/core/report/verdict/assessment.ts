@@ -44,7 +44,7 @@ export function assess(status: StackStatus, mode?: Mode): StackVerdict {
   const isWaiting = isPaused && !(status.suspendedInGit !== undefined && reasons.length === 0);
   return {
     reasons,
-    group: isPaused ? "paused" : chooseGroup(group, status, mode),
+    group: isPaused ? "paused" : chooseGroup({ group, tone }, status, mode),
     tone: isWaiting ? "wait" : tone,
     exitCode: worst("exitCode", [3, 2, 1], 0),
     progress: worst("progress", ["stops", "continues"], "none"),
@@ -89,9 +89,13 @@ function isPausedWithoutFault(status: StackStatus, [reason]: readonly Reason[]):
 }
 
 /** Applies what affects the overview, but not `inSync`. */
-function chooseGroup(group: StackGroup, status: StackStatus, mode: Mode | undefined): StackGroup {
+function chooseGroup(
+  { group, tone }: Pick<StackVerdict, "group" | "tone">,
+  status: StackStatus,
+  mode: Mode | undefined,
+): StackGroup {
   if (group === "in-sync" && mode === "off") return "paused";
-  if (status.suspended?.manual === true && group !== "failing") return "paused";
+  if (status.suspended?.manual === true && tone !== "bad") return "paused";
   return status.cycles.length > 0 || status.promotion?.state === "failed" ? "failing" : group;
 }
 

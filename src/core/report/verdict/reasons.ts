@@ -95,14 +95,18 @@ function findObjectReasons(status: StackStatus): readonly Reason[] {
       HeldByDependencyWindow: waitsForWindow,
       ObjectsHeldAfterUpgrade: unsettled.some(hasUpgradeHold),
     }),
-    ...(waiting.length === 0 ? [] : [reasonOfWaitingObjects(waiting, status)]),
+    ...(waiting.length === 0 ? [] : [reasonOfWaitingObjects(waiting, unsettled, status)]),
   ];
 }
 
-function reasonOfWaitingObjects(objects: readonly ObjectStatus[], status: StackStatus): Reason {
+function reasonOfWaitingObjects(
+  waiting: readonly ObjectStatus[],
+  unsettled: readonly ObjectStatus[],
+  status: StackStatus,
+): Reason {
   if (canObjectsProgress(status)) return "RollingOut";
-  if (objects.some(({ mode }) => mode !== "observe")) return "Held";
-  return objects.every(({ phase }) => phase === "Pending")
+  if (waiting.some(({ mode }) => mode !== "observe")) return "Held";
+  return unsettled.every(({ phase }) => phase === "Pending")
     ? "ChangeObserved"
     : "HeldChangeObserved";
 }

@@ -106,6 +106,15 @@ describe("commit statuses", () => {
     ]);
   });
 
+  test("a failed child leaves the status pending while its parent's objects roll out", () => {
+    const children = summarizeChildren(
+      [{ ...childStateOf("db", undefined), isProgressing: false }],
+      [],
+    );
+    const objects = [{ ...ready, phase: "ApplyingChanges" as const }];
+    expect(commitStatusLines({ objects, children })[0]).toMatch(/^c0ff pending /);
+  });
+
   test("drift and an unreachable report branch do not fail the commit", () => {
     const drift = [driftStatus(ready.id, { action: "observed" })];
     expect(commitStatusLines({ inSync: false, drift })[0]).toMatch(
