@@ -12,7 +12,8 @@ import type { StateStore } from "../state/store.ts";
 import type { Inputs } from "./input-history.ts";
 import { type StackInputs, settingsOf } from "./inputs.ts";
 import type { Pins } from "./pins.ts";
-import type { LoadedRevision, RevisionLoader } from "./revision-loader.ts";
+import type { LoadedRevision } from "./revision.ts";
+import type { RevisionLoader } from "./revision-loader.ts";
 
 interface Deps {
   readonly store: RevisionStore<Inputs>;

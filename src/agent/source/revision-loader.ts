@@ -1,5 +1,4 @@
 import { dequal } from "dequal";
-import { describeSourcePath } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
@@ -13,30 +12,15 @@ import type { RevisionEntry } from "../../core/revisions/entry.ts";
 import type { CommitWithInputs, PinForChildren } from "../../core/target/facts.ts";
 import { findRolloutBefore } from "../../core/target/inheritance.ts";
 import { findEntry, type RolloutHistory } from "../../core/target/stored-revisions.ts";
-import type { StoredRevision } from "../revisions/restoration.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
-import type { CheckOutResult, Checkout } from "./checkout.ts";
-import { findFallbackInputs } from "./fallback.ts";
-import type { Inputs } from "./input-history.ts";
-import type { InputOptions, RenderedInputs, StackInputs } from "./inputs.ts";
+import type { Checkout } from "./checkout.ts";
+import { findFallbackInputs, mayRunLastGood } from "./fallback.ts";
+import type { InputOptions, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
+import { type LoadedRevision, type LoadResult, locationOf } from "./revision.ts";
 import { digestContent } from "./revision-content.ts";
 import type { Restored, RevisionRestorer } from "./revision-restorer.ts";
-
-/** A valid checkout that can be activated. */
-export interface LoadedRevision extends RenderedInputs, Pick<RevisionEntry, "commit" | "location"> {
-  /** With the commit message, which may confirm deletes above the prune limit. */
-  readonly checkout: Checkout & { readonly message: string };
-  /** The secret values that went into the checkout. */
-  readonly secrets: readonly string[];
-  /** Set if the revision was read from the store instead of being rendered. */
-  readonly stored?: StoredRevision<Inputs> | undefined;
-}
-
-export type LoadResult =
-  | { readonly ok: true; readonly value: LoadedRevision }
-  | Extract<CheckOutResult, { ok: false }>;
 
 interface Deps {
   readonly state: Pick<StateStore, "current" | "read">;
@@ -112,6 +96,7 @@ export class RevisionLoader {
   async loadLastGood(tip: string): Promise<LoadResult | undefined> {
     const { inputs, restorer, state } = this.#deps;
     const { content } = await state.read();
+    if (!mayRunLastGood(this.#setup.config, content)) return undefined;
     const entry = await this.#findLastGood();
     const restored = entry && (await restorer.restore(entry, { isRollback: false }));
     if (restored?.isOutdated === false) return { ok: true, value: restored.revision };
@@ -229,7 +214,13 @@ export class RevisionLoader {
     ...[commit, inputs, options]: Parameters<RevisionRestorer["findUnchanged"]>
   ): Promise<LoadResult> {
     if (!this.#hasRenderedTip || options.isRollback) {
-      const value = await this.#deps.restorer.findUnchanged(commit, inputs, options);
+      const value = await this.#deps.restorer
+        .findUnchanged(commit, inputs, options)
+        .catch((error: unknown) => {
+          // A render may not need the API server, and the pass reports its errors.
+          if (!(error instanceof ClusterError)) throw error;
+          return undefined;
+        });
       if (value !== undefined) return { ok: true, value };
     }
     this.#hasRenderedTip = true;
@@ -237,9 +228,9 @@ export class RevisionLoader {
   }
 
   async #findLastGood(): Promise<RevisionEntry | undefined> {
-    const { revision } = (await this.#deps.state.read()).content;
-    if (revision === "") return undefined;
-    return (await this.#deps.restorer.list()).find(({ commit }) => commit === revision);
+    const { content } = await this.#deps.state.read();
+    if (!mayRunLastGood(this.#setup.config, content)) return undefined;
+    return (await this.#deps.restorer.list()).find(({ commit }) => commit === content.revision);
   }
 
   async #renderEarlier(at: CommitWithInputs, isRollback: boolean): Promise<LoadResult> {
@@ -267,10 +258,6 @@ export class RevisionLoader {
     const entry = findEntry(await restorer.list(), at, this.history);
     return entry && restorer.restore(entry, options);
   }
-}
-
-export function locationOf(config: StackSetup["config"]): RevisionEntry["location"] {
-  return { namespace: config.namespace, path: describeSourcePath(config) };
 }
 
 /** The result of a render or, if it fails, the stored revision. Without one, the failure stands. */

@@ -8,13 +8,13 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { Inputs } from "./input-history.ts";
 import { type InputOptions, type StackInputs, settingsOf } from "./inputs.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
-import type { LoadedRevision } from "./revision-loader.ts";
+import type { LoadedRevision } from "./revision.ts";
 
 interface Deps {
   readonly store: Pick<RevisionStore<Inputs>, "list" | "load">;
   readonly inputs: Pick<StackInputs, "current" | "idIfUsedBy" | "restore">;
   readonly renderer: Pick<ReleaseRenderer, "reopen">;
-  readonly options: RestoreOptions;
+  readonly options: () => RestoreOptions;
 }
 
 export interface Restored {
@@ -43,7 +43,7 @@ export class RevisionRestorer {
 
   async read(entry: RevisionEntry): Promise<StoredRevision<Inputs> | undefined> {
     const { inputs, options, store } = this.#deps;
-    return store.load(entry, { ...options, ...inputs.current });
+    return store.load(entry, { ...options(), ...inputs.current });
   }
 
   /** @param options.commit The commit that the revision stands for, if it is not the entry's. */

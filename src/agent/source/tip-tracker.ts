@@ -10,7 +10,8 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { ChartTracker } from "./chart-tracker.ts";
 import { HistoryCheck } from "./history-check.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
-import type { LoadedRevision, LoadResult, RevisionLoader } from "./revision-loader.ts";
+import type { LoadedRevision, LoadResult } from "./revision.ts";
+import type { RevisionLoader } from "./revision-loader.ts";
 
 /**
  * How long the first render of the tip may take before the last good revision is rendered in

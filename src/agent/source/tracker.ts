@@ -1,7 +1,7 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
-import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
+import { haveSameItems, memoize, once } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
@@ -23,8 +23,9 @@ import type { Inputs } from "./input-history.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
 import { type PinDeps, Pins } from "./pins.ts";
 import { ReleaseRenderer } from "./release-renderer.ts";
+import type { LoadedRevision } from "./revision.ts";
 import { RevisionKeeper } from "./revision-keeper.ts";
-import { type LoadedRevision, RevisionLoader } from "./revision-loader.ts";
+import { RevisionLoader } from "./revision-loader.ts";
 import { RevisionRestorer } from "./revision-restorer.ts";
 import { StackRenderer, toRenderable } from "./stack-renderer.ts";
 import { type TipDeps, TipTracker } from "./tip-tracker.ts";
@@ -77,7 +78,7 @@ export class SourceTracker {
 
   constructor(setup: StackSetup, deps: Deps) {
     const { state } = deps;
-    const { options } = new StackRenderer(toRenderable(setup), { kind: "live" });
+    const options = once(() => new StackRenderer(toRenderable(setup), { kind: "live" }).options);
     const store = new RevisionStore<Inputs>(setup, { mayWrite: deps.isLeader });
     const inputs = new StackInputs(setup, {
       onChange: () => deps.queue.requestPass(),
@@ -89,7 +90,7 @@ export class SourceTracker {
       inputs,
       store,
       readManifests: async (commit: string, given: InputOptions) =>
-        deps.readManifests(commit, { ...options, ...given }),
+        deps.readManifests(commit, { ...options(), ...given }),
     };
     const renderer = new ReleaseRenderer(setup, {
       ...base,
@@ -97,7 +98,7 @@ export class SourceTracker {
       // Ignore an invalid declaration here, so that the recorded revision is still enforced. Only the
       // tip is rejected for it.
       checkOut: async (commit, given) =>
-        deps.checkOut(commit, { ...options, ...given, declarationProblems: undefined }),
+        deps.checkOut(commit, { ...options(), ...given, declarationProblems: undefined }),
     });
     const restorer = new RevisionRestorer(setup, { ...base, renderer, options });
     const loader = new RevisionLoader(setup, { ...deps, inputs, renderer, restorer });

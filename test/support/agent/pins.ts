@@ -38,3 +38,8 @@ export function requestRollback(cluster: FakeCluster, stack: string, nowMs: numb
 export function liveValue(cluster: FakeCluster, id: string): string | undefined {
   return textAt(cluster.objects.get(keyFrom(`ConfigMap/${id}`)), "data", "x");
 }
+
+/** Deletes the stored revisions of all stacks, so that earlier revisions must be rendered. */
+export function removeRevisions(cluster: FakeCluster): void {
+  for (const key of cluster.objects.keys()) if (key.includes(".revisions")) cluster.remove(key);
+}

@@ -6,6 +6,7 @@ import { child, live, PARENT } from "../../../support/agent/child-removal.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { removeRevisions } from "../../../support/agent/pins.ts";
 
 // `runParent` runs the stack `prod`, which reads `clusters/prod`. It has a child stack for each
 // Stack document there and for each folder in `apps`.
@@ -83,6 +84,7 @@ describe("after a restart, a child with an invalid declaration", () => {
     const agent = await runWithInputs(spec, placeholder);
     await agent.uninstall();
     agent.cluster.remove("Secret/agents/lockstep-db-inputs");
+    removeRevisions(agent.cluster);
     await agent.restart(MISSPELLED_DECLARATION);
     expect(await deleteAndReadRestoredValue(agent)).toBeUndefined();
   });

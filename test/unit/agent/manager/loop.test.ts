@@ -269,8 +269,11 @@ describe("runStack and the Lease", () => {
     previousAgent.source.onRequest = async (line) => (line === "tip" ? trigger.wait() : undefined);
     const fake = openFakeStack({ reuseFrom: previousAgent });
     run(fake, fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }));
-    await fake.clock.advance(10_000);
+    await fake.clock.advance(9_000);
     expect(valueOf(fake)).toEqual({ x: "9" });
+    // After ten seconds, the stored revision reverts the edit.
+    await fake.clock.advance(2_000);
+    expect([valueOf(fake), fake.reconciler.status.inSync]).toEqual([{ x: "1" }, false]);
     previousAgent.source.onRequest = () => undefined;
     trigger.fire();
     await fake.clock.advance(10_000);

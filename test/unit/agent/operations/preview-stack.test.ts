@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { removeRevisions } from "../../../support/agent/pins.ts";
 
 /** Syncs a stack, and reopens it as after a restart. */
 async function syncAndReopen(): Promise<FakeStack> {
@@ -22,8 +23,9 @@ test("a preview plans the active revision", async () => {
   expect(revision).not.toBe("");
 });
 
-test("a preview that cannot read Git lists no objects, rather than those of an earlier run", async () => {
+test("a preview without Git or a stored revision lists no objects, rather than those of an earlier run", async () => {
   const fake = await syncAndReopen();
+  removeRevisions(fake.cluster);
   fake.source.onRequest = () => {
     throw new SourceError("unreachable", "down");
   };

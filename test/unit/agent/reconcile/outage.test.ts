@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { removeRevisions } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 
 async function openSynced(): Promise<FakeStack> {
@@ -22,8 +23,9 @@ test("a running agent keeps enforcing its revision while Git is down", async () 
   expect(status.notEnforcing).toBeUndefined();
 });
 
-test("while the first fetch hangs, the stored status is out of sync and not enforcing", async () => {
+test("while the first fetch hangs without a stored revision, the stored status is out of sync and not enforcing", async () => {
   const fake = openFakeStack({ reuseFrom: await openSynced() });
+  removeRevisions(fake.cluster);
   const unblockFetch = new AbortController();
   fake.source.onRequest = async () => {
     if (unblockFetch.signal.aborted) return;

@@ -4,6 +4,7 @@ import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { removeRevisions } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { versionedDeployment } from "../../../support/manifests/versioned-deployment.ts";
@@ -276,11 +277,10 @@ test("a slow Event write delays no revert", async () => {
 
 test("while a pass hangs, the stack is not in sync, and after 15 minutes the pass counts as stuck", async () => {
   const fake = await openSynced();
-  const readCommit = fake.source.readCommit.bind(fake.source);
-  fake.source.readCommit = async (commit) => {
-    fake.source.readCommit = readCommit;
+  // The pass waits for this request, to see whether the history was rewritten.
+  fake.source.relate = async () => {
     await pause(fake.clock, 1_000_000);
-    return readCommit(commit);
+    return "ancestor";
   };
   fake.source.commit(files("2"));
   await fake.clock.advance(899_000);
@@ -330,6 +330,7 @@ test("a slow read of an earlier commit holds only the objects that were applied 
   before.source.commit({ ...files("2"), "x.yaml": configMapText("x", "1") });
   await before.clock.advance(10_000);
   await before.running.stop();
+  removeRevisions(before.cluster);
   const fake = openFakeStack({ reuseFrom: before });
   fake.source.onRequest = async (line) => {
     // `tree` is the request for the file list of a commit.

@@ -1,10 +1,11 @@
 import { expect, test } from "vitest";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { removeRevisions } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
-test("after a force-push and a restart, a held object reports that its edits are not reverted", async () => {
+test("after a force-push and a restart, a held object without a stored revision reports that its edits are not reverted", async () => {
   const before = openFakeStack();
   const { cluster, clock, source } = before;
   const appliedCommit = source.commit({ "x.yaml": configMapText("x", "1") });
@@ -17,6 +18,7 @@ test("after a force-push and a restart, a held object reports that its edits are
   await clock.advance(5_000);
   await running.stop();
   source.removeCommit(appliedCommit);
+  removeRevisions(cluster);
 
   const fake = openFakeStack({ reuseFrom: before });
   runFakeStack(fake);

@@ -5,11 +5,14 @@ import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import {
   liveValue,
+  removeRevisions,
   requestRollback,
   setStateText,
   stateText,
 } from "../../../../support/agent/pins.ts";
 import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
+
+const NOT_STORED = { history: { revisions: 0 } };
 
 /** Rolls out `good` and then `bad`. */
 async function runShop(settings: JsonObject = {}) {
@@ -117,7 +120,7 @@ describe("a commit after a rollback", () => {
   });
 
   test("keeps the rollback, with a warning, if the bad commit is lost and cannot be compared with it", async () => {
-    const shop = await runShop();
+    const shop = await runShop(NOT_STORED);
     await shop.rollBack();
     shop.source.removeCommit(shop.bad);
     await shop.push("bad", { "README.md": "" });
@@ -166,8 +169,8 @@ test("a rollback works while the branch tip cannot be fetched, even after a rest
   expect(shop.value()).toBe("good");
 });
 
-test("a rollback applies nothing while its commit is unavailable", async () => {
-  const shop = await runShop();
+test("a rollback applies nothing while its commit is unavailable and not stored", async () => {
+  const shop = await runShop(NOT_STORED);
   shop.source.removeCommit(shop.good);
   await shop.rollBack();
   await shop.stopShop();
@@ -262,6 +265,7 @@ describe("variables in a rollback", () => {
     const shop = await runWithVariables();
     await shop.stopShop();
     shop.cluster.objects.delete(keyFrom("Secret/agents/lockstep-shop-inputs"));
+    removeRevisions(shop.cluster);
     await shop.rollBack();
     await shop.restart(settingsWithVariable("2"));
     expect(shop.status()?.refusals[0]?.message).toMatch(/no longer stored/);
