@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { isJsonList, numberAt, textAt } from "../../../src/core/model/object/json.ts";
+import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
 import { RELEASES, useReleases } from "../../support/cli/releases.ts";
 import { lockstep, MAIN, spawnLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
@@ -263,6 +264,85 @@ describeReal("an upgrade of a running agent, under the roles of its release", ()
       expect(await shop.readProposal()).toContain("level: debug");
       // The report branch has only been appended to. Its commits are listed newest first.
       expect((await shop.reportCommits()).slice(-reportCommits.length)).toEqual(reportCommits);
+    },
+  );
+});
+
+/** `api` waits until `db` runs its version. An image whose tag begins with "broken" never starts. */
+function shopAt(dbTag: string, apiTag: string) {
+  function deployment(name: string, tag: string, annotations: string): string {
+    return web("", "")
+      .replace(
+        "metadata: { name: web }",
+        `metadata: { name: web, annotations: { ${annotations} } }`,
+      )
+      .replace("1.0.0", tag)
+      .replaceAll("web", name);
+  }
+  return {
+    "db.yaml": deployment("db", dbTag, ""),
+    "api.yaml": deployment("api", apiTag, "lockstep.dev/after: Deployment.apps/db"),
+  };
+}
+
+describeReal("an upgrade in the middle of a failed rollout", () => {
+  // Only the last release had rollbacks.
+  const cases = [...RELEASES.map((each) => [each, "held"]), [RELEASES.at(-1), "rolled back"]];
+
+  test.concurrent.for(cases)(
+    "%s, %s: writes no object, keeps reverting drift, and stores revisions once it has the roles",
+    { timeout: 240_000 },
+    async ([release, state], { onTestFinished }) => {
+      const agent = await openInstalledAgent({});
+      onTestFinished(agent.close);
+      const { workspace } = agent;
+      const { namespace, agentNamespace } = workspace;
+      async function expectImages(db: string, api: string): Promise<void> {
+        const path = "jsonpath={.items[*].spec.template.spec.containers[0].image}";
+        await agent.until(
+          `db is at ${db} and api at ${api}`,
+          async () =>
+            (await agent.kubectl("get", "deployments", "-o", path)) === `api:${api} db:${db}`,
+        );
+      }
+      const good = await workspace.commit(shopAt("1.0.0", "1.0.0"));
+      if (release === FIRST_RELEASE) await grantRoles(release, workspace, agent.env);
+      else await agent.install(fileOf(release));
+      await agent.restart(fileOf(release));
+      await agent.waitUntilInSync(good);
+      await workspace.commit(shopAt("broken-2", "2.0.0"));
+      await expectImages("broken-2", "1.0.0");
+      const dbTag = state === "held" ? "broken-2" : "1.0.0";
+      if (state !== "held") {
+        expect(await agent.run("rollback shop", fileOf(release))).toMatchObject({ code: 0 });
+      }
+      await agent.stop();
+
+      const mark = await auditMark();
+      await agent.restart();
+      await agent.until("the missing roles are named", async () =>
+        agent.output().includes("are not stored"),
+      );
+      await agent.install();
+      await agent.restart();
+      await agent.until("the revision is stored", async () =>
+        (await kubectl(["-n", agentNamespace, "get", "secrets"])).stdout.includes("shop.revisions"),
+      );
+      const user = `system:serviceaccount:${agentNamespace}:lockstep`;
+      const writes = await auditSince(mark, { user, namespace, isWrite: true });
+      expect(writes.filter(({ resource }) => resource !== "events").map(summarizeEntry)).toEqual(
+        [],
+      );
+
+      await agent.kubectl("set", "image", "deployment/api", "api=api:edited");
+      await expectImages(dbTag, "1.0.0");
+      agent.setGitDown(true);
+      await agent.restart();
+      await agent.kubectl("set", "image", "deployment/db", "db=db:edited");
+      await agent.kubectl("set", "image", "deployment/api", "api=api:edited");
+      await expectImages(dbTag, "1.0.0");
+      agent.setGitDown(false);
+      await agent.waitUntilInSync(await workspace.commit(shopAt("2.0.1", "2.0.0")));
     },
   );
 });

@@ -1,0 +1,96 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { expect } from "vitest";
+import { realCluster } from "../cluster/real-cluster.ts";
+import { startGitServer } from "../git/git-server.ts";
+import { kubectl } from "../kubectl/kubectl.ts";
+import { pathWith } from "../real/programs.ts";
+import { writeKubeconfig } from "../real/write-kubeconfig.ts";
+import { eventually } from "../runner/eventually.ts";
+import { lockstep, MAIN, type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
+import { type ConfigChange, openWorkspace } from "./workspace.ts";
+
+/**
+ * An agent with the roles that `lockstep install` generates, and a Git server that can fail. Like a
+ * rescheduled pod, each start has an empty work directory. The caller must close it.
+ */
+export async function openInstalledAgent({ source, stack }: ConfigChange) {
+  const workspace = await openWorkspace();
+  const { folder, namespace, agentNamespace } = workspace;
+  const server = await startGitServer({ root: folder, token: "t0ken" });
+  const workDir = join(folder, "work");
+  const kubeconfig = join(folder, "agent.kubeconfig");
+  const env = { GIT_TOKEN: "t0ken", NODE_EXTRA_CA_CERTS: server.caFile, PATH: pathWith("helm") };
+  const config = {
+    agent: { workDir },
+    source: { url: `${server.url}/repository.git`, tokenEnv: "GIT_TOKEN", ...source },
+    stack: { schedule: "* * * * * *", ...stack },
+  };
+  await workspace.configure(config);
+  let agent: RunningLockstep | undefined;
+
+  async function stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM"): Promise<void> {
+    agent?.signal(signal);
+    await agent?.exited;
+  }
+  async function run(commandLine: string, main = MAIN) {
+    return lockstep(commandLine.split(" "), { folder, env, main });
+  }
+  async function until(what: string, check: () => Promise<boolean>): Promise<void> {
+    await eventually(what, check, { timeoutMs: 40_000 }).catch(async (error) => {
+      throw new Error(`${error.message}\n${agent?.output().slice(-4000)}`);
+    });
+  }
+  async function statusOf(name = "shop") {
+    const query = ["get", "configmap", `lockstep-${name}`, "-o", "jsonpath={.data.status\\.json}"];
+    return JSON.parse((await kubectl(["-n", agentNamespace, ...query])).stdout || "{}");
+  }
+  return {
+    workspace,
+    env,
+    kubeconfig,
+    run,
+    stop,
+    until,
+    statusOf,
+    output: () => agent?.output() ?? "",
+    /** Grants the roles that this build generates, and returns the agent's token. */
+    async install(main = MAIN): Promise<string> {
+      const roles = await run("install", main);
+      expect(roles).toMatchObject({ code: 0 });
+      expect(await kubectl(["apply", "-f", "-"], { input: roles.stdout })).toMatchObject({
+        code: 0,
+      });
+      const token = (
+        await kubectl(["-n", agentNamespace, "create", "token", "lockstep"])
+      ).stdout.trim();
+      await writeKubeconfig(kubeconfig, { ...realCluster(), token });
+      return token;
+    },
+    async restart(main = MAIN): Promise<void> {
+      await stop();
+      await rm(workDir, { recursive: true, force: true });
+      agent = spawnLockstep(["run", "--kubeconfig", kubeconfig], {
+        folder,
+        env,
+        main,
+        timeoutMs: 0,
+      });
+    },
+    setGitDown(isDown: boolean): void {
+      server.intercept = (_, response) => isDown && Boolean(response.writeHead(503).end());
+    },
+    waitUntilInSync: async (revision: string) =>
+      until("the commit is rolled out", async () => {
+        const status = await statusOf();
+        return status.inSync === true && status.revision === revision;
+      }),
+    /** Runs kubectl in the stack's namespace, and returns its output. */
+    kubectl: async (...args: string[]) => (await kubectl(["-n", namespace, ...args])).stdout,
+    async close(): Promise<void> {
+      await stop("SIGKILL");
+      await server.close();
+      await workspace.close();
+    },
+  };
+}
