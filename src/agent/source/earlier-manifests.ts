@@ -12,6 +12,7 @@ import type { InputOptions, StackInputs } from "./inputs.ts";
 interface Deps {
   readonly store: Pick<RevisionStore<unknown>, "findManifests">;
   readonly inputs: Pick<StackInputs, "activeOptions" | "readHistory">;
+  readonly isLeader: () => boolean;
   readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
 }
 
@@ -22,6 +23,8 @@ type WantedDigests = ReadonlyMap<ObjectKey, string | undefined>;
 export class EarlierManifests {
   readonly #setup: StackSetup;
   readonly #deps: Deps;
+  /** The manifests that had to be rendered, by commit. */
+  #rendered = new Map<string, Map<ObjectKey, Manifest>>();
 
   constructor(setup: StackSetup, deps: Deps) {
     this.#setup = setup;
@@ -39,6 +42,7 @@ export class EarlierManifests {
     beforeRender?: () => Promise<unknown>,
   ): Promise<ReadonlyMap<ObjectKey, EarlierManifest>> {
     const stored = await this.#deps.store.findManifests(commit, wanted);
+    this.#deps.inputs.activeOptions.onSecrets?.([...stored.values()].flatMap(secretsOf));
     const missing = new Map([...wanted].filter(([key]) => !stored.has(key)));
     if (missing.size === 0) return stored;
     await beforeRender?.();
@@ -47,8 +51,24 @@ export class EarlierManifests {
     for (const key of missing.keys()) {
       results.set(key, typeof rendered === "string" ? rendered : (rendered.get(key) ?? "lost"));
     }
+    if (typeof rendered !== "string" && this.#deps.isLeader()) {
+      this.#rendered.set(commit, new Map([...(this.#rendered.get(commit) ?? []), ...rendered]));
+    }
     return results;
   }
+
+  /** The manifests that the store lacked since the last call, by commit. */
+  takeRendered(): ReadonlyMap<string, ReadonlyMap<ObjectKey, Manifest>> {
+    const rendered = this.#rendered;
+    this.#rendered = new Map();
+    return rendered;
+  }
+}
+
+/** The secret values that a render of the manifest would have reported for masking. */
+function secretsOf({ rendering }: Manifest): readonly string[] {
+  const { decrypted, secretFields = [] } = rendering ?? {};
+  return [...(decrypted?.secrets ?? []), ...secretFields.flatMap(({ secrets }) => secrets)];
 }
 
 /**

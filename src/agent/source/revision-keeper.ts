@@ -1,14 +1,17 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
-import { objectKey } from "../../core/model/object/object-id.ts";
+import { compareText } from "../../core/model/base/text.ts";
+import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
-import { findEntry, selectEntriesToKeep } from "../../core/target/stored-revisions.ts";
+import { findEntry, PARTIAL, selectEntriesToKeep } from "../../core/target/stored-revisions.ts";
 import { digestRenderInputs } from "../revisions/render-digest.ts";
 import type { StoredRevision } from "../revisions/restoration.ts";
 import type { RevisionUse } from "../revisions/retention.ts";
 import type { RevisionStore } from "../revisions/store.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
+import type { EarlierManifests } from "./earlier-manifests.ts";
 import type { Inputs } from "./input-history.ts";
 import { type StackInputs, settingsOf } from "./inputs.ts";
 import type { Pins } from "./pins.ts";
@@ -20,6 +23,7 @@ interface Deps {
   readonly state: Pick<StateStore, "current">;
   readonly inputs: Pick<StackInputs, "readUsedCapabilities">;
   readonly loader: Pick<RevisionLoader, "digestContent" | "history">;
+  readonly earlierManifests: Pick<EarlierManifests, "takeRendered">;
   readonly pins: Pick<Pins, "requestedRollback">;
 }
 
@@ -58,11 +62,15 @@ export class RevisionKeeper {
     const { config } = this.#setup;
     const { revision: recordedCommit = "", rollouts } = state.current?.content ?? {};
     const rollback = pins.requestedRollback;
+    const rendered = this.#deps.earlierManifests.takeRendered();
     if (recordedCommit !== revision.commit && this.#isIdleRestart(revision, plan)) return;
     const { held, carriedOver } = findAppliedObjects(plan);
     const key = [revision, recordedCommit, rollouts, rollback, held.length, carriedOver.length];
-    if (haveSameItems(key, this.#savedKey) && !store.isRetryDue) return;
+    if (haveSameItems(key, this.#savedKey) && rendered.size === 0 && !store.isRetryDue) return;
     const stored = await this.#toStored(revision);
+    for (const [earlierCommit, manifests] of rendered) {
+      await this.#keepHeld(stored, earlierCommit, manifests, held);
+    }
     const { commit, content, inputsId } = stored;
     const targets = selectEntriesToKeep(await store.list(), {
       ...loader.history,
@@ -78,6 +86,26 @@ export class RevisionKeeper {
     await store.save(stored, { appliedAt, held, targets });
     this.#movedCommits = await this.#listMovedCommits(revision);
     this.#savedKey = key;
+  }
+
+  /** Stores the manifests that held objects run, if their revision is older than the store or was lost. */
+  async #keepHeld(
+    running: StoredRevision<Inputs>,
+    commit: string,
+    rendered: ReadonlyMap<ObjectKey, Manifest>,
+    held: RevisionUse["held"],
+  ): Promise<void> {
+    const { store } = this.#deps;
+    const manifests = held
+      .filter((each) => each.commit === commit)
+      .toSorted((a, b) => compareText(a.key, b.key))
+      .flatMap(({ key }) => rendered.get(key) ?? []);
+    if (manifests.length === 0) return;
+    const desired = { ...running.checkout.desired, revision: commit, manifests };
+    const checkout = { desired, message: "", warnings: [], skippedInputs: [], unknownKinds: [] };
+    const partial = { commit, checkout, inputsId: PARTIAL, content: "", renderDigest: undefined };
+    const targets = await store.list();
+    await store.save({ ...running, ...partial }, { appliedAt: () => commit, held, targets });
   }
 
   /**

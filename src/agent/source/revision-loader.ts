@@ -11,7 +11,11 @@ import { describeValidationError } from "../../core/report/messages/errors.ts";
 import type { RevisionEntry } from "../../core/revisions/entry.ts";
 import type { CommitWithInputs, PinForChildren } from "../../core/target/facts.ts";
 import { findRolloutBefore } from "../../core/target/inheritance.ts";
-import { findEntry, type RolloutHistory } from "../../core/target/stored-revisions.ts";
+import {
+  findEntry,
+  findRecordedEntry,
+  type RolloutHistory,
+} from "../../core/target/stored-revisions.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
 import type { Checkout } from "./checkout.ts";
@@ -230,7 +234,7 @@ export class RevisionLoader {
   async #findLastGood(): Promise<RevisionEntry | undefined> {
     const { content } = await this.#deps.state.read();
     if (!mayRunLastGood(this.#setup.config, content)) return undefined;
-    return (await this.#deps.restorer.list()).find(({ commit }) => commit === content.revision);
+    return findRecordedEntry(await this.#deps.restorer.list(), content.revision, this.history);
   }
 
   async #renderEarlier(at: CommitWithInputs, isRollback: boolean): Promise<LoadResult> {

@@ -107,7 +107,7 @@ export class SourceTracker {
     this.#renderer = renderer;
     this.inputs = inputs;
     this.loader = loader;
-    this.earlierManifests = new EarlierManifests(setup, base);
+    this.earlierManifests = new EarlierManifests(setup, { ...base, isLeader: deps.isLeader });
     this.chart = new ChartTracker(setup, deps);
     this.pins = new Pins(setup, deps, {
       inputs,
@@ -117,7 +117,13 @@ export class SourceTracker {
       warnings: () => this.warnings,
     });
     this.#tip = new TipTracker(setup, { ...deps, inputs, loader, chart: this.chart });
-    this.#keeper = new RevisionKeeper(setup, { ...base, state, loader, pins: this.pins });
+    this.#keeper = new RevisionKeeper(setup, {
+      ...base,
+      state,
+      loader,
+      pins: this.pins,
+      earlierManifests: this.earlierManifests,
+    });
     const nothing = { newest: undefined, rollback: undefined, parent: undefined, rollouts: [] };
     this.#facts = { ...nothing, stack: setup.config, isNewestTip: false, isSuspended: false };
   }

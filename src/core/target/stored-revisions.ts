@@ -6,6 +6,12 @@ import type { CommitWithInputs } from "./facts.ts";
 
 type Entry = Pick<RevisionEntry, "commit" | "inputsId" | "content">;
 
+/**
+ * The id of inputs of an entry that has only the manifests of held objects. No rollout has this id, so
+ * such an entry is never run.
+ */
+export const PARTIAL = "partial";
+
 export interface RolloutHistory {
   /** Newest first. */
   readonly rollouts: readonly RolloutRecord[];
@@ -30,6 +36,23 @@ export function findEntry<Stored extends Entry>(
   );
 }
 
+/**
+ * The stored revision of the commit that the cluster records. If that commit was rolled out again
+ * with other inputs, an entry with the earlier ones will not do.
+ */
+export function findRecordedEntry<Stored extends Entry>(
+  entries: readonly Stored[],
+  recordedCommit: string,
+  { rollouts: [newest] }: RolloutHistory,
+): Stored | undefined {
+  return entries.find(
+    ({ commit, inputsId, content }) =>
+      commit === recordedCommit &&
+      inputsId !== PARTIAL &&
+      (newest?.commit !== commit || newest.inputs === inputsId || newest.content === content),
+  );
+}
+
 /** The stored revisions that a restart, a window or a rollback may need beside the running one. */
 export function selectEntriesToKeep<Stored extends Entry>(
   entries: readonly Stored[],
@@ -50,7 +73,7 @@ export function selectEntriesToKeep<Stored extends Entry>(
   ];
   const kept = new Set(wanted.map((each) => findEntry(entries, each, facts)));
   if (recordedCommit !== running.commit) {
-    kept.add(entries.find(({ commit }) => commit === recordedCommit));
+    kept.add(findRecordedEntry(entries, recordedCommit, facts));
   }
   return entries.filter((each) => kept.has(each));
 }

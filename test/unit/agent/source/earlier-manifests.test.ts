@@ -5,7 +5,12 @@ import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 
 async function readOne({ setup, source }, commit, readManifests) {
   const store = { findManifests: async () => new Map() };
-  const reader = new EarlierManifests(setup, { store, inputs: source.inputs, readManifests });
+  const reader = new EarlierManifests(setup, {
+    store,
+    inputs: source.inputs,
+    readManifests,
+    isLeader: () => true,
+  });
   return (await reader.read(commit, new Map([["ConfigMap/shop/a", undefined]]))).get(
     "ConfigMap/shop/a",
   );
@@ -43,3 +48,12 @@ test.each(["fetch", "render"])(
     expect(await readOne(fake.reconciler, commit, fail)).toBe("unreachable");
   },
 );
+
+test("the secret values of a stored manifest are masked, as after a render", async () => {
+  const { setup, source } = openFakeStack().reconciler;
+  const manifest = { rendering: { decrypted: { secrets: ["an-old-password"] } } };
+  const store = { findManifests: async () => new Map([["Secret/shop/a", manifest]]) };
+  const reader = new EarlierManifests(setup, { store, inputs: source.inputs });
+  await reader.read("a".repeat(40), new Map([["Secret/shop/a", undefined]]));
+  expect(source.inputs.secrets.mask("it was an-old-password")).not.toContain("an-old-password");
+});

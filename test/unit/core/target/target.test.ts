@@ -1,6 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { findRolloutBefore } from "../../../../src/core/target/inheritance.ts";
-import { findEntry, selectEntriesToKeep } from "../../../../src/core/target/stored-revisions.ts";
+import {
+  findEntry,
+  findRecordedEntry,
+  PARTIAL,
+  selectEntriesToKeep,
+} from "../../../../src/core/target/stored-revisions.ts";
 import { chooseTarget } from "../../../../src/core/target/target.ts";
 
 const [OLD, NEW] = [{ commit: "old" }, { commit: "new" }];
@@ -187,6 +192,18 @@ describe("stored revisions", () => {
     expect(keep({})).toBe("fed");
     expect(keep({ recordedCommit: "a" })).toBe("feda");
     expect(keep({ rollback: { from: "b" } })).toBe("fedb");
+  });
+
+  test("the recorded commit is run neither with replaced inputs nor from a partial entry", () => {
+    const rollouts = [{ commit: "a", inputs: "new", content: "NEW" }];
+    const [partial, old, current] = [PARTIAL, "old", "new"].map((inputsId) => ({
+      commit: "a",
+      inputsId,
+      content: "",
+    }));
+    expect(findRecordedEntry([partial, old], "a", { rollouts })).toBeUndefined();
+    expect(findRecordedEntry([partial, old, current], "a", { rollouts })).toBe(current);
+    expect(findRecordedEntry([partial, old], "a", { rollouts: [] })).toBe(old);
   });
 
   test("a later commit with the same content stands for a rollout, unless the stack is a parent", () => {
