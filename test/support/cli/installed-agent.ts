@@ -1,6 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
+import { readStatus } from "../../../src/core/plan/inventory/stored-status.ts";
 import { realCluster } from "../cluster/real-cluster.ts";
 import { startGitServer } from "../git/git-server.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
@@ -43,7 +44,7 @@ export async function openInstalledAgent({ source, stack }: ConfigChange) {
   }
   async function statusOf(name = "shop") {
     const query = ["get", "configmap", `lockstep-${name}`, "-o", "jsonpath={.data.status\\.json}"];
-    return JSON.parse((await kubectl(["-n", agentNamespace, ...query])).stdout || "{}");
+    return readStatus((await kubectl(["-n", agentNamespace, ...query])).stdout);
   }
   return {
     workspace,
@@ -83,7 +84,7 @@ export async function openInstalledAgent({ source, stack }: ConfigChange) {
     waitUntilInSync: async (revision: string) =>
       until("the commit is rolled out", async () => {
         const status = await statusOf();
-        return status.inSync === true && status.revision === revision;
+        return status?.inSync === true && status.revision === revision;
       }),
     /** Runs kubectl in the stack's namespace, and returns its output. */
     kubectl: async (...args: string[]) => (await kubectl(["-n", namespace, ...args])).stdout,
