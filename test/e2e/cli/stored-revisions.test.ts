@@ -111,7 +111,9 @@ describeReal(
       await agent.expectDriftReverted("v1.1.0", "good");
       await agent.until("the parent lists its children", async () => {
         const status = await agent.statusOf();
-        return status?.inSync === false && status.children?.total === 2 && status.children.inSync === 0;
+        return (
+          status?.inSync === false && status.children?.total === 2 && status.children.inSync === 0
+        );
       });
       expect(await agent.password()).toBe(password);
 
