@@ -7,8 +7,8 @@ import type { ConfiguredStacks } from "../runtime/configured-stacks.ts";
 import { readLive } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createDigestKeys, digestKeysRef } from "../state/digest-key-secret.ts";
-import { StateReader } from "../state/state-reader.ts";
-import { INDEX_LABEL, SECRET_VERBS } from "./secrets.ts";
+import { IndexReader } from "./index-reader.ts";
+import { SECRET_VERBS } from "./secrets.ts";
 
 /** How long the digest keys and the result of an access review are reused. */
 const CACHE_MS = 60_000;
@@ -38,10 +38,10 @@ class CachedRequest<Result> {
  * The keys, rights and index reads that the revision stores of all stacks share, so that many
  * children do not each ask for them. Methods throw `ClusterError`.
  */
-export class StoreAccess {
+class StoreAccess {
+  readonly indexes: IndexReader;
   readonly #ports: Pick<StackSetup["ports"], "agentCluster" | "clock" | "contentKeys">;
   readonly #namespace: string;
-  readonly #indexReader: StateReader;
   readonly #keysRead = new CachedRequest<JsonObject | undefined>();
   readonly #keysCreate = new CachedRequest<JsonObject>();
   readonly #namespaceReview = new CachedRequest<readonly string[]>();
@@ -50,11 +50,7 @@ export class StoreAccess {
   constructor({ ports: { agentCluster, clock, contentKeys }, agentNamespace }: StackSetup) {
     this.#ports = { agentCluster, clock, contentKeys };
     this.#namespace = agentNamespace;
-    this.#indexReader = new StateReader(agentCluster, "Secret", INDEX_LABEL);
-  }
-
-  async readIndex(ref: ObjectRef): Promise<JsonObject | undefined> {
-    return this.#indexReader.read(ref.id, async () => readLive(this.#ports.agentCluster, ref));
+    this.indexes = new IndexReader(this.#ports);
   }
 
   /** The digest keys, if there are any. The result is the same object until they change. */

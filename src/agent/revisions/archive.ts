@@ -120,7 +120,7 @@ export function findApplied(
 
 async function readIndex(setup: StackSetup, ref: ObjectRef, isFresh: boolean): Promise<StoreIndex> {
   const access = storeAccessOf(setup);
-  const live = await (isFresh ? readLive(setup.ports.agentCluster, ref) : access.readIndex(ref));
+  const live = await (isFresh ? readLive(setup.ports.agentCluster, ref) : access.indexes.read(ref));
   if (live === undefined) return emptyIndex(ref);
   if (!isRevisionSecret(live)) {
     throw new ClusterError("not-ours", `${objectKey(ref.id)} was not created by Lockstep`);

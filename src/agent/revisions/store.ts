@@ -6,6 +6,7 @@ import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { RevisionEntry } from "../../core/revisions/entry.ts";
 import { retryConflicts } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { storeAccessOf } from "./access.ts";
 import { findApplied, RevisionArchive } from "./archive.ts";
 import { type RestoreOptions, restoreRevision, type StoredRevision } from "./restoration.ts";
 import type { RevisionUse } from "./retention.ts";
@@ -44,6 +45,7 @@ export class RevisionStore<Inputs> {
   constructor(setup: StackSetup, { mayWrite }: { readonly mayWrite: () => boolean }) {
     this.#setup = setup;
     this.#mayWrite = mayWrite;
+    this.reset();
   }
 
   /** Whether `save` is worth preparing for. It is not while the agent is known to lack the rights. */
@@ -65,6 +67,10 @@ export class RevisionStore<Inputs> {
   reset(): void {
     this.#archive = undefined;
     this.#readRefusal = undefined;
+    const { config, agentNamespace } = this.#setup;
+    // Only the roles of a parent allow the list.
+    if (config.parent === undefined || !this.#isConfigured) return;
+    storeAccessOf(this.#setup).indexes.announce(indexRefOf(config.name, agentNamespace));
   }
 
   /** The stored revisions, newest first. */

@@ -3,7 +3,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
 import { type ObjectId } from "../../core/model/object/object-id.ts";
-import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
 
 /** The maximum number of concurrent requests. Further reads wait, and may then share a list. */
 const REQUESTS_MAX = 8;
@@ -19,22 +19,20 @@ interface WaitingRead {
 }
 
 /**
- * Reads the state of many stacks at once, as after a restart. A read never joins a list that has
- * begun, so the result is as fresh as a separate GET would be.
+ * Reads state ConfigMaps from the server, for many stacks at once, as after a restart. A read never
+ * joins a list that has begun, so the result is as fresh as a separate GET would be.
  */
-export class StateReader {
+class StateReader {
   readonly #cluster: ClusterPort;
-  readonly #selection: Omit<ObjectSelection, "namespace">;
   readonly #limit = pLimit(REQUESTS_MAX);
   readonly #waiting = new Set<WaitingRead>();
   #mayList = true;
 
-  constructor(cluster: ClusterPort, kind = "ConfigMap", labelSelector = "") {
+  constructor(cluster: ClusterPort) {
     this.#cluster = cluster;
-    this.#selection = { apiVersion: "v1", kind, labelSelector, name: "" };
   }
 
-  /** @param readOne Reads the object by name, if no list does. */
+  /** @param readOne Reads the ConfigMap by name, if no list does. */
   async read(
     id: ObjectId,
     readOne: () => Promise<JsonObject | undefined>,
@@ -59,9 +57,15 @@ export class StateReader {
     }
   }
 
-  /** The objects by name. If the list fails, each read sends its own request and reports its own error. */
+  /** The ConfigMaps by name. If the list fails, each read sends its own request and reports its own error. */
   async #list(namespace: string): Listing {
-    const selection = { ...this.#selection, namespace };
+    const selection = {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      namespace,
+      labelSelector: "",
+      name: "",
+    };
     try {
       return new Map((await this.#cluster.list(selection)).map((each) => [idOf(each).name, each]));
     } catch (error) {

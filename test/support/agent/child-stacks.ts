@@ -57,7 +57,7 @@ export async function runParent(
       await agent.install({ prod: parentSettings });
     },
     has: (id: string) => agent.cluster.objects.has(keyFrom(id)),
-    deletes: () => agent.cluster.requests.flatMap((line) => /^delete (.*)/.exec(line)?.[1] ?? []),
+    deletes: () => agent.cluster.writes().flatMap((line) => /^delete (.*)/.exec(line)?.[1] ?? []),
     /** Sets keys of a stack's state ConfigMap, as a `lockstep` command would. */
     async editState(stack: string, data: JsonObject): Promise<void> {
       const live = agent.cluster.objects.get(keyFrom(`ConfigMap/agents/lockstep-${stack}`));

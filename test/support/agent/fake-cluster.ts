@@ -1,5 +1,6 @@
 import type { Permission } from "../../../src/core/config/install/rbac.ts";
 import { ClusterError } from "../../../src/core/model/base/errors.ts";
+import { isRevisionSecretName } from "../../../src/core/model/base/stack-object-name.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../../src/core/model/object/live-object.ts";
 import {
@@ -100,9 +101,11 @@ export class FakeCluster implements ClusterPort {
     for (const watch of this.#watches) watch.relist();
   }
 
-  /** The write requests so far, without events. */
+  /** The write requests so far, without events and stored revisions. */
   writes(): readonly string[] {
-    return this.requests.filter((line) => /^(?:apply|patch|delete) /.test(line));
+    return this.requests.filter(
+      (line) => /^(?:apply|patch|delete) /.test(line) && !isAboutRevisions(line),
+    );
   }
 
   async findKind(kind: Parameters<ClusterPort["findKind"]>[0]): Promise<ServedKind | undefined> {
@@ -275,6 +278,11 @@ export class FakeCluster implements ClusterPort {
   #notifyStateChange(): void {
     for (const watch of this.#watches) watch.relistIfStateChanged();
   }
+}
+
+/** Whether a request is for a Secret with stored revisions. */
+export function isAboutRevisions(line: string): boolean {
+  return isRevisionSecretName(/ Secret\/agents\/(.*)/.exec(line)?.[1] ?? "");
 }
 
 /** A set that calls `onChange` after each change. */

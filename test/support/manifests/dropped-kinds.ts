@@ -69,7 +69,7 @@ export async function commitAndRunPasses(
 
 /** The delete requests that the cluster received. */
 export function listDeleteRequests({ cluster }: FakeStack): readonly string[] {
-  return cluster.requests.filter((line) => line.startsWith("delete "));
+  return cluster.writes().filter((line) => line.startsWith("delete "));
 }
 
 /** The kinds that the state ConfigMap lists. */

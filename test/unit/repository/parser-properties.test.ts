@@ -17,6 +17,7 @@ const TESTED_THROUGH: Readonly<Record<string, string>> = {
   decodeTyped: "handleCall",
   decodeWriteRequest: "handleCall",
   parseApplyBody: "handleCall",
+  parseAuthentic: "decodeObjects",
   parseBody: "handleCall",
   parseBooleanParameter: "readWatchOptions",
   parseConfigFile: "parseConfig",

@@ -23,7 +23,7 @@ test("the generated roles let a small stack store its revisions in one Secret, a
   const mark = await auditMark();
   for (const value of ["1", "2"]) {
     await stack.commit({ "a.yaml": configMapText("a", value) });
-    expect((await stack.sync()).warnings).toEqual([]);
+    expect((await stack.sync()).lints).toEqual([]);
   }
 
   expect(await listNames(stack)).toEqual([`lockstep-${stack.name}.revisions`]);
@@ -38,7 +38,7 @@ test("the generated roles let a small stack store its revisions in one Secret, a
 test("a large stack has further Secrets, which Kubernetes deletes with the first", async () => {
   const stack = await openTestStack();
   await stack.commit(largeFiles(12));
-  expect((await stack.sync()).warnings).toEqual([]);
+  expect((await stack.sync()).lints).toEqual([]);
   const [name = "", ...parts] = await listNames(stack);
   expect(parts.length).toBeGreaterThan(1);
 
@@ -57,5 +57,5 @@ test("with a full quota, the stack is synced and warns", async () => {
   const status = await stack.sync();
 
   expect(status.inSync).toBe(true);
-  expect(JSON.stringify(status.warnings)).toMatch(/revisions are not stored.*quota/);
+  expect(JSON.stringify(status.lints)).toMatch(/revisions are not stored.*quota/);
 });

@@ -209,7 +209,9 @@ describe("the generated password of a removed child", () => {
     const remainingKeys = [...agent.cluster.objects.keys()].filter((key) =>
       key.includes("/agents/"),
     );
-    expect(remainingKeys.filter((key) => !key.includes("lockstep-prod"))).toEqual([]);
+    expect(remainingKeys.filter((key) => !key.includes("lockstep-prod"))).toEqual([
+      "Secret/agents/lockstep-digest-keys",
+    ]);
   });
 });
 

@@ -282,8 +282,8 @@ describe("a removed child keeps its objects and its state ConfigMap", () => {
     expect(DB_OBJECT_IDS.filter(agent.has)).toEqual(["ConfigMap/agents/lockstep-db"]);
   });
 
-  test("while its last commit, which holds the modes of its objects, cannot be read", async () => {
-    const agent = await runParent(child("db"));
+  test("while its last commit, which holds the modes of its objects, is neither stored nor readable", async () => {
+    const agent = await runParent(child("db"), { history: { revisions: 0 } });
     const source = agent.repository("prod");
     source.onRequest = (line) => {
       if (line === `tree ${agent.firstCommit.slice(0, 7)}`) {

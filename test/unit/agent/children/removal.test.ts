@@ -20,6 +20,9 @@ describe("a child that is no longer declared", () => {
     const agent = await runParent({ ...FOLDER_CHILD_FILES, ...child("db") });
     await agent.push({ "apps/a/a.yaml": null });
     expect(agent.deletes()).toEqual(["ConfigMap/a/a", "ConfigMap/agents/lockstep-a"]);
+    expect(agent.cluster.requests.filter((line) => line.startsWith("delete ")).at(-2)).toBe(
+      "delete Secret/agents/lockstep-a.revisions",
+    );
     expect([agent.has("Namespace/a"), agent.has("ConfigMap/agents/lockstep-a")]).toEqual([
       true,
       false,
