@@ -1,4 +1,6 @@
 import { stat } from "node:fs/promises";
+import { isRevisionSecretName } from "../../../src/core/model/base/stack-object-name.ts";
+import { textAt } from "../../../src/core/model/object/json.ts";
 import { type AuditEntry, readAuditFile } from "./read-audit-file.ts";
 import { realCluster } from "./real-cluster.ts";
 
@@ -11,6 +13,8 @@ export interface AuditFilter {
   readonly resource?: string;
   /** Selects writes, excluding dry runs. */
   readonly isWrite?: boolean;
+  /** Also selects the requests that only store revisions, which are left out by default. */
+  readonly includesRevisions?: boolean;
 }
 
 const WRITE_VERBS: ReadonlySet<string> = new Set([
@@ -63,8 +67,19 @@ export function isFinalPodDelete(entry: AuditEntry): boolean {
   );
 }
 
+/** Only the store reviews its own access to Secrets, and creates the digest keys by an apply. */
+function isForRevisions({ verb, resource, name, body }: AuditEntry): boolean {
+  if (resource === "selfsubjectaccessreviews") {
+    return (textAt(body, "spec", "resourceAttributes", "resource") ?? "secrets") === "secrets";
+  }
+  const isKeysApply = verb === "patch" && name === "lockstep-digest-keys";
+  const secretName = name || (textAt(body, "metadata", "name") ?? "");
+  return resource === "secrets" && (isKeysApply || isRevisionSecretName(secretName));
+}
+
 function matchesFilter(entry: AuditEntry, filter: AuditFilter): boolean {
   return (
+    (filter.includesRevisions === true || !isForRevisions(entry)) &&
     (filter.user ?? entry.user) === entry.user &&
     (filter.namespace ?? entry.namespace) === entry.namespace &&
     (filter.resource ?? entry.resource) === entry.resource &&

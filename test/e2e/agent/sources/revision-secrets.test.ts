@@ -27,7 +27,11 @@ test("the generated roles let a small stack store its revisions in one Secret, a
   }
 
   expect(await listNames(stack)).toEqual([`lockstep-${stack.name}.revisions`]);
-  const requests = await auditSince(mark, { user: stack.user.name, resource: "secrets" });
+  const requests = await auditSince(mark, {
+    user: stack.user.name,
+    resource: "secrets",
+    includesRevisions: true,
+  });
   expect(requests.filter(({ code }) => code === 403).map(summarizeEntry)).toEqual([]);
   const ref = { id: { group: "", kind: "Secret", namespace: stack.agentNamespace, name: "other" } };
   await expect(
