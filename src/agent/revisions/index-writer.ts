@@ -29,6 +29,12 @@ const SECRET_BYTES_MAX = 800_000;
  */
 const INLINE_BYTES_MAX = 96_000;
 
+/** The same for a revision with several groups of objects. Its commits must not rewrite them all. */
+const SHARED_INLINE_BYTES_MAX = 16_000;
+
+/** How many names are added to the inventory in advance, so that a small commit saves a write. */
+const SPARE_NAMES_COUNT = 2;
+
 /** A part this small stays in the index, because a Secret's metadata would outweigh it. */
 const SMALL_PART_BYTES_MAX = 500;
 
@@ -56,6 +62,8 @@ export class IndexWriter {
   readonly #mayWrite: () => boolean;
   /** The suffixes in the inventory whose Secrets are gone. The next write drops them. */
   readonly #deleted = new Set<string>();
+  /** The suffixes in the inventory that this process has not used yet. */
+  #spare: readonly string[] = [];
   #index: StoreIndex;
 
   constructor(index: StoreIndex, setup: StackSetup, mayWrite: () => boolean) {
@@ -82,24 +90,30 @@ export class IndexWriter {
       else slices[id] = storedSlices[id];
     }
     const compressed = compress(newParts);
-    const fitsInline = await this.#fitsInline(Object.values(inline), [...compressed.values()]);
+    const hasGroups = entries.some(({ parts }) => parts.objects.length > 1);
+    const fitsInline = await this.#fitsInline(
+      Object.values(inline),
+      [...compressed.values()],
+      hasGroups ? SHARED_INLINE_BYTES_MAX : INLINE_BYTES_MAX,
+    );
     const separate = new Map<string, Buffer>();
     for (const [id, bytes] of compressed) {
       if (fitsInline || bytes.length <= SMALL_PART_BYTES_MAX) inline[id] = bytes.toString("base64");
       else separate.set(id, bytes);
     }
     if (separate.size > 0) Object.assign(slices, await this.#createParts(separate));
-    await this.#writeIndex({
-      ...inline,
-      ...signIndex({ ref, entries, slices }, keys, this.#setup),
-    });
+    const spareCount = Object.keys(slices).length > 0 ? SPARE_NAMES_COUNT - this.#spare.length : 0;
+    const spare = Array.from({ length: spareCount }, generateSuffix);
+    const signed = signIndex({ ref, entries, slices }, keys, this.#setup);
+    await this.#writeIndex({ ...inline, ...signed }, spare);
+    this.#spare = [...this.#spare, ...spare];
     this.#index = { ref, live: this.#index.live, keys, entries, slices };
   }
 
   /** Deletes the Secrets that no entry refers to, including those that a killed process left. */
   async deleteUnusedParts(): Promise<void> {
     const { ref, slices } = this.#index;
-    const used = new Set(Object.values(slices).flat());
+    const used = new Set([...Object.values(slices).flat(), ...this.#spare]);
     const guard = { mayWrite: this.#mayWrite };
     const unused = this.#inventory().filter((each) => !used.has(each));
     await mapLimited(unused, async (suffix) => {
@@ -114,12 +128,16 @@ export class IndexWriter {
     return [...suffixes].filter((each) => !this.#deleted.has(each));
   }
 
-  async #fitsInline(kept: readonly string[], added: readonly Buffer[]): Promise<boolean> {
+  async #fitsInline(
+    kept: readonly string[],
+    added: readonly Buffer[],
+    bytesMax: number,
+  ): Promise<boolean> {
     const bytes = [...kept, ...added].reduce(
       (sum, each) => sum + Buffer.byteLength(each, "base64"),
       0,
     );
-    if (added.length === 0 || bytes <= INLINE_BYTES_MAX) return true;
+    if (added.length === 0 || bytes <= bytesMax) return true;
     if (await storeAccessOf(this.#setup).mayUseAnyName()) return false;
     if (bytes <= SECRET_BYTES_MAX) return true;
     throw new ClusterError(
@@ -130,16 +148,23 @@ export class IndexWriter {
 
   /** @returns the name suffixes of each part's Secrets. A name is never used twice. */
   async #createParts(parts: ReadonlyMap<string, Buffer>): Promise<StoreIndex["slices"]> {
+    const spare = [...this.#spare];
     const slices = [...parts].flatMap(([id, bytes]) =>
       Array.from({ length: Math.ceil(bytes.length / SECRET_BYTES_MAX) }, (_, index) => ({
         id,
-        suffix: randomBytes(8).toString("hex"),
+        suffix: spare.pop() ?? generateSuffix(),
         bytes: bytes.subarray(index * SECRET_BYTES_MAX, (index + 1) * SECRET_BYTES_MAX),
       })),
     );
     const { ref, live } = this.#index;
     const suffixes = slices.map(({ suffix }) => suffix);
-    const uid = uidOf(await this.#writeIndex(objectAt(live, "data") ?? {}, suffixes));
+    const unrecorded = suffixes.filter((each) => !this.#spare.includes(each));
+    this.#spare = spare;
+    const uid = uidOf(
+      live !== undefined && unrecorded.length === 0
+        ? live
+        : await this.#writeIndex(objectAt(live, "data") ?? {}, unrecorded),
+    );
     const metadata = {
       labels: { [PART_LABEL]: this.#setup.config.name },
       ownerReferences: [{ apiVersion: "v1", kind: "Secret", name: ref.id.name, uid }],
@@ -152,7 +177,7 @@ export class IndexWriter {
     return suffixesById;
   }
 
-  async #writeIndex(content: JsonObject, added: readonly string[] = []): Promise<JsonObject> {
+  async #writeIndex(content: JsonObject, added: readonly string[]): Promise<JsonObject> {
     const { ref, live } = this.#index;
     const data = { ...content, ...inventoryData([...this.#inventory(), ...added]) };
     const written =
@@ -177,6 +202,10 @@ export class IndexWriter {
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: REVISIONS_TYPE, data };
     return storeAccessOf(this.#setup).create({ ref, body, mayWrite: this.#mayWrite });
   }
+}
+
+function generateSuffix(): string {
+  return randomBytes(8).toString("hex");
 }
 
 function compress(parts: NewParts): ReadonlyMap<string, Buffer> {
