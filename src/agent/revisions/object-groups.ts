@@ -1,4 +1,5 @@
 import type { Manifest } from "../../core/manifests/manifest.ts";
+import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { decodeObjects, encodeObjects, type ManifestGroup } from "../../core/revisions/codec.ts";
@@ -8,6 +9,9 @@ import type { ContentDigester } from "../../core/rollout/restart/source-view.ts"
 import { partObjectOf } from "./index-secret.ts";
 import { mapLimited } from "./part-reader.ts";
 
+/** A commit asks for few objects. Only more lookups than this pay for a map of all. */
+const SEARCHES_MAX = 32;
+
 interface IdentifiedGroup extends ManifestGroup {
   readonly id: string;
 }
@@ -15,6 +19,7 @@ interface IdentifiedGroup extends ManifestGroup {
 /** The objects of one stored revision. */
 export class RevisionObjects {
   readonly groups: readonly IdentifiedGroup[];
+  #searchCount = 0;
   #byKey: ReadonlyMap<ObjectKey, readonly [manifest: Manifest, appliedAt: string]> | undefined;
 
   constructor(groups: readonly IdentifiedGroup[]) {
@@ -30,6 +35,8 @@ export class RevisionObjects {
   }
 
   get(key: ObjectKey): readonly [manifest: Manifest, appliedAt: string] | undefined {
+    this.#searchCount += 1;
+    if (this.#searchCount <= SEARCHES_MAX) return this.#search(key);
     this.#byKey ??= new Map(
       this.groups.flatMap(({ manifests, appliedAt }) =>
         manifests.map(
@@ -38,6 +45,15 @@ export class RevisionObjects {
       ),
     );
     return this.#byKey.get(key);
+  }
+
+  #search(key: ObjectKey): readonly [manifest: Manifest, appliedAt: string] | undefined {
+    for (const { manifests, appliedAt } of this.groups) {
+      const index = indexOfKey(manifests, key);
+      const manifest = manifests[index];
+      if (manifest !== undefined) return [manifest, appliedAt[index] ?? ""];
+    }
+    return undefined;
   }
 }
 

@@ -160,35 +160,42 @@ describe("an earlier revision", () => {
     expect(await valueAt(two.commit)).toBe("2");
     expect(await valueAt("unknown")).toBeUndefined();
     expect(await valueAt(two.commit, "another digest")).toBeUndefined();
+    for (let count = 0; count < 40; count += 1) expect(await valueAt("first")).toBe("1");
     const [loaded] = await second.loadAll();
     const found = await second.store.findManifests(two.commit, new Map([[A, undefined]]));
     expect(found.get(A)).toBe(loaded?.checkout.desired.manifests[0]);
   });
 });
 
-test("a kill at any write leaves a whole revision, and the next save leaves nothing else", async () => {
-  let killCount = 0;
-  for (let writesBeforeKill = 0; writesBeforeKill === killCount; writesBeforeKill += 1) {
-    const first = openStore();
-    const before = await first.render(largeFiles(6));
-    const after = await first.render(largeFiles(6, "2"));
-    await first.save(before);
-    first.cluster.requests.length = 0;
-    first.cluster.onRequest = () => {
-      if (writesOf(first).length > writesBeforeKill) throw new Error("killed");
-    };
-    const [result] = await Promise.allSettled([first.save(after)]);
-    if (result.status === "rejected") killCount += 1;
-    first.cluster.onRequest = () => undefined;
+test.each([
+  ["every file", largeFiles(10, "2")],
+  ["one file", { ...largeFiles(10), ...largeFiles(1, "2") }],
+])(
+  "a kill at any write for a change of %s leaves a whole revision, and the next save nothing else",
+  async (_, files) => {
+    let killCount = 0;
+    for (let writesBeforeKill = 0; writesBeforeKill === killCount; writesBeforeKill += 1) {
+      const first = openStore();
+      const before = await first.render(largeFiles(10));
+      const after = await first.render(files);
+      await first.save(before);
+      first.cluster.requests.length = 0;
+      first.cluster.onRequest = () => {
+        if (writesOf(first).length > writesBeforeKill) throw new Error("killed");
+      };
+      const [result] = await Promise.allSettled([first.save(after)]);
+      if (result.status === "rejected") killCount += 1;
+      first.cluster.onRequest = () => undefined;
 
-    const second = openStore({ reuseFrom: first });
-    expect([[before], [after]]).toContainEqual(await second.loadAll());
-    await second.save(await second.render(small("1")));
-    expect(second.secretKeys()).toEqual([INDEX]);
-    expect(second.warnings).toEqual([]);
-  }
-  expect(killCount).toBeGreaterThan(3);
-});
+      const second = openStore({ reuseFrom: first });
+      expect([[before], [after]]).toContainEqual(await second.loadAll());
+      await second.save(await second.render(small("1")));
+      expect(second.secretKeys()).toEqual([INDEX]);
+      expect(second.warnings).toEqual([]);
+    }
+    expect(killCount).toBeGreaterThan(2);
+  },
+);
 
 test("a save continues from what another process has written meanwhile", async () => {
   const first = openStore();
