@@ -43,8 +43,8 @@ import {
 } from "../../core/report/history/transitions.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { locationOf } from "../source/revision.ts";
 import { digestDeclarations, mayContainSecret } from "../source/revision-content.ts";
-import { locationOf } from "../source/revision-loader.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
