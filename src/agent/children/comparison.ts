@@ -2,9 +2,10 @@ import pLimit from "p-limit";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
+import type { ChangedStacks } from "../../core/target/facts.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
-import type { ChangedStacks, CompareOptions } from "../source/comparer.ts";
+import type { CompareOptions } from "../source/comparer.ts";
 import { declarationsByName, pathsInDeclaration } from "../source/revision-content.ts";
 import type { RunningStack } from "./running-stack.ts";
 

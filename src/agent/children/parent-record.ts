@@ -2,8 +2,8 @@ import { dequal } from "dequal";
 import type { Declaration, Declarations } from "../../core/config/children/declarations.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import type { PinForChildren } from "../../core/target/facts.ts";
 import { hasTipFailed, type Target } from "../../core/target/target.ts";
-import type { PinForChildren } from "../source/pins.ts";
 
 /** A child's part of the parent's tip. */
 interface Release {

@@ -113,8 +113,9 @@ export function predatesRollback(child: StackConfig, lookup: StackLookup): boole
   return ancestorsOf(child, lookup.tree()).some(({ name }) => {
     const ancestor = lookup.running(name);
     if (ancestor === undefined) return false;
-    const { commit: target, pinForChildren } = ancestor.source.pins;
-    const rolledBackAtMs = Date.parse(pinForChildren.rolledBackAt ?? "");
+    const { commit: wanted, kind, pin } = ancestor.source.target;
+    const target = kind === "pinned" ? wanted : undefined;
+    const rolledBackAtMs = Date.parse(pin.rolledBackAt ?? "");
     const records = ancestor.rollouts.records.filter(
       ({ start }) => Date.parse(start) < rolledBackAtMs,
     );

@@ -222,7 +222,7 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
     await awaitFlushes();
     const { source, status } = stack;
     // A commit may have arrived since the pass compared the objects.
-    if (status.inSync && (source.awaitsParentCommit || !source.isCurrent(status.revision))) check();
+    if (status.inSync && !source.isNewest(status.revision)) check();
   } finally {
     await awaitFlushes().finally(() => timer.stop());
   }

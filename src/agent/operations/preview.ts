@@ -51,7 +51,7 @@ async function runPreviewPass(stack: Reconciler): Promise<Pick<PassOutcome, "sta
     const { status, planned } = await stack.pass({ isPreview: true });
     const isExplained =
       stack.errors.list().length + status.problems.length > 0 ||
-      (stack.source.pins.isPinned && stack.source.desired === undefined);
+      stack.source.target.state === "failed";
     if (planned !== undefined || isExplained) return { status, planned };
     if (count === PREVIEW_PASSES_MAX) return { status: { ...status, refusals: [UNFINISHED] } };
   }

@@ -222,21 +222,21 @@ export class Reconciler {
   get #hasStoppedProgressing(): boolean {
     const { errors, source } = this;
     if (this.planning.hasSlowObjects || this.executor.slowKeys.length > 0) return false;
-    if (source.isRendering) return false;
+    if (source.target.tip.state === "rendering" && source.target.kind !== "pinned") return false;
     if (errors.get("cluster")?.code === "throttled") return false;
     if (errors.has("cluster") || errors.has("source")) return true;
     return !source.chart.isProvisional && this.#isSettled;
   }
 
   get #isSettled(): boolean {
-    const { source, status } = this;
-    const isUnrenderable = status.problems.length > 0 || source.chart.isUnresolved;
-    if ((isUnrenderable || source.pins.isPinned) && source.desired === undefined) return true;
+    const { status } = this;
+    const { commit, revision, state, tip } = this.source.target;
+    if (revision === undefined && state === "failed") return true;
     if (this.#dependencies.isWaiting) return false;
     if (this.planning.history.hasPendingEarlyRetry) return false;
     return (
-      source.wantedCommit !== "" &&
-      (status.revision === source.wantedCommit || source.isTipRejected) &&
+      commit !== "" &&
+      (status.revision === commit || tip.state === "invalid") &&
       assess(status).isQuiescent
     );
   }
@@ -327,9 +327,7 @@ export class Reconciler {
       this.cache.watches.needsResync ||
       this.planning.isQuerying ||
       this.executor.isWriting ||
-      this.errors.has("source") ||
-      this.source.awaitsParentCommit ||
-      !this.source.isCurrent(this.status.revision);
+      !this.source.isNewest(this.status.revision);
     const wasClearedByChild = this.#status.takeClearedForChildren();
     if (!(this.status.inSync || wasClearedByChild) || !hasChange) return wasClearedByChild;
     this.#status.markUnknown({ tip, reconciling: true });
@@ -525,7 +523,7 @@ export class Reconciler {
     // No watch runs before the first plan, so read the state again to detect a new suspension.
     const isStoppedBySourceError =
       this.status.notEnforcing !== undefined && this.errors.has("source");
-    if (isStoppedBySourceError || this.source.pins.isPinned) {
+    if (isStoppedBySourceError || this.source.target.kind === "pinned") {
       this.state.invalidate();
       await this.state.read();
     }

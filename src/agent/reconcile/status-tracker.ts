@@ -267,8 +267,7 @@ export class StatusTracker {
   /** Whether nothing newer than this revision may be waiting, and no object had a slow request. */
   #isUpToDate(revision: string): boolean {
     const { planning, source } = this.#deps;
-    const { freshness, revision: target } = source.target;
-    return freshness === "newest" && target?.commit === revision && !planning.hasSlowObjects;
+    return source.isNewest(revision) && !planning.hasSlowObjects;
   }
 
   /** Adds the other reasons to be out of sync: unmet health checks, hot-fixes, manual repairs. */

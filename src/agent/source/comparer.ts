@@ -14,8 +14,6 @@ export const COMPARISON_RETRY_MS = 30_000;
 /** How many results are cached. A rollback and a window each need up to four. */
 const RESULTS_MAX = 8;
 
-export type { ChangedStacks };
-
 export interface CompareOptions {
   /** Whether to ignore the commit id that `helm.versionSuffix` appends to a chart's version. */
   readonly ignoresSuffix?: boolean;

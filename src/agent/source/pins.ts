@@ -5,7 +5,7 @@ import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { ActivationFacts, PinForChildren, WindowDecision } from "../../core/target/facts.ts";
 import { inheritRollback } from "../../core/target/inheritance.ts";
-import type { Target, TargetNeed } from "../../core/target/target.ts";
+import type { TargetNeed } from "../../core/target/target.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
@@ -18,8 +18,6 @@ import type { RevisionLoader } from "./revision-loader.ts";
 import { originOf, RollbackReview } from "./rollback-review.ts";
 import { UpgradeHold, type UpgradeHoldDeps } from "./upgrade-hold.ts";
 import { decideWindow } from "./window-hold.ts";
-
-export type { PinForChildren };
 
 /** How long to wait before retrying a pinned revision that failed to load. */
 const LOAD_RETRY_MS = 10_000;
@@ -42,8 +40,6 @@ interface Parts {
   readonly inputs: StackInputs;
   readonly renderer: ReleaseRenderer;
   readonly loader: RevisionLoader;
-  readonly target: () => Target<LoadedRevision>;
-  readonly warnings: () => Checkout["warnings"];
 }
 
 type Facts = ActivationFacts<LoadedRevision>;
@@ -78,56 +74,6 @@ export class Pins {
       comparer: this.comparer,
     });
   }
-
-  // SHIMS-BEGIN
-  get isPinned(): boolean {
-    return this.#parts.target().kind === "pinned";
-  }
-
-  get isRollback(): boolean {
-    return this.#parts.target().isRollback;
-  }
-
-  get rollback(): PinForChildren["rollback"] {
-    return this.#parts.target().pin.rollback;
-  }
-
-  get overrodeWindow(): boolean {
-    return this.#parts.target().pin.overrodeWindow === true;
-  }
-
-  get areWindowsClosed(): boolean {
-    return this.#parts.target().areWindowsClosed;
-  }
-
-  get pinForChildren(): PinForChildren {
-    return this.#parts.target().pin;
-  }
-
-  get status(): NonNullable<Target<unknown>["status"]> {
-    return this.#parts.target().status ?? {};
-  }
-
-  get isBehind(): boolean {
-    return this.#parts.target().freshness !== "newest";
-  }
-
-  get hasChosen(): boolean {
-    return this.#parts.target().status !== undefined;
-  }
-
-  get isWindowDecisionPending(): boolean {
-    return this.#parts.target().freshness === "deciding";
-  }
-
-  get warnings(): Checkout["warnings"] {
-    return this.#parts.warnings();
-  }
-
-  get commit(): string | undefined {
-    return this.isPinned ? this.#parts.target().commit : undefined;
-  }
-  // SHIMS-END
 
   /** The requested rollback. A removed child has none, because it has no revision to return to. */
   get requestedRollback(): StoredRollback | undefined {

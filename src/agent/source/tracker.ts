@@ -109,13 +109,7 @@ export class SourceTracker {
     this.loader = loader;
     this.earlierManifests = new EarlierManifests(setup, { ...base, isLeader: deps.isLeader });
     this.chart = new ChartTracker(setup, deps);
-    this.pins = new Pins(setup, deps, {
-      inputs,
-      renderer,
-      loader,
-      target: () => this.target,
-      warnings: () => this.warnings,
-    });
+    this.pins = new Pins(setup, deps, { inputs, renderer, loader });
     this.#tip = new TipTracker(setup, { ...deps, inputs, loader, chart: this.chart });
     this.#keeper = new RevisionKeeper(setup, {
       ...base,
@@ -142,11 +136,6 @@ export class SourceTracker {
   /** The newest fetched commit. Empty until the first successful fetch. */
   get tip(): string {
     return this.#tip.commit;
-  }
-
-  /** Like `tip`, but `reset` keeps it unless the stack was in sync at that commit. */
-  get lastSeenTip(): string {
-    return this.#tip.lastSeen ?? "";
   }
 
   get fetchedAtMs(): number | undefined {
@@ -198,36 +187,15 @@ export class SourceTracker {
     return this.#renderer.readsForeignObjects;
   }
 
-  // SHIMS-BEGIN
-  get wantedCommit(): string {
-    return this.target.commit;
-  }
-
-  get isTipRejected(): boolean {
-    return (
-      this.#tip.commit === "" ||
-      this.#tip.state === "invalid" ||
-      (this.#tip.state === "unreadable" && this.problems.length > 0)
-    );
-  }
-
-  get isRendering(): boolean {
-    return this.target.tip.state === "rendering" && this.target.kind !== "pinned";
-  }
-
-  get awaitsParentCommit(): boolean {
-    return this.#deps.awaitsParentCommit();
-  }
-
-  mayBeOutdatedUntilFetch(_revision: string): boolean {
-    return this.target.freshness !== "newest";
-  }
-  // SHIMS-END
-
   /** Whether this commit is the target's, and may still be rolled out. */
   isCurrent(commit: string): boolean {
     const { isCurrent, revision } = this.target;
     return isCurrent && revision?.commit === commit;
+  }
+
+  /** Whether this commit is the target's, and nothing newer may be waiting. */
+  isNewest(commit: string): boolean {
+    return this.isCurrent(commit) && this.target.freshness === "newest";
   }
 
   /**

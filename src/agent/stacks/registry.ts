@@ -27,14 +27,10 @@ export interface RegisteredStack
   readonly source: Pick<
     SourceTracker,
     | "tip"
-    | "target"
-    | "lastSeenTip"
-    | "wantedCommit"
     | "tipRevision"
     | "target"
     | "pins"
     | "active"
-    | "isTipRejected"
     | "problems"
     | "observeTip"
     | "fetch"

@@ -15,6 +15,7 @@ import {
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { inheritSuspension, suspensionAfterMove } from "../../core/report/status/suspension.ts";
+import type { Target } from "../../core/target/target.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import { readStateObject, StateStore } from "./store.ts";
@@ -35,7 +36,7 @@ interface RunningStacks {
 interface RunningStack {
   readonly state: object;
   readonly queue: Pick<WorkQueue, "requestPass">;
-  readonly source: { readonly pins: { readonly rollback: object | undefined } };
+  readonly source: { readonly target: Pick<Target<unknown>, "pin"> };
 }
 
 /**
@@ -105,7 +106,8 @@ export class InheritingStateStore extends StateStore {
   get awaitsSync(): boolean {
     const { config, stacks } = this.#setup;
     if (config.apply.manual !== true) return false;
-    if (this.#runningStacks.get(config.name)?.source.pins.rollback !== undefined) return false;
+    if (this.#runningStacks.get(config.name)?.source.target.pin.rollback !== undefined)
+      return false;
     // A sync request, here or in an ancestor, counts once this stack has rendered its commit. Where
     // a parent and its child follow different repositories or refs, the parent is checked instead.
     let stackToCompare: StackConfig = config;

@@ -59,7 +59,7 @@ test("a parent's rollback also rolls back its children and their declarations, u
       inSync: false,
       rollback: { inheritedFrom: "prod" },
     });
-    expect(agent.stackOf(name)?.source.pins.isRollback).toBe(true);
+    expect(agent.stackOf(name)?.source.target.isRollback).toBe(true);
   }
   expect(agent.statusOf("prod")?.rollout).toBe("complete");
   expect(agent.stackOf("prod")?.hasFinished).toBe(true);

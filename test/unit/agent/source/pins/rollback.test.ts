@@ -191,7 +191,7 @@ test("after a resume at an invalid branch tip, the earlier commit is still plann
   setStateText(shop.cluster, "shop", "rollback", "");
   await shop.clock.advance(10_000);
   expect([shop.value(), shop.status()?.rollback]).toEqual(["good", undefined]);
-  expect(shop.stackOf("shop")?.source.pins.isRollback).toBe(true);
+  expect(shop.stackOf("shop")?.source.target.isRollback).toBe(true);
 });
 
 test("a rollback proceeds in a manual stack, even if its dependency has failed", async () => {

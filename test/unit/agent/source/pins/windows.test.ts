@@ -114,9 +114,9 @@ test("a rollback proceeds in a deny window, and the commit that would end the ro
     "INC-1",
     WINDOW_STATUS,
   ]);
-  expect(shop.stackOf("shop")?.source.pins.isRollback).toBe(true);
+  expect(shop.stackOf("shop")?.source.target.isRollback).toBe(true);
   await shop.until(DENY_END_MS + 1_000);
-  expect([shop.value(), shop.stackOf("shop")?.source.pins.isRollback]).toEqual(["fixed", false]);
+  expect([shop.value(), shop.stackOf("shop")?.source.target.isRollback]).toEqual(["fixed", false]);
 });
 
 async function runWithHeldCommit() {
