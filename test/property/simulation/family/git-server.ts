@@ -14,7 +14,7 @@ export class SimGitServer {
   failingSinceMs: number | undefined;
   readonly commits: FamilyCommit[] = [];
   readonly trees = new Map<string, readonly TreeEntry[]>();
-  readonly blobs = new Map<string, string>();
+  readonly blobs = new Map<string, { readonly path: string; readonly text: string }>();
 
   constructor(first: FamilyCommit) {
     this.tip = first;
@@ -23,8 +23,8 @@ export class SimGitServer {
 
   push(commit: FamilyCommit): void {
     const entries = [...filesOf(commit)].map(([path, text]): TreeEntry => {
-      const oid = hash("sha1", text);
-      this.blobs.set(oid, text);
+      const oid = hash("sha1", path + text);
+      this.blobs.set(oid, { path, text });
       return { path, kind: "file", oid };
     });
     this.trees.set(commit.id, entries);
@@ -42,6 +42,8 @@ interface CloneOptions {
   readonly workDirectory: Set<string>;
   /** Waits for the network. */
   readonly travel: () => Promise<void>;
+  /** Waits for a file to be read. A slow one stands for a slow renderer. */
+  readonly readFile: (path: string) => Promise<void>;
   readonly now: () => number;
 }
 
@@ -85,7 +87,9 @@ export class SimClone implements SourcePort {
   }
 
   async readText(blob: string): Promise<string> {
-    return this.#server.blobs.get(blob) ?? "";
+    const { path = "", text = "" } = this.#server.blobs.get(blob) ?? {};
+    await this.#options.readFile(path);
+    return text;
   }
 
   async readCommit(id: string): ReturnType<SourcePort["readCommit"]> {

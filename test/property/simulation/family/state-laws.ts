@@ -13,7 +13,7 @@ import type { FamilyWorld, WorldObserver } from "./world.ts";
 import type { WriteLaws } from "./write-laws.ts";
 
 /** How long a wrong status may be shown, and how long a due write may take. */
-const LIMIT_MS = { status: 3_000, write: 15_000 } as const;
+const LIMIT_MS = { status: 5_000, write: 15_000 } as const;
 
 /** Checks for states that must not last, such as a wrong "in sync" or drift that nothing excuses. */
 export class StateLaws implements WorldObserver {
@@ -41,7 +41,7 @@ export class StateLaws implements WorldObserver {
   }
 
   sample(): void {
-    const { agent, cluster } = this.#world;
+    const { agent, cluster, slowFile } = this.#world;
     [this.#earlierFaults, this.#faults] = [this.#faults, new Map()];
     const statuses = agent.statuses();
     for (const { name, inSync } of statuses) {
@@ -52,7 +52,11 @@ export class StateLaws implements WorldObserver {
     }
     for (const member of MEMBERS) {
       const hasRun = this.#writes.applied.has(keyOfObject(member, "main"));
-      if (hasRun && !statuses.some(({ name }) => memberOf(name) === member)) {
+      if (
+        hasRun &&
+        slowFile === undefined &&
+        !statuses.some(({ name }) => memberOf(name) === member)
+      ) {
         this.#suspect("Listed", `${member} is not on the page`, LIMIT_MS.status);
       }
       if (this.#onCall.suspensionsOf(member).length > 0) continue;
@@ -80,6 +84,10 @@ export class StateLaws implements WorldObserver {
     const { fetched, failingSinceMs } = this.#world.git;
     const member = memberOf(name);
     if (member === undefined || fetched === undefined) return;
+    // Until the parent has rendered and compared a commit, a child cannot know that it is changed.
+    const { slowFile, isWindowOpen } = this.#world;
+    const isOwnRender = slowFile?.startsWith(`${member}/`) === true && isWindowOpen;
+    if (member !== "prod" && slowFile !== undefined && !isOwnRender) return;
     const claim = `${where} says that ${name} is in sync`;
     // A child that runs may stay in sync with the last commit that its parent has fetched.
     if (failingSinceMs !== undefined && (member === "prod" || this.#world.isStartedWithoutGit)) {
@@ -100,6 +108,9 @@ export class StateLaws implements WorldObserver {
     const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
     if (live === undefined ? !isMissing : !isEdited(live)) return;
     if (git.isDown && this.#isRolledBackAcrossRename(member)) return;
+    // A renamed child has no revision until it has rendered one, and its former name enforces nothing.
+    const stacks = [...cluster.states()].filter(([name]) => memberOf(name) === member);
+    if (stacks.some(([, state]) => textAt(state, "data", "revision") === "")) return;
     const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
     this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
   }

@@ -20,6 +20,9 @@ export interface WorldObserver {
   sample?(): void;
 }
 
+/** A few renders take this long, which is more than a pass waits. They are this far apart. */
+const SLOW_RENDER = { probability: 0.03, durationMs: 7_000, intervalMs: 30_000 } as const;
+
 const SAMPLE_MS = 250;
 
 /** The Git server, the cluster with its operator, and the agent, on one clock. */
@@ -36,6 +39,7 @@ export class FamilyWorld {
   agent: AgentProcess;
   readonly #delays: Random;
   readonly #workDirectory = new Set<string>();
+  #slowRender = { path: "", startMs: this.clock.now() + 1_000 - SLOW_RENDER.intervalMs };
   #process = { isKilled: false, startMs: this.clock.now() };
 
   constructor(seed: number) {
@@ -54,6 +58,12 @@ export class FamilyWorld {
   /** Whether the running process has not reached Git yet. */
   get isStartedWithoutGit(): boolean {
     return (this.git.failingSinceMs ?? Infinity) <= this.#process.startMs + DELAY_MS_MAX.request;
+  }
+
+  /** The file whose slow render is in progress. */
+  get slowFile(): string | undefined {
+    const { path, startMs } = this.#slowRender;
+    return this.clock.now() < startMs + SLOW_RENDER.durationMs ? path : undefined;
   }
 
   note(text: string): void {
@@ -112,6 +122,7 @@ export class FamilyWorld {
       source: new SimClone(this.git, {
         workDirectory: this.#workDirectory,
         travel: this.#networkOfProcess(),
+        readFile: async (path) => this.#readFile(path),
         now,
       }),
       clock: {
@@ -127,14 +138,23 @@ export class FamilyWorld {
   }
 
   /** Delays each request, which interleaves the stacks. That of a killed process never arrives. */
-  #networkOfProcess(): () => Promise<void> {
+  #networkOfProcess(extraMs = 0): () => Promise<void> {
     const process = this.#process;
     return async () =>
       new Promise((resolve) => {
-        this.clock.after(this.#delays.int(DELAY_MS_MAX.request), () => {
+        this.clock.after(extraMs + this.#delays.int(DELAY_MS_MAX.request), () => {
           if (!process.isKilled) resolve();
         });
       });
+  }
+
+  async #readFile(path: string): Promise<void> {
+    const startMs = this.clock.now();
+    const isTooSoon = startMs < this.#slowRender.startMs + SLOW_RENDER.intervalMs;
+    if (isTooSoon || !this.#delays.chance(SLOW_RENDER.probability)) return;
+    this.#slowRender = { path, startMs };
+    this.note(`  the render of ${path} is slow`);
+    await this.#networkOfProcess(SLOW_RENDER.durationMs)();
   }
 
   /** Starts the rollout of a Server whose spec is about to change. */

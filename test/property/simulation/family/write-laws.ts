@@ -36,7 +36,10 @@ export class WriteLaws implements WorldObserver {
       const isOverridden = fetched.overrides === "prod" || fetched.overrides === member;
       const isRolledBack = this.#onCall.rollbacksOf(member).some((each) => this.#isKnown(each));
       if (isRolledBack || !(isWindowOpen || isOverridden)) continue;
-      this.#begun.get(member)?.add(fetched.releases[member]);
+      // While the tip renders, an earlier commit may still begin.
+      for (const { releases } of git.commits.slice(0, fetched.index + 1)) {
+        if (releases.prod.quality !== "invalid") this.#begun.get(member)?.add(releases[member]);
+      }
     }
   }
 
