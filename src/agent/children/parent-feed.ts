@@ -1,4 +1,5 @@
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import type { Target } from "../../core/target/target.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -23,7 +24,7 @@ const FETCH_WAIT_MS = 120_000;
  * How long a parent may take to publish a commit before its descendants count as waiting. It
  * usually takes much less, and then no pass is needed to report the wait.
  */
-const DELAY_MS = 5_000;
+const DELAY_MS = 2_000;
 
 /** Holds a parent's newest record. Only the parent replaces it. Children read it, and may ask for a newer one. */
 export class ParentFeed {
@@ -147,12 +148,12 @@ export class ParentFeed {
     // A pin that ends before Git has ever been read leaves each child at a commit that is not the tip.
     const isOutdated = record.isPinned && target.state === "failed" && commit === "";
     this.#wakeChildren(previous, isOutdated ? new Map() : untouched);
-    if (this.isBehind) return;
+    if (this.isBehind || isComparing(parent.source.target)) return;
     this.#requeue(this.#delayed ?? []);
     this.#delayed = undefined;
   }
 
-  /** Publishing can be slow, because it needs a render and the API server. Waiting stacks are not in sync. */
+  /** Publishing can be slow, because it needs renders and the API server. Waiting stacks are not in sync. */
   onTipMoved(parent: RunningStack, { clock, source }: StackSetup["ports"]): void {
     const delayed = this.#delayed ?? new Set();
     this.#delayed = delayed;
@@ -164,7 +165,6 @@ export class ParentFeed {
   }
 
   async #addDelayed(delayed: Set<string>, tip: string, source: SourcePort): Promise<void> {
-    if (!this.isBehind) return;
     const changes = await readChanges(this.#record.commit, tip, source);
     for (const name of listAffected(this.#name, changes, this.#family)) delayed.add(name);
     this.#requeue(delayed);
@@ -201,4 +201,11 @@ export class ParentFeed {
   #requeue(stacks: Iterable<string>): void {
     for (const name of stacks) this.#family.running(name)?.queue.requestPass();
   }
+}
+
+/** Whether a pinned parent does not know yet which children its tip changes. */
+function isComparing({ freshness, kind, tip }: Target<unknown>): boolean {
+  return (
+    kind === "pinned" && (freshness === "deciding" || ["new", "rendering"].includes(tip.state))
+  );
 }

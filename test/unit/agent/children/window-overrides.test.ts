@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { pause } from "../../../../src/agent/runtime/timers.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import {
   CHART,
@@ -158,6 +159,18 @@ test("a child whose held files are invalid reports the window", async () => {
   const agent = await runFrozen();
   await agent.push({ "apps/web/a.yaml": "kind: [" });
   expect(agent.statusOf("web")).toMatchObject({ inSync: false, window: { inheritedFrom: "prod" } });
+});
+
+test("a child is not in sync while its held parent is slow to compare it", async () => {
+  const agent = await runFrozen(app("db", "1"));
+  const slowRead = new AbortController();
+  agent.repository("prod").onRequest = async (line) =>
+    line === "blob" ? pause(agent.clock, 60_000, slowRead.signal) : undefined;
+  await agent.push(app("web", "2"));
+  expect(["web", "db"].map((name) => agent.statusOf(name)?.inSync)).toEqual([false, true]);
+  slowRead.abort();
+  await agent.push(app("web", "1"));
+  expect(agent.statusOf("web")?.inSync).toBe(true);
 });
 
 test("a child whose held files cannot be read reports the window", async () => {
