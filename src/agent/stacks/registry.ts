@@ -12,7 +12,6 @@ import type { RunningStack } from "../children/running-stack.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
-import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
 import type { AgentActivity } from "./agent-activity.ts";
@@ -21,44 +20,18 @@ import { PossibleScopeReader } from "./possible-scope-reader.ts";
 import { SecretCollector } from "./secrets.ts";
 
 /** What the stacks of one process see of each other. */
-export interface RegisteredStack
-  extends Pick<RunningStack, "health" | "planning" | "reports" | "rollouts"> {
+export interface RegisteredStack extends RunningStack {
   readonly setup: StackSetup;
-  readonly source: Pick<
-    SourceTracker,
-    | "tip"
-    | "tipRevision"
-    | "target"
-    | "pins"
-    | "active"
-    | "problems"
-    | "observeTip"
-    | "fetch"
-    | "fetchTrigger"
-    | "activate"
-    | "inputs"
-    | "isCurrent"
-    | "chart"
-    | "desired"
-    | "privateValues"
-  >;
-  readonly cache: Pick<
-    ClusterCache,
-    "orphans" | "rollouts" | "crossStackReferrerKeys" | "version" | "watches"
-  >;
+  readonly source: RunningStack["source"] &
+    Pick<SourceTracker, "problems" | "inputs" | "chart" | "desired" | "privateValues">;
+  readonly cache: RunningStack["cache"] &
+    Pick<ClusterCache, "crossStackReferrerKeys" | "version" | "watches">;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasLoopStopped">;
-  readonly state: RunningStack["state"];
-  readonly errors: RunningStack["errors"];
   readonly pullRequests: {
     readonly exchange: { onRegistered(registry: StackRegistry): void; onPassEnded(): void };
   };
-  readonly queue: Pick<WorkQueue, "requestPass">;
-  readonly status: StackStatus;
-  /** The status without the stack's children. */
-  readonly ownStatus: StackStatus;
   readonly hasFinished: boolean;
-  readonly isIdle: boolean;
 }
 
 /** What a stack's last pass waited for. */
