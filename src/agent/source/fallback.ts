@@ -11,10 +11,15 @@ import { locationOf } from "./revision.ts";
  * Whether the recorded revision may run under the stack's present settings. An invalid commit may
  * have changed a child's mode, and must not make it apply what it only observed.
  */
-export function mayRunLastGood(config: StackConfig, { revision, target }: StoredState): boolean {
+export function mayRunLastGood(
+  config: StackConfig,
+  { revision, rollouts, target }: StoredState,
+): boolean {
   const [before, now] = [target ?? "", appliedSettingsKey(config)].map((key) => key.split(" ")[1]);
   const isSameMode = before === undefined || now === undefined || before === now;
-  return revision !== "" && !hasPlaceholderSettings(config) && isSameMode;
+  // A renamed child has the rollouts of its former name before it records a revision.
+  const hasRun = revision !== "" || parseRollouts(rollouts).length > 0;
+  return hasRun && !hasPlaceholderSettings(config) && isSameMode;
 }
 
 /**
@@ -32,7 +37,11 @@ export async function findFallbackInputs(
   // The key is empty for a top-level stack or a removed child.
   const hasUsableSettings =
     appliedSettings === undefined || ["", appliedSettings].includes(appliedSettingsKey(config));
-  if (!hasUsableSettings || hasMoved(parseRollouts(rollouts)[0], locationOf(config)))
+  if (
+    revision === "" ||
+    !hasUsableSettings ||
+    hasMoved(parseRollouts(rollouts)[0], locationOf(config))
+  )
     return undefined;
   const lastGood = await inputs.readLastGood();
   if (hasFloatingVersion(lastGood.helm.chart)) return undefined;

@@ -343,8 +343,8 @@ export class StateStore {
     if (former?.source.url !== url || former.source.path !== path) return EMPTY_STORED_STATE;
     const id = stateConfigMapId(former.name, agentNamespace);
     const live = await readStateObject(ports.agentCluster, id);
-    const { rollouts, reportedRollouts, rollback, failure } = readIntactState(live ?? {});
-    return { ...EMPTY_STORED_STATE, rollouts, reportedRollouts, rollback, failure };
+    const { rollouts, reportedRollouts, rollback, failure, target } = readIntactState(live ?? {});
+    return { ...EMPTY_STORED_STATE, rollouts, reportedRollouts, rollback, failure, target };
   }
 
   async #readEarlierStates(): Promise<readonly JsonObject[]> {

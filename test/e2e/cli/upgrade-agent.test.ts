@@ -268,7 +268,7 @@ describeReal("an upgrade of a running agent, under the roles of its release", ()
   );
 });
 
-/** `api` waits until `db` runs its version. An image whose tag begins with "broken" never starts. */
+/** `api` waits until `db` has rolled out. An image whose tag begins with "broken" never starts. */
 function shopAt(dbTag: string, apiTag: string) {
   function deployment(name: string, tag: string, annotations: string): string {
     return web("", "")
@@ -280,8 +280,9 @@ function shopAt(dbTag: string, apiTag: string) {
       .replaceAll("web", name);
   }
   return {
+    "settings.yaml": configMap("settings", "  level: info\n"),
     "db.yaml": deployment("db", dbTag, ""),
-    "api.yaml": deployment("api", apiTag, "lockstep.dev/after: Deployment.apps/db"),
+    "api.yaml": deployment("api", apiTag, "lockstep.dev/after: Deployment.apps/db@rolled-out"),
   };
 }
 

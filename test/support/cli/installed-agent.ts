@@ -1,4 +1,4 @@
-import { rm } from "node:fs/promises";
+import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { readStatus } from "../../../src/core/plan/inventory/stored-status.ts";
@@ -27,6 +27,8 @@ export async function openInstalledAgent({ source, stack }: ConfigChange) {
     source: { url: `${server.url}/repository.git`, tokenEnv: "GIT_TOKEN", ...source },
     stack: { schedule: "* * * * * *", ...stack },
   };
+  await workspace.configure({ ...config, cluster: { kubeconfig } });
+  await rename(join(folder, "agent.config.yaml"), join(folder, "installed.yaml"));
   await workspace.configure(config);
   let agent: RunningLockstep | undefined;
 
@@ -71,7 +73,7 @@ export async function openInstalledAgent({ source, stack }: ConfigChange) {
     async restart(main = MAIN): Promise<void> {
       await stop();
       await rm(workDir, { recursive: true, force: true });
-      agent = spawnLockstep(["run", "--kubeconfig", kubeconfig], {
+      agent = spawnLockstep(["run", "--config", "installed.yaml"], {
         folder,
         env,
         main,

@@ -167,6 +167,20 @@ function declareAt(path) {
   };
 }
 
+test("a child that one commit renames and breaks still reverts edits", async () => {
+  const agent = await runParentWithStatefulSets({
+    "a/db.yaml": workload("db", "1.0.0"),
+    ...declareAt("a"),
+  });
+  await agent.deploy({
+    "clusters/prod/shop.yaml": stackDocument("store", { namespace: "shop", source: { path: "a" } }),
+    "a/invalid.yaml": `${configMapText("a", "1")}broken: [`,
+  });
+  await agent.wait();
+  await agent.setTag("shop/db", "0.9.0");
+  expect([agent.tagOf("shop/db"), agent.statusOf("store").inSync]).toEqual(["1.0.0", false]);
+});
+
 describe("after a commit has moved a folder", () => {
   async function moveTo(text) {
     const agent = await runParentWithStatefulSets({
