@@ -142,8 +142,9 @@ export class CommitStatusPublisher {
     const lengthMax = forge.limits.description;
     const changed = findChangedDescendants(children, [status.revision], records);
     const currentStatuses = describeCommitStatuses(status, lengthMax, changed);
-    for (const each of currentStatuses)
-      this.#track(each.commit).awaitedChildren = each.awaitedChildren;
+    for (const { commit, awaitedChildren } of currentStatuses) {
+      this.#track(commit).awaitedChildren = awaitedChildren;
+    }
     return [...this.#commits.values()].toReversed().flatMap((trackedCommit) => {
       const desiredStatus =
         currentStatuses.find(({ commit }) => commit === trackedCommit.commit) ??

@@ -52,25 +52,34 @@ export class LastChange {
     if (result === undefined && !hasTipFailed(target.tip)) return;
     const commit = parent.sharesCommit ? tip : registry.get(parent.name)?.source.desired?.revision;
     if (commit === undefined) return;
-    const content =
-      result === undefined
-        ? [await this.#listFiles(tip), problems.map(({ where }) => where)]
-        : [
-            source.loader.digestContent(result.desired),
-            result.declarations && digestDeclarations(result.declarations, setup.ports.digest),
-          ];
+    const content = result ? this.#listDigests(result) : await this.#listFiles(tip);
     const digest = setup.ports.digest(JSON.stringify(content)).slice(-16);
     if (digest !== this.#status?.digest) this.#status = { commit, digest };
     this.#checked = { tip, result };
   }
 
-  /** The files stand in for the objects of a commit that cannot be rendered. */
+  #listDigests({
+    declarations,
+    desired,
+  }: NonNullable<SourceTracker["tipRevision"]>): readonly unknown[] {
+    const { setup, source } = this.#deps;
+    return [
+      source.loader.digestContent(desired),
+      declarations && digestDeclarations(declarations, setup.ports.digest),
+    ];
+  }
+
+  /** The files, and the places of the errors, stand in for the objects of a commit that cannot be rendered. */
   async #listFiles(commit: string): Promise<readonly string[]> {
     const { setup, source } = this.#deps;
     const paths = [normalizeFolder(setup.config.source.path), ...(source.active?.footprint ?? [])];
     try {
+      const places = source.problems.map(({ where }) => where);
       const tree = await setup.ports.source.readRepositoryTree(commit);
-      return entriesInFootprint(paths, tree).map(({ path, oid }) => `${path} ${oid}`);
+      return [
+        ...places,
+        ...entriesInFootprint(paths, tree).map(({ path, oid }) => `${path} ${oid}`),
+      ];
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       // The commit may have changed them.

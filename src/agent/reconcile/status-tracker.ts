@@ -239,10 +239,7 @@ export class StatusTracker {
       markServiceAccountDenial(each, setup.config.serviceAccount),
     );
     const promotion = isPreview ? undefined : this.#deps.promoter.status;
-    // A failed list may hide orphans. Like known ones, they delay a promotion but not dependents.
-    const { rollout } = assess(
-      orphanWarnings.length === 0 ? status : withVerdict({ ...status, rollout: "pruning" }, false),
-    );
+    const rollout = assessOwnRollout(status, orphanWarnings.length > 0);
     const isFullyObserved =
       staleWarnings.length + cacheErrors.length === 0 &&
       !planning.hasSlowObjects &&
@@ -343,6 +340,15 @@ export class StatusTracker {
 function withoutNeedlessManualSuspension(status: StackStatus): StackStatus {
   const { suspended, ...otherFields } = status;
   return suspended?.manual === true && status.inSync ? otherFields : status;
+}
+
+/** A failed list may hide orphans. Like known ones, they delay a promotion but not dependents. */
+function assessOwnRollout(
+  status: StackStatus,
+  mayHaveUnseenOrphans: boolean,
+): StackVerdict["rollout"] {
+  const { rollout } = assess(status);
+  return rollout === "complete" && mayHaveUnseenOrphans ? "pruning" : rollout;
 }
 
 function timeText(epochMs: number): string {

@@ -113,8 +113,7 @@ const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "
 export async function planEdits(context: PullRequestContext): Promise<PlannedEdits | undefined> {
   const { pullRequestState } = context;
   const { desired, target, tip } = context.source;
-  if (desired === undefined || desired.revision !== tip || target.kind === "pinned")
-    return undefined;
+  if (desired?.revision !== tip || target.kind === "pinned") return undefined;
   const activeProposals = withoutDeclinedOrResolved(pullRequestState.proposals);
   const children = context.exchange.findEditableChildren(activeProposals);
   if (children === undefined) return undefined;

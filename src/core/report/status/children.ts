@@ -116,13 +116,10 @@ export function withParentStatus(
   parent: StackStatus,
   sharesCommit: boolean,
 ): StackStatus {
-  const { refusals, watch } = stored;
-  const ancestorHolder = parent.watch?.holder || parent.watch?.ancestorHolder;
-  const isUnwatched = watch?.state === "unwatched";
-  const status =
-    isUnwatched && ancestorHolder ? { ...stored, watch: { ...watch, ancestorHolder } } : stored;
+  const status = withAncestorHolder(stored, parent);
+  const { refusals, watch } = status;
   if (!hasNoCommit(parent)) return status;
-  const isStopped = isUnwatched || parent.children?.total === 0;
+  const isStopped = watch?.state === "unwatched" || parent.children?.total === 0;
   if (!isStopped && !sharesCommit) return status;
   const message = `its parent, stack ${parent.name}, cannot read its repository`;
   const error = { id: "", code: "held-by-parent", message, service: "repository" } as const;
@@ -132,6 +129,14 @@ export function withParentStatus(
     refusals: refusals.some(({ code }) => code === error.code) ? refusals : [error, ...refusals],
   };
   return withVerdict(held, false);
+}
+
+function withAncestorHolder(status: StackStatus, parent: StackStatus): StackStatus {
+  const { watch } = status;
+  const ancestorHolder = parent.watch?.holder || parent.watch?.ancestorHolder;
+  return watch?.state === "unwatched" && ancestorHolder
+    ? { ...status, watch: { ...watch, ancestorHolder } }
+    : status;
 }
 
 /** Whether a stack's fetch has failed, or its first one hangs. */

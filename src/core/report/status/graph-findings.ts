@@ -1,6 +1,7 @@
 import { groupBy } from "../../model/base/group-by.ts";
 import { type GraphFinding, isInvalidInput } from "../../plan/stacks/graph/finding.ts";
 import type { StackStatus } from "../documents/status-document.ts";
+import { withVerdict } from "../verdict/assessment.ts";
 
 /**
  * Adds to the plans of several stacks the findings that no single plan has: duplicates as errors,
@@ -27,11 +28,7 @@ export function withGraphFindings(
     const warnings = own
       .filter(({ kind, severity }) => kind === "target" || severity === "warning")
       .map(({ problem: { where, what } }) => ({ where, what }));
-    return {
-      ...plan,
-      inSync: plan.inSync && problems.length === 0,
-      problems: [...plan.problems, ...problems],
-      lints: [...plan.lints, ...warnings],
-    };
+    const lints = [...plan.lints, ...warnings];
+    return withVerdict({ ...plan, problems: [...plan.problems, ...problems], lints }, plan.inSync);
   });
 }

@@ -20,6 +20,12 @@ function release(name: string, value: string): Record<string, string> {
   return { [`apps/${name}/x.yaml`]: configMapText("x", value) };
 }
 
+/** Declares a child that follows a repository of its own. */
+function declare(name: string, path: string): Record<string, string> {
+  const source = { url: `https://git.example/team/${name}`, path };
+  return { [`clusters/prod/${name}.yaml`]: stackDocument(name, { source }) };
+}
+
 async function runProd(files: Record<string, string> = {}, settings: JsonObject = {}) {
   const agent = await runReportingParent(
     { ...release("web", "1"), ...release("mail", "1"), ...files },
@@ -116,10 +122,6 @@ test("a commit to a child that stays invalid fails, although the errors are the 
 });
 
 test("a commit that changes a declaration is judged by that child, and not by a broken one from another repository", async () => {
-  function declare(name: string, path: string): Record<string, string> {
-    const source = { url: `https://git.example/team/${name}`, path };
-    return { [`clusters/prod/${name}.yaml`]: stackDocument(name, { source }) };
-  }
   const prod = await runProd();
   for (const name of ["far", "near"]) {
     const [a, b] = [configMapText(name, "1"), configMapText(name, "2")];
