@@ -43,19 +43,24 @@ export class LastChange {
 
   /** Call it after each activation. */
   async update(): Promise<void> {
-    const { registry, setup, source } = this.#deps;
-    const { parent } = setup.config;
+    const { setup, source } = this.#deps;
     const { problems, target, tip, tipRevision } = source;
     const result = problems.length === 0 ? tipRevision : undefined;
     const isChecked = this.#checked?.tip === tip && this.#checked.result === result;
-    if (parent === undefined || tip === "" || isChecked) return;
+    const commit = this.#parentCommit;
+    if (commit === undefined || tip === "" || isChecked) return;
     if (result === undefined && !hasTipFailed(target.tip)) return;
-    const commit = parent.sharesCommit ? tip : registry.get(parent.name)?.source.desired?.revision;
-    if (commit === undefined) return;
     const content = result ? this.#listDigests(result) : await this.#listFiles(tip);
     const digest = setup.ports.digest(JSON.stringify(content)).slice(-16);
     if (digest !== this.#status?.digest) this.#status = { commit, digest };
     this.#checked = { tip, result };
+  }
+
+  get #parentCommit(): string | undefined {
+    const { registry, setup, source } = this.#deps;
+    const { parent } = setup.config;
+    if (parent === undefined) return undefined;
+    return parent.sharesCommit ? source.tip : registry.get(parent.name)?.source.desired?.revision;
   }
 
   #listDigests({

@@ -11,7 +11,7 @@ import { takeFitting } from "../../core/model/base/encoding.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { canonicalText, type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
-import { type Observation } from "../../core/model/object/observation.ts";
+import type { Observation } from "../../core/model/object/observation.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
 import { CHILD_LABELS } from "../../core/plan/inventory/child-record.ts";
 import {
@@ -22,6 +22,7 @@ import {
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { type StoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { isGoodRollout } from "../../core/report/documents/rollout-record.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
@@ -210,9 +211,7 @@ export class InputHistory {
     function entriesOf(wanted: readonly (string | undefined)[]): readonly Inputs[] {
       return wanted.flatMap((id) => entries[ids.indexOf(id ?? "")] ?? []);
     }
-    const lastSuccessfulRollouts = rollouts
-      .filter(({ outcome }) => outcome === "succeeded")
-      .slice(0, 2);
+    const lastSuccessfulRollouts = rollouts.filter(isGoodRollout).slice(0, 2);
     const byPriority = new Set([
       ...entries.slice(0, 1),
       ...entriesOf([

@@ -1,6 +1,8 @@
 // In the test workspace, the stack `prod` has the children `shop` and `web` (folders of /apps) and
 // `team`. `team` has the child `db`, whose manifests are in values/db.
 
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { openFamilyWorkspace, settings } from "../../../support/cli/children-workspace.ts";
 import { startLockstep } from "../../../support/cli/run-lockstep.ts";
@@ -36,7 +38,8 @@ test("suspend --all followed by resume --all ends neither a rollback nor a child
   await run("sync");
   await commit({ "apps/shop/settings.yaml": settings("2") });
   await run("sync");
-  await run("rollback shop");
+  const { rollback } = JSON.parse((await run("rollback shop -o json")).stdout);
+  expect(rollback.requestedBy).toMatch(/\w/);
   await run("suspend web --reason INC-7");
   expect((await run("suspend --all --until 30d --reason freeze")).stdout).toMatch(
     /^prod: suspended until \S+\n$/,
@@ -50,6 +53,16 @@ test("suspend --all followed by resume --all ends neither a rollback nor a child
     "web: still suspended: INC-7",
     "",
   ]);
+}, 60_000);
+
+test("status shows no child in sync while its parent cannot read Git", async () => {
+  const { folder, run, runJson } = await openFamilyWorkspace();
+  await run("sync");
+  await rm(join(folder, "repository.git"), { recursive: true });
+  expect(await run("sync --one-pass")).toMatchObject({ code: 3 });
+  const { stacks } = await runJson("status");
+  expect(Object.values(stacks).map(({ inSync }) => inSync)).toEqual(Array(5).fill(false));
+  expect(await runJson("status db")).toMatchObject({ code: 1, stacks: { db: { inSync: false } } });
 }, 60_000);
 
 test("plan shows a removed child, and sync removes it once the prune is confirmed", async () => {
