@@ -38,6 +38,9 @@ const SPARE_NAMES_COUNT = 2;
 /** A part this small stays in the index, because a Secret's metadata would outweigh it. */
 const SMALL_PART_BYTES_MAX = 500;
 
+/** A fast level, because a commit waits for it. */
+const GZIP_OPTIONS = { level: 3 };
+
 /** The limit for the new parts of one revision, once compressed. */
 const REVISION_MIB_MAX = 64;
 
@@ -45,7 +48,7 @@ const REVISION_MIB_MAX = 64;
 export function needsSeveralSecrets(text: string, { history }: StackSetup["config"]): boolean {
   // Besides the rollback targets, allow for the running revision and two that held objects run.
   const bytesMax = Math.min(INLINE_BYTES_MAX, SECRET_BYTES_MAX / (history.revisions + 3));
-  return text.length > bytesMax && gzipSync(text).length > bytesMax;
+  return text.length > bytesMax && gzipSync(text, GZIP_OPTIONS).length > bytesMax;
 }
 
 /** For each part that the index lacks, by id, a function that returns its text. */
@@ -217,7 +220,7 @@ function compress(parts: NewParts): ReadonlyMap<string, Buffer> {
       throw new ClusterError("too-large", `a part has more than ${PART_TEXT_MIB_MAX} MiB`);
     }
     // The result is a view of a larger buffer, which a copy lets go.
-    const bytes = Buffer.from(gzipSync(text));
+    const bytes = Buffer.from(gzipSync(text, GZIP_OPTIONS));
     totalBytes += bytes.length;
     if (totalBytes > REVISION_MIB_MAX * 2 ** 20) {
       throw new ClusterError("too-large", `one has more than ${REVISION_MIB_MAX} MiB compressed`);

@@ -1,6 +1,6 @@
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
-import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
+import { haveSameItems, memoize, memoizeLast } from "../../core/model/base/memoize.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { decodeObjects, encodeObjects, type ManifestGroup } from "../../core/revisions/codec.ts";
 import type { RevisionEntry } from "../../core/revisions/entry.ts";
@@ -63,6 +63,9 @@ export class RevisionObjects {
  */
 export class ObjectGroups {
   readonly #place = memoize(placeManifest);
+  readonly #partition = memoizeLast((manifests: readonly Manifest[]) =>
+    partition(manifests.map((each) => this.#place(each))),
+  );
   readonly #groupsById = new Map<string, WeakRef<IdentifiedGroup>>();
   readonly #objectsByEntry = new WeakMap<RevisionEntry, WeakRef<RevisionObjects>>();
   /** Each group under its first manifest, for as long as a checkout has that. */
@@ -73,7 +76,7 @@ export class ObjectGroups {
     use: { appliedAt(key: ObjectKey): string },
     keys: ContentDigester,
   ): RevisionObjects {
-    const groups = partition(manifests.map((each) => this.#place(each))).map((placed) => {
+    const groups = this.#partition(manifests).map((placed) => {
       const group = {
         manifests: placed.map(({ manifest }) => manifest),
         appliedAt: placed.map(({ key }) => use.appliedAt(key)),
