@@ -102,6 +102,9 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     const lints = lintsIn(await run("status", "--output", "json"));
     expect(lints.map((each) => textAt(each, "what") ?? "")).toEqual([
       expect.stringMatching(
+        /^revisions are not stored, .*cannot get resource "secrets".*, or set history\.revisions: 0$/,
+      ),
+      expect.stringMatching(
         /^changes to Secrets and ConfigMaps do not restart pods: .*cannot list resource "secrets".*; grant the agent read access, or set secrets\.watch: off$/,
       ),
       expect.stringMatching(
