@@ -1,4 +1,6 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { isEdited, isRolledOut, keyOfObject, majorVersionOf, releaseNumberOf } from "./cluster.ts";
 import {
   type FamilyCommit,
@@ -47,6 +49,7 @@ export class StateLaws implements WorldObserver {
     for (const { name, inSync } of statuses) {
       if (inSync) this.#checkInSync(name, "the page");
     }
+    this.#checkOutageIsShown(statuses.find(({ name }) => name === "prod"));
     for (const [name, state] of cluster.states()) {
       if (isStoredInSync(state)) this.#checkInSync(name, "the stored status");
     }
@@ -86,7 +89,8 @@ export class StateLaws implements WorldObserver {
     if (member === undefined || fetched === undefined) return;
     // Until the parent has rendered and compared a commit, a child cannot know that it is changed.
     const { slowFile, isWindowOpen } = this.#world;
-    const isOwnRender = slowFile?.startsWith(`${member}/`) === true && isWindowOpen;
+    const isOwnRender =
+      slowFile?.startsWith(`${member}/`) === true && isWindowOpen && name === fetched.names[member];
     if (member !== "prod" && slowFile !== undefined && !isOwnRender) return;
     const claim = `${where} says that ${name} is in sync`;
     // A child that runs may stay in sync with the last commit that its parent has fetched.
@@ -100,6 +104,14 @@ export class StateLaws implements WorldObserver {
     }
   }
 
+  #checkOutageIsShown(parent: StackStatus | undefined): void {
+    const { git, slowFile } = this.#world;
+    if (parent === undefined || git.failingSinceMs === undefined || slowFile !== undefined) return;
+    const { group } = assess(parent);
+    if (group === "failing") return;
+    this.#suspect("Outage", `prod is shown as ${group}, not as failing`, LIMIT_MS.status);
+  }
+
   #checkDrift(member: Member): void {
     const { cluster, git } = this.#world;
     const key = keyOfObject(member, "main");
@@ -108,9 +120,6 @@ export class StateLaws implements WorldObserver {
     const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
     if (live === undefined ? !isMissing : !isEdited(live)) return;
     if (git.isDown && this.#isRolledBackAcrossRename(member)) return;
-    // A renamed child has no revision until it has rendered one, and its former name enforces nothing.
-    const stacks = [...cluster.states()].filter(([name]) => memberOf(name) === member);
-    if (stacks.some(([, state]) => textAt(state, "data", "revision") === "")) return;
     const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
     this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
   }
