@@ -420,9 +420,12 @@ export class ChildStacks {
     return parent.isRemoved !== true && !this.#lookup.index().anyStackHasFormerChildren;
   }
 
-  #childStateOf({ name }: StackConfig): ChildState {
+  #childStateOf({ name, parent }: StackConfig): ChildState {
     const child = this.#findRunningStack(name);
-    const state = childStateOf(name, child && currentStatusOf(child));
+    const { window } = pinFor(this.#lookup.recordOf(parent?.name ?? ""), name);
+    // A held child gets no new tip, so nothing else shows that its status is outdated.
+    const predatesWindow = child?.status.inSync === true && window?.stacks.has(name) === true;
+    const state = childStateOf(name, predatesWindow ? undefined : child && currentStatusOf(child));
     const isStopped = child === undefined && !this.#lookup.isInTransition(name);
     return isStopped ? { ...state, isProgressing: false } : state;
   }

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
@@ -43,4 +44,19 @@ test("a child reports a parent whose fetch hangs, and recovers when it ends", as
   await endFetch();
   await endFetch();
   expect(web?.status).toMatchObject({ refusals: [], inSync: true });
+});
+
+test("after a restart without Git, the children are listed and held, and none is removed", async () => {
+  const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
+  await agent.push({ "apps/new/a.yaml": configMapText("a", "1") });
+  agent.repository("prod").error = new SourceError("unreachable", "down");
+  await agent.restart();
+  await agent.clock.advance(60_000);
+  expect([agent.statusOf("prod")?.children?.total, agent.deletes()]).toEqual([2, []]);
+  for (const name of ["web", "new"]) {
+    expect(agent.statusOf(name)).toMatchObject({
+      inSync: false,
+      refusals: [{ code: "held-by-parent" }],
+    });
+  }
 });

@@ -24,7 +24,9 @@ async function runProd(hold: "window" | "prod" | "web") {
   );
   /** Opens a child as a command does, outside the agent. */
   function open(name: string) {
-    const { config, stacks } = agent.stackOf(name)?.setup ?? expect.fail("not running");
+    const running = agent.stackOf(name);
+    if (running === undefined) throw new Error("not running");
+    const { config, stacks } = running.setup;
     const managed = { config, stacks, sourceOf: () => agent.repository("prod") };
     return openFakeStack({ reuseFrom: agent.world.ports, managed }).reconciler;
   }
