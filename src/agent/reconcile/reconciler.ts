@@ -74,6 +74,7 @@ export interface PassOptions {
 interface Overrides {
   readonly checkOut?: typeof checkOut;
   readonly readManifests?: typeof readManifests;
+  readonly isUnmerged?: true;
   readonly planner?: Pick<Planner, "planInSteps">;
   readonly summarizer?: Pick<StatusSummarizer, "summarize">;
 }
@@ -133,6 +134,7 @@ export class Reconciler {
       secrets: registry.secrets.sharedWith(setup),
       checkOut: overrides.checkOut ?? checkOut,
       readManifests: overrides.readManifests ?? readManifests,
+      isUnmerged: overrides.isUnmerged,
       ...registry.linkOf(setup, this),
     });
     this.cache = new ClusterCache(setup, this.state, queue, () => this.ownStatus.inSync);
@@ -469,7 +471,7 @@ export class Reconciler {
     if (mayWrite) {
       await this.rollouts.recordOutcome(planned.snapshot, execution, this.ownStatus);
       await this.recorder.record({ ...summary, ...planned, plan, previous }, isLeader);
-      if (isLeader()) await source.storeRevision(planned.plan);
+      await source.storeRevision(planned.plan);
       await planning.family.onRecorded(planned, stacks, isLeader);
     }
     if (!isPreview) await this.failures.respond(planned.snapshot, this.ownStatus, isLeader);

@@ -7,7 +7,7 @@ import type { ConfiguredStacks } from "../runtime/configured-stacks.ts";
 import { readLive } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createDigestKeys, digestKeysRef } from "../state/digest-key-secret.ts";
-import { IndexReader } from "./index-reader.ts";
+import { RevisionIndexReader } from "./index-reader.ts";
 import { SECRET_VERBS } from "./secrets.ts";
 
 /** How long the digest keys and the result of an access review are reused. */
@@ -39,7 +39,7 @@ class CachedRequest<Result> {
  * children do not each ask for them. Methods throw `ClusterError`.
  */
 class StoreAccess {
-  readonly indexes: IndexReader;
+  readonly indexes: RevisionIndexReader;
   readonly #ports: Pick<StackSetup["ports"], "agentCluster" | "clock" | "contentKeys">;
   readonly #namespace: string;
   readonly #keysRead = new CachedRequest<JsonObject | undefined>();
@@ -50,7 +50,7 @@ class StoreAccess {
   constructor({ ports: { agentCluster, clock, contentKeys }, agentNamespace }: StackSetup) {
     this.#ports = { agentCluster, clock, contentKeys };
     this.#namespace = agentNamespace;
-    this.indexes = new IndexReader(this.#ports);
+    this.indexes = new RevisionIndexReader(this.#ports);
   }
 
   /** The digest keys, if there are any. The result is the same object until they change. */

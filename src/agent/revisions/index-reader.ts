@@ -16,7 +16,7 @@ const LISTING_MS = 60_000;
  * Reads the indexes of many stacks with one list, as after a restart. Children start a few at a
  * time, so each announces its read. It gets no result of a list that began before that.
  */
-export class IndexReader {
+export class RevisionIndexReader {
   readonly #ports: Pick<StackPorts, "agentCluster" | "clock">;
   /** The announced reads by the Secret's name, each with the list that answers it, if one has begun. */
   readonly #announced = new Map<string, Listing | undefined>();

@@ -20,6 +20,12 @@ const RETRY_MS = 300_000;
 /** The most warnings about revisions that could not be used. The newest are kept. */
 const FAULTS_MAX = 5;
 
+interface Options {
+  readonly mayWrite: () => boolean;
+  /** Makes the store read as empty. */
+  readonly isOff?: boolean | undefined;
+}
+
 interface Refusal {
   readonly error: ClusterError;
   readonly retryAtMs: number;
@@ -33,6 +39,7 @@ interface Refusal {
 export class RevisionStore<Inputs> {
   readonly #setup: StackSetup;
   readonly #mayWrite: () => boolean;
+  readonly #isOff: boolean;
   /** Runs one operation at a time, so that none reads a part that another is deleting. */
   readonly #inTurn = pLimit(1);
   #archive: RevisionArchive | undefined;
@@ -42,7 +49,8 @@ export class RevisionStore<Inputs> {
   /** Whether the revisions that the stack must not have are known to be deleted. */
   #isCleanedUp = false;
 
-  constructor(setup: StackSetup, { mayWrite }: { readonly mayWrite: () => boolean }) {
+  constructor(setup: StackSetup, { mayWrite, isOff = false }: Options) {
+    this.#isOff = isOff;
     this.#setup = setup;
     this.#mayWrite = mayWrite;
     this.reset();
@@ -142,7 +150,9 @@ export class RevisionStore<Inputs> {
 
   get #isConfigured(): boolean {
     const { config, ports } = this.#setup;
-    return config.history.revisions > 0 && ports.agentCluster.isAllowed !== undefined;
+    return (
+      !this.#isOff && config.history.revisions > 0 && ports.agentCluster.isAllowed !== undefined
+    );
   }
 
   async #save(revision: StoredRevision<Inputs>, use: RevisionUse): Promise<void> {

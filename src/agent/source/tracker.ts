@@ -43,6 +43,8 @@ interface Deps extends PinDeps, TipDeps, SourceLink {
   readonly secrets: StackSecrets;
   readonly checkOut: typeof checkOut;
   readonly readManifests: typeof readManifests;
+  /** Set for a pull request. It sees placeholders, where stored revisions have the real secrets. */
+  readonly isUnmerged?: boolean | undefined;
 }
 
 export type ActiveRevision = LoadedRevision["checkout"];
@@ -79,7 +81,10 @@ export class SourceTracker {
   constructor(setup: StackSetup, deps: Deps) {
     const { state } = deps;
     const options = once(() => new StackRenderer(toRenderable(setup), { kind: "live" }).options);
-    const store = new RevisionStore<Inputs>(setup, { mayWrite: deps.isLeader });
+    const store = new RevisionStore<Inputs>(setup, {
+      mayWrite: deps.isLeader,
+      isOff: deps.isUnmerged,
+    });
     const inputs = new StackInputs(setup, {
       onChange: () => deps.queue.requestPass(),
       mayWrite: deps.isLeader,
@@ -247,7 +252,8 @@ export class SourceTracker {
   /** Stores the plan's revision, and drops those that are no longer needed. @throws {ClusterError} */
   async storeRevision(plan: Plan): Promise<void> {
     const active = activeOf(this.#facts);
-    if (active?.commit === plan.revision) await this.#keeper.keep(active, plan);
+    if (active?.commit === plan.revision && this.#deps.isLeader())
+      await this.#keeper.keep(active, plan);
   }
 
   /**

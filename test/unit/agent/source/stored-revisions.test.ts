@@ -10,6 +10,7 @@ import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback } from "../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { runPreviewedParent } from "../../../support/agent/previewed-parent.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -242,4 +243,12 @@ test("a held object is enforced without Git, at a revision older than all rollba
   await agent.wait();
   await agent.setTag("shop/api", "0.9.0");
   expect([agent.tagOf("shop/db"), agent.tagOf("shop/api")]).toEqual(["2.2.9", "1.0.0"]);
+});
+
+test("the preview of a pull request reads no stored revision, which has the real secrets", async () => {
+  const agent = await runPreviewedParent();
+  agent.cluster.requests.length = 0;
+  await agent.propose({ "apps/a/a.yaml": configMapText("a", "new") });
+  expect(agent.comments.at(-1)).toContain("ConfigMap/a/a");
+  expect(agent.cluster.requests.filter((each) => /revisions|list Secret/.test(each))).toEqual([]);
 });

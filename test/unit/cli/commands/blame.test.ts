@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { removeRevisions } from "../../../support/agent/pins.ts";
 import { openSyncedStack, runFakeCommand } from "../../../support/cli/fake-command.ts";
 
 const FILES = { "sky.yaml": configMapText("sky", "blue") };
@@ -30,10 +31,11 @@ test("a deleted object exits with 1, and `drift` reports its author as unknown",
   expect(stdout).toContain("unknown: the cluster does not record who deletes an object");
 });
 
-test("if Git cannot be read, blame shows a member's owners, and the Git error for another object", async () => {
+test("without Git or a stored revision, blame shows a member's owners, and the Git error for another object", async () => {
   const fake = await openSyncedStack(FILES);
   const metadata = { name: "foreign", namespace: "shop" };
   fake.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
+  removeRevisions(fake.cluster);
   fake.source.error = new SourceError("unreachable", "the Git server is down");
   const { code, stdout } = await runFakeCommand(fake, "blame ConfigMap/shop/sky");
   expect(code).toBe(0);

@@ -8,6 +8,7 @@ import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts
 import { rollbackDocumentSchema } from "../../../../src/core/report/documents/rollback-document.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { removeRevisions } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 import {
@@ -86,6 +87,8 @@ test("a parent's plan says that a new child stays if it holds data", async () =>
 test("without Git or an agent, the request is stored, and the output says so", async () => {
   const { fake, firstCommit, run } = await openAfterTwoCommits();
   fake.source.error = new SourceError("unreachable", "no route to the repository");
+  expect((await run("rollback shop --dry-run")).stdout).toContain("would change ConfigMap/shop/a");
+  removeRevisions(fake.cluster);
   const first = await run("rollback shop");
   expect(first.code).toBe(1);
   expect(first.stdout).toMatch(/no full plan: .*no route[^]*stored, but no agent is running/);

@@ -115,6 +115,7 @@ describe("a valid configuration", () => {
               modes: [],
               allowSkip: true,
               helm: { releaseName: "shop", values: {}, valuesFiles: [] },
+              history: { revisions: 3 },
               remotes: { allowHosts: [], credentials: [] },
               skipLabels: [],
               apply: { preflight: true },
