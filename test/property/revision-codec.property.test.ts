@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Manifest } from "../../src/core/manifests/manifest.ts";
 import { objectKey } from "../../src/core/model/object/object-id.ts";

@@ -521,7 +521,7 @@ export class Reconciler {
 
   /** Ends a pass if no revision is active, or the active revision failed the history check. */
   async #passWithoutRevision(isLeader: () => boolean): Promise<PassResult> {
-    const { tip, problems } = this.source;
+    const { tip, problems, warnings: lints } = this.source;
     // No watch runs before the first plan, so read the state again to detect a new suspension.
     const isStoppedBySourceError =
       this.status.notEnforcing !== undefined && this.errors.has("source");
@@ -531,7 +531,7 @@ export class Reconciler {
     }
     this.errors.clear("cluster");
     await this.hotfixes.update(undefined, isLeader);
-    this.#status.markNotEnforcing({ tip, problems, lints: [], refusals: this.errors.list() });
+    this.#status.markNotEnforcing({ tip, problems, lints, refusals: this.errors.list() });
     if (isLeader()) await this.recorder.record(undefined, isLeader);
     return { ...this.#idleResult(), needsRequeue: hasRollbackChanged(this.source.target) };
   }

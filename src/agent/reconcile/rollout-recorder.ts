@@ -313,7 +313,11 @@ export class RolloutRecorder {
         ? { message: "", author: "" }
         : await setup.ports.source.readCommit(origin.commit).catch((error: unknown) => {
             if (!(error instanceof SourceError)) throw error;
-            return { message: source.active?.message ?? "", author: "" };
+            const earlier = records.find(({ commit }) => commit === origin.commit);
+            return {
+              message: earlier?.subject ?? source.active?.message ?? "",
+              author: earlier?.author ?? "",
+            };
           });
     const rollback = origin.trigger === "rollback" ? source.target.pin.rollback : undefined;
     return beginRollout(

@@ -41,8 +41,9 @@ export async function findFallbackInputs(
     revision === "" ||
     !hasUsableSettings ||
     hasMoved(parseRollouts(rollouts)[0], locationOf(config))
-  )
+  ) {
     return undefined;
+  }
   const lastGood = await inputs.readLastGood();
   if (hasFloatingVersion(lastGood.helm.chart)) return undefined;
   if (lastGood !== inputs.current) return lastGood;

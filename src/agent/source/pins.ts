@@ -138,8 +138,9 @@ export class Pins {
    */
   async provide(need: TargetNeed, facts: Facts, isFinal: boolean): Promise<Partial<Facts>> {
     const { newest, pinned } = facts;
-    if (need.type === "pinned")
+    if (need.type === "pinned") {
       return { pinned: { at: need.at, revision: await this.#load(need) } };
+    }
     if (need.type !== "upgrade") return { window: await this.#decideWindow(newest) };
     await this.upgradeHold.review(
       isFinal ? newest : undefined,
@@ -210,8 +211,9 @@ export class Pins {
     }
     const { commit, inputsId: inputs, checkout } = newest;
     const facts = this.readFacts();
-    if (config.parent?.isRemoved === true || inheritRollback(facts, commit))
+    if (config.parent?.isRemoved === true || inheritRollback(facts, commit)) {
       return { kind: "open" };
+    }
     const contentDigest = (): string => this.#parts.loader.digestContent(checkout.desired);
     const areAncestorWindowsOverridden = facts.parent?.overrodeWindow === true;
     return decideWindow(
@@ -228,8 +230,9 @@ export class Pins {
     const { errors } = this.#deps;
     const { config, ports } = this.#setup;
     const key = `${at.commit} ${at.inputs}`;
-    if (this.#loadFailure?.key === key && ports.clock.now() < this.#loadFailure.untilMs)
+    if (this.#loadFailure?.key === key && ports.clock.now() < this.#loadFailure.untilMs) {
       return undefined;
+    }
     try {
       const revision = await this.#parts.loader.load(at, cause === "rollback");
       errors.clear("pin");

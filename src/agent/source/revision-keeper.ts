@@ -82,8 +82,7 @@ export class RevisionKeeper {
     const commits = new Map(
       carriedOver.map((each) => [objectKey(each.ref.id), each.appliedRevision]),
     );
-    const appliedAt: RevisionUse["appliedAt"] = (each) => commits.get(each) ?? commit;
-    await store.save(stored, { appliedAt, held, targets });
+    await store.save(stored, { appliedAt: (each) => commits.get(each) ?? commit, held, targets });
     this.#movedCommits = await this.#listMovedCommits(revision);
     this.#savedKey = key;
   }

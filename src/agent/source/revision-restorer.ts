@@ -57,7 +57,7 @@ export class RevisionRestorer {
     const stored = await this.read(entry);
     if (stored === undefined) return undefined;
     const inputs = this.#deps.inputs.restore(stored.inputs);
-    const revision = atCommit(stored, commit, stored.checkout.message);
+    const revision = atCommit(stored, commit, "");
     return this.#check(revision, inputs, isRollback ? "rollback" : "applied");
   }
 

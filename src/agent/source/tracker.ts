@@ -252,8 +252,9 @@ export class SourceTracker {
   /** Stores the plan's revision, and drops those that are no longer needed. @throws {ClusterError} */
   async storeRevision(plan: Plan): Promise<void> {
     const active = activeOf(this.#facts);
-    if (active?.commit === plan.revision && this.#deps.isLeader())
+    if (active?.commit === plan.revision && this.#deps.isLeader()) {
       await this.#keeper.keep(active, plan);
+    }
   }
 
   /**

@@ -106,8 +106,9 @@ export class InheritingStateStore extends StateStore {
   get awaitsSync(): boolean {
     const { config, stacks } = this.#setup;
     if (config.apply.manual !== true) return false;
-    if (this.#runningStacks.get(config.name)?.source.target.pin.rollback !== undefined)
+    if (this.#runningStacks.get(config.name)?.source.target.pin.rollback !== undefined) {
       return false;
+    }
     // A sync request, here or in an ancestor, counts once this stack has rendered its commit. Where
     // a parent and its child follow different repositories or refs, the parent is checked instead.
     let stackToCompare: StackConfig = config;

@@ -190,8 +190,9 @@ function logSource({ name, source }: StackConfig, { log }: CommandContext): void
 function logAddresses(config: AgentConfig, { log }: CommandContext): void {
   log.info(`status page at ${urlOfListener(config.agent.page)}`);
   const { hooks } = config.agent;
-  if (hooks !== undefined)
+  if (hooks !== undefined) {
     log.info(`listening for webhooks at ${urlOfListener(hooks.listen)}/hooks/git`);
+  }
 }
 
 /** The commands to try once the example is in sync. */

@@ -72,33 +72,25 @@ export type Target<Revision> = TargetChoice<Revision> & {
 export function chooseTarget<Revision extends { readonly commit: string }>(
   facts: SourceFacts<Revision>,
 ): { readonly target: Target<Revision>; readonly need: TargetNeed | undefined } {
-  const { tip, window } = facts;
+  const { tip } = facts;
   const ownPin = findPin(facts);
   const need = findNeed(facts, ownPin);
   const choice = choose(facts, ownPin);
   const pin = findPinForChildren(facts, choice.revision?.commit, facts.isNewestTip && !ownPin);
   const status = need === undefined ? describePin(facts, ownPin, pin) : undefined;
-  const areWindowsClosed = window?.kind === "held" || window?.kind === "unchanged";
-  const isWaiting = choice.kind === "last-good" && isTipOnItsWay(facts);
-  const isCurrent = choice.revision !== undefined && choice.kind !== "superseded" && !isWaiting;
-  const writes = isCurrent ? "all" : isWaiting ? "reverts" : "none";
-  const isHeld = Object.keys(status ?? {}).length > 0;
+  const writes = findWrites(choice, facts);
   const target: Target<Revision> = {
     ...choice,
     tip,
     commit: ownPin?.at?.commit ?? tip.commit,
     state: stateOf(choice, tip),
-    isCurrent,
+    isCurrent: writes === "all",
     writes: facts.isSuspended ? "none" : writes,
     mayPrune: choice.kind !== "last-good" || facts.lastSeenTip !== undefined,
-    freshness: isDeciding(facts, ownPin)
-      ? "deciding"
-      : isHeld || !isNewest(choice, facts, areWindowsClosed)
-        ? "behind"
-        : "newest",
+    freshness: isDeciding(facts, ownPin) ? "deciding" : findFreshness(choice, facts, status),
     pin,
     isRollback: pin.rolledBackAt !== undefined,
-    areWindowsClosed,
+    areWindowsClosed: areWindowsClosed(facts),
     status,
   };
   return { target, need };
@@ -156,6 +148,18 @@ function choose<Revision extends { readonly commit: string }>(
     : { kind: "superseded", cause: "commit", revision };
 }
 
+function findWrites(
+  { kind, revision }: TargetChoice<unknown>,
+  facts: LatestFacts,
+): Target<unknown>["writes"] {
+  if (revision === undefined || kind === "superseded") return "none";
+  return kind === "last-good" && isTipOnItsWay(facts) ? "reverts" : "all";
+}
+
+function areWindowsClosed({ window }: ActivationFacts<unknown>): boolean {
+  return window?.kind === "held" || window?.kind === "unchanged";
+}
+
 function stateOf({ kind, revision }: TargetChoice<unknown>, tip: Tip): Target<unknown>["state"] {
   if (kind === "tip" || kind === "pinned") return revision === undefined ? "failed" : "reached";
   return kind !== "superseded" && hasTipFailed(tip) ? "failed" : "pending";
@@ -180,14 +184,16 @@ function isDeciding(facts: SourceFacts<unknown>, pin: Pin | undefined): boolean 
  * Whether the revision is the newest that is known. A new leader has not fetched yet, and keeps
  * that result if it knew of nothing newer and no closed window may be holding a commit.
  */
-function isNewest(
+function findFreshness(
   choice: TargetChoice<{ readonly commit: string }>,
-  { tip, lastSeenTip }: SourceFacts<unknown>,
-  areWindowsClosed: boolean,
-): boolean {
-  if (choice.kind !== "last-good") return choice.kind === "tip";
-  const knewNothingNewer = lastSeenTip === "" || lastSeenTip === choice.revision.commit;
-  return tip.state === "not-fetched" && knewNothingNewer && !areWindowsClosed;
+  facts: SourceFacts<unknown>,
+  pinStatus: Target<unknown>["status"],
+): "newest" | "behind" {
+  if (Object.keys(pinStatus ?? {}).length > 0) return "behind";
+  if (choice.kind !== "last-good") return choice.kind === "tip" ? "newest" : "behind";
+  const knewNothingNewer = facts.lastSeenTip === "" || facts.lastSeenTip === choice.revision.commit;
+  const isNewLeader = facts.tip.state === "not-fetched";
+  return isNewLeader && knewNothingNewer && !areWindowsClosed(facts) ? "newest" : "behind";
 }
 
 function describePin(

@@ -34,7 +34,7 @@ async function openFamily() {
     source: { path: "cluster", allowHosts: [new URL(charts.url).host] },
     stack: { children: { from: ["lockstep"] } },
   });
-  onTestFinished(agent.close);
+  onTestFinished(async () => agent.close());
   const { folder, namespace } = agent.workspace;
   const log = join(folder, "helm.log");
   await mkdir(join(folder, "bin"));
@@ -75,6 +75,15 @@ async function openFamily() {
       await expectValues(db, web);
     },
   };
+}
+
+/** Enough data that does not compress for a revision of several Secrets. */
+function filesAt(value: string) {
+  const files = Array.from({ length: 12 }, (_, index) => {
+    const hash = createHash("shake256", { outputLength: 20_000 }).update(`${value} ${index}`);
+    return [`${index}.yaml`, configMap(`c${index}`, `${value}-${hash.digest("hex")}`)];
+  });
+  return Object.fromEntries(files);
 }
 
 describeReal(
@@ -145,18 +154,8 @@ describeReal(
       { timeout: 600_000 },
       async () => {
         const agent = await openInstalledAgent({});
-        onTestFinished(agent.close);
+        onTestFinished(async () => agent.close());
         const { workspace } = agent;
-        /** Enough data that does not compress for a revision of several Secrets. */
-        function filesAt(value: string) {
-          const files = Array.from({ length: 12 }, (_, index) => {
-            const hash = createHash("shake256", { outputLength: 20_000 }).update(
-              `${value} ${index}`,
-            );
-            return [`${index}.yaml`, configMap(`c${index}`, `${value}-${hash.digest("hex")}`)];
-          });
-          return Object.fromEntries(files);
-        }
         async function readValues() {
           const path = "jsonpath={.items[*].data.value}";
           const text = await agent.kubectl(

@@ -268,17 +268,15 @@ describeReal("an upgrade of a running agent, under the roles of its release", ()
   );
 });
 
+function deployment(name: string, tag: string, annotations: string): string {
+  return web("", "")
+    .replace("metadata: { name: web }", `metadata: { name: web, annotations: { ${annotations} } }`)
+    .replace("1.0.0", tag)
+    .replaceAll("web", name);
+}
+
 /** `api` waits until `db` has rolled out. An image whose tag begins with "broken" never starts. */
 function shopAt(dbTag: string, apiTag: string) {
-  function deployment(name: string, tag: string, annotations: string): string {
-    return web("", "")
-      .replace(
-        "metadata: { name: web }",
-        `metadata: { name: web, annotations: { ${annotations} } }`,
-      )
-      .replace("1.0.0", tag)
-      .replaceAll("web", name);
-  }
   return {
     "settings.yaml": configMap("settings", "  level: info\n"),
     "db.yaml": deployment("db", dbTag, ""),
@@ -295,7 +293,7 @@ describeReal("an upgrade in the middle of a failed rollout", () => {
     { timeout: 240_000 },
     async ([release, state], { onTestFinished }) => {
       const agent = await openInstalledAgent({});
-      onTestFinished(agent.close);
+      onTestFinished(async () => agent.close());
       const { workspace } = agent;
       const { namespace, agentNamespace } = workspace;
       async function expectImages(db: string, api: string): Promise<void> {
@@ -314,9 +312,8 @@ describeReal("an upgrade in the middle of a failed rollout", () => {
       await workspace.commit(shopAt("broken-2", "2.0.0"));
       await expectImages("broken-2", "1.0.0");
       const dbTag = state === "held" ? "broken-2" : "1.0.0";
-      if (state !== "held") {
-        expect(await agent.run("rollback shop", fileOf(release))).toMatchObject({ code: 0 });
-      }
+      if (state !== "held") await agent.run("rollback shop", fileOf(release));
+      await expectImages(dbTag, "1.0.0");
       await agent.stop();
 
       const mark = await auditMark();

@@ -3,7 +3,7 @@ import { FamilyScenario } from "./family/scenario.ts";
 import { Scenario } from "./scenario.ts";
 
 /** The laws that a scenario has broken, and its steps. */
-export interface ScenarioReport {
+interface ScenarioReport {
   readonly violations: readonly string[];
   readonly trace: readonly string[];
 }

@@ -281,7 +281,7 @@ export class FakeCluster implements ClusterPort {
 }
 
 /** Whether a request is for a Secret with stored revisions. */
-export function isAboutRevisions(line: string): boolean {
+function isAboutRevisions(line: string): boolean {
   return isRevisionSecretName(/ Secret\/agents\/(.*)/.exec(line)?.[1] ?? "");
 }
 

@@ -299,24 +299,13 @@ export class PlannerState {
     this.history.mergeEndedJobs(family.findMovedJobResults(desired));
     const { content, live } = await state.read();
     const { changedKeys, ...clusterState } = observed;
-    // A slow create of an object that has left Git may produce a member that no watch shows yet,
-    // so its kind counts as not listed.
-    const pendingCreates = slowWriteKeys.filter(
-      (key) => !observed.index.refs.has(key) && !observed.members.has(key),
-    );
     const liveOrphans = [...cache.orphans]
       .map((key) => findLive(key, observed))
       .filter((each) => each !== undefined);
     return {
       ...clusterState,
       ...this.#builder.parts,
-      listFailed: new Map([
-        ...observed.listFailed,
-        ...pendingCreates.map(
-          (key) =>
-            [kindAndNamespaceOf(key).kind, `a write to ${key} has not been answered yet`] as const,
-        ),
-      ]),
+      listFailed: findIncompleteLists(observed, slowWriteKeys),
       nowMs,
       rules,
       digest: ports.digest,
@@ -400,4 +389,25 @@ export class PlannerState {
       if (count % OBJECTS_PER_YIELD === 0) await setImmediate();
     }
   }
+}
+
+/**
+ * A slow create of an object that has left Git may produce a member that no watch shows yet, so its
+ * kind counts as not listed.
+ */
+function findIncompleteLists(
+  {
+    index,
+    listFailed,
+    members,
+  }: Pick<Snapshot, "listFailed" | "members"> & Pick<PlannedPass, "index">,
+  slowWriteKeys: readonly ObjectKey[],
+): Snapshot["listFailed"] {
+  const pendingCreates = slowWriteKeys
+    .filter((key) => !index.refs.has(key) && !members.has(key))
+    .map(
+      (key) =>
+        [kindAndNamespaceOf(key).kind, `a write to ${key} has not been answered yet`] as const,
+    );
+  return new Map([...listFailed, ...pendingCreates]);
 }

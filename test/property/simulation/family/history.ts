@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { Random } from "../random.ts";
 
-export const CHILDREN = ["db", "api", "web"] as const;
+const CHILDREN = ["db", "api", "web"] as const;
 export const MEMBERS = ["prod", ...CHILDREN] as const;
 
 /**

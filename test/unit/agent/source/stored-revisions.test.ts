@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { objectAt } from "../../../../src/core/model/object/json.ts";
 import {
   CHART,
   CHART_RENDERER,
@@ -43,7 +44,9 @@ async function runFamily(files = {}) {
   manager.hooks.renderers = [chartRenderer, ...PLAIN_RENDERERS];
   const initialFiles = { ...dbChartAt("1.0.0"), ...webAt("1"), ...files };
   const agent = await runParent(initialFiles, { source: SOURCE_WITH_CHARTS }, manager);
-  const wait = async () => agent.clock.advance(30_000);
+  async function wait() {
+    await agent.clock.advance(30_000);
+  }
   await wait();
   return {
     ...agent,
@@ -122,7 +125,7 @@ describe("after a restart", () => {
     const { "lockstep.dev/revision": _, ...annotations } = live.metadata.annotations;
     agent.cluster.put({
       ...live,
-      metadata: { ...live.metadata, annotations, name: "left", uid: "left" },
+      metadata: { ...objectAt(live, "metadata"), annotations, name: "left", uid: "left" },
     });
     await agent.restart();
     await agent.wait();
@@ -182,16 +185,16 @@ test("a child that one commit renames and breaks still reverts edits", async () 
   expect([agent.tagOf("shop/db"), agent.statusOf("store").inSync]).toEqual(["1.0.0", false]);
 });
 
-describe("after a commit has moved a folder", () => {
-  async function moveTo(text) {
-    const agent = await runParentWithStatefulSets({
-      "old/db.yaml": workload("db", "1.0.0"),
-      ...declareAt("old"),
-    });
-    await agent.deploy({ "old/db.yaml": null, "new/db.yaml": text, ...declareAt("new") });
-    return agent;
-  }
+async function moveTo(text) {
+  const agent = await runParentWithStatefulSets({
+    "old/db.yaml": workload("db", "1.0.0"),
+    ...declareAt("old"),
+  });
+  await agent.deploy({ "old/db.yaml": null, "new/db.yaml": text, ...declareAt("new") });
+  return agent;
+}
 
+describe("after a commit has moved a folder", () => {
   test("and the new folder is invalid, an edit is reverted to the last good commit", async () => {
     const agent = await moveTo(`${configMapText("a", "1")}broken: [`);
     await agent.setTag("shop/db", "0.9.0");
@@ -247,8 +250,8 @@ test("a held object is enforced without Git, at a revision older than all rollba
 
 test("the preview of a pull request reads no stored revision, which has the real secrets", async () => {
   const agent = await runPreviewedParent();
-  agent.cluster.requests.length = 0;
-  await agent.propose({ "apps/a/a.yaml": configMapText("a", "new") });
-  expect(agent.comments.at(-1)).toContain("ConfigMap/a/a");
+  expect(await agent.preview({ "apps/a/a.yaml": configMapText("a", "new") })).toContain(
+    "ConfigMap/a/a",
+  );
   expect(agent.cluster.requests.filter((each) => /revisions|list Secret/.test(each))).toEqual([]);
 });

@@ -179,16 +179,18 @@ test("a child of a rolled-back parent returns to its last rollout before the und
 });
 
 describe("stored revisions", () => {
-  const entries = [..."fedcba"].map((commit) => ({ commit, content: commit.toUpperCase() }));
+  const commits = ["f", "e", "d", "c", "b", "a"];
+  const entries = commits.map((commit) => ({ commit, content: commit.toUpperCase() }));
+
+  function keep(changes) {
+    const facts = { comparesContent: true, recordedCommit: "f", targetsMax: 2, ...changes };
+    const history = { rollouts: rolloutsOf(...commits), running: entries[0], ...facts };
+    return selectEntriesToKeep(entries, history)
+      .map(({ commit }) => commit)
+      .join("");
+  }
 
   test("the newest good rollouts are kept, and the recorded commit until it is replaced", () => {
-    function keep(changes) {
-      const facts = { comparesContent: true, recordedCommit: "f", targetsMax: 2, ...changes };
-      const history = { rollouts: rolloutsOf(..."fedcba"), running: entries[0], ...facts };
-      return selectEntriesToKeep(entries, history)
-        .map(({ commit }) => commit)
-        .join("");
-    }
     expect(keep({})).toBe("fed");
     expect(keep({ recordedCommit: "a" })).toBe("feda");
     expect(keep({ rollback: { from: "b" } })).toBe("fedb");
