@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { type Declaration, declaredPathOf } from "../../core/config/children/declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
-import { isJsonList, isJsonObject, type Json } from "../../core/model/object/json.ts";
+import { isJsonList, isJsonObject, type Json, textAt } from "../../core/model/object/json.ts";
 import type { SearchInput } from "./possible-scope-reader.ts";
 import type { SourceView, StackReader } from "./stack-reader.ts";
 
@@ -32,10 +32,46 @@ export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFa
   if (reason === undefined) {
     return view.isAtTip ? findUnreadParts(stack, view, reader) : undefined;
   }
+  if (view.held !== undefined) return { reason, search: describeHeld(stack, view.held, reader) };
   // A broken parent blocks all pruning. Every Flux or Argo CD child may declare children, and in a
   // large setup one of them is often broken, so such a child does not count as a parent here.
   const countsAsParent = declaresChildren(stack) && stack.parent?.tool === undefined;
   return countsAsParent ? { reason } : { reason, search: describeSearch(stack, reader) };
+}
+
+/**
+ * Where to search for the objects that a parent's window holds. `undefined` if a held stack may have
+ * descendants or a source whose files are not known.
+ */
+function describeHeld(
+  parent: StackConfig,
+  { checkout, stacks: names }: NonNullable<SourceView["held"]>,
+  reader: StackReader,
+): LoadFailure["search"] {
+  const declared = checkout.declarations?.children.filter(({ name }) => names.includes(name)) ?? [];
+  const stacks = names.flatMap((name) => reader.configOf(name) ?? []);
+  const hasUnknownFiles =
+    declared.some(
+      ({ spec }) => "children" in spec || textAt(spec, "source", "url") !== undefined,
+    ) || stacks.some((each) => each.name !== parent.name && each.parent?.sharesCommit !== true);
+  if (hasUnknownFiles || checkout.declarations?.isComplete !== true) return undefined;
+  const { paths, declarations } = searchInputOf(declared);
+  const namespaces = stacks.flatMap((each) => [
+    each.namespace,
+    ...(reader.cachedViewOf(each).checkout?.desired.manifests.map(({ id }) => id.namespace) ?? []),
+  ]);
+  // A new child takes the namespace of its folder's name, or that of its parent.
+  const newNames = names.filter((name) => reader.configOf(name) === undefined);
+  const input = {
+    commit: checkout.desired.revision,
+    paths: [...paths, ...stacks.map(({ source }) => source.path)],
+    declarations,
+    namespaces: [
+      ...new Set([...namespaces, ...newNames.flatMap((name) => [name, parent.namespace])]),
+    ],
+    isOtherRepository: false,
+  };
+  return { input, origin: parent };
 }
 
 /** Where to search for the objects of a broken child. `undefined` for a top-level stack. */

@@ -27,6 +27,11 @@ export interface SourceView {
   readonly isAtTip: boolean;
   /** Why the tip has no checkout; `undefined` if it has one, or is still loading. */
   readonly fault: string | undefined;
+  /**
+   * For an ancestor whose window this stack is released from: the tip, and the stacks whose changes
+   * stay held. Absent while those are not known.
+   */
+  readonly held?: { readonly checkout: Checkout; readonly stacks: readonly string[] } | undefined;
 }
 
 const LOADING: SourceView = { tip: "", checkout: undefined, isAtTip: false, fault: undefined };
@@ -133,10 +138,30 @@ export class StackReader {
     const isParent = [active, tipRevision].some(
       (each) => (each?.declarations?.children.length ?? 0) > 0,
     );
-    if (isParent) return { tip, checkout, isAtTip: false, fault: NO_CHECKOUT_REASONS.pinned };
+    const held = isAhead ? this.#findHeld(name, localStack) : undefined;
+    if (isParent) return { tip, checkout, isAtTip: false, fault: NO_CHECKOUT_REASONS.pinned, held };
     const isTipKnown = tipRevision !== undefined && !errors.has("source");
     const fault = isTipKnown ? undefined : faultOf(localStack, false);
     return { tip, checkout, tipCheckout: tipRevision, isAtTip: isTipKnown, fault };
+  }
+
+  #findHeld(ancestor: string, { source }: RegisteredStack): SourceView["held"] {
+    const { target, tipRevision: checkout } = source;
+    const changed = [...(target.pin.window?.stacks ?? [])];
+    if (checkout === undefined || changed.length === 0) return undefined;
+    // The comparison must be that of this tip.
+    if (this.#registry.children.feedOf(ancestor).record.pin.window?.commit !== source.tip) {
+      return undefined;
+    }
+    const stacks = changed.filter((name) => {
+      const config = this.configOf(name);
+      return config === undefined || !this.#registry.children.isReleasedFrom(ancestor, config);
+    });
+    return { checkout, stacks };
+  }
+
+  configOf(name: string): StackConfig | undefined {
+    return this.#setup.stacks.current.get(name);
   }
 
   /** Discovers children, then fetches and checks out the wanted stacks and their ancestors. */

@@ -147,6 +147,12 @@ test("a released child does not prune an object that moves to a held child", asy
   expect([agent.deletes(), agent.statusOf("prod")?.inSync]).toEqual([[], true]);
 });
 
+test("a released child prunes an object that no held stack may have", async () => {
+  const agent = await runFrozen({ "apps/web/b.yaml": configMapText("old", "1") });
+  await agent.push({ "apps/web/b.yaml": configMapText("new", "1") }, overriding("web"));
+  expect([agent.has("ConfigMap/web/old"), agent.statusOf("web")?.inSync]).toEqual([false, true]);
+});
+
 test("naming the parent releases every child once, and none of them from later commits", async () => {
   const agent = await runFrozen();
   await agent.push(app("web", "fix"), overriding("prod"));
