@@ -74,7 +74,6 @@ export interface PassOptions {
 interface Overrides {
   readonly checkOut?: typeof checkOut;
   readonly readManifests?: typeof readManifests;
-  readonly isUnmerged?: true;
   readonly planner?: Pick<Planner, "planInSteps">;
   readonly summarizer?: Pick<StatusSummarizer, "summarize">;
 }
@@ -134,7 +133,6 @@ export class Reconciler {
       secrets: registry.secrets.sharedWith(setup),
       checkOut: overrides.checkOut ?? checkOut,
       readManifests: overrides.readManifests ?? readManifests,
-      isUnmerged: overrides.isUnmerged,
       ...registry.linkOf(setup, this),
     });
     this.cache = new ClusterCache(setup, this.state, queue, () => this.ownStatus.inSync);

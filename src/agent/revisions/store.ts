@@ -20,12 +20,6 @@ const RETRY_MS = 300_000;
 /** The most warnings about revisions that could not be used. The newest are kept. */
 const FAULTS_MAX = 5;
 
-interface Options {
-  readonly mayWrite: () => boolean;
-  /** Makes the store read as empty. */
-  readonly isOff?: boolean | undefined;
-}
-
 interface Refusal {
   readonly error: ClusterError;
   readonly retryAtMs: number;
@@ -39,7 +33,6 @@ interface Refusal {
 export class RevisionStore<Inputs> {
   readonly #setup: StackSetup;
   readonly #mayWrite: () => boolean;
-  readonly #isOff: boolean;
   /** Runs one operation at a time, so that none reads a part that another is deleting. */
   readonly #inTurn = pLimit(1);
   #archive: RevisionArchive | undefined;
@@ -49,8 +42,7 @@ export class RevisionStore<Inputs> {
   /** Whether the revisions that the stack must not have are known to be deleted. */
   #isCleanedUp = false;
 
-  constructor(setup: StackSetup, { mayWrite, isOff = false }: Options) {
-    this.#isOff = isOff;
+  constructor(setup: StackSetup, { mayWrite }: { readonly mayWrite: () => boolean }) {
     this.#setup = setup;
     this.#mayWrite = mayWrite;
     this.reset();
@@ -149,10 +141,10 @@ export class RevisionStore<Inputs> {
   }
 
   get #isConfigured(): boolean {
-    const { config, ports } = this.#setup;
-    return (
-      !this.#isOff && config.history.revisions > 0 && ports.agentCluster.isAllowed !== undefined
-    );
+    const { config, isUnmerged, ports } = this.#setup;
+    // A pull request must see placeholders, where stored revisions have the real secrets.
+    if (isUnmerged === true) return false;
+    return config.history.revisions > 0 && ports.agentCluster.isAllowed !== undefined;
   }
 
   async #save(revision: StoredRevision<Inputs>, use: RevisionUse): Promise<void> {

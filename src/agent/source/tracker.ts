@@ -43,8 +43,6 @@ interface Deps extends PinDeps, TipDeps, SourceLink {
   readonly secrets: StackSecrets;
   readonly checkOut: typeof checkOut;
   readonly readManifests: typeof readManifests;
-  /** Set for a pull request. It sees placeholders, where stored revisions have the real secrets. */
-  readonly isUnmerged?: boolean | undefined;
 }
 
 export type ActiveRevision = LoadedRevision["checkout"];
@@ -81,10 +79,7 @@ export class SourceTracker {
   constructor(setup: StackSetup, deps: Deps) {
     const { state } = deps;
     const options = once(() => new StackRenderer(toRenderable(setup), { kind: "live" }).options);
-    const store = new RevisionStore<Inputs>(setup, {
-      mayWrite: deps.isLeader,
-      isOff: deps.isUnmerged,
-    });
+    const store = new RevisionStore<Inputs>(setup, { mayWrite: deps.isLeader });
     const inputs = new StackInputs(setup, {
       onChange: () => deps.queue.requestPass(),
       mayWrite: deps.isLeader,

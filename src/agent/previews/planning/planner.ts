@@ -359,7 +359,6 @@ export class PreviewPlanner {
       };
     };
     return planReadOnly(setup, toPreview, {
-      isUnmerged: true,
       checkOut: async (_, { digests }) => {
         // Load the key that authenticates the receipts, which save a dry run per unchanged object.
         await digests?.(inputs?.receiptSecret !== undefined);
