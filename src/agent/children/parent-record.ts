@@ -157,18 +157,20 @@ export function pinFor({ pin, released }: ParentRecord, child: string): PinForCh
   if (!released.has(child)) return pin;
   // The child's declaration is from another commit, so a change of it is a change in Git.
   const declared = [...(pin.origin?.declared ?? []), released.get(child)?.commit];
-  return { isReleased: true, origin: pin.origin && { ...pin.origin, declared } };
+  const origin = pin.origin && { ...pin.origin, declared };
+  return { isReleased: true, origin, isSourceUnread: pin.isSourceUnread };
 }
 
 /** Returns whether a child needs a pass for the change of its pin between two records. */
 export function comparePins(a: ParentRecord, b: ParentRecord): (child: string) => boolean {
   const [before, after] = [a, b].map(
-    ({ pin: { rolledBackAt, rollback, window, overrodeWindow } }) => [
+    ({ pin: { rolledBackAt, rollback, window, overrodeWindow, isSourceUnread } }) => [
       rolledBackAt,
       rollback,
       window?.status,
       window?.stacks,
       overrodeWindow === true,
+      isSourceUnread,
     ],
   );
   const concernsAll = !dequal(before, after);

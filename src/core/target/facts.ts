@@ -55,6 +55,8 @@ export interface PinForChildren {
   /** Set for a child that a trailer has released from the window that holds its parent. */
   readonly isReleased?: true;
   readonly origin?: DeclarationsOrigin | undefined;
+  /** Set if the commit is from a stored revision, and the ancestor has not read Git since it started. */
+  readonly isSourceUnread?: true | undefined;
 }
 
 /** The newest fetched commit, and what has come of it. */

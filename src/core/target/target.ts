@@ -76,7 +76,11 @@ export function chooseTarget<Revision extends { readonly commit: string }>(
   const ownPin = findPin(facts);
   const need = findNeed(facts, ownPin);
   const choice = choose(facts, ownPin);
-  const pin = findPinForChildren(facts, choice.revision?.commit, facts.isNewestTip && !ownPin);
+  const isSourceUnread = facts.lastSeenTip === undefined || facts.parent?.isSourceUnread;
+  const pin = {
+    ...findPinForChildren(facts, choice.revision?.commit, facts.isNewestTip && !ownPin),
+    ...(isSourceUnread && { isSourceUnread }),
+  };
   const status = need === undefined ? describePin(facts, ownPin, pin) : undefined;
   const writes = findWrites(choice, facts);
   const target: Target<Revision> = {
@@ -189,7 +193,7 @@ function findFreshness(
   facts: SourceFacts<unknown>,
   pinStatus: Target<unknown>["status"],
 ): "newest" | "behind" {
-  if (Object.keys(pinStatus ?? {}).length > 0) return "behind";
+  if (Object.keys(pinStatus ?? {}).length > 0 || facts.parent?.isSourceUnread) return "behind";
   if (choice.kind !== "last-good") return choice.kind === "tip" ? "newest" : "behind";
   const knewNothingNewer = facts.lastSeenTip === "" || facts.lastSeenTip === choice.revision.commit;
   const isNewLeader = facts.tip.state === "not-fetched";

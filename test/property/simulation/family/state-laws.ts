@@ -1,4 +1,5 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { labelOf } from "../../../../src/core/model/object/live-object.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { isEdited, isRolledOut, keyOfObject, majorVersionOf, releaseNumberOf } from "./cluster.ts";
@@ -120,6 +121,13 @@ export class StateLaws implements WorldObserver {
     const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
     if (live === undefined ? !isMissing : !isEdited(live)) return;
     if (git.isDown && this.#isRolledBackAcrossRename(member)) return;
+    // Only Git can confirm that an object has moved from a child's former name.
+    const owner = labelOf(live ?? {}, "lockstep.dev/stack");
+    if (
+      git.isDown &&
+      this.#world.agent.statuses().some((each) => each.name === owner && each.removed)
+    )
+      return;
     const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
     this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
   }

@@ -124,6 +124,11 @@ test.each([
     { awaitsParentCommit: true },
     "tip new reached all deciding",
   ],
+  [
+    "a parent that has not read Git",
+    { parent: { isSourceUnread: true } },
+    "tip new reached all behind",
+  ],
   ["an unchecked chart range", { isChartProvisional: true }, "tip new reached all deciding"],
 ])("the target with %s", (_, facts, expected) => {
   const { target, need } = choose(facts);
