@@ -14,6 +14,7 @@ import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../support/runner/eventually.ts";
+import { IS_SOAK } from "../../support/runner/soak.ts";
 
 /** The first release had neither charts nor `lockstep install`, and applied hooks as ordinary Jobs. */
 const FIRST_RELEASE = "e4b1e2e";
@@ -286,7 +287,8 @@ function shopAt(dbTag: string, apiTag: string) {
 
 describeReal("an upgrade in the middle of a failed rollout", () => {
   // Only the last release had rollbacks.
-  const cases = [...RELEASES.map((each) => [each, "held"]), [RELEASES.at(-1), "rolled back"]];
+  const releases = IS_SOAK ? RELEASES : RELEASES.slice(-1);
+  const cases = [...releases.map((each) => [each, "held"]), [RELEASES.at(-1), "rolled back"]];
 
   test.concurrent.for(cases)(
     "%s, %s: writes no object, keeps reverting drift, and stores revisions once it has the roles",
