@@ -151,12 +151,14 @@ describeReal("on call with only a kubeconfig", () => {
 
     expect(untouchedServer.requests).toEqual([]);
     const requests = await auditSince(mark, { user: user.name });
+    // Every user may ask who they are. `rollback` records the answer.
     const unexpectedRequests = requests.filter(
-      ({ resource }) => !["", "configmaps", "leases"].includes(resource),
+      ({ resource }) => !["", "configmaps", "leases", "selfsubjectreviews"].includes(resource),
     );
     expect(unexpectedRequests.map(summarizeEntry)).toEqual([]);
     const writes = await auditSince(mark, { user: user.name, isWrite: true });
-    expect(new Set(writes.map(({ name }) => name))).toEqual(
+    const objectWrites = writes.filter(({ resource }) => resource !== "selfsubjectreviews");
+    expect(new Set(objectWrites.map(({ name }) => name))).toEqual(
       new Set(["lockstep-db", "lockstep-shop"]),
     );
   });

@@ -69,13 +69,13 @@ describeReal("a rollback of a parent", () => {
     expect(await readLogin()).toEqual([password, "3 good"]);
   }, 120_000);
 
-  test("undoes a child's change of path, which a rollback of the child alone refuses", async () => {
+  test("undoes a child's change of path, which a rollback of the child alone refuses if no revision is stored", async () => {
     const workspace = await openWorkspace();
     onTestFinished(async () => workspace.close());
     const { folder, namespace } = workspace;
     await workspace.configure({
       source: { path: "prod" },
-      stack: { children: { from: ["lockstep"] } },
+      stack: { children: { from: ["lockstep"] }, history: { revisions: 0 } },
     });
     async function run(commandLine: string) {
       return lockstep(commandLine.split(" "), { folder });

@@ -66,7 +66,7 @@ function web(image: string): JsonObject {
 }
 
 describeReal("status is either current or marked as stale", () => {
-  test("an agent that starts while Git is down reports that it is not enforcing, and shows a suspension", async () => {
+  test("an agent that starts without Git or a stored revision reports that it is not enforcing, and shows a suspension", async () => {
     const workspace = await openFixture();
     const gitServer = await startGitServer({ root: workspace.folder });
     onTestFinished(async () => gitServer.close());
@@ -74,7 +74,7 @@ describeReal("status is either current or marked as stale", () => {
     await workspace.configure({
       source,
       agent: { workDir: "work" },
-      stack: { schedule: "* * * * * *" },
+      stack: { schedule: "* * * * * *", history: { revisions: 0 } },
     });
     const commit = await workspace.commit(manifestFiles(WEB));
     expect((await workspace.run("sync")).code).toBe(0);

@@ -275,7 +275,8 @@ test.for(suiteSize({ sample: RELEASES.slice(-1), soak: RELEASES }))(
       );
       agent.signal("SIGTERM");
       await agent.exited;
-      return stdout;
+      // Only the current code stores revisions.
+      return stdout.replace(/^Secret +lockstep-example\.revisions .*\n/m, "");
     }
     const before = await listObjectsWith(mainOf(release));
     expect(before).toMatch(/^Pod +web-/m);

@@ -170,7 +170,9 @@ describeReal("Unmanaged paths", () => {
     await stack.commit(manifestFiles(web()));
     const target = addressIn(namespace, web());
     const status = await passUntilInSync(stack);
+    // This user may not read Secrets either.
     expect(status.lints.map(({ where }) => where)).toEqual([
+      "history.revisions",
       `HorizontalPodAutoscaler.autoscaling/${namespace}`,
     ]);
     await runKubectl(["scale", "deployment/web", "--replicas=4", `--namespace=${namespace}`]);

@@ -112,8 +112,14 @@ async function openCycle(two: typeof TWO): Promise<{
   );
   await passUntil(billing, "ConfigMap two is applied", isInSync);
   const reverseEdge = { annotations: { "lockstep.dev/after": "ConfigMap/two@exists" } };
+  // A change that closes a cycle is held, so `two` leaves Git for a moment, but stays in the cluster.
+  await removeFromGit(billing, "two");
+  await billing.reconciler.source.fetch();
+  await billing.reconciler.source.activate();
   await shop.commit(manifestFiles(withMetadata(ONE, reverseEdge)));
   await passUntil(shop, "the cycle is applied", isInSync);
+  await billing.commit(manifestFiles(withMetadata(two, after)));
+  await passUntil(billing, "ConfigMap two is in Git again", isInSync);
   return { stackPair, shop, billing, mark: await auditMark() };
 }
 

@@ -164,8 +164,9 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     // `refusals` is the status field that lists failed requests.
     expect([status.inSync, status.refusals, status.orphans]).toEqual([true, [], []]);
     // `lints` are the stack's warnings.
-    expect(status.lints.map(({ what }) => what)).toEqual([
+    expect(status.lints.map(({ what }) => what).toSorted()).toEqual([
       expect.stringMatching(/more kinds cannot be listed \(permission denied\): /),
+      expect.stringMatching(/^revisions are not stored/),
     ]);
     expect(await admin().find(addressIn(stack.namespace, DROPPED))).toBeUndefined();
     expect(await admin().find(addressIn(stack.namespace, SECRET))).toBeDefined();
@@ -250,6 +251,8 @@ describeReal("Pruning while an aggregated API is down", () => {
         },
       },
     });
+    // The test user gets the roles for the inventory when a commit is rendered.
+    await stack.commit({ "empty.yaml": "# No object.\n" });
     const clock = movableClock();
     const restartedStack = await openTestStack({ reuseFrom: stack, clock });
     await passUntil(restartedStack, "the stack is in sync", ({ inSync }) => inSync);
