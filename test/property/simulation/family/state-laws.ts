@@ -123,11 +123,10 @@ export class StateLaws implements WorldObserver {
     if (git.isDown && this.#isRolledBackAcrossRename(member)) return;
     // Only Git can confirm that an object has moved from a child's former name.
     const owner = labelOf(live ?? {}, "lockstep.dev/stack");
-    if (
-      git.isDown &&
-      this.#world.agent.statuses().some((each) => each.name === owner && each.removed)
-    )
-      return;
+    const former = this.#world.agent
+      .statuses()
+      .find(({ name, removed }) => name === owner && removed);
+    if (git.isDown && former !== undefined) return;
     const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
     this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
   }
