@@ -74,9 +74,11 @@ function findObjection(evidence: Evidence, write: Write): string | undefined {
 }
 
 /**
- * A stack's state ConfigMap or inputs Secret may be deleted once the stack is removed or renamed.
+ * A stack's state ConfigMap, inputs Secret and index of revisions may be deleted once the stack is
+ * removed or renamed. The parts of revisions are deleted as commits replace them.
  */
 function findStateObjection(evidence: Evidence, write: Write): string | undefined {
+  if (/\.revisions.+$/.test(write.key)) return undefined;
   const stack = stackOfState(write, evidence.journal.run) ?? "";
   const namespace = evidence.repository.namespaceByStack.get(stack);
   const isRemoved =

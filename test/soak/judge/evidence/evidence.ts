@@ -30,10 +30,13 @@ export async function readEvidence(folder: string): Promise<Evidence> {
   };
 }
 
-/** If a write is to a stack's state ConfigMap or inputs Secret, returns the stack's name. */
+/** If a write is to a stack's state ConfigMap, inputs or revisions, returns the stack's name. */
 export function stackOfState(write: Write, run: RunEntry): string | undefined {
   if (write.namespace !== run.agentNamespace) return undefined;
-  const match = /^(?:configmaps\/lockstep-(.+)|secrets\/lockstep-(.+)-inputs)$/.exec(write.key);
+  const match =
+    /^(?:configmaps\/lockstep-(.+)|secrets\/lockstep-(.+)(?:-inputs|\.revisions.*))$/.exec(
+      write.key,
+    );
   return match?.[1] ?? match?.[2];
 }
 
