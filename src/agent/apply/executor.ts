@@ -169,7 +169,7 @@ export class Executor {
       onlyReverts && !isRevert(each) ? [] : (each.step ?? []),
     );
     await source.inputs.storeActive(steps.length > 0);
-    await source.storeRevision(plan);
+    await source.storeRevision(plan, steps.length > 0);
     const plannedScope = scopeOf(
       [...steps.filter((step) => step.isOnlyIfAbsent !== true), ...plan.orphans].map(
         ({ ref }) => ref.id,

@@ -12,6 +12,8 @@ export interface RevisionUse {
   appliedAt(key: ObjectKey): string;
   /** The objects that still run another manifest. */
   readonly held: readonly AppliedObject[];
+  /** Set while writes wait for the save. Unused parts are then left for the next one to delete. */
+  readonly isUrgent?: boolean;
   /** Rollback targets and pinned revisions. */
   readonly targets: readonly Pick<RevisionEntry, "commit" | "inputsId">[];
 }

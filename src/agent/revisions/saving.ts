@@ -48,7 +48,7 @@ export async function saveRevision(
     for (const [id, text] of copies ?? []) newParts.set(id, () => text);
     if (copies !== undefined) entries.push(entry);
   }
-  await writer.deleteUnusedParts();
+  if (use.isUrgent !== true) await writer.deleteUnusedParts();
   if (newParts.size === 0 && JSON.stringify(entries) === JSON.stringify(writer.index.entries)) {
     return;
   }
@@ -64,7 +64,7 @@ export async function saveRevision(
     throw error;
   }
   archive.markWritten(newParts.keys());
-  await writer.deleteUnusedParts();
+  if (use.isUrgent !== true) await writer.deleteUnusedParts();
 }
 
 /** Checks the rights for an index that is missing or unusable. @returns the keys to sign it with. */

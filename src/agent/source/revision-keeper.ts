@@ -33,6 +33,8 @@ export class RevisionKeeper {
   readonly #deps: Deps;
   /** What the last save depended on. */
   #savedKey: readonly unknown[] = [];
+  /** Whether the last save left unused parts behind. */
+  #wasUrgent = false;
   #lastStored: { readonly of: LoadedRevision; readonly stored: StoredRevision<Inputs> } | undefined;
   #movedCommits: readonly string[] = [];
 
@@ -56,8 +58,12 @@ export class RevisionKeeper {
     this.#deps.store.reset();
   }
 
-  /** Call it before the plan's first write, and after its outcome is recorded. @throws {ClusterError} */
-  async keep(revision: LoadedRevision, plan: Plan): Promise<void> {
+  /**
+   * Call it before the plan's first write, and after its outcome is recorded.
+   * @param isUrgent Whether writes are waiting.
+   * @throws {ClusterError}
+   */
+  async keep(revision: LoadedRevision, plan: Plan, isUrgent: boolean): Promise<void> {
     const { loader, pins, state, store } = this.#deps;
     const { config } = this.#setup;
     const { revision: recordedCommit = "", rollouts } = state.current?.content ?? {};
@@ -66,7 +72,8 @@ export class RevisionKeeper {
     if (recordedCommit !== revision.commit && this.#isIdleRestart(revision, plan)) return;
     const { held, carriedOver } = findAppliedObjects(plan);
     const key = [revision, recordedCommit, rollouts, rollback, held.length, carriedOver.length];
-    if (haveSameItems(key, this.#savedKey) && rendered.size === 0 && !store.isRetryDue) return;
+    const isDue = rendered.size > 0 || store.isRetryDue || (this.#wasUrgent && !isUrgent);
+    if (haveSameItems(key, this.#savedKey) && !isDue) return;
     const stored = await this.#toStored(revision);
     for (const [earlierCommit, manifests] of rendered) {
       await this.#keepHeld(stored, earlierCommit, manifests, held);
@@ -82,9 +89,15 @@ export class RevisionKeeper {
     const commits = new Map(
       carriedOver.map((each) => [objectKey(each.ref.id), each.appliedRevision]),
     );
-    await store.save(stored, { appliedAt: (each) => commits.get(each) ?? commit, held, targets });
+    await store.save(stored, {
+      appliedAt: (each) => commits.get(each) ?? commit,
+      held,
+      targets,
+      isUrgent,
+    });
     this.#movedCommits = await this.#listMovedCommits(revision);
     this.#savedKey = key;
+    this.#wasUrgent = isUrgent;
   }
 
   /** Stores the manifests that held objects run, if their revision is older than the store or was lost. */

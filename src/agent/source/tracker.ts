@@ -245,10 +245,10 @@ export class SourceTracker {
   }
 
   /** Stores the plan's revision, and drops those that are no longer needed. @throws {ClusterError} */
-  async storeRevision(plan: Plan): Promise<void> {
+  async storeRevision(plan: Plan, isUrgent = false): Promise<void> {
     const active = activeOf(this.#facts);
     if (active?.commit === plan.revision && this.#deps.isLeader()) {
-      await this.#keeper.keep(active, plan);
+      await this.#keeper.keep(active, plan, isUrgent);
     }
   }
 

@@ -12,6 +12,7 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback } from "../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { runPreviewedParent } from "../../../support/agent/previewed-parent.ts";
+import { largeFiles } from "../../../support/agent/revision-store.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -254,4 +255,26 @@ test("the preview of a pull request reads no stored revision, which has the real
     "ConfigMap/a/a",
   );
   expect(agent.cluster.requests.filter((each) => /revisions|list Secret/.test(each))).toEqual([]);
+});
+
+test("the parts that a commit replaces are deleted only after its writes, and none is left", async () => {
+  const agent = runFakeManager();
+  const source = agent.repository("shop");
+  source.commit(largeFiles(8, "1"));
+  await agent.install({ shop: { history: { revisions: 1 } } });
+  const counts = [];
+  for (const version of ["2", "3", "4"]) {
+    agent.cluster.requests.length = 0;
+    source.commit(largeFiles(8, version));
+    await agent.clock.advance(10_000);
+    counts.push(
+      [...agent.cluster.objects.keys()].filter((key) => key.includes(".revisions")).length,
+    );
+  }
+  const { requests } = agent.cluster;
+  const firstWrite = requests.findIndex((each) => each.startsWith("apply ConfigMap/shop/"));
+  expect(requests.findIndex((each) => each.startsWith("delete Secret"))).toBeGreaterThan(
+    firstWrite,
+  );
+  expect(counts[2]).toBe(counts[0]);
 });
