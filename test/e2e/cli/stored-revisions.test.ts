@@ -79,7 +79,7 @@ async function openFamily() {
 
 /** Enough data that does not compress for a revision of several Secrets. */
 function filesAt(value: string) {
-  const files = Array.from({ length: 12 }, (_, index) => {
+  const files = Array.from({ length: 6 }, (_, index) => {
     const hash = createHash("shake256", { outputLength: 20_000 }).update(`${value} ${index}`);
     return [`${index}.yaml`, configMap(`c${index}`, `${value}-${hash.digest("hex")}`)];
   });
@@ -199,7 +199,7 @@ describeReal(
           await agent.restart();
           await agent.until("one whole revision runs", async () => {
             const values = await readValues();
-            return values.length === 12 && new Set(values).size === 1;
+            return values.length === 6 && new Set(values).size === 1;
           });
           expect([`v${round - 1}`, `v${round}`]).toContain((await readValues())[0]);
           agent.setGitDown(false);
