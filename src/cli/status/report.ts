@@ -55,7 +55,7 @@ export function statusAgeText({ watch }: Pick<StackStatus, "watch">, nowMs: numb
   return age === "" ? "" : `, as of ${age} ago`;
 }
 
-/** What to do about stacks whose Lease nobody holds. */
+/** What to do about stacks whose Lease has no holder. */
 export function adviseOnUnwatched(watches: readonly StackStatus["watch"][]): string {
   return watches.every((each) => each?.ancestorHolder !== undefined)
     ? "an agent runs the parent, so see the parent's status"
