@@ -52,6 +52,8 @@ export class ReleaseRenderer {
   #newestRevision: ReleaseRevision | undefined;
   /** The id of the last edited lookups that had no effect. `findLiveEdits` skips them. */
   #ineffectiveLookupsId = "";
+  /** The Helm revision in the state ConfigMap at the last call of `followLeader`. */
+  #recordedRevision: number | undefined;
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
     this.#setup = setup;
@@ -183,6 +185,18 @@ export class ReleaseRenderer {
       return "wrong-revision";
     }
     return this.#revisions.isMissing && !wasMissing ? "release-missing" : "confirmed";
+  }
+
+  /**
+   * For a standby, which may have missed commits that cancel each other out.
+   * @returns `renumbered` if the leader has recorded another Helm revision since the last call.
+   */
+  followLeader(release: ReleaseRevision, state: StoredState | undefined): "same" | "renumbered" {
+    const previous = this.#recordedRevision ?? this.#baseline.revision;
+    this.#recordedRevision = Number(state?.release) || previous;
+    if ([previous, release.revision].includes(this.#recordedRevision)) return "same";
+    this.reset();
+    return "renumbered";
   }
 
   /** The release's lookups with the edits of values that the chart preserves. `undefined` if there are none. */

@@ -275,8 +275,11 @@ export class SourceTracker {
     const active = activeOf(this.#facts);
     if (release === undefined || active === undefined) return true;
     if (snapshot.desired !== active.checkout.desired) return false;
+    const { isLeader, state } = this.#deps;
+    const isBehindLeader =
+      !isLeader() && this.#renderer.followLeader(release, state.current?.content) === "renumbered";
     const verdict = this.#renderer.review(release, storedRelease, snapshot);
-    if (verdict === "wrong-revision") {
+    if (isBehindLeader || verdict === "wrong-revision") {
       this.#deactivate();
       return false;
     }
