@@ -1,23 +1,29 @@
 import { writeFileSync } from "node:fs";
-import type { Reporter, TestModule } from "vitest/node";
+import type { Reporter, SerializedError, TestModule } from "vitest/node";
+
+const LINE_LENGTH_MAX = 600;
 
 /**
- * Writes the numbers of passed and failed tests to the file that `LOCKSTEP_TEST_SUMMARY` names.
- * `.ci/run` reads them for its last line.
+ * Writes the numbers of passed and failed tests, and then a line for each failure, to the file that
+ * `LOCKSTEP_TEST_SUMMARY` names. `.ci/run` ends with them.
  */
 export class SummaryReporter implements Reporter {
-  onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly unknown[]): void {
+  onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly SerializedError[]): void {
     // oxlint-disable-next-line node/no-process-env -- the reporter is configured by .ci/run alone
     const file = process.env["LOCKSTEP_TEST_SUMMARY"];
     if (file === undefined || file === "") return;
-    const counts = { passed: 0, failed: unhandledErrors.length };
+    const failures = unhandledErrors.map(({ message }) => `unhandled error: ${message}`);
+    let passedCount = 0;
     for (const module of modules) {
-      if (module.errors().length > 0) counts.failed += 1;
-      for (const test of module.children.allTests()) {
-        const { state } = test.result();
-        if (state === "passed" || state === "failed") counts[state] += 1;
+      const [error] = module.errors();
+      if (error !== undefined) failures.push(`${module.relativeModuleId}: ${error.message}`);
+      passedCount += [...module.children.allTests("passed")].length;
+      for (const test of module.children.allTests("failed")) {
+        const message = test.result().errors?.[0]?.message;
+        failures.push(`${module.relativeModuleId} > ${test.fullName}: ${message}`);
       }
     }
-    writeFileSync(file, `${counts.passed} ${counts.failed}\n`);
+    const lines = failures.map((each) => each.replaceAll(/\s+/g, " ").slice(0, LINE_LENGTH_MAX));
+    writeFileSync(file, [`${passedCount} ${failures.length}`, ...lines, ""].join("\n"));
   }
 }
