@@ -12,6 +12,7 @@ import {
   restoreStallClock,
   type StallClock,
 } from "../../core/plan/failure/stall-clock.ts";
+import { mayHaveFailed } from "../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import {
   parseFailure,
@@ -252,7 +253,7 @@ export class FailureResponder {
   ): TrackedStalls | undefined {
     const { rollouts, setup } = this.#deps;
     const [newest, ...earlier] = rollouts.records;
-    if (newest?.outcome !== "failed" || newest.trigger === "rollback") return undefined;
+    if (newest === undefined || !mayHaveFailed(newest, earlier)) return undefined;
     const previous =
       this.#trackedStalls?.records[0].number === newest.number ? this.#trackedStalls : undefined;
     const isPastDeadline = nowMs >= Date.parse(newest.start) + setup.rules.progressDeadlineMs;

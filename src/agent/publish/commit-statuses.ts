@@ -5,7 +5,9 @@ import type { RolloutRecord } from "../../core/report/documents/rollout-record.t
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
   type ChildRollout,
+  changesOwnObjects,
   findChangedDescendants,
+  isStillChangedBy,
   listDescendants,
 } from "../../core/report/history/children.ts";
 import {
@@ -49,8 +51,8 @@ interface TrackedCommit {
   /** What the forge shows. */
   postedStatus: PostedStatus | "unknown" | "none";
   postCount: number;
-  /** The children that it last waited for as the active commit, if it waited for nothing else. */
-  awaitedChildren?: readonly string[] | undefined;
+  /** The stacks that last decided its state, while it was the active commit. */
+  awaited?: CommitState["awaited"];
   /** States that the forge will not accept for this commit. */
   readonly rejectedStates: Set<PostedStatus["state"]>;
   /** The earliest time for the next progress update. */
@@ -142,13 +144,11 @@ export class CommitStatusPublisher {
     const lengthMax = forge.limits.description;
     const changed = findChangedDescendants(children, [status.revision], records);
     const currentStatuses = describeCommitStatuses(status, lengthMax, changed);
-    for (const { commit, awaitedChildren } of currentStatuses) {
-      this.#track(commit).awaitedChildren = awaitedChildren;
-    }
+    for (const { commit, awaited } of currentStatuses) this.#track(commit).awaited = awaited;
     return [...this.#commits.values()].toReversed().flatMap((trackedCommit) => {
       const desiredStatus =
         currentStatuses.find(({ commit }) => commit === trackedCommit.commit) ??
-        followChildren(trackedCommit, children, status, lengthMax) ??
+        followChanges(trackedCommit, children, status, lengthMax) ??
         describeSuperseded(trackedCommit.commit, status);
       if (desiredStatus === undefined) return [];
       const dueAtMs = findDueTime(trackedCommit, desiredStatus);
@@ -193,23 +193,26 @@ export class CommitStatusPublisher {
   }
 }
 
-/** A later commit for other stacks does not supersede one whose children are still rolling it out. */
-function followChildren(
-  { awaitedChildren = [], commit, postedStatus }: TrackedCommit,
+/** A later commit for other stacks does not supersede one whose stacks are still rolling it out. */
+function followChanges(
+  { awaited, commit, postedStatus }: TrackedCommit,
   children: readonly ChildRollout[],
   status: StackStatus,
   lengthMax: number,
 ): DesiredStatus | undefined {
   const posted = typeof postedStatus === "string" ? undefined : postedStatus;
-  if (posted?.state === "success" || awaitedChildren.length === 0) return undefined;
-  const names = new Set(awaitedChildren);
-  const awaited = listDescendants(children).filter(
-    ({ changedBy = commit, name }) => names.has(name) && changedBy === commit,
+  if (posted?.state === "success" || awaited === undefined) return undefined;
+  const names = new Set(awaited.children);
+  const changed = listDescendants(children).filter(
+    (each) => names.has(each.name) && isStillChangedBy(each, commit),
   );
-  if (awaited.length < names.size) return undefined;
-  const next = describeEarlierCommit(status, lengthMax, { commit, changed: awaited });
+  const isOwnReplaced = awaited.isOwnChanged !== changesOwnObjects(status, [commit]);
+  const isReplaced = isOwnReplaced || changed.length < names.size;
+  if (isReplaced || (names.size === 0 && !awaited.isOwnChanged)) return undefined;
+  const next = describeEarlierCommit(status, lengthMax, { commit, changed });
   // The description also counts other children, whose progress is no news for this commit.
-  return next.state === posted?.state ? posted : next;
+  // Nor is the wait for a later commit's pass, which makes every child look pending.
+  return posted !== undefined && [posted.state, "pending"].includes(next.state) ? posted : next;
 }
 
 /** The newest commit replaces it, even if a window holds that one. */

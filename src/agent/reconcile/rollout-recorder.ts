@@ -15,14 +15,12 @@ import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import { isGoodRollout, type RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
+  assessFamilyProgress,
   type ChildRollout,
-  findChangedDescendants,
   findChildChanges,
   findChildRollouts,
-  listDescendants,
   listSameSourceRollouts,
   type RolloutStart,
-  withChildProgress,
 } from "../../core/report/history/children.ts";
 import { findManualRepairs } from "../../core/report/history/manual-repairs.ts";
 import {
@@ -166,7 +164,7 @@ export class RolloutRecorder {
     if (manualRepairs.length === 0 || snapshot.isRollback === true) return status;
     const origin = this.#origin(snapshot);
     const hasSucceededBefore = records.some(
-      (each) => each.outcome === "succeeded" && hasSameContent(each, origin),
+      (each) => isGoodRollout(each) && hasSameContent(each, origin),
     );
     return hasSucceededBefore ? status : { ...status, manualRepairs };
   }
@@ -191,12 +189,7 @@ export class RolloutRecorder {
     }
     const { children } = this;
     const ownProgress = this.#withFirstFailure(assessProgress(status, execution.results), records);
-    const commits = [records[0]?.commit ?? status.revision, status.revision];
-    const changed = findChangedDescendants(children, commits, records);
-    const progress = {
-      ...withChildProgress(ownProgress, changed),
-      isPartial: !withChildProgress(ownProgress, listDescendants(children)).isDone,
-    };
+    const progress = assessFamilyProgress(ownProgress, status, { children, records });
     const currentRecords = await this.#findRecordsToEnd(records, snapshot, progress);
     if (currentRecords === undefined) return;
     if (progress.isDone) this.#rolledOutCommit = status.revision;

@@ -181,6 +181,7 @@ export class StatusTracker {
   markNotEnforcing(details: Partial<StackStatus> = {}): void {
     const notEnforcing = { lastSeenAt: this.#lastComparedAt };
     this.markUnknown(this.#own.revision === "" ? details : { ...details, notEnforcing });
+    this.#updateWithFamily();
   }
 
   summarize(
@@ -238,7 +239,7 @@ export class StatusTracker {
     const refusals = status.refusals.map((each) =>
       markServiceAccountDenial(each, setup.config.serviceAccount),
     );
-    const promotion = isPreview ? undefined : this.#deps.promoter.status;
+    const { promotion, ...changeField } = isPreview ? {} : this.#describeOutputs();
     const rollout = assessOwnRollout(status, orphanWarnings.length > 0);
     const isFullyObserved =
       staleWarnings.length + cacheErrors.length === 0 &&
@@ -247,6 +248,7 @@ export class StatusTracker {
     const next = {
       ...status,
       refusals,
+      ...changeField,
       ...this.#describeProgress(rollout, isFullyObserved),
       ...this.#otherAgent,
       ...(source.movedCommits.length > 0 && { movedCommits: source.movedCommits }),
@@ -259,6 +261,13 @@ export class StatusTracker {
     this.#own = reuseIfEqual(this.#own, withVerdict(next, isVerified));
     this.#updateWithFamily();
     return summary;
+  }
+
+  /** The fields that only a running agent knows. */
+  #describeOutputs(): Pick<StackStatus, "promotion" | "lastOwnChange"> {
+    const { status: promotion } = this.#deps.promoter;
+    const { own: lastOwnChange } = this.#deps.rollouts.lastChange;
+    return { ...(promotion && { promotion }), ...(lastOwnChange && { lastOwnChange }) };
   }
 
   /** Whether nothing newer than this revision may be waiting, and no object had a slow request. */

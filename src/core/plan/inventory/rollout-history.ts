@@ -80,6 +80,16 @@ export function findLastGood(
   return listGood(records, options)[0];
 }
 
+/**
+ * Whether a stall of the stack's own objects counts against the newest rollout. One that succeeded for other
+ * stacks still contains the changes since the last good one.
+ */
+export function mayHaveFailed(newest: RolloutRecord, earlier: readonly RolloutRecord[]): boolean {
+  if (newest.trigger === "rollback") return false;
+  if (newest.partial === true) return newest.content !== findLastGood(earlier)?.content;
+  return newest.outcome === "failed";
+}
+
 /** One rollout for each good pair of commit and inputs, newest first. */
 export function listGood(
   records: readonly RolloutRecord[],

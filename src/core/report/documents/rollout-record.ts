@@ -33,7 +33,7 @@ export const rolloutRecordSchema = z.object({
   end: z.string().exactOptional(),
   /** `superseded`: another rollout began before it ended. A failed rollout may still succeed. */
   outcome: z.enum(["in-progress", "succeeded", "failed", "superseded"]),
-  /** It succeeded for the stacks that it changes, but another child is not rolled out. */
+  /** It succeeded for the stacks that it changes, but the parent or another child is not rolled out. */
   partial: z.literal(true).exactOptional(),
   /** Why it failed. */
   cause: z.string().exactOptional(),

@@ -443,6 +443,8 @@ export const stackSchema = z.object({
   removed: z.literal(true).exactOptional(),
   /** For a child: the commit of its parent that last changed it, and a digest of the result. */
   lastChange: z.object({ commit: z.string(), digest: z.string() }).exactOptional(),
+  /** For a parent: the same for its own objects. Absent while it is not allowed to apply a change of them. */
+  lastOwnChange: z.object({ commit: z.string(), digest: z.string() }).exactOptional(),
   /** For a parent. Its `inSync` and `rollout` include the children. */
   children: childrenSchema.exactOptional(),
   /** The active commit; empty before the first one. */

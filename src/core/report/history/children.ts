@@ -112,6 +112,14 @@ export function listDescendants(children: readonly ChildRollout[]): readonly Chi
   return children.flatMap((each) => [each, ...listDescendants(each.children)]);
 }
 
+/** Whether one of `commits` changes a stack's own objects, or may. Only a parent's status can rule that out. */
+export function changesOwnObjects(
+  { lastOwnChange }: StackStatus,
+  commits: readonly string[],
+): boolean {
+  return lastOwnChange === undefined || commits.includes(lastOwnChange.commit);
+}
+
 /**
  * The descendants that one of `commits` changes, or may change. A rollback is judged by all of them.
  * @param records The parent's rollouts.
@@ -126,16 +134,60 @@ export function findChangedDescendants(
   if (isNewestOfCommits && records[0]?.trigger === "rollback") return descendants;
   // New inputs or a new declaration of the parent start rollouts, but may leave `changedBy` as it is.
   const caused = new Set(isNewestOfCommits ? findChildChanges(descendants, records) : []);
-  return descendants.filter(
-    ({ changedBy, records: [newest] }) =>
-      changedBy === undefined ||
+  return descendants.filter((child) => {
+    const {
+      changedBy,
+      records: [newest],
+    } = child;
+    if (changedBy === undefined) return true;
+    if (onlyPassesOn(child, commits)) return false;
+    return (
       commits.includes(changedBy) ||
-      (newest !== undefined && (caused.has(newest) || commits.includes(newest.commit))),
-  );
+      (newest !== undefined && (caused.has(newest) || commits.includes(newest.commit)))
+    );
+  });
+}
+
+/** Whether no later commit has replaced the change that `commit` made to the child. */
+export function isStillChangedBy({ changedBy, status }: ChildRollout, commit: string): boolean {
+  return (changedBy ?? commit) === commit || status?.lastOwnChange?.commit === commit;
+}
+
+/** A child with children of its own also records the commits that change only them. */
+function onlyPassesOn(
+  { children, records: [newest], status }: ChildRollout,
+  commits: readonly string[],
+): boolean {
+  if (children.length === 0 || status === undefined || newest?.trigger === "inputs") return false;
+  return status.revision === status.tip && !changesOwnObjects(status, commits);
+}
+
+/**
+ * The progress of a parent's rollout, in the stacks that it changes.
+ * @param status The parent's own status, from which `ownProgress` was assessed.
+ */
+export function assessFamilyProgress(
+  ownProgress: RolloutProgress,
+  status: StackStatus,
+  { children, records }: Pick<ChildRollout, "children" | "records">,
+): RolloutProgress & { readonly isPartial: boolean } {
+  const [newest] = records;
+  const commits = [newest?.commit ?? status.revision, status.revision];
+  const isOwnChanged = newest?.trigger === "rollback" || changesOwnObjects(status, commits);
+  const descendants = listDescendants(children);
+  return {
+    ...withChildProgress(
+      isOwnChanged ? ownProgress : { isDone: status.rollout !== undefined, held: [] },
+      findChangedDescendants(children, commits, records),
+    ),
+    isPartial:
+      !withChildProgress(ownProgress, descendants).isDone ||
+      descendants.some((each) => each.children.length > 0 && each.records[0]?.partial === true),
+  };
 }
 
 /** Adds the progress of these descendants to that of their ancestor's own objects. */
-export function withChildProgress(
+function withChildProgress(
   ownProgress: RolloutProgress,
   descendants: readonly ChildRollout[],
 ): RolloutProgress {

@@ -11,7 +11,7 @@ import { createObjectNamer, groupByTier } from "../messages/objects.ts";
 import { describeStack } from "../messages/overview.ts";
 import { type ChildState, childStateOf, summarizeChildren } from "../status/children.ts";
 import { assess, type StackVerdict } from "../verdict/assessment.ts";
-import type { ChildRollout } from "./children.ts";
+import { type ChildRollout, changesOwnObjects } from "./children.ts";
 
 /** Forges cut a description short, and the cause follows the names of the children. */
 const NAMES_MAX = 3;
@@ -24,8 +24,8 @@ export interface CommitState {
   readonly description: string;
   /** The child whose page explains the state. */
   readonly child?: string | undefined;
-  /** Set if only these children keep the commit from succeeding. */
-  readonly awaitedChildren?: readonly string[] | undefined;
+  /** The stacks that decide the state of a parent's commit. */
+  readonly awaited?: { readonly isOwnChanged: boolean; readonly children: readonly string[] };
 }
 
 type Verdict = Omit<CommitState, "commit" | "description"> & { readonly text: string };
@@ -44,7 +44,7 @@ export function describeCommitStatuses(
 ): readonly CommitState[] {
   const { revision, rollback, tip } = stack;
   const verdicts = new Map<string, Verdict>();
-  if (revision !== "") verdicts.set(revision, describeActiveCommit(stack, changed));
+  if (revision !== "") verdicts.set(revision, describeCommit(stack, revision, changed));
   if (rollback !== undefined) {
     const reason = rollback.reason === "" ? "" : `: ${rollback.reason}`;
     const target = shortCommit(rollback.to);
@@ -65,38 +65,60 @@ export function describeCommitStatuses(
   return [...verdicts].map(([commit, verdict]) => toCommitState(commit, verdict, lengthMax));
 }
 
-/** The commit status of a commit that is no longer active, but whose changes to these children still are. */
+/** The commit status of a commit that is no longer active, but whose changes still are. */
 export function describeEarlierCommit(
   stack: StackStatus,
   lengthMax: number,
   { commit, changed }: { readonly commit: string; readonly changed: readonly ChildRollout[] },
 ): CommitState {
-  const children = { ...(stack.children ?? summarizeChanged(changed)), rejected: [] };
-  const ownVerdict: Verdict = { state: "success", text: `rolled out ${shortCommit(commit)}` };
-  return toCommitState(commit, withChildren(ownVerdict, children, changed), lengthMax);
+  return toCommitState(commit, describeCommit(stack, commit, changed), lengthMax);
 }
 
-function describeActiveCommit(stack: StackStatus, changed?: readonly ChildRollout[]): Verdict {
-  const { children, revision, window } = stack;
+/** Judges a commit by the stacks that it changes, of which the parent may be one. */
+function describeCommit(
+  stack: StackStatus,
+  commit: string,
+  changed: readonly ChildRollout[] | undefined,
+): Verdict {
+  const { children } = stack;
+  const { isPruning, ...own } = describeOwnObjects(stack, commit);
+  if (children === undefined) return own;
+  const isOwnChanged = changed === undefined || changesOwnObjects(stack, [commit]);
+  const { rejected } = children;
+  // The files of a child whose declaration is rejected belong to no stack.
+  const result =
+    rejected.length > 0 && (isOwnChanged || changed.length === 0)
+      ? ({ state: "failure", text: problemText(rejected) + noteOf(own) } as const)
+      : withChildren({ ...own, isPruning }, children, changed);
+  return { ...result, awaited: { isOwnChanged, children: changed?.map(({ name }) => name) ?? [] } };
+}
+
+function noteOf({ state, text }: Verdict): string {
+  return state === "success" ? "" : `; ${text}`;
+}
+
+function describeOwnObjects(
+  stack: StackStatus,
+  commit: string,
+): Verdict & { readonly isPruning: boolean } {
   const ownStatus = statusOfRevision(stack);
   const verdict = assess(ownStatus);
   const { commitStatus: state, hold } = verdict;
   // Despite the stack's own window, rollback or hot-fix, the active commit counts as rolled out.
-  const isOnHold = state === "success" && (hold ?? window) !== undefined;
+  const isOnHold = state === "success" && (hold ?? stack.window) !== undefined;
   // A posted success is never updated, so it waits for prunes.
   const isPruning =
     state === "pending" && verdict.rollout === "pruning" && verdict.group !== "paused";
-  const text = isOnHold
-    ? `rolled out ${shortCommit(revision)}`
-    : explainState(ownStatus, verdict, isPruning);
-  const result = children
-    ? withChildren({ state, text, isPruning }, children, changed)
-    : { state, text };
-  const isChildrenOnly = state === "success" && (children?.rejected.length ?? 0) === 0;
-  return {
-    ...result,
-    awaitedChildren: isChildrenOnly ? changed?.map(({ name }) => name) : undefined,
-  };
+  const rolledOut = `rolled out ${shortCommit(commit)}`;
+  const text = isOnHold ? rolledOut : explainState(ownStatus, verdict, isPruning);
+  const isUnknown = verdict.group === "paused" || verdict.reasons.includes("Reconciling");
+  return state === "success" || isUnknown || changesOwnObjects(stack, [commit])
+    ? { state, text, isPruning }
+    : {
+        state: "success",
+        text: `${rolledOut}; unchanged ${stack.name}: ${text}`,
+        isPruning: false,
+      };
 }
 
 /** Leaves out the children, newer commits, and errors of the whole stack, such as outages. */
@@ -123,13 +145,11 @@ function explainState(status: StackStatus, { reasons }: StackVerdict, isPruning:
 
 /** Adds the children to a commit status. The text counts all of them, but only `changed` decide the state. */
 function withChildren(
-  { isPruning, ...own }: Verdict & { readonly isPruning?: boolean },
+  { isPruning, ...own }: Verdict & { readonly isPruning: boolean },
   children: NonNullable<StackStatus["children"]>,
   changed: readonly ChildRollout[] | undefined,
 ): Verdict {
-  const { total, inSync, notInSync, rejected } = children;
-  const ownText = own.state === "success" ? "" : `; ${own.text}`;
-  if (rejected.length > 0) return { state: "failure", text: problemText(rejected) + ownText };
+  const { total, inSync, notInSync } = children;
   if (inSync === total) {
     return { ...own, text: `${own.text}; ${inSync} of ${total} children in sync` };
   }
@@ -137,11 +157,11 @@ function withChildren(
   const text = `${total - inSync} of ${total} children not in sync${onHoldCountsSuffix(children)}: ${names}`;
   const outcome = judgeChildren(changed === undefined ? children : summarizeChanged(changed));
   // A child may fail only until its parent's objects exist, such as its namespace.
-  if (outcome === "failure" && (own.state === "success" || isPruning === true)) {
+  if (outcome === "failure" && (own.state === "success" || isPruning)) {
     const { cause, child } = findFailedChild(changed ?? []);
     return { state: "failure", text: text + cause, child };
   }
-  if (own.state !== "success") return { ...own, text: text + ownText };
+  if (own.state !== "success") return { ...own, text: text + noteOf(own) };
   if (outcome === "success") return { state: "success", text: `rolled out; ${text}` };
   return { state: "pending", text: outcome === "pruning" ? `waiting to prune; ${text}` : text };
 }

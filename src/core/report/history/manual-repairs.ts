@@ -1,7 +1,7 @@
 import { isHotfixDrift } from "../../drift/drift.ts";
 import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import type { StackRules } from "../../plan/model/snapshot.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 
@@ -22,7 +22,7 @@ export function findManualRepairs(
   status: StackStatus,
   { previous, records, people = [] }: Context,
 ): readonly string[] {
-  const goodIndex = records.findIndex(({ outcome }) => outcome === "succeeded");
+  const goodIndex = records.findIndex(isGoodRollout);
   const sinceLastGood = goodIndex === -1 ? records : records.slice(0, goodIndex);
   const start = sinceLastGood.at(-1)?.start;
   if (start === undefined) return [];

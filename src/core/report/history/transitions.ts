@@ -121,7 +121,7 @@ export function addChanges(
 /**
  * Ends the newest rollout if it is done or has failed. A crash-looping object leaves `Stalled` repeatedly,
  * so a failure and its first cause are kept until the rollout succeeds.
- * @param progress `isPartial` if a child that the rollout does not change is not rolled out.
+ * @param progress `isPartial` if a stack that the rollout does not change is not rolled out.
  */
 export function endRolloutIfDoneOrFailed(
   records: Records,
@@ -163,7 +163,7 @@ export function findFirstFailedCommit(
   hasChildren: boolean,
 ): string | undefined {
   const lastGoodIndex = earlier.findIndex(
-    (each) => each.outcome === "succeeded" && each.trigger !== "rollback",
+    (each) => isGoodRollout(each) && each.trigger !== "rollback",
   );
   const first = earlier
     .slice(0, lastGoodIndex === -1 ? undefined : lastGoodIndex)

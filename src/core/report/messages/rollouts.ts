@@ -36,7 +36,7 @@ export function listRolloutNotes(
 ): readonly string[] {
   return [
     ...(next?.trigger === "rollback" ? ["rolled back"] : []),
-    ...(partial === true ? ["other children not rolled out"] : []),
+    ...(partial === true ? ["other stacks not rolled out"] : []),
     ...(trigger === "inputs" ? ["inputs changed"] : []),
     ...(overrodeWindow === true ? ["overrode a window"] : []),
     ...(startedHooks === true ? ["ran hooks"] : []),

@@ -4,6 +4,7 @@ import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus, SuspensionStatus } from "../documents/status-document.ts";
 import { isStackOff, withoutReady } from "../documents/status-predicates.ts";
+import { changesOwnObjects } from "../history/children.ts";
 import { assess } from "../verdict/assessment.ts";
 import { type FindingsInput, findUnreportedFindings, listFindingKeys } from "./findings.ts";
 import {
@@ -227,7 +228,8 @@ function findRolledOut(
   if (status.inSync) return { commit: status.revision, rollout: newest?.number ?? 0 };
   if (newest === undefined || newest.trigger === "rollback") return undefined;
   // A rollout can succeed although declarations were rejected, but then the commit is only partly applied.
-  if ((status.children?.rejected.length ?? 0) > 0) return undefined;
+  const hasRejected = (status.children?.rejected.length ?? 0) > 0;
+  if (hasRejected && changesOwnObjects(status, [newest.commit])) return undefined;
   const rolledOut = { commit: newest.commit, rollout: newest.number };
   if (newest.outcome === "succeeded") return rolledOut;
   const isPartial = newest.outcome === "in-progress" && waitsOnlyForChildWindows(status);

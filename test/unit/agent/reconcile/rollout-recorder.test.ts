@@ -265,15 +265,15 @@ describe("a parent", () => {
     expect(storedRollouts(agent.cluster, "prod")[2]?.cause).toMatch(/^stack a: .*denied by policy/);
   });
 
-  test("names the commit that changed its own failing object, not a later commit for a child", async () => {
+  test("names the commit that changed its own failing object, and fails no later commit for a child", async () => {
     const agent = await runParent(APPS);
     reject(agent.cluster, /^(dry-run|apply) ConfigMap\/\w+\/own/);
     const bad = await agent.push({ "clusters/prod/own.yaml": configMapText("own", "1") });
     const commit = await agent.push({ "apps/b/x.yaml": configMapText("x", "2") });
-    expect(storedRollouts(agent.cluster, "prod")[0]).toMatchObject({
-      commit,
-      cause: expect.stringContaining(`the change of ${bad.slice(0, 7)} failed again`),
-    });
+    expect(storedRollouts(agent.cluster, "prod").slice(0, 2)).toMatchObject([
+      { commit, outcome: "succeeded", partial: true },
+      { commit: bad, outcome: "failed" },
+    ]);
   });
 
   test("records the hooks and versions of its children, and does not carry them over to the next commit", async () => {

@@ -6,7 +6,6 @@ import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../../support/agent/pins.ts";
 import { runReportingParent } from "../../../../support/agent/reporting-parent.ts";
-import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 
 const INVALID = "apiVersion: v1\nkind: ConfigMap\n";
 const JOB = JSON.stringify({
@@ -15,6 +14,21 @@ const JOB = JSON.stringify({
   metadata: { name: "migrate" },
   spec: { template: { spec: { containers: [{ name: "main", image: "example/job:1" }] } } },
 });
+
+const HELD = JSON.stringify({
+  apiVersion: "v1",
+  kind: "ConfigMap",
+  metadata: { name: "x", annotations: { "lockstep.dev/after": "ConfigMap/web/missing" } },
+});
+const TEAM = {
+  "clusters/prod/team.yaml": stackDocument("team", {
+    source: { path: "team" },
+    children: { folders: ["/units/*"] },
+  }),
+  "team/README.md": "",
+  "units/db/x.yaml": configMapText("x", "1"),
+  "units/api/x.yaml": configMapText("x", "1"),
+};
 
 function release(name: string, value: string): Record<string, string> {
   return { [`apps/${name}/x.yaml`]: configMapText("x", value) };
@@ -43,7 +57,7 @@ async function runProd(files: Record<string, string> = {}, settings: JsonObject 
       statusesOf(commit).flatMap((each) => /^(?!pending)\w+/.exec(each) ?? []),
     records: () => agent.stackOf("prod")?.rollouts.records ?? [],
     async endJob(type: "Complete" | "Failed"): Promise<void> {
-      const live = agent.cluster.objects.get(keyFrom("Job.batch/web/migrate"));
+      const live = [...agent.cluster.objects.values()].find(({ kind }) => kind === "Job");
       agent.cluster.put({ ...live, status: { conditions: [{ type, status: "True" }] } });
       await agent.clock.advance(20_000);
     },
@@ -52,8 +66,8 @@ async function runProd(files: Record<string, string> = {}, settings: JsonObject 
 
 type Prod = Awaited<ReturnType<typeof runProd>>;
 
-async function stallWeb(prod: Prod): Promise<string> {
-  const commit = await prod.push({ "apps/web/job.yaml": JOB });
+async function stall(prod: Prod, folder = "apps/web"): Promise<string> {
+  const commit = await prod.push({ [`${folder}/job.yaml`]: JOB });
   await prod.endJob("Failed");
   return commit;
 }
@@ -65,18 +79,25 @@ async function rollBackWeb(prod: Prod): Promise<void> {
 }
 
 const TROUBLES: readonly (readonly [string, (prod: Prod) => Promise<unknown>])[] = [
-  ["stalled", stallWeb],
-  ["rolled back", rollBackWeb],
-  ["invalid", async (prod) => prod.push({ "apps/web/x.yaml": INVALID })],
-  ["still rolling out", async (prod) => prod.push({ "apps/web/job.yaml": JOB })],
+  ["a child is stalled", stall],
+  ["a child is rolled back", rollBackWeb],
+  ["a child is invalid", async (prod) => prod.push({ "apps/web/x.yaml": INVALID })],
+  ["a child is rolling out", async (prod) => prod.push({ "apps/web/job.yaml": JOB })],
+  ["the parent is stalled", async (prod) => stall(prod, "clusters/prod")],
+  ["the parent is rolling out", async (prod) => prod.push({ "clusters/prod/job.yaml": JOB })],
+  ["the parent is held", async (prod) => prod.push({ "clusters/prod/x.yaml": HELD })],
+  [
+    "a parent below it is stalled",
+    async (prod) => [await prod.push(TEAM), await stall(prod, "team")],
+  ],
 ];
 
-describe.each(TROUBLES)("while one child is %s", (_, breakWeb) => {
+describe.each(TROUBLES)("while %s", (_, breakStack) => {
   test.each(["push", "restart"] as const)(
-    "the release of another, seen at a %s, succeeds but is not the parent's last good commit",
+    "the release of another child, seen at a %s, succeeds but is not the parent's last good commit",
     async (deliver) => {
       const prod = await runProd();
-      await breakWeb(prod);
+      await breakStack(prod);
       await prod[deliver](release("mail", "2"));
       await prod.clock.advance(20_000);
       const status = prod.statusOf("prod");
@@ -92,26 +113,98 @@ describe.each(TROUBLES)("while one child is %s", (_, breakWeb) => {
 
 test("a commit becomes the last good one when the other child recovers", async () => {
   const prod = await runProd();
-  await stallWeb(prod);
+  await stall(prod);
   const commit = await prod.push(release("mail", "2"));
   await prod.endJob("Complete");
   expect(findLastGood(prod.records())?.commit).toBe(commit);
 });
 
 test("a broken grandchild does not fail the release of its sibling", async () => {
-  const prod = await runProd({
-    "clusters/prod/team.yaml": stackDocument("team", {
-      source: { path: "team" },
-      children: { folders: ["/units/*"] },
-    }),
-    "team/README.md": "",
-    "units/db/x.yaml": configMapText("x", "1"),
-    "units/api/x.yaml": configMapText("x", "1"),
-  });
+  const prod = await runProd(TEAM);
   const bad = await prod.push({ "units/db/x.yaml": INVALID });
   const commit = await prod.push({ "units/api/x.yaml": configMapText("x", "2") });
   expect([bad, commit].map(prod.finalStatesOf)).toEqual([["failure"], ["success"]]);
   expect(prod.records()[0]).toMatchObject({ commit, outcome: "succeeded", partial: true });
+});
+
+test.each(["clusters/prod", "team"])(
+  "a stalled object in %s fails only the commits that change that parent's objects",
+  async (folder) => {
+    const prod = await runProd(TEAM);
+    const bad = await stall(prod, folder);
+    const added = await prod.push({ "units/new/x.yaml": configMapText("x", "1") });
+    const other = await prod.push({ "units/api/x.yaml": configMapText("x", "2") });
+    expect(prod.records()[0]).toMatchObject({ commit: other, outcome: "succeeded", partial: true });
+    const own = await prod.push({ [`${folder}/x.yaml`]: configMapText("x", "1") });
+    expect(prod.records()[0]).toMatchObject({ commit: own, outcome: "failed" });
+    const states = [bad, added, other, own].map((each) => [...new Set(prod.finalStatesOf(each))]);
+    expect(states).toEqual([["failure"], ["success"], ["success"], ["failure"]]);
+    expect(findLastGood(prod.records())?.commit).toBe(prod.firstCommit);
+  },
+);
+
+test.each([
+  ["invalid", async (prod: Prod) => prod.push({ "team/x.yaml": INVALID })],
+  [
+    "rolled back",
+    async (prod: Prod) => {
+      await prod.push({ "team/x.yaml": configMapText("x", "1") });
+      requestRollback(prod.cluster, "team", prod.clock.now());
+      await prod.clock.advance(10_000);
+    },
+  ],
+])(
+  "a grandchild's release succeeds only if it is deployed, while its parent is %s",
+  async (_, breakTeam) => {
+    const prod = await runProd(TEAM);
+    await breakTeam(prod);
+    const other = await prod.push(release("mail", "2"));
+    const commit = await prod.push({ "units/api/x.yaml": configMapText("x", "2") });
+    const state = prod.statusOf("api")?.revision === commit ? "success" : "failure";
+    expect([other, commit].map(prod.finalStatesOf)).toEqual([["success"], [state]]);
+  },
+);
+
+test("a grandchild's release is pending while its parent's window holds it", async () => {
+  const windows = [{ kind: "deny", schedule: "20 0 * * *", duration: "1m" }];
+  const spec = { source: { path: "team" }, children: { folders: ["/units/*"] }, windows };
+  const prod = await runProd({ ...TEAM, "clusters/prod/team.yaml": stackDocument("team", spec) });
+  await prod.clock.advance(20 * 60_000 - prod.clock.now());
+  const commit = await prod.push({ "units/api/x.yaml": configMapText("x", "2") });
+  const other = await prod.push(release("mail", "2"));
+  expect([commit, other].map(prod.finalStatesOf)).toEqual([[], ["success"]]);
+  await prod.clock.advance(60_000);
+  expect(prod.finalStatesOf(commit)).toEqual(["success"]);
+});
+
+test("a rejected declaration fails no release of another child", async () => {
+  const prod = await runProd();
+  const declaration = stackDocument("prod", { source: { path: "other" } });
+  const bad = await prod.push({ "clusters/prod/other.yaml": declaration });
+  const commit = await prod.push(release("mail", "2"));
+  expect(prod.notifications.at(-1)).toMatchObject({ event: "rolled-out", commit });
+  const rejected = await prod.push({ "other/x.yaml": configMapText("x", "1") });
+  const states = [bad, commit, rejected].map(prod.finalStatesOf);
+  expect(states).toEqual([["failure"], ["success"], ["failure"]]);
+});
+
+test("a parent's change that a window held belongs to the commit that deploys it", async () => {
+  const windows = [{ kind: "deny", schedule: "20 0 * * *", duration: "1m" }];
+  const prod = await runProd({}, { windows });
+  await prod.clock.advance(20 * 60_000 - prod.clock.now());
+  await prod.push({ "clusters/prod/job.yaml": JOB });
+  const commit = await prod.push(release("mail", "2"));
+  await prod.clock.advance(60_000);
+  await prod.endJob("Failed");
+  expect(prod.finalStatesOf(commit)).toEqual(["failure"]);
+});
+
+test("onFailure still rolls back a parent that stalls after the release of a child", async () => {
+  const prod = await runProd({}, { onFailure: { rollback: true, after: "10s" } });
+  await prod.push({ "clusters/prod/job.yaml": JOB });
+  await prod.push(release("mail", "2"));
+  await prod.endJob("Failed");
+  expect(prod.statusOf("prod")?.rollback?.to).toBe(prod.firstCommit);
 });
 
 test("a commit to a child that stays invalid fails, although the errors are the same", async () => {
@@ -152,13 +245,15 @@ test("a failure gives the child's cause, and links to its page", async () => {
 });
 
 test.each([
-  ["Complete", "success"],
-  ["Failed", "failure"],
+  ["apps/web", "Complete", "success"],
+  ["apps/web", "Failed", "failure"],
+  ["clusters/prod", "Complete", "success"],
+  ["clusters/prod", "Failed", "failure"],
 ] as const)(
-  "a commit whose Job ends as %s after a commit for another child gets the state %s",
-  async (type, state) => {
+  "a commit whose Job in %s ends as %s after a commit for another stack gets the state %s",
+  async (folder, type, state) => {
     const prod = await runProd();
-    const commit = await prod.push({ "apps/web/job.yaml": JOB });
+    const commit = await prod.push({ [`${folder}/job.yaml`]: JOB });
     await prod.push(release("mail", "2"));
     await prod.endJob(type);
     expect(prod.finalStatesOf(commit)).toEqual([state]);
