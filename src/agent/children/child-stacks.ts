@@ -8,6 +8,7 @@ import {
   type StackTree,
 } from "../../core/config/children/tree.ts";
 import { projectId } from "../../core/config/tools/argocd/project.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { Slots } from "../../core/model/base/slots.ts";
@@ -104,6 +105,7 @@ export class ChildStacks {
       memos: this.#memos,
       declarationsOf: ({ name }) => this.#lookup.recordOf(name).declarations,
       isStarting: ({ name }) => !this.#lookup.recordOf(name).hasFirstResult,
+      isStalled: ({ name }) => this.#lookup.recordOf(name).isStalled,
       states: this.#stateWatch?.owners,
       previous: this.#tree,
     });
@@ -274,20 +276,34 @@ export class ChildStacks {
         if (declaresChildren(config)) this.feedOf(config.name).onTipMoved(stack, ports);
       },
       onActivated: async () => {
-        if (!declaresChildren(config)) return;
-        if (this.runsChildren && this.#findRunningStack(config.name) === stack) {
-          this.#stateWatch ??= new StateWatch({ agentNamespace, ports }, (name) =>
-            this.#onOwnerChanged(name),
-          );
-          await this.#stateWatch.initialList;
+        if (!declaresChildren(config) || config.parent?.invalid?.isParentUnread) return;
+        if (this.#findRunningStack(config.name) === stack) {
+          await this.#watchStates({ agentNamespace, ports });
         }
         await this.feedOf(config.name).publish(stack, ports);
       },
     };
   }
 
+  /** Lists the recorded children of a parent whose first fetch hangs. */
+  onSlowStart(setup: StackSetup): void {
+    if (!declaresChildren(setup.config)) return;
+    void this.#watchStates(setup);
+    this.feedOf(setup.config.name).onStalled();
+  }
+
+  async #watchStates(setup: Pick<StackSetup, "agentNamespace" | "ports">): Promise<void> {
+    if (!this.runsChildren) return;
+    this.#stateWatch ??= new StateWatch(setup, (name) => this.#onOwnerChanged(name));
+    await this.#stateWatch.initialList;
+  }
+
   /** @throws {SourceError} */
   async findTip(stack: StackConfig, source: SourcePort): Promise<string> {
+    if (stack.parent?.invalid?.isParentUnread) {
+      const { hold } = this.#lookup.recordOf(stack.parent.name);
+      throw new SourceError("held-by-parent", `its parent, stack ${stack.parent.name}, ${hold}`);
+    }
     if (stack.parent === undefined || !this.followsParent(stack)) return source.findTip();
     return this.feedOf(stack.parent.name).findTip(stack.name);
   }
@@ -296,7 +312,7 @@ export class ChildStacks {
   summarize(parent: StackConfig): ChildrenStatus | undefined {
     if (!declaresChildren(parent) || !this.runsChildren) return undefined;
     const children = this.#tree.children.get(parent.name);
-    const { stacks = [], rejected = [] } = children ?? {};
+    const { stacks = this.#listUnread(parent), rejected = [] } = children ?? {};
     const states = stacks.map((each) => this.#childStateOf(each));
     for (const state of states) this.#reportedStates.set(state.name, state);
     return summarizeChildren(
@@ -308,6 +324,10 @@ export class ChildStacks {
       ],
       children && listConversionWarnings(children),
     );
+  }
+
+  #listUnread({ name }: StackConfig): readonly StackConfig[] {
+    return this.#tree.stacks.filter(({ parent }) => parent?.name === name);
   }
 
   /**

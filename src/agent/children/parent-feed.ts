@@ -143,7 +143,7 @@ export class ParentFeed {
       overrides: findWindowOverrides(this.#name, parent, this.#family),
     });
     this.#record = record;
-    const keys = ["declarations", "hasFirstResult"] as const;
+    const keys = ["declarations", "hasFirstResult", "isStalled"] as const;
     if (keys.some((key) => record[key] !== previous[key])) this.#onDeclarationsChanged();
     // A pin that ends before Git has ever been read leaves each child at a commit that is not the tip.
     const isOutdated = record.isPinned && target.state === "failed" && commit === "";
@@ -151,6 +151,13 @@ export class ParentFeed {
     if (this.isBehind || isComparing(parent.source.target)) return;
     this.#requeue(this.#delayed ?? []);
     this.#delayed = undefined;
+  }
+
+  /** Call it if the parent's first fetch is slow, and it has no stored revision to go on with. */
+  onStalled(): void {
+    if (this.#record.declarations !== undefined) return;
+    this.#record = { ...this.#record, isStalled: true };
+    this.#onDeclarationsChanged();
   }
 
   /** Publishing can be slow, because it needs renders and the API server. Waiting stacks are not in sync. */

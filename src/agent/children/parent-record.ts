@@ -33,6 +33,8 @@ export interface ParentRecord {
   readonly declarations: Declarations | undefined;
   /** Whether the parent has read a revision, or has failed to. */
   readonly hasFirstResult: boolean;
+  /** Whether the parent has no declarations because its source has failed, or its first fetch hangs. */
+  readonly isStalled: boolean;
   readonly pin: PinForChildren;
 }
 
@@ -47,6 +49,7 @@ export const FIRST_RECORD: ParentRecord = {
   rejectedTip: "",
   declarations: undefined,
   hasFirstResult: false,
+  isStalled: false,
   pin: {},
 };
 
@@ -81,7 +84,8 @@ export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRe
   const declarations = areSame(previous.declarations, wanted) ? previous.declarations : wanted;
   const hasFirstResult =
     previous.hasFirstResult || declarations !== undefined || hasTipFailed(target.tip);
-  const common = { declarations, hasFirstResult };
+  const isStalled = declarations === undefined && (previous.isStalled || state === "failed");
+  const common = { declarations, hasFirstResult, isStalled };
   if (state === "reached") {
     const window = pin.window && { window: { commit: target.tip.commit, ...pin.window } };
     const given = {

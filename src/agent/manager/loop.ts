@@ -23,6 +23,8 @@ export interface RunOptions {
   readonly slots?: Slots | undefined;
   /** Replaces `source.fetch` for a parent, whose fetches also answer its children. */
   readonly fetch?: (() => Promise<void>) | undefined;
+  /** Called if the first fetch is slow, and there is no stored revision to go on with. */
+  readonly onSlowStart?: () => void;
   /** Keeps the Lease when the run ends. The caller must release it after its own last write. */
   readonly keepsLease?: boolean;
   /**
@@ -129,7 +131,7 @@ async function fetchTip(
 async function awaitFirstFetch(
   stack: Reconciler,
   firstFetch: Promise<void>,
-  { onStatus, isDone }: RunOptions,
+  { onSlowStart, onStatus, isDone }: RunOptions,
 ): Promise<void> {
   const { config, ports } = stack.setup;
   const timer = new Timer(ports.clock);
@@ -146,7 +148,9 @@ async function awaitFirstFetch(
     onStatus(stack.status);
     await stack.recorder.flush();
   });
-  if (!hasStoredRevision) await firstFetch;
+  if (hasStoredRevision) return;
+  onSlowStart?.();
+  await firstFetch;
 }
 
 async function fetchLoop(

@@ -154,6 +154,9 @@ export class ManagedStack {
         signal,
         schedule,
         fetch,
+        onSlowStart: () => {
+          if (!signal.aborted) registry.children.onSlowStart(stack.setup);
+        },
         lease: undefined,
         slots: this.config.parent && registry.children.sharedPassSlots(clock),
         onStatus(status, outcome) {

@@ -120,6 +120,11 @@ export class RevisionLoader {
 
   /** An earlier revision. As with `helm rollback`, a rollback gives the release a new Helm revision. */
   async load(at: CommitWithInputs, isRollback: boolean): Promise<LoadedRevision> {
+    const { parent } = this.#setup.config;
+    if (parent?.invalid?.isParentUnread) {
+      const message = `its parent, stack ${parent.name}, has not read its declaration`;
+      throw new SourceError("held-by-parent", message);
+    }
     const restored = await this.#restore(at, { commit: at.commit, isRollback });
     if (restored?.isOutdated === false) return restored.revision;
     const result = await orElse(

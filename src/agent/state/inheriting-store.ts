@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { hasPlaceholderSettings } from "../../core/config/children/record.ts";
 import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
@@ -250,7 +251,8 @@ export class InheritingStateStore extends StateStore {
       return { suspendedWith, ...(keptBecause && { keptBecause }) };
     }
     const children = this.#runningStacks.children.tree.children.get(config.name);
-    if (children === undefined && declaresChildren(config)) return { suspendedWith };
+    const isUnknown = declaresChildren(config) || hasPlaceholderSettings(config);
+    if (children === undefined && isUnknown) return { suspendedWith };
     const { pruneBan, suspension } =
       children?.leftOut?.find(({ selfDeclaration }) => selfDeclaration)?.selfDeclaration ?? {};
     return { suspendedWith, keptBecause: pruneBan ?? suspension };

@@ -186,6 +186,8 @@ export interface ChildInfo {
      * that has not read its first commit yet.
      */
     readonly isWaiting?: true;
+    /** Set while the parent has no revision. The child is then only listed, and reads no commit. */
+    readonly isParentUnread?: true;
     /** Whether the child runs with the settings of its last valid declaration. */
     readonly hasLastGood: boolean;
     /**

@@ -74,6 +74,8 @@ export interface TreeInput extends NameInput {
   readonly previous?: StackTree | undefined;
   /** Whether a parent is still reading its first commit. */
   readonly isStarting?: (parent: StackConfig) => boolean;
+  /** Whether a parent that has no declarations is not about to get any. */
+  readonly isStalled?: (parent: StackConfig) => boolean;
 }
 
 export function buildStackTree(input: TreeInput): StackTree {
@@ -255,7 +257,7 @@ class TreeBuilder {
   /** Adds the children that have a state ConfigMap but no declaration, as removed or as invalid. */
   #addUndeclared(parent: StackConfig): void {
     const children = this.#children.get(parent.name);
-    if (children === undefined) return;
+    if (children === undefined) return this.#addUnread(parent);
     for (const recorded of this.#recordsOf(parent)) {
       if (!this.#names.claimUndeclared(recorded.name)) continue;
       if (children.isUndeclared(this.#input.memos.call(recordedDeclarationOf, recorded))) {
@@ -276,6 +278,19 @@ class TreeBuilder {
     }
   }
 
+  /** Adds the children that have a state ConfigMap, if their parent cannot read its declarations. */
+  #addUnread(parent: StackConfig): void {
+    const isStalled = parent.parent?.invalid?.isParentUnread ?? this.#input.isStalled?.(parent);
+    if (isStalled !== true) return;
+    for (const recorded of this.#recordsOf(parent)) {
+      if (!this.#names.claimUndeclared(recorded.name)) continue;
+      const { problems } = unreadDeclarationOf(recorded);
+      const flags = { hasLastGood: false, isWaiting: true, isParentUnread: true } as const;
+      const child = this.#configureRecorded(recorded, parent);
+      this.#add(withChildInfo(child, { invalid: { problems, ...flags } }));
+    }
+  }
+
   /** The stack, under any parent, that the removed child was renamed to, if that stack does not prune. */
   #findSuccessorWithoutPrune(removed: ChildConfig): StackConfig | undefined {
     if (!removed.prune.isEnabled) return undefined;
@@ -288,14 +303,14 @@ class TreeBuilder {
     );
   }
 
-  #add(child: ChildConfig, children: MutableChildren): void {
+  #add(child: ChildConfig, children?: MutableChildren): void {
     const hasFormerChildren = !declaresChildren(child) && this.#recordsByParent.has(child.name);
     const { memos, declarationsOf } = this.#input;
     const stack = withDataObjects(
       hasFormerChildren ? withChildInfo(child, { hasFormerChildren }) : child,
       { stacks: this.#stacks, declarationsOf, memos },
     );
-    children.stacks.push(stack);
+    children?.stacks.push(stack);
     this.#stacks.push(stack);
   }
 
