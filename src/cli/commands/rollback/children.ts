@@ -1,52 +1,91 @@
+import type { StackSetup } from "../../../agent/runtime/setup.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { declaresChildren } from "../../../core/config/children/tree.ts";
+import type { Declarations } from "../../../core/config/children/declarations.ts";
+import { buildStackTree, declaresChildren } from "../../../core/config/children/tree.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
+import { Memos } from "../../../core/model/base/memoize.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
-import { findChildrenFromState, listChildStates } from "../../context/children/recorded.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import {
+  type ChildStateConfigMap,
+  findChildrenFromState,
+  listChildStates,
+} from "../../context/children/recorded.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { describeActiveHooks, reverseVersions } from "./output.ts";
 
-/**
- * The descendant stacks that changed in the rollouts to undo, with the version changes that the
- * rollback makes in each. A failure to list them is only logged, because it must not stop a rollback.
- */
-export async function readChildrenToRollBack(
+type ChildStates = ReadonlyMap<string, ChildStateConfigMap>;
+
+/** The state ConfigMaps of a stack's descendants. A failure is only logged, because it must not stop a rollback. */
+export async function readDescendantStates(
   parent: StackConfig,
-  { target, undone }: RollbackDocument,
   config: AgentConfig,
   context: CommandContext,
-): Promise<Pick<RollbackDocument, "children">> {
-  if (!declaresChildren(parent)) return {};
-  const states = await listChildStates(config, context).catch((error: unknown) => {
+): Promise<ChildStates | undefined> {
+  if (!declaresChildren(parent)) return undefined;
+  try {
+    const states = await listChildStates(config, context);
+    const descendants = findChildrenFromState([parent], states, config.agent.namespace);
+    return new Map(
+      descendants.flatMap(({ name }) => states.get(name) ?? []).map((each) => [each.name, each]),
+    );
+  } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     context.log.warn(`cannot list the child stacks: ${error.message}`, { code: error.code });
     return undefined;
+  }
+}
+
+export function listStatuses(states: ChildStates | undefined): readonly StackStatus[] {
+  return [...(states?.values() ?? [])].flatMap(
+    ({ live }) => readStatus(readStoredState(live).status) ?? [],
+  );
+}
+
+/** The children that the rollback's target declares, and whose state was deleted with their revisions. */
+export function findRestoredChildren(
+  { agentNamespace, config }: Pick<StackSetup, "agentNamespace" | "config">,
+  declarations: Declarations | undefined,
+  states: ChildStates | undefined,
+): Pick<RollbackDocument, "restoredChildren"> {
+  if (declarations === undefined || states === undefined) return {};
+  const tree = buildStackTree({
+    configured: [config],
+    agentNamespace,
+    memos: new Memos(),
+    declarationsOf: ({ name }) => (name === config.name ? declarations : undefined),
   });
+  const declared = tree.children.get(config.name)?.stacks ?? [];
+  return { restoredChildren: declared.flatMap(({ name }) => (states.has(name) ? [] : name)) };
+}
+
+/** The descendants that changed in the rollouts to undo, with the version changes that the rollback makes in each. */
+export function findChildrenToRollBack(
+  parent: StackConfig,
+  { target, undone }: RollbackDocument,
+  states: ChildStates | undefined,
+): Pick<RollbackDocument, "children"> {
+  if (!declaresChildren(parent)) return {};
   if (states === undefined || target === undefined) return { children: [] };
   const undoneCommits = new Set(undone.map(({ commit }) => commit));
-  const children = findChildrenFromState([parent], states, config.agent.namespace).flatMap(
-    ({ name }) => {
-      const { live: stateConfigMap = {} } = states.get(name) ?? {};
-      const { rollouts, status } = readStoredState(stateConfigMap);
-      const undoneRollouts = parseRollouts(rollouts).filter(
-        ({ commit, start }) => undoneCommits.has(commit) && start > (target.end ?? target.start),
-      );
-      if (undoneRollouts.length === 0) return [];
-      // The child was created by an undone rollout. The trigger `found` marks a stack that already
-      // existed when its history began.
-      const isNew = undoneRollouts.some(
-        ({ number, trigger }) => number === 1 && trigger !== "found",
-      );
-      return {
-        name,
-        versions: reverseVersions(undoneRollouts),
-        ...(isNew && { isNew }),
-        ...describeActiveHooks(readStatus(status)),
-      };
-    },
-  );
+  const children = [...states.values()].flatMap(({ name, live }) => {
+    const { rollouts, status } = readStoredState(live);
+    const undoneRollouts = parseRollouts(rollouts).filter(
+      ({ commit, start }) => undoneCommits.has(commit) && start > (target.end ?? target.start),
+    );
+    if (undoneRollouts.length === 0) return [];
+    // The child was created by an undone rollout. The trigger `found` marks a stack that already
+    // existed when its history began.
+    const isNew = undoneRollouts.some(({ number, trigger }) => number === 1 && trigger !== "found");
+    return {
+      name,
+      versions: reverseVersions(undoneRollouts),
+      ...(isNew && { isNew }),
+      ...describeActiveHooks(readStatus(status)),
+    };
+  });
   return { children };
 }

@@ -16,6 +16,7 @@ import {
   type ChosenRollback,
   chooseRollback,
   explainNamespaceOrPathChange,
+  type RollbackChoice,
 } from "../../../core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import {
@@ -36,8 +37,14 @@ import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
 import { startProgress } from "../../progress/display.ts";
-import { readChildrenToRollBack } from "./children.ts";
+import {
+  findChildrenToRollBack,
+  findRestoredChildren,
+  listStatuses,
+  readDescendantStates,
+} from "./children.ts";
 import { describeActiveHooks, describeChoice, renderOutcome, renderPreview } from "./output.ts";
+import { readUnappliedCommit } from "./unapplied.ts";
 
 /**
  * Shows the plan of a rollback, stores the request, and follows it to its end.
@@ -91,17 +98,15 @@ async function rollBack(
     choice.kind === "chosen" ? findTargetProblem(stack, choice, storedStatus) : undefined;
   if (targetProblem !== undefined) return showValidationErrors(command, [targetProblem], context);
   const { rollback } = choice;
-  // Planning needs Git, which is not read if the configuration came from the installed agent.
-  const needsPlan = choice.kind === "chosen" && config.installed === undefined;
-  const baseDocument = describeChoice(name, choice);
   async function readChildren(): Promise<Pick<RollbackDocument, "children">> {
-    return readChildrenToRollBack(stack.setup.config, baseDocument, config, context);
+    const states = await readDescendantStates(stack.setup.config, config, context);
+    return findChildrenToRollBack(stack.setup.config, plannedDocument, states);
   }
-  const plannedDocument: RollbackDocument = {
-    ...baseDocument,
-    ...(await readChildren()),
-    ...(needsPlan && (await planRollback(stack, rollback, command, context))),
-  };
+  const plannedDocument = await describeRollback(
+    stack,
+    { choice, storedStatus },
+    { command, config, context },
+  );
   const preview = {
     ...plannedDocument,
     ...describeActiveHooks(plannedDocument.plan ?? storedStatus),
@@ -122,6 +127,41 @@ async function rollBack(
   const activeHooks = await rereadActiveHooks(result, readChildren);
   showDocument(command, { ...result, ...activeHooks }, context, renderOutcome);
   return chooseExitCode(outcome, status, rollback);
+}
+
+async function describeRollback(
+  stack: Reconciler,
+  {
+    choice,
+    storedStatus,
+  }: {
+    readonly choice: Exclude<RollbackChoice, { kind: "refused" }>;
+    readonly storedStatus: StackStatus | undefined;
+  },
+  {
+    command,
+    config,
+    context,
+  }: {
+    readonly command: CommandOf<"rollback">;
+    readonly config: LoadedConfig["config"];
+    readonly context: CommandContext;
+  },
+): Promise<RollbackDocument> {
+  const { setup, source } = stack;
+  const document = describeChoice(setup.config.name, choice);
+  const states = await readDescendantStates(setup.config, config, context);
+  const statuses = storedStatus === undefined ? [] : [storedStatus, ...listStatuses(states)];
+  // Planning needs Git, which is not read if the configuration came from the installed agent.
+  const needsPlan = choice.kind === "chosen" && config.installed === undefined;
+  const planned = needsPlan ? await planRollback(stack, choice.rollback, command, context) : {};
+  return {
+    ...document,
+    ...(await readUnappliedCommit(setup, document, statuses)),
+    ...findChildrenToRollBack(setup.config, document, states),
+    ...(planned.plan && findRestoredChildren(setup, source.active?.declarations, states)),
+    ...planned,
+  };
 }
 
 /** The hooks that are active at the end of the command. Some may have finished since the plan. */

@@ -73,6 +73,25 @@ function warnOfActiveHooks(
     .map((id) => findingLine("warning", noteText(noteActiveHook(id)), "wait"));
 }
 
+function warnOfUnappliedCommit({ unappliedCommit, undone }: RollbackDocument): readonly Line[] {
+  const [newest] = undone;
+  if (unappliedCommit === undefined || newest === undefined) return [];
+  const text = `the newest commit, ${shortCommit(unappliedCommit)}, is invalid and was never applied, so it needs no rollback; this undoes the earlier rollout of ${shortCommit(newest.commit)} (${newest.subject})`;
+  return [findingLine("warning", text, "wait")];
+}
+
+/** Without a plan, the history shows only that the declarations differ. */
+function warnOfRestoredChildren(document: RollbackDocument): readonly Line[] {
+  const { restoredChildren, target, undone } = document;
+  const need = "only while the agent can read Git, because its revisions were deleted with it";
+  const mayRestore =
+    target?.declarations !== undefined && target.declarations !== undone[0]?.declarations;
+  const texts =
+    restoredChildren?.map((name) => `stack ${name} was removed, and comes back ${need}`) ??
+    (mayRestore ? [`if a child has been removed since, it comes back ${need}`] : []);
+  return texts.slice(0, CHILDREN_SHOWN_MAX).map((text) => findingLine("warning", text, "wait"));
+}
+
 export function renderPreview(document: RollbackDocument, view: View): string {
   const { name, plan, rollback, target, undone } = document;
   const head = [{ text: name, tone: "strong" }, ": "] as const;
@@ -88,6 +107,8 @@ export function renderPreview(document: RollbackDocument, view: View): string {
   const lines: readonly Line[] = [
     [...head, `roll back to ${describeRollout(target)}`],
     ...undone.map((each): Line => [`  undoes ${describeRollout(each)}`]),
+    ...warnOfUnappliedCommit(document),
+    ...warnOfRestoredChildren(document),
     ...(commitsWithHooks === "" ? [] : [findingLine("warning", warning, "wait")]),
     ...warnOfActiveHooks(document),
     ...warnOfSecrets(rollback).map((text) => findingLine("warning", text, "wait")),
@@ -151,8 +172,13 @@ function describeChild(
 export function renderOutcome(document: RollbackDocument, view: View): string {
   const { name, outcome, stacks } = document;
   const showsStatus = ["rolled-back", "failed", "in-progress"].includes(outcome);
-  const shown = showsStatus ? stacks.filter(({ revision }) => revision !== "") : [];
+  // A child that cannot come back has an error, but no revision.
+  const shown = stacks.filter(
+    ({ problems, refusals, revision }) =>
+      showsStatus && (revision !== "" || problems.length + refusals.length > 0),
+  );
   const lines = [
+    ...warnOfUnappliedCommit(document),
     ...warnOfActiveHooks(document, shown),
     [`${name}: ${explainOutcome(document)}`],
     ...adviseOnDependents(shown),
@@ -172,10 +198,14 @@ function adviseOnDependents(stacks: readonly StackStatus[]): readonly Line[] {
     : [[`  ${dependent.to} depends on the newer version; roll back its stack too`]];
 }
 
-function explainOutcome({ name, outcome, rollback, stacks }: RollbackDocument): string {
+function explainOutcome(document: RollbackDocument): string {
+  const { name, outcome, rollback, stacks, unappliedCommit } = document;
   const subject = `the rollback to ${shortCommit(rollback.to)}`;
   switch (outcome) {
     case "rolled-back":
+      if (unappliedCommit !== undefined) {
+        return `${subject} is complete; "lockstep resume ${name}" ends it once ${shortCommit(unappliedCommit)} is fixed in Git`;
+      }
       return stacks[0]?.window === undefined
         ? `${subject} is complete; now fix or revert ${shortCommit(rollback.from)} in Git`
         : `${subject} is complete, and ends when the window opens; if the held change is not a fix, push one before then`;

@@ -32,6 +32,8 @@ export const rollbackDocumentSchema = z.object({
   target: rolloutRecordSchema.exactOptional(),
   /** The rollouts since the target, newest first. */
   undone: z.array(rolloutRecordSchema),
+  /** The newest commit, if it is invalid and was never applied. It is therefore not among `undone`. */
+  unappliedCommit: z.string().exactOptional(),
   /** The versions that change, according to the rollout history. */
   versions,
   /** The descendants that are rolled back too, according to their rollout histories. `plan` does not cover them. */
@@ -46,6 +48,8 @@ export const rollbackDocumentSchema = z.object({
       }),
     )
     .exactOptional(),
+  /** The removed children that come back, which the agent must render from Git. Known only with a `plan`. */
+  restoredChildren: z.array(z.string()).exactOptional(),
   activeHooks,
   plan: stackSchema.exactOptional(),
   /** Why there is no plan, although the configuration names the repository. */

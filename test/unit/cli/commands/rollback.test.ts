@@ -7,6 +7,7 @@ import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-histo
 import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
 import { rollbackDocumentSchema } from "../../../../src/core/report/documents/rollback-document.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { removeRevisions } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
@@ -201,7 +202,13 @@ test.each([
     objectStatus("Deployment.apps/shop/web"),
   ];
   const stacks = [stackStatus({ objects })];
-  const document = { name: "shop", outcome: "in-progress", rollback: { to: "c0ffee" }, stacks };
+  const document = {
+    name: "shop",
+    outcome: "in-progress",
+    rollback: { to: "c0ffee" },
+    undone: [],
+    stacks,
+  };
   const text = renderOutcome(document, { nowMs: 0, palette: PLAIN });
   expect(text.includes(`${to} depends on the newer version; roll back its stack`)).toBe(isAdvised);
 });
@@ -212,4 +219,53 @@ test("`history` shows who asked for a rollback, and why", async () => {
   await fake.reconciler.pass();
   const { stdout } = await run("history shop");
   expect(stdout).toMatch(/\n {2}3 .* rollback .* alice .*\n +reason: INC-1\n/);
+});
+
+test("the plan and the result say that an invalid newest commit was never applied", async () => {
+  const { fake, run } = await openAfterTwoCommits();
+  const secondCommit = fake.source.tip;
+  expect((await run("rollback shop --dry-run")).stdout).not.toContain("never applied");
+  const invalid = fake.source.commit({ "a.yaml": "kind: [" });
+  const agent = runFakeStack(openFakeStack({ reuseFrom: fake }));
+  await fake.clock.advance(30_000);
+  await agent.stop();
+  const json = JSON.parse((await run("rollback shop --dry-run -o json")).stdout);
+  expect(json).toMatchObject({ unappliedCommit: invalid, undone: [{ commit: secondCommit }] });
+  const warning = `${invalid.slice(0, 7)}, is invalid and was never applied.*rollout of ${secondCommit.slice(0, 7)}`;
+  expect((await run("rollback shop")).stdout.match(new RegExp(warning, "g"))).toHaveLength(2);
+});
+
+/** Runs the parent `shop`, whose second commit has removed the child `old`. */
+async function runAfterRemoval() {
+  const agent = runFakeManager();
+  const fake = agent.world.ports;
+  agent.world.repositories.set("stack", fake.source);
+  const files = { "apps/web/a.yaml": configMapText("a", "1") };
+  fake.source.commit({ ...files, "apps/old/a.yaml": configMapText("a", "1") });
+  const children = { folders: ["/apps/*"] };
+  const source = { url: "https://git.example/team/stack" };
+  await agent.install({ shop: { source, children } });
+  fake.source.commit(files);
+  await agent.clock.advance(60_000);
+  const config = [`children: ${JSON.stringify(children)}`];
+  return { fake, files, run: async (line: string) => runFakeCommand(fake, line, { config }) };
+}
+
+test("a parent's plan names a child that needs Git to come back, and the result shows why it did not", async () => {
+  const { fake, run } = await runAfterRemoval();
+  fake.source.error = new SourceError("unreachable", "no route to the repository");
+  const { stdout } = await run("rollback shop");
+  expect(stdout.match(/warning: stack \w+ was removed.*read Git/g)).toEqual([
+    expect.stringContaining("stack old"),
+  ]);
+  await fake.clock.advance(60_000);
+  const result = await run("rollback shop");
+  expect(result.stdout).toMatch(/\nold: [^]*no route to the repository[^]*makes no progress/);
+});
+
+test("a parent's plan says so if the newest commit is invalid in a child", async () => {
+  const { fake, files, run } = await runAfterRemoval();
+  fake.source.commit({ ...files, "apps/web/a.yaml": "kind: [" });
+  await fake.clock.advance(60_000);
+  expect((await run("rollback shop --dry-run")).stdout).toContain("was never applied");
 });

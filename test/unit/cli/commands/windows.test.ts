@@ -65,7 +65,7 @@ test("if a closed window holds a change, the output says that the rollback ends 
   // Unlike `closedWindow`, `window` is set only while a change is held.
   const stacks = [stackStatus({ window: { ...closedWindow, mayOverride: false } })];
   const rollback = { to: "aaa", from: "bbb", since: "", reason: "" };
-  const document = { name: "shop", outcome: "rolled-back", rollback, stacks };
+  const document = { name: "shop", outcome: "rolled-back", rollback, undone: [], stacks };
   expect(renderOutcome(document, { nowMs: 0, palette: PLAIN })).toContain(
     "ends when the window opens",
   );
