@@ -114,7 +114,6 @@ async function sample(
     source: openSource(stack.source, environment),
     cache: openSourceCache(),
     renderers,
-    markers: renderers.flatMap(({ markers }) => markers),
     path: stack.source.path,
     reportsPath: stack.reports.path,
     helm: stack.helm,

@@ -34,6 +34,7 @@ import { StackInputs } from "../source/inputs.ts";
 import { selectSource } from "../source/render/files.ts";
 import { StackRenderer, toRenderable } from "../source/stack-renderer.ts";
 import { type DraftCommit, readEditable } from "./draft-commit.ts";
+import { draftSource } from "./draft-source.ts";
 import { SharedFiles } from "./shared-files.ts";
 
 /** The most edits that are tried for one change of a value. Each takes a render of the parent stack. */
@@ -73,7 +74,7 @@ export class DeclarationEditor {
    * @throws {AgentError}
    */
   static async open(request: Request, draft: DraftCommit): Promise<DeclarationEditor | undefined> {
-    const build = await findParentBuild(request);
+    const build = await findParentBuild(request, draft);
     if (build === undefined) return undefined;
     const outputs = await draft.renderUnparsed([build.file], undefined, build.options);
     const rendered = findRenderedValues(
@@ -197,11 +198,10 @@ export class DeclarationEditor {
   }
 }
 
-async function findParentBuild({
-  setup: child,
-  source,
-  revision,
-}: Request): Promise<Omit<ParentBuild, "paths"> | undefined> {
+async function findParentBuild(
+  { setup: child, source, revision }: Request,
+  { entries }: DraftCommit,
+): Promise<Omit<ParentBuild, "paths"> | undefined> {
   const { parent } = child.config;
   const config = child.stacks.current.get(parent?.name ?? "");
   if (parent?.tool === undefined || !parent.sharesCommit) return undefined;
@@ -212,17 +212,9 @@ async function findParentBuild({
     inputs: await new InputSources(config, setup.ports.cluster).read(),
     running: (await new StackInputs(setup).readLastApplied())?.options,
   });
-  const { plain, builds } = await selectSource(revision, {
-    ...options,
-    markers: setup.renderers.flatMap((each) => each.markers),
-    source: {
-      // `source.readTree` lists only the child's folder, so list the whole repository instead.
-      readTree: async (commit) => source.readRepositoryTree(commit),
-      readRepositoryTree: async (commit) => source.readRepositoryTree(commit),
-      findFile: async (commit, path) => source.findFile(commit, path),
-      readBytes: async (oid) => source.readBytes(oid),
-    },
-  });
+  // `source.readTree` lists only the child's folder, so select from the whole repository instead.
+  const repository = draftSource(source, entries);
+  const { plain, builds } = await selectSource(revision, { ...options, source: repository });
   const file = [...plain, ...builds].find(({ path }) => path === parent.file);
   return file && { setup, options, file };
 }

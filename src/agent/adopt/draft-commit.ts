@@ -9,6 +9,7 @@ import type { CheckOutOptions } from "../source/checkout.ts";
 import { type RenderOutputs, renderFiles } from "../source/render/outputs.ts";
 import { parseRendered } from "../source/render/parsing.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
+import { draftSource, type EntriesByPath } from "./draft-source.ts";
 
 interface FileText {
   readonly path: string;
@@ -17,13 +18,15 @@ interface FileText {
 
 /** A commit with edits in memory, which can be rendered like the commit itself. */
 export class DraftCommit {
-  readonly entries: ReadonlyMap<string, TreeEntry>;
+  readonly entries: EntriesByPath;
+  readonly #source: SourcePort;
   #options: CheckOutOptions;
   readonly #editedFiles = new Map<string, string>();
   readonly #openedFiles = new Map<string, SourceText | undefined>();
   #hadTransientError = false;
 
-  constructor(entries: readonly TreeEntry[], options: CheckOutOptions) {
+  constructor(source: SourcePort, entries: readonly TreeEntry[], options: CheckOutOptions) {
+    this.#source = source;
     this.entries = new Map(entries.map((entry) => [entry.path, entry]));
     this.#options = options;
   }
@@ -43,7 +46,7 @@ export class DraftCommit {
     if (entry?.kind === "file" && !this.#openedFiles.has(path)) {
       this.#openedFiles.set(
         path,
-        parseSourceText(path, await readEditable(this.#options.source, entry.oid)),
+        parseSourceText(path, await readEditable(this.#source, entry.oid)),
       );
     }
     return this.#openedFiles.get(path);
@@ -98,11 +101,11 @@ export class DraftCommit {
     const texts = new Map(this.#editedFiles);
     if (trialEdit !== undefined) texts.set(trialEdit.path, trialEdit.text);
     const entries = new Map(this.entries);
-    const blobs = new Map<string, Uint8Array>();
+    const blobs = new Map<string, string>();
     for (const [path, text] of texts) {
       const oid = `draft:${path}`;
       entries.set(path, { path, kind: "file", oid });
-      blobs.set(oid, Buffer.from(text));
+      blobs.set(oid, text);
     }
     // A plain manifest is read through its `entry`, not the tree, so replace the entry too.
     const files = builds.map((each) => {
@@ -115,10 +118,7 @@ export class DraftCommit {
       // Use a separate cache: draft blob ids are not content hashes, and trial renders must not
       // evict the stack's cached renders.
       cache: openSourceCache(),
-      source: {
-        readRepositoryTree: async () => [...entries.values()],
-        readBytes: async (oid) => blobs.get(oid) ?? this.#options.source.readBytes(oid),
-      },
+      source: draftSource(this.#source, entries, blobs),
     });
     this.#hadTransientError ||= outputs.retryAtMs !== undefined;
     return outputs;

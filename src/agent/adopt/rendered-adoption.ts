@@ -81,10 +81,9 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   }
   const purpose = { kind: "trial", inputs, running: inputs } as const;
   const { options } = new StackRenderer(toRenderable(setup, source), purpose);
-  const markers = setup.renderers.flatMap((each) => each.markers);
-  const { builds } = await selectSource(revision, { ...options, markers });
+  const { builds } = await selectSource(revision, options);
   const entries = await source.readRepositoryTree(revision);
-  const draft = new DraftCommit(entries, options);
+  const draft = new DraftCommit(source, entries, options);
   const sharedFiles = await SharedFiles.read(
     entries,
     source,

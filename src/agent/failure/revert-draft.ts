@@ -15,12 +15,14 @@ import { canonicalText } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { FileChange } from "../../ports/proposal-branch-port.ts";
 import { readEditable } from "../adopt/draft-commit.ts";
+import { draftSource, type EntriesByPath } from "../adopt/draft-source.ts";
 import { mayOpenPullRequests } from "../publish/branch-pull-request.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { ParsedContent } from "../source/render/content.ts";
+import { type ParsedContent, readContent } from "../source/render/content.ts";
+import { openSourceCache } from "../source/render/source-cache.ts";
+import { StackRenderer, toRenderable } from "../source/stack-renderer.ts";
 import type { RegisteredStack } from "../stacks/registry.ts";
 import type { LocalStacks } from "../stacks/tip-state.ts";
-import { type EntriesByPath, TrialRenderer } from "./trial-renderer.ts";
 
 /** The maximum number of trial renders of one stack in the search for the files to restore. */
 const TRIALS_MAX = 200;
@@ -37,6 +39,9 @@ interface Search {
   /** Whether a tree renders that part as the good commit does. */
   readonly isRestored: (tree: EntriesByPath) => Promise<boolean>;
 }
+
+/** Renders an uncommitted tree, with the settings and inputs of a running stack. @throws {AgentError} */
+type RenderTree = (tree: EntriesByPath) => Promise<ParsedContent>;
 
 /** Ends the work on a stack whose files cannot be restored. The message says why. */
 class UnrestorableError extends Error {}
@@ -115,18 +120,15 @@ export class RevertDraft {
    */
   async #restoreOwnFiles(stack: RegisteredStack, good: Commit): Promise<boolean> {
     const { config } = stack.setup;
-    const renderer = this.#rendererOf(stack);
-    const [goodContent, newerContent] = [
-      await renderer.render(good.tree),
-      await renderer.render(this.#tree),
-    ];
+    const render = this.#rendererOf(stack);
+    const [goodContent, newerContent] = [await render(good.tree), await render(this.#tree)];
     const footprint = [...goodContent.footprint, ...newerContent.footprint];
     const paths = this.#pathsIn(footprint, config, good);
     const sharesRestoredFile = paths.some((path) => this.#files.has(path));
     // Restore only the files that change the render: a parent's folder also holds declarations, and the
     // repository's root holds unrelated files.
     if (declaresChildren(config) || footprint.includes(".")) {
-      await this.#restoreNeeded(paths, createSearch(good, renderer, goodContent, objectsOf));
+      await this.#restoreNeeded(paths, createSearch(good, render, goodContent, objectsOf));
     } else {
       // Restore unchanged files too, because a tree entry does not show a change of the executable bit.
       this.#restoreFiles(
@@ -148,11 +150,8 @@ export class RevertDraft {
       const { config } = parent.setup;
       if (refs.length === 0 || !mayOpenPullRequests(parent.setup)) return;
       const wantedRefs = refs;
-      const renderer = this.#rendererOf(parent);
-      const [goodContent, newerContent] = [
-        await renderer.render(good.tree),
-        await renderer.render(this.#tree),
-      ];
+      const render = this.#rendererOf(parent);
+      const [goodContent, newerContent] = [await render(good.tree), await render(this.#tree)];
       function select(content: ParsedContent): readonly ParsedManifest[] {
         return findDeclaringDocuments(wantedRefs, documentsOf(content)).found;
       }
@@ -163,7 +162,7 @@ export class RevertDraft {
           config,
           good,
         );
-        await this.#restoreNeeded(paths, createSearch(good, renderer, goodContent, select));
+        await this.#restoreNeeded(paths, createSearch(good, render, goodContent, select));
       }
       const { missing } = findDeclaringDocuments(wantedRefs, documentsOf(goodContent));
       // The template of an ApplicationSet is part of the declaration of its Applications.
@@ -259,9 +258,20 @@ export class RevertDraft {
     );
   }
 
-  #rendererOf(stack: RegisteredStack): TrialRenderer {
-    const { source } = this.#root.ports;
-    return new TrialRenderer(stack, { source, commit: this.#tip.commit }, this.#mergedTextsByOid);
+  #rendererOf({ setup, source: { inputs } }: RegisteredStack): RenderTree {
+    const purpose = {
+      kind: "trial",
+      inputs: inputs.current,
+      running: inputs.activeOptions,
+    } as const;
+    const { options } = new StackRenderer(toRenderable(setup), purpose);
+    const variables = options.variables?.ok === true ? options.variables.value : undefined;
+    return async (tree) => {
+      const source = draftSource(this.#root.ports.source, tree, this.#mergedTextsByOid);
+      // Use an empty failure cache: some of its keys name the commit, which all trials share.
+      const cache = { ...options.cache, failures: openSourceCache().failures };
+      return readContent(this.#tip.commit, { ...options, cache, source }, variables);
+    };
   }
 
   #requireRunningStack(name: string): RegisteredStack {
@@ -306,7 +316,7 @@ function documentsOf({ children, objects }: ParsedContent): readonly ParsedManif
 
 function createSearch(
   good: Commit,
-  renderer: TrialRenderer,
+  render: RenderTree,
   goodContent: ParsedContent,
   select: (content: ParsedContent) => readonly ParsedManifest[],
 ): Search {
@@ -318,15 +328,18 @@ function createSearch(
     return texts.toSorted().join("\n");
   }
   const goodText = serialize(goodContent);
+  // The good and the newer tree have been rendered already.
+  let renderCount = 2;
   return {
     good,
     async isRestored(tree) {
-      if (renderer.renderCount >= TRIALS_MAX) {
+      if (renderCount >= TRIALS_MAX) {
         throw new UnrestorableError(
           `too many files have changed since ${shortCommit(good.commit)}`,
         );
       }
-      const content = await renderer.render(tree);
+      renderCount += 1;
+      const content = await render(tree);
       const [problem] = content.problems;
       if (content.retryAtMs !== undefined) {
         throw new SourceError("unreachable", problem?.what ?? "");

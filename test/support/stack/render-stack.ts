@@ -109,7 +109,6 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     source: new FakeSource(),
     cache: openSourceCache(),
     renderers,
-    markers: renderers.flatMap(({ markers }) => markers),
     path: stack.source.path,
     reportsPath: stack.reports.path,
     helm: stack.helm,

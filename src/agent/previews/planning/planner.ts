@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { describeRef } from "../../../core/config/git/ref.ts";
-import { isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
@@ -170,10 +169,7 @@ export class PreviewPlanner {
 
   /** A key for the render inputs at the tip, computed without rendering. */
   async readTipInputKey(): Promise<string> {
-    this.#tipInputKey ??= await this.#inputKeyOf(
-      this.#stack.tip ?? "",
-      this.#merged.options.source,
-    );
+    this.#tipInputKey ??= await this.#inputKeyOf(this.#stack.tip ?? "");
     return this.#tipInputKey;
   }
 
@@ -301,20 +297,13 @@ export class PreviewPlanner {
     };
   }
 
-  async #inputKeyOf(commit: string, source: SourcePort): Promise<string> {
+  async #inputKeyOf(commit: string, source = this.#merged.options.source): Promise<string> {
     const options = { ...this.#merged.options, source };
     try {
-      const markers = options.renderers.flatMap((each) => each.markers);
       const { declaredChildPaths = [], setup } = this.#stack;
       const folders = await findChildFolders(commit, options);
-      const childPaths = new Set(
-        [...folders, ...declaredChildPaths].filter((each) => !isWithin(options.path, each)),
-      );
-      const { plain, builds, problems } = await selectSource(commit, {
-        ...options,
-        markers,
-        childPaths,
-      });
+      const childPaths = [...folders, ...declaredChildPaths];
+      const { plain, builds, problems } = await selectSource(commit, options, childPaths);
       const keys = await readInputKeys(commit, [...plain, ...builds], options);
       return setup.ports.digest(JSON.stringify([keys.toSorted(), problems, ...folders]));
     } catch (error) {

@@ -3,7 +3,6 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { scanUnreadDeclaration } from "../../../core/config/children/declarations.ts";
 import { withDefaultBranch } from "../../../core/config/children/default-branch.ts";
 import { skipsSubfolders } from "../../../core/config/tools/argocd/own-application.ts";
-import type { DirectorySettings } from "../../../core/manifests/files/argocd-directory.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import {
   type Exclusion,
@@ -12,7 +11,6 @@ import {
 } from "../../../core/manifests/files/conventions.ts";
 import { describeFluxRule } from "../../../core/manifests/files/flux-exclusions.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
-import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import { folderOf, isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { findNamedFileProblems } from "../../../core/manifests/files/unread-input.ts";
 import type { CommonMetadata } from "../../../core/manifests/inputs/common-metadata.ts";
@@ -25,7 +23,6 @@ import type {
 } from "../../../core/manifests/manifest.ts";
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
-import type { SourcePort } from "../../../ports/source-port.ts";
 import { type ApplicationSetStack, renderApplicationSet } from "./application-set.ts";
 import {
   type ChildContent,
@@ -39,24 +36,16 @@ import { type SourceSelection, selectSource } from "./files.ts";
 import { findNamespaceWarnings, withNamespace } from "./namespace.ts";
 import { type RenderOptions, type RenderOutputs, renderFiles } from "./outputs.ts";
 import { mayUseVariables, parseRendered } from "./parsing.ts";
+import type { SelectionOptions } from "./selection-options.ts";
 
 export interface ContentOptions
-  extends RenderOptions,
+  extends SelectionOptions,
+    Omit<RenderOptions, "source">,
     Pick<ChildOptions, "children" | "allow" | "declaringParent"> {
-  readonly source: SourcePort;
-  /** The stack's folder or its only file; `.` for the repository's root. */
-  readonly path: string;
-  readonly reportsPath: string;
   readonly profile?: Profile | undefined;
-  readonly conventions?: ToolName | undefined;
-  /** Flux's ignore rules from `source.ignore`. */
-  readonly sourceIgnore?: string | undefined;
-  readonly kustomize?: KustomizeSettings | undefined;
   readonly commonMetadata?: CommonMetadata | undefined;
-  readonly directory?: DirectorySettings | undefined;
   readonly createNamespace?: boolean | undefined;
   readonly namespaceMetadata?: CommonMetadata | undefined;
-  readonly isChartOnly?: boolean | undefined;
   readonly needsDefaultBranch?: boolean | undefined;
   /** The stack's own configuration, unless it is a child. */
   readonly topLevelStack?: StackConfig | undefined;
@@ -212,23 +201,17 @@ async function selectOwnFiles(
   options: ContentOptions,
   variables: Variables | undefined,
 ): Promise<SourceSelection> {
-  const markers = options.renderers.flatMap((renderer) => renderer.markers);
-  async function selectWithout(
-    paths: readonly string[],
-    { directory }: Pick<ContentOptions, "directory">,
-  ): Promise<SourceSelection> {
-    const childPaths = new Set(paths.filter((each) => !isWithin(options.path, each)));
-    return selectSource(commit, { ...options, directory, markers, childPaths });
-  }
-  const fullSelection = await selectWithout(childFolders, options);
+  const fullSelection = await selectSource(commit, options, childFolders);
   const isTopFolderOnly = await ownApplicationSkipsSubfolders(
     commit,
     fullSelection,
     options,
     variables,
   );
-  const settings = isTopFolderOnly ? { directory: { recurse: false } } : options;
-  const selection = isTopFolderOnly ? await selectWithout(childFolders, settings) : fullSelection;
+  const settings = isTopFolderOnly ? { ...options, directory: { recurse: false } } : options;
+  const selection = isTopFolderOnly
+    ? await selectSource(commit, settings, childFolders)
+    : fullSelection;
   const { from } = options.children ?? {};
   if (from?.includes("lockstep") !== true) return selection;
   // Find the paths that Stack documents assign to children. Parse only plain files for this,
@@ -238,7 +221,9 @@ async function selectOwnFiles(
     (each) => options.cache.declarations.split(objectsOf(each), from).documents,
   );
   const paths = findDeclaredPaths(documents, options.path);
-  return paths.length === 0 ? selection : selectWithout([...childFolders, ...paths], settings);
+  return paths.length === 0
+    ? selection
+    : selectSource(commit, settings, [...childFolders, ...paths]);
 }
 
 /**

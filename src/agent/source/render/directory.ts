@@ -2,10 +2,7 @@ import {
   applyOverrideFile,
   type OverridableSettings,
 } from "../../../core/config/tools/argocd/overrides.ts";
-import {
-  argoDirectoryFilter,
-  type DirectorySettings,
-} from "../../../core/manifests/files/argocd-directory.ts";
+import { argoDirectoryFilter } from "../../../core/manifests/files/argocd-directory.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import {
   EMPTY_SELECTION,
@@ -14,17 +11,8 @@ import {
 } from "../../../core/manifests/files/selection.ts";
 import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
-import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
-import type { SourcePort } from "../../../ports/source-port.ts";
 import type { FileToRender } from "./outputs.ts";
-
-interface Options {
-  readonly source: Pick<SourcePort, "readBytes">;
-  readonly defaultNamespace: string;
-  readonly directory?: DirectorySettings | undefined;
-  readonly helm: HelmSettings;
-  readonly kustomize?: KustomizeSettings | undefined;
-}
+import type { SelectionOptions } from "./selection-options.ts";
 
 /**
  * Selects files according to `source.directory`. If that names an Application, Argo CD's override
@@ -33,7 +21,7 @@ interface Options {
  */
 export async function selectDirectory(
   select: (filter?: FolderFilter) => FileSelection,
-  { source, defaultNamespace, directory, helm, kustomize }: Options,
+  { source, defaultNamespace, directory, helm, kustomize }: SelectionOptions,
 ): Promise<{
   readonly selection: FileSelection;
   readonly kustomize: KustomizeSettings | undefined;

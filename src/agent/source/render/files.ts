@@ -1,11 +1,9 @@
 import pLimit from "p-limit";
-import type { DirectorySettings } from "../../../core/manifests/files/argocd-directory.ts";
 import {
   checkOverrideFile,
   OVERRIDE_FILE,
   SKIP_MARKER,
 } from "../../../core/manifests/files/argocd-files.ts";
-import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import {
   describeFluxRule,
   type FluxRule,
@@ -13,7 +11,6 @@ import {
   SOURCE_IGNORE,
 } from "../../../core/manifests/files/flux-exclusions.ts";
 import { findLongRules } from "../../../core/manifests/files/ignore-lines.ts";
-import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import {
   belongsToChild,
   EMPTY_SELECTION,
@@ -35,35 +32,20 @@ import {
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import { explainUnreadFile } from "../../../core/manifests/files/unread-input.ts";
 import type { SkippedInput, Warning } from "../../../core/manifests/manifest.ts";
-import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
-import type { SourcePort } from "../../../ports/source-port.ts";
 import { selectDirectory } from "./directory.ts";
 import { withOverlay } from "./overlay.ts";
 import { withPublishedChart } from "./published-chart.ts";
-import type { SourceCache } from "./source-cache.ts";
+import type { RenderSource, SelectionOptions } from "./selection-options.ts";
 
 /** The maximum number of concurrent blob reads. */
 const READS_MAX = 16;
 
-interface SourceOptions {
-  readonly source: Pick<SourcePort, "readTree" | "readRepositoryTree" | "findFile" | "readBytes">;
-  readonly cache: SourceCache;
-  readonly path: string;
-  readonly reportsPath: string;
+interface SourceOptions extends SelectionOptions {
   /** The file names that mark a folder as a build, such as `Chart.yaml`. */
   readonly markers: readonly string[];
-  readonly helm: HelmSettings;
-  readonly kustomize?: KustomizeSettings | undefined;
-  readonly conventions?: ToolName | undefined;
-  /** Argo CD's `source.directory` settings, which filter the files. */
-  readonly directory?: DirectorySettings | undefined;
-  readonly defaultNamespace: string;
-  readonly sourceIgnore?: string | undefined;
-  readonly childPaths?: ReadonlySet<string> | undefined;
-  /** The stack has `helm.chart` and no `source.path`, so only its values files are in Git. */
-  readonly isChartOnly?: boolean | undefined;
+  readonly childPaths: ReadonlySet<string>;
 }
 
 export interface SourceSelection extends FileSelection {
@@ -79,11 +61,18 @@ export interface SourceSelection extends FileSelection {
 /**
  * Selects the files of a commit to render. The result also lists files that no renderer reads but
  * that may define objects.
+ * @param childPaths The paths of children. One that contains the stack's own path is ignored.
  */
 export async function selectSource(
   commit: string,
-  options: SourceOptions,
+  settings: SelectionOptions,
+  childPaths: readonly string[] = [],
 ): Promise<SourceSelection> {
+  const options = {
+    ...settings,
+    markers: settings.renderers.flatMap(({ markers }) => markers),
+    childPaths: new Set(childPaths.filter((each) => !isWithin(settings.path, each))),
+  };
   const { source } = options;
   const isFlux = options.conventions === "flux";
   const stackEntries = options.isChartOnly === true ? [] : await listStackEntries(commit, options);
@@ -249,7 +238,7 @@ async function isSkippedBuild(
 
 async function readTexts(
   entries: readonly TreeEntry[],
-  source: SourceOptions["source"],
+  source: RenderSource,
 ): Promise<ReadonlyMap<string, string>> {
   return new Map(
     await pLimit(READS_MAX).map(
@@ -259,7 +248,7 @@ async function readTexts(
   );
 }
 
-async function readText({ oid }: TreeEntry, source: SourceOptions["source"]): Promise<string> {
+async function readText({ oid }: TreeEntry, source: RenderSource): Promise<string> {
   return decodeText(await source.readBytes(oid)).text;
 }
 

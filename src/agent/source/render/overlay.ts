@@ -12,17 +12,8 @@ import { folderOf, isWithin, normalizeFolder } from "../../../core/manifests/fil
 import { decodeManifest } from "../../../core/manifests/files/text-encoding.ts";
 import type { SkippedInput } from "../../../core/manifests/manifest.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import type { SourcePort } from "../../../ports/source-port.ts";
 import { parseFileAsync } from "./parsing.ts";
-import type { SourceCache } from "./source-cache.ts";
-
-interface Options {
-  readonly source: Pick<SourcePort, "readBytes">;
-  readonly cache: SourceCache;
-  readonly path: string;
-  readonly kustomize?: KustomizeSettings | undefined;
-  readonly conventions?: ToolName | undefined;
-}
+import type { SelectionOptions } from "./selection-options.ts";
 
 /**
  * Makes the stack one kustomize build, if it has `kustomize` settings. The settings are added to the
@@ -30,7 +21,7 @@ interface Options {
  */
 export async function withOverlay(
   selection: FileSelection,
-  options: Options,
+  options: SelectionOptions,
 ): Promise<FileSelection> {
   const { kustomize: settings, conventions } = options;
   if (settings === undefined || changesNothing(settings)) return selection;
@@ -85,7 +76,7 @@ function changesNothing(settings: KustomizeSettings): boolean {
 /** Why a file is skipped, by the same rules as without kustomize. Empty if it is not skipped. */
 async function findSkippedInputs(
   { path, entry }: SelectedFile,
-  { source, cache, conventions }: Options,
+  { source, cache, conventions }: SelectionOptions,
 ): Promise<readonly SkippedInput[]> {
   const key = `${path}\n${entry.oid}\noverlay`;
   const cached = cache.inspectedFiles.get(key);

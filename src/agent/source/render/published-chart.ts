@@ -10,17 +10,8 @@ import {
   PUBLISHED_CHART_FOLDER,
   valuesFolderOf,
 } from "../../../core/manifests/render/published-chart.ts";
-import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import type { SourcePort } from "../../../ports/source-port.ts";
-import type { SourceCache } from "./source-cache.ts";
-
-interface Options {
-  readonly source: Pick<SourcePort, "readBytes">;
-  readonly cache: SourceCache;
-  readonly path: string;
-  readonly helm: HelmSettings;
-}
+import type { SelectionOptions } from "./selection-options.ts";
 
 /** The repository path of an entry of `helm.valuesFiles` or `helm.fileParameters`. */
 export function valuesPath(folder: string, reference: string): string {
@@ -35,7 +26,7 @@ export function valuesPath(folder: string, reference: string): string {
  */
 export async function withPublishedChart(
   selection: FileSelection,
-  options: Options,
+  options: SelectionOptions,
 ): Promise<FileSelection> {
   const { chart, valuesFiles, fileParameters = [] } = options.helm;
   if (chart === undefined) return selection;
@@ -71,7 +62,10 @@ export async function withPublishedChart(
   };
 }
 
-async function isValuesFile({ entry }: SelectedFile, { source, cache }: Options): Promise<boolean> {
+async function isValuesFile(
+  { entry }: SelectedFile,
+  { source, cache }: SelectionOptions,
+): Promise<boolean> {
   let isValues = cache.valuesFiles.get(entry.oid);
   if (isValues === undefined) {
     try {

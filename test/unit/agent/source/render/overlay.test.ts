@@ -15,7 +15,7 @@ async function select(files: Readonly<Record<string, FakeEntry>>, options: objec
     cache: openSourceCache(),
     path: "app",
     reportsPath: "reports",
-    markers: ["Chart.yaml", "kustomization.yaml"],
+    renderers: [{ markers: ["Chart.yaml", "kustomization.yaml"] }],
     helm: { releaseName: "web", valuesFiles: [], values: {} },
     kustomize: { components: ["./extra"], patches: [], images: [] },
     ...options,

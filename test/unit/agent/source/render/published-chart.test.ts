@@ -15,7 +15,7 @@ async function select(files: Readonly<Record<string, FakeEntry>>, path = "app") 
     cache: openSourceCache(),
     path,
     reportsPath: "reports",
-    markers: ["Chart.yaml", "kustomization.yaml"],
+    renderers: [{ markers: ["Chart.yaml", "kustomization.yaml"] }],
     helm: { chart, releaseName: "web", valuesFiles, values: {} },
   });
   return { ...selection, plain: selection.plain.map((each) => each.path) };
