@@ -94,10 +94,10 @@ export class Comparer {
     options: CompareOptions,
   ): Promise<ChangedStacks> {
     try {
-      const after = await this.#render(later);
+      const after = await this.#renderOrRestore(later);
       // An invalid commit is never applied, so it changes nothing.
       if (after === "invalid") return options.countsUnknown === true ? "unknown" : NO_DIFFERENCE;
-      const before = await this.#render(
+      const before = await this.#renderOrRestore(
         earlier,
         options.ignoresSuffix === true ? later[0] : undefined,
       );
@@ -124,22 +124,31 @@ export class Comparer {
     }
   }
 
-  async #render(
+  /**
+   * Renders a commit for a comparison.
+   * @returns `lost` if a force-push has removed it, and `unknown` if it cannot be rendered for now.
+   */
+  async render(
+    commit: string,
+    inputs: InputOptions,
+  ): Promise<Checkout | "invalid" | "lost" | "unknown"> {
+    try {
+      const result = await this.#deps.renderer.checkOutToCompare(commit, inputs);
+      if (result.ok) return result.value;
+      return result.retryAtMs === undefined ? "invalid" : "unknown";
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      return error.code === "lost-commit" ? "lost" : "unknown";
+    }
+  }
+
+  async #renderOrRestore(
     [commit, inputs, stored]: RenderRequest,
     suffixCommit?: string,
   ): Promise<Checkout | "invalid" | "unknown"> {
-    const { loader, renderer } = this.#deps;
-    const result =
-      inputs &&
-      (await renderer
-        .checkOutToCompare(commit, { ...inputs, suffixCommit })
-        .catch((error: unknown) => {
-          if (!(error instanceof SourceError)) throw error;
-          return undefined;
-        }));
-    if (result?.ok === true) return result.value;
-    if (result !== undefined && result.retryAtMs === undefined) return "invalid";
-    return (stored && (await loader.readToCompare(stored))) ?? "unknown";
+    const result = inputs && (await this.render(commit, { ...inputs, suffixCommit }));
+    if (typeof result === "object" || result === "invalid") return result;
+    return (stored && (await this.#deps.loader.readToCompare(stored))) ?? "unknown";
   }
 }
 

@@ -1,6 +1,7 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
+import { memoizeLast } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { ActivationFacts, PinForChildren, WindowDecision } from "../../core/target/facts.ts";
@@ -55,11 +56,11 @@ export class Pins {
   readonly #deps: PinDeps;
   readonly #parts: Parts;
   readonly #rollbackReview: RollbackReview;
+  readonly #parseRollback = memoizeLast<string, StoredRollback | undefined>(parseRollback);
   #isPreview = false;
   #previewedRollback: StoredRollback | undefined;
-  #storedRollback: { readonly text: string; readonly rollback?: StoredRollback | undefined } = {
-    text: "",
-  };
+  /** As last read. It stays while the state is being read again. */
+  #storedRollback: StoredRollback | undefined;
   #loadFailure: { readonly key: string; readonly untilMs: number } | undefined;
 
   constructor(setup: StackSetup, deps: PinDeps, parts: Parts) {
@@ -67,12 +68,9 @@ export class Pins {
     this.#deps = deps;
     this.#parts = parts;
     this.comparer = new Comparer(setup, { ...parts, compareChildren: deps.compareChildren });
-    this.upgradeHold = new UpgradeHold(setup, deps, parts);
-    this.#rollbackReview = new RollbackReview(setup, {
-      ...deps,
-      ...parts,
-      comparer: this.comparer,
-    });
+    const reviewDeps = { ...deps, inputs: parts.inputs, comparer: this.comparer };
+    this.upgradeHold = new UpgradeHold(setup, reviewDeps);
+    this.#rollbackReview = new RollbackReview(setup, reviewDeps);
   }
 
   /** The requested rollback. A removed child has none, because it has no revision to return to. */
@@ -80,11 +78,8 @@ export class Pins {
     if (this.#isPreview) return this.#previewedRollback;
     if (this.#setup.config.parent?.isRemoved === true) return undefined;
     const content = this.#deps.state.current?.content;
-    const text = content === undefined ? this.#storedRollback.text : (content.rollback ?? "");
-    if (text !== this.#storedRollback.text) {
-      this.#storedRollback = { text, rollback: parseRollback(text) };
-    }
-    return this.#storedRollback.rollback;
+    if (content !== undefined) this.#storedRollback = this.#parseRollback(content.rollback ?? "");
+    return this.#storedRollback;
   }
 
   /** The facts that need no request. */

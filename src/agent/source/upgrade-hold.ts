@@ -3,7 +3,6 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { describeRef, hasVersionRange } from "../../core/config/git/ref.ts";
 import { hasFloatingVersion } from "../../core/manifests/render/published-chart.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import {
@@ -16,8 +15,8 @@ import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
 import type { Checkout } from "./checkout.ts";
-import type { InputOptions, RenderedInputs, StackInputs } from "./inputs.ts";
-import type { ReleaseRenderer } from "./release-renderer.ts";
+import type { Comparer } from "./comparer.ts";
+import type { RenderedInputs, StackInputs } from "./inputs.ts";
 import { findChildrenWithChangedDeclaration, haveSameContent } from "./revision-content.ts";
 
 export interface UpgradeHoldDeps {
@@ -27,9 +26,9 @@ export interface UpgradeHoldDeps {
   readonly compareDeclarations: () => Promise<Comparison>;
 }
 
-interface Loader {
+interface Deps extends UpgradeHoldDeps {
   readonly inputs: Pick<StackInputs, "current">;
-  readonly renderer: Pick<ReleaseRenderer, "checkOutToCompare">;
+  readonly comparer: Pick<Comparer, "render">;
 }
 
 type Setup = Pick<StackSetup, "config" | "ports">;
@@ -52,8 +51,7 @@ type Comparison = "same" | "changed" | "unknown";
  */
 export class UpgradeHold {
   readonly #setup: Setup;
-  readonly #deps: UpgradeHoldDeps;
-  readonly #loader: Loader;
+  readonly #deps: Deps;
   readonly #toSnapshot = memoize(toSnapshot);
   #stored: { readonly text: string; readonly record?: StoredUpgrade | undefined } = { text: "" };
   /** The record after the last review. Only the leader stores it. */
@@ -65,10 +63,9 @@ export class UpgradeHold {
     | { readonly commit: string; readonly names: Promise<readonly string[] | undefined> }
     | undefined;
 
-  constructor(setup: Setup, deps: UpgradeHoldDeps, loader: Loader) {
+  constructor(setup: Setup, deps: Deps) {
     this.#setup = setup;
     this.#deps = deps;
-    this.#loader = loader;
   }
 
   get forPlanner(): Snapshot["upgrade"] {
@@ -139,9 +136,10 @@ export class UpgradeHold {
     const { from = commit } = this.#record ?? {};
     if (from === commit) return "same";
     if (this.#changedChildren?.commit !== commit) {
-      const names = this.#render(from, this.#loader.inputs.current).then((before) => {
+      const { comparer, inputs } = this.#deps;
+      const names = comparer.render(from, inputs.current).then((before) => {
         if (before === "unknown") return undefined;
-        return before === "changed" ? [] : findChildrenWithChangedDeclaration(before, active);
+        return typeof before === "string" ? [] : findChildrenWithChangedDeclaration(before, active);
       });
       this.#changedChildren = { commit, names };
     }
@@ -231,26 +229,11 @@ export class UpgradeHold {
     if (earlier === revision.commit) return "same";
     // The pin also keeps the children at their commit, and any commit may change one of them.
     if (isPinned && declaresChildren(this.#setup.config)) return "changed";
-    const before = await this.#render(earlier, revision.inputs);
-    const after = await this.#render(revision.commit, revision.inputs);
-    if (typeof before === "string") return before;
-    if (typeof after === "string") return after;
+    const before = await this.#deps.comparer.render(earlier, revision.inputs);
+    const after = await this.#deps.comparer.render(revision.commit, revision.inputs);
+    if (typeof before === "string") return before === "unknown" ? before : "changed";
+    if (typeof after === "string") return after === "unknown" ? after : "changed";
     return haveSameContent(before, after) ? "same" : "changed";
-  }
-
-  /** `changed`: the commit is invalid, or a force-push has removed it. */
-  async #render(
-    commit: string,
-    inputs: InputOptions,
-  ): Promise<Checkout | Exclude<Comparison, "same">> {
-    try {
-      const result = await this.#loader.renderer.checkOutToCompare(commit, inputs);
-      if (result.ok) return result.value;
-      return result.retryAtMs === undefined ? "changed" : "unknown";
-    } catch (error) {
-      if (!(error instanceof SourceError)) throw error;
-      return error.code === "lost-commit" ? "changed" : "unknown";
-    }
   }
 }
 

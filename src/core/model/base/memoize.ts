@@ -44,7 +44,7 @@ export function once<Value>(compute: () => Value): () => Value {
 }
 
 /** Remembers only the latest call of a pure function, for results that are too large to keep for every argument. */
-export function memoizeLast<Subject extends object, Result>(
+export function memoizeLast<Subject extends object | string, Result>(
   compute: (subject: Subject) => Result,
 ): (subject: Subject) => Result {
   let last: { readonly subject: Subject; readonly result: Result } | undefined;
