@@ -3,7 +3,7 @@ import type { SelectedFile } from "../../core/manifests/files/selection.ts";
 import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
+import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { CheckOutOptions } from "../source/checkout.ts";
 import { type RenderOutputs, renderFiles } from "../source/render/outputs.ts";
@@ -127,12 +127,5 @@ export class DraftCommit {
 
 /** Reads a blob as text. Returns `undefined` unless it is UTF-8 and at most 4 MiB. */
 export async function readEditable(source: SourcePort, oid: string): Promise<string | undefined> {
-  try {
-    return await source.readText(oid);
-  } catch (error) {
-    if (error instanceof SourceError && ["too-large", "unsupported"].includes(error.code)) {
-      return undefined;
-    }
-    throw error;
-  }
+  return source.readText(oid).catch(tolerate(SourceError, "too-large", "unsupported"));
 }

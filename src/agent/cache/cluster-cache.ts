@@ -3,9 +3,9 @@ import type { WatchedHistory } from "../../core/drift/watched-edits.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { setMembership, setOrDelete } from "../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { haveSameItems, Memos } from "../../core/model/base/memoize.ts";
-import { type JsonObject } from "../../core/model/object/json.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf, labelOf, resourceVersionOf } from "../../core/model/object/live-object.ts";
 import {
   apiVersionOf,
@@ -342,12 +342,8 @@ export class ClusterCache {
     ) {
       return true;
     }
-    try {
-      return (await listMembers(ports.cluster.permittedView, rules, kind)).length > 0;
-    } catch (error) {
-      if (!(error instanceof ClusterError)) throw error;
-      return true;
-    }
+    const listing = listMembers(ports.cluster.permittedView, rules, kind);
+    return (await listing.catch(tolerate(ClusterError)))?.length !== 0;
   }
 
   /** Whether any member may still be labelled with an earlier name of the stack. */

@@ -3,7 +3,7 @@ import { keepLiveValues } from "../../core/manifests/inputs/generated/generated-
 import { appliedDigestOf } from "../../core/manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
@@ -104,14 +104,10 @@ async function collectSecretValues({
   otherStacks,
   source: { active },
 }: Reconciler): Promise<void> {
-  try {
-    if (active !== undefined) {
-      const { desired, unknownKinds } = active;
-      await cache.observe(desired, { unknownKinds, watchByName: [], mayWrite: false });
-    }
-  } catch (error) {
+  if (active !== undefined) {
+    const options = { unknownKinds: active.unknownKinds, watchByName: [], mayWrite: false };
     // Ignore API errors, so that a user who may read only this object still gets a result.
-    if (!(error instanceof ClusterError)) throw error;
+    await cache.observe(active.desired, options).catch(tolerate(ClusterError));
   }
   await otherStacks.readSecrets();
 }

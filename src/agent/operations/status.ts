@@ -1,6 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { leaseNameOf } from "../../core/config/children/lease-name.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
 import { assessAgentLiveness } from "../../core/plan/inventory/agent-liveness.ts";
@@ -120,10 +120,7 @@ export async function withAncestorStatuses(
   const ancestors = await Promise.all(
     (setup.config.parent?.lineage ?? []).map(async (name) =>
       // A team may have access to the state of its own stack only.
-      readStoredStatus(setup, name).catch((error: unknown) => {
-        if (error instanceof ClusterError && error.code === "forbidden") return undefined;
-        throw error;
-      }),
+      readStoredStatus(setup, name).catch(tolerate(ClusterError, "forbidden")),
     ),
   );
   const links = new Map(

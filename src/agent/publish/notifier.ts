@@ -1,4 +1,4 @@
-import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { activeSuspension, type StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { parseFailure } from "../../core/plan/inventory/stored-failure.ts";
 import type { Change, Notification } from "../../core/report/documents/notification.ts";
@@ -241,10 +241,8 @@ export class Notifier {
     const { notified = this.#lastAttemptedWrite } = this.fieldsToStore;
     if (!elector.isLeader || notified === this.#lastAttemptedWrite) return;
     this.#lastAttemptedWrite = notified;
-    try {
-      await state.write(() => (elector.isLeader ? this.fieldsToStore : {}));
-    } catch (error) {
-      if (!(error instanceof ClusterError)) throw error;
-    }
+    await state
+      .write(() => (elector.isLeader ? this.fieldsToStore : {}))
+      .catch(tolerate(ClusterError));
   }
 }

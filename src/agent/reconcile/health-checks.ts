@@ -1,6 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { listHealthCheckRefs } from "../../core/config/health-checks.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import {
   apiVersionOf,
   kindKey,
@@ -144,9 +144,7 @@ export class HealthChecks {
   ): Promise<HealthCheckStatus | undefined> {
     const { cache, setup } = this.#deps;
     const { ports, rules } = setup;
-    const servedKind = await ports.cluster.findKind(configuredRef.id).catch((error: unknown) => {
-      if (!(error instanceof ClusterError)) throw error;
-    });
+    const servedKind = await ports.cluster.findKind(configuredRef.id).catch(tolerate(ClusterError));
     const id =
       servedKind?.isNamespaced === false
         ? { ...configuredRef.id, namespace: "" }

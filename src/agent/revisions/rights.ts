@@ -1,4 +1,4 @@
-import { SourceError } from "../../core/model/base/errors.ts";
+import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import type { Checkout } from "../../core/revisions/checkout.ts";
 import type { RenderRights, RevisionEntry } from "../../core/revisions/entry.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -25,10 +25,7 @@ export async function readSignedCommit(
   commit: string,
 ): Promise<string | undefined> {
   if (config.source.verify === undefined) return undefined;
-  return ports.source.readSignedCommit?.(commit).catch((error: unknown) => {
-    if (!(error instanceof SourceError)) throw error;
-    return undefined;
-  });
+  return ports.source.readSignedCommit?.(commit).catch(tolerate(SourceError));
 }
 
 /** Why the present configuration would not render this revision, apart from its objects. */

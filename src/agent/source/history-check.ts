@@ -1,6 +1,6 @@
 import type { SourceConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { followsBranch } from "../../core/config/git/ref.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
+import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -145,10 +145,7 @@ async function findRewrite(
   recordedRevision: string,
   commit: string,
 ): Promise<Rewrite | undefined> {
-  const relation = await source.relate(recordedRevision, commit).catch((error: unknown) => {
-    if (!(error instanceof SourceError)) throw error;
-    return "unknown";
-  });
+  const relation = await source.relate(recordedRevision, commit).catch(tolerate(SourceError));
   if (relation === "ancestor") return undefined;
   if (relation === "descendant") return "reset";
   try {

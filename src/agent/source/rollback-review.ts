@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { splitDigest } from "../../core/manifests/render/published-chart.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
+import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { InputsBaseline, StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
@@ -234,12 +234,7 @@ export class RollbackReview {
   async #mayMirrorLag(tip: string, from: string): Promise<boolean> {
     const { config, ports } = this.#setup;
     if (config.source.mirror !== true || tip === from) return false;
-    try {
-      return (await ports.source.relate(from, tip)) !== "ancestor";
-    } catch (error) {
-      if (!(error instanceof SourceError)) throw error;
-      return true;
-    }
+    return (await ports.source.relate(from, tip).catch(tolerate(SourceError))) !== "ancestor";
   }
 }
 

@@ -3,7 +3,7 @@ import { mayOverlap } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
 import { type Children, declaresChildren } from "../../core/config/children/tree.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { resolveTree } from "../children/tree-walk.ts";
@@ -328,12 +328,8 @@ export class StackReader {
     } else await source.fetch();
     // A stack that has stopped meanwhile must not open watches again.
     if (this.#registry.get(stack.name) !== localStack) return;
-    try {
-      await source.activate();
-    } catch (error) {
-      // That stack's own pass reports the error.
-      if (!(error instanceof ClusterError)) throw error;
-    }
+    // That stack's own pass reports API errors.
+    await source.activate().catch(tolerate(ClusterError));
   }
 }
 

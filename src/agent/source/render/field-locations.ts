@@ -2,7 +2,7 @@ import { findDefinitions, locateFindings } from "../../../core/config/tools/defi
 import type { ToolObject } from "../../../core/config/tools/tool.ts";
 import { hasManifestExtension } from "../../../core/manifests/files/selection.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
+import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 
 /**
@@ -61,11 +61,8 @@ async function readFile(
   commit: string,
   source: Pick<SourcePort, "findFile" | "readBytes">,
 ): Promise<string> {
-  try {
-    const entry = await source.findFile(commit, path);
-    return entry === undefined ? "" : decodeText(await source.readBytes(entry.oid)).text;
-  } catch (error) {
-    if (error instanceof SourceError && error.code === "too-large") return "";
-    throw error;
-  }
+  const unlessTooLarge = tolerate(SourceError, "too-large");
+  const entry = await source.findFile(commit, path).catch(unlessTooLarge);
+  const bytes = entry && (await source.readBytes(entry.oid).catch(unlessTooLarge));
+  return bytes === undefined ? "" : decodeText(bytes).text;
 }

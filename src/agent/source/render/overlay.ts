@@ -11,7 +11,7 @@ import {
 import { folderOf, isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { decodeManifest } from "../../../core/manifests/files/text-encoding.ts";
 import type { SkippedInput } from "../../../core/manifests/manifest.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
+import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import { parseFileAsync } from "./parsing.ts";
 import type { SelectionOptions } from "./selection-options.ts";
 
@@ -81,14 +81,12 @@ async function findSkippedInputs(
   const key = `${path}\n${entry.oid}\noverlay`;
   const cached = cache.inspectedFiles.get(key);
   if (cached !== undefined) return cached;
-  let skippedInputs: readonly SkippedInput[] = [];
-  try {
-    const decoded = decodeManifest(path, await source.readBytes(entry.oid));
-    if (decoded.ok) skippedInputs = await findSkippedInputsInText(path, decoded.value, conventions);
-  } catch (error) {
-    // The kustomize build reports a file that is too large.
-    if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
-  }
+  // The kustomize build reports a file that is too large.
+  const bytes = await source.readBytes(entry.oid).catch(tolerate(SourceError, "too-large"));
+  const decoded = bytes && decodeManifest(path, bytes);
+  const skippedInputs = decoded?.ok
+    ? await findSkippedInputsInText(path, decoded.value, conventions)
+    : [];
   cache.inspectedFiles.set(key, skippedInputs);
   return skippedInputs;
 }

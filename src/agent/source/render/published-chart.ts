@@ -10,7 +10,7 @@ import {
   PUBLISHED_CHART_FOLDER,
   valuesFolderOf,
 } from "../../../core/manifests/render/published-chart.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
+import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import type { SelectionOptions } from "./selection-options.ts";
 
 /** The repository path of an entry of `helm.valuesFiles` or `helm.fileParameters`. */
@@ -68,13 +68,9 @@ async function isValuesFile(
 ): Promise<boolean> {
   let isValues = cache.valuesFiles.get(entry.oid);
   if (isValues === undefined) {
-    try {
-      isValues = isHelmValuesText(decodeText(await source.readBytes(entry.oid)).text);
-    } catch (error) {
-      // The renderer of plain files reports a file that is too large.
-      if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
-      isValues = false;
-    }
+    // The renderer of plain files reports a file that is too large.
+    const bytes = await source.readBytes(entry.oid).catch(tolerate(SourceError, "too-large"));
+    isValues = bytes !== undefined && isHelmValuesText(decodeText(bytes).text);
     cache.valuesFiles.set(entry.oid, isValues);
   }
   return isValues;

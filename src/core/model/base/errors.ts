@@ -11,6 +11,19 @@ export abstract class AgentError extends Error {
   abstract readonly retry: Retry;
 }
 
+/**
+ * A handler for `catch` that turns an error of this class into `undefined`, and throws any other again.
+ * @param codes If there are any, only these are tolerated.
+ */
+export function tolerate<Failure extends AgentError>(
+  type: new (...parameters: never[]) => Failure,
+  ...codes: readonly Failure["code"][]
+): (error: unknown) => undefined {
+  return (error) => {
+    if (!(error instanceof type) || (codes.length > 0 && !codes.includes(error.code))) throw error;
+  };
+}
+
 /** The codes of API server errors, each with its retry policy. */
 const CLUSTER_RETRY = {
   /** 409 on uid or resourceVersion: another client wrote the object first. */
