@@ -28,9 +28,7 @@ export interface RegisteredStack extends RunningStack {
     Pick<ClusterCache, "crossStackReferrerKeys" | "version" | "watches">;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
   readonly requests: Pick<SlowRequests, "hasLoopStopped">;
-  readonly pullRequests: {
-    readonly exchange: { onRegistered(registry: StackRegistry): void; onPassEnded(): void };
-  };
+  readonly pullRequests: { readonly exchange: { onPassEnded(): void } };
   readonly hasFinished: boolean;
 }
 
@@ -104,7 +102,6 @@ export class StackRegistry {
   add(name: string, stack: RegisteredStack): void {
     this.delete(name);
     this.#stacks.set(name, stack);
-    stack.pullRequests.exchange.onRegistered(this);
     this.#notifiedProgress.set(name, new Map());
     this.#stacksWithNewSecrets.add(name);
     this.#referringStacks.add(name);

@@ -6,7 +6,6 @@ import {
 } from "../../../core/drift/proposals/children.ts";
 import type { ProposalList } from "../../../core/drift/proposals/proposal.ts";
 import { parseProposals } from "../../../core/drift/proposals/storage.ts";
-import { invariant } from "../../../core/model/base/invariant.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";
 import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
@@ -18,22 +17,13 @@ import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
  */
 export class ProposalExchange {
   readonly #setup: StackSetup;
-  #registry: LocalStacks | undefined;
+  readonly #localStacks: LocalStacks;
   #proposalsByText = new Map<string, ProposalList>();
   #lastSeenText = "";
 
-  constructor(setup: StackSetup) {
+  constructor(setup: StackSetup, localStacks: LocalStacks) {
     this.#setup = setup;
-  }
-
-  /** Called when the stack is added to the process's registry of stacks. */
-  onRegistered(registry: LocalStacks): void {
-    this.#registry = registry;
-  }
-
-  get #localStacks(): LocalStacks {
-    invariant(this.#registry !== undefined, "a stack is registered before its first pass");
-    return this.#registry;
+    this.#localStacks = localStacks;
   }
 
   /** For a top-level stack: its proposals, with copies of the current ones of its descendants. */

@@ -8,6 +8,7 @@ import { type DriftScan, updateProposals } from "../../../core/drift/proposals/t
 import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { Timer } from "../../runtime/timers.ts";
+import type { LocalStacks } from "../../stacks/tip-state.ts";
 import type { PublisherContext } from "../context.ts";
 import {
   findWithholdReason,
@@ -26,7 +27,7 @@ const RACE_RETRY_MS = 1_000;
 /** The number of consecutive lost races that are tolerated before an error is reported. */
 const LOST_RACES_MAX = 5;
 
-type Context = Omit<PublisherContext, "currentStatus">;
+type Context = Omit<PublisherContext, "currentStatus"> & { readonly registry: LocalStacks };
 
 /**
  * Keeps the stack's drift pull request up to date, one update at a time. While the forge is down,
@@ -61,7 +62,7 @@ export class PullRequestPublisher {
     const { elector, setup, source, state } = context;
     this.#context = context;
     this.#timer = new Timer(setup.ports.clock);
-    this.exchange = new ProposalExchange(setup);
+    this.exchange = new ProposalExchange(setup, context.registry);
     this.#updateContext = {
       exchange: this.exchange,
       elector,
