@@ -39,10 +39,6 @@ export class KnownSecrets {
   readonly #addedSourcesByStack = new Map<string, WeakSet<object>>();
   #totalLength = 0;
 
-  get isEmpty(): boolean {
-    return this.#stacksByValue.size === 0;
-  }
-
   /** Adds a Secret from Git or the cluster. Adding the same object again costs one lookup. */
   addSecret(stack: string, secret: JsonObject): void {
     if (!this.#markAsAdded(stack, secret)) return;

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { parseJson } from "../../model/object/json.ts";
 import { rollbackSchema } from "../../report/documents/incident-status.ts";
 
 /**
@@ -48,10 +49,5 @@ export type StoredRollback = Readonly<z.output<typeof storedRollbackSchema>>;
 
 /** Parses the stored rollback. `undefined` if there is none, or if the text was edited and is invalid. */
 export function parseRollback(text = ""): StoredRollback | undefined {
-  if (text === "") return undefined;
-  try {
-    return storedRollbackSchema.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
+  return text === "" ? undefined : storedRollbackSchema.safeParse(parseJson(text)).data;
 }
