@@ -12,6 +12,7 @@ import {
   type StoredUpgrade,
 } from "../../core/plan/inventory/stored-upgrade.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import { reuseIfEqual } from "../runtime/reuse.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
 import type { Checkout } from "./checkout.ts";
@@ -93,7 +94,8 @@ export class UpgradeHold {
       const isDecided = hold.isReleased === true || revision === this.#reviewed;
       const assessed = isDecided ? hold : revision && (await this.#assess(hold, revision, isTip));
       this.#reviewed = assessed && revision;
-      this.#record = { ...record, hold: assessed ?? hold };
+      // A hold with a new identity would make the planner plan every object again.
+      this.#record = reuseIfEqual(record, { ...record, hold: assessed ?? hold });
     }
     await this.#store();
   }

@@ -128,6 +128,16 @@ describe("a Kustomization that the new rules render differently", () => {
     expect(agent.statusOf("web")).toMatchObject({ inSync: true, drift: [] });
   });
 
+  test("gives the planner the same hold in each pass, so that it need not plan everything again", async () => {
+    const agent = await runFlux();
+    await upgrade(agent, DIFFERENCE);
+    const { source } = agent.stackOf("web");
+    const hold = source.pins.upgradeHold.forPlanner;
+    await source.activate();
+    expect(hold.isHeld).toBe(true);
+    expect(source.pins.upgradeHold.forPlanner).toBe(hold);
+  });
+
   test("says so in its summary, reverts drift, and lets a dependent stack roll out", async () => {
     const agent = await runFlux();
     await upgrade(agent, DIFFERENCE);
