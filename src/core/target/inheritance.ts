@@ -19,8 +19,7 @@ export function findPinForChildren(
   const rolledBack: PinForChildren | undefined =
     ownRollback ?? (isAtTip ? inheritRollback(facts, commit) : findEndedRollback(rollouts, commit));
   const windowHold = window?.kind === "held" ? windowHoldOf(window) : inheritWindow(facts);
-  const undone =
-    rolledBack && (rolledBack.undone ?? findUndone(rollouts, commit, rolledBack.rolledBackAt));
+  const undone = rolledBack && (rolledBack.undone ?? findUndone(rollouts, commit));
   return {
     ...(rolledBack && { ...rolledBack, undone }),
     ...(windowHold && { window: windowHold }),
@@ -82,11 +81,10 @@ function findEndedRollback(
 function findUndone(
   rollouts: readonly RolloutRecord[],
   commit: string | undefined,
-  rolledBackAt = "",
 ): PinForChildren["undone"] {
-  const earlier = rollouts.filter(
-    (each) => each.commit !== commit || each.trigger !== "rollback" || each.start < rolledBackAt,
-  );
+  // The newest records may be those of this rollback.
+  const first = rollouts.findIndex((each) => each.commit !== commit || each.trigger !== "rollback");
+  const earlier = rollouts.slice(Math.max(0, first));
   const index = earlier.findIndex((each) => each.commit === commit && each.outcome === "succeeded");
   if (index < 0) return undefined;
   return earlier.slice(0, index).map((each) => ({ commit: each.commit, start: each.start }));

@@ -183,6 +183,16 @@ test("a child of a rolled-back parent returns to its last rollout before the und
   expect(findRolloutBefore(undone, [d])).toBeUndefined();
 });
 
+test("a rollback does not undo its own rollout, even one that began in the second of the request", () => {
+  const own = { commit: "b", trigger: "rollback", outcome: "in-progress" };
+  const { undone } = choose({
+    rollback: { ...ROLLBACK, to: "b", since: "2026-02-01T00:00:00Z" },
+    pinned: { at: { commit: "b" }, revision: { commit: "b" } },
+    rollouts: [{ ...own, start: "2026-02-01T00:00:00.100Z" }, ...rolloutsOf("c", "b", "a")],
+  }).target.pin;
+  expect(undone.map(({ commit }) => commit)).toEqual(["c"]);
+});
+
 describe("stored revisions", () => {
   const commits = ["f", "e", "d", "c", "b", "a"];
   const entries = commits.map((commit) => ({ commit, content: commit.toUpperCase() }));
