@@ -113,6 +113,8 @@ export class Reconciler {
   readonly #secretCollector: PassSecretCollector;
   /** The leadership term for which the stored state has been restored. */
   #restoredTerm: number | undefined;
+  /** The commit at which the restored status was in sync, until this process has a result of its own. */
+  #restoredInSyncAt: string | undefined;
   #passEndedAtMs: number | undefined;
   #isInPass = false;
 
@@ -285,6 +287,7 @@ export class Reconciler {
         return this.#idleResult();
       });
     this.#isInPass = false;
+    this.#restoredInSyncAt = undefined;
     const { status } = this;
     this.#passEndedAtMs = clock.now();
     const durationMs = this.#passEndedAtMs - startedAtMs;
@@ -329,10 +332,22 @@ export class Reconciler {
       this.executor.isWriting ||
       !this.source.isNewest(this.status.revision);
     const wasClearedByChild = this.#status.takeClearedForChildren();
-    if (!(this.status.inSync || wasClearedByChild) || !hasChange) return wasClearedByChild;
+    const isShownInSync = this.status.inSync || wasClearedByChild || this.#isRestoredStatusWrong;
+    if (!isShownInSync || !hasChange) return wasClearedByChild;
+    this.#restoredInSyncAt = undefined;
     this.#status.markUnknown({ tip, reconciling: true });
     this.queue.requestPass();
     return true;
+  }
+
+  /** A restored "in sync" stays stored until a change is known, so that a restart alone writes nothing. */
+  get #isRestoredStatusWrong(): boolean {
+    const { loader, pins, tip } = this.source;
+    if (this.#restoredInSyncAt === undefined) return false;
+    // A child starts at its parent's tip, which need not change it.
+    const mayHaveChanged = !this.followsParent || loader.hasRenderedTip;
+    const hasNewCommit = mayHaveChanged && !["", this.#restoredInSyncAt].includes(tip);
+    return hasNewCommit || pins.requestedRollback !== undefined;
   }
 
   /** Stops reporting "in sync" if a child is out of sync. @returns whether the status changed. */
@@ -366,6 +381,7 @@ export class Reconciler {
       this.#status.restore(status);
       this.recorder.restore();
     }
+    this.#restoredInSyncAt = status?.inSync === true ? status.revision : undefined;
     this.planning.restore(status, content);
     this.rollouts.restore(status);
     // `queue` holds the unsent drift reports, and `offers` the changes for the drift pull request.

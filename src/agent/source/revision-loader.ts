@@ -49,7 +49,7 @@ export class RevisionLoader {
     records: [],
   };
   /** Once this process has rendered the tip, its cache of files is cheaper than the store. */
-  #hasRenderedTip = false;
+  hasRenderedTip = false;
 
   constructor(setup: StackSetup, deps: Deps) {
     this.#setup = setup;
@@ -222,7 +222,7 @@ export class RevisionLoader {
   async #reuseOrRender(
     ...[commit, inputs, options]: Parameters<RevisionRestorer["findUnchanged"]>
   ): Promise<LoadResult> {
-    if (!this.#hasRenderedTip || options.isRollback) {
+    if (!this.hasRenderedTip || options.isRollback) {
       const value = await this.#deps.restorer
         .findUnchanged(commit, inputs, options)
         .catch((error: unknown) => {
@@ -232,7 +232,7 @@ export class RevisionLoader {
         });
       if (value !== undefined) return { ok: true, value };
     }
-    this.#hasRenderedTip = true;
+    this.hasRenderedTip = true;
     return this.render(commit, inputs, "fresh");
   }
 

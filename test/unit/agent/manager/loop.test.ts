@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { pause } from "../../../../src/agent/runtime/timers.ts";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import type { LeaseState } from "../../../../src/ports/lease-port.ts";
@@ -187,6 +188,29 @@ describe("runStack", () => {
     await fake.clock.advance(1_000);
     expect(valueOf(fake)).toEqual({ x: "1" });
   });
+
+  test.each([
+    { change: "a new commit", value: "2", staysInSync: false },
+    { change: "no change", value: "1", staysInSync: true },
+  ])(
+    "after a restart with $change and a slow first pass, the stored inSync is $staysInSync",
+    async ({ value, staysInSync }) => {
+      const previousAgent = openFakeStack();
+      previousAgent.source.commit(twoConfigMaps("1"));
+      const previousRun = run(previousAgent);
+      await previousAgent.clock.advance(10_000);
+      await previousRun.stop();
+      previousAgent.source.commit(twoConfigMaps(value));
+      const fake = openFakeStack({ reuseFrom: previousAgent });
+      fake.source.onRequest = async (line) => pause(fake.clock, line === "blob" ? 7_000 : 1_500);
+      run(fake);
+      await fake.clock.advance(value === "1" ? 2_900 : 8_000);
+      const stored = JSON.stringify(valueOf(fake, "ConfigMap/agents/lockstep-shop"));
+      fake.source.onRequest = () => undefined;
+      await fake.clock.advance(10_000);
+      expect(stored).toContain(String.raw`\"inSync\":${staysInSync}`);
+    },
+  );
 
   test("sends no more requests after it is stopped", async () => {
     const fake = openFakeStack();
