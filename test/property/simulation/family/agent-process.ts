@@ -60,6 +60,7 @@ interface ProcessOptions {
   readonly clock: ClockPort;
   readonly cluster: FamilyCluster;
   readonly source: SourcePort;
+  readonly signal: AbortSignal;
   readonly onCrash: (error: unknown) => void;
 }
 
@@ -89,7 +90,7 @@ export function startProcess(options: ProcessOptions): AgentProcess {
     },
     clusterName: config.cluster.name,
     agentNamespace: AGENT_NAMESPACE,
-    signal: new AbortController().signal,
+    signal: options.signal,
     async open(stack, stacks) {
       const setup = createSetup(config, stack, {
         stacks,

@@ -19,8 +19,8 @@ export interface Order {
 export interface RollbackOrder extends Order {
   readonly from: FamilyCommit;
   readonly to: FamilyCommit;
-  /** Whether `to` is the last good commit, and not one that `--to` chose. */
-  readonly isToLastGood: boolean;
+  /** How many rollbacks in a row have led to `to`. `Infinity` if `--to` chose it. */
+  readonly stepsBack: number;
 }
 
 /** The user who suspends, rolls back and resumes, by writing what the commands write. */
@@ -75,8 +75,9 @@ export class FamilyOnCall implements WorldObserver {
     this.#world.note(`rollback ${name} from ${from.id.slice(0, 3)} to ${to.id.slice(0, 3)}`);
     this.#store(name, { rollback: JSON.stringify(choice.rollback) });
     this.#end(this.#rollbacks, member);
-    const isToLastGood = chosenCommit === undefined;
-    this.#rollbacks.push({ member, from, to, isToLastGood, sinceMs: clock.now(), endMs: Infinity });
+    const previous = this.rollbacksOf(member, 0).findLast((each) => each.to === from);
+    const stepsBack = chosenCommit === undefined ? 1 + (previous?.stepsBack ?? 0) : Infinity;
+    this.#rollbacks.push({ member, from, to, stepsBack, sinceMs: clock.now(), endMs: Infinity });
   }
 
   /** Resumes one of the members that are suspended or rolled back. */

@@ -54,6 +54,7 @@ export class FamilyScenario {
     await this.#converge();
     await world.wait(2_000);
     this.#storeLaws.checkNothingAccumulates();
+    world.close();
     return world;
   }
 

@@ -69,15 +69,19 @@ export class StateLaws implements WorldObserver {
     }
   }
 
-  /** Why the member's objects are not those of the commit, rolled out. */
-  findDifference(member: Member, { releases }: FamilyCommit): string | undefined {
+  /**
+   * Why the member's objects are not those of the commit, rolled out.
+   * @param stack If set, the orphans of the member's other names do not count.
+   */
+  findDifference(member: Member, { releases }: FamilyCommit, stack?: string): string | undefined {
     const { number, hasExtra } = releases[member];
     for (const name of ["main", "extra"] as const) {
       const key = keyOfObject(member, name);
       const live = this.#world.cluster.objects.get(key);
-      if (releaseNumberOf(live) !== (name === "main" || hasExtra ? number : undefined)) {
+      const isInGit = name === "main" || hasExtra;
+      if (!isInGit && stack !== undefined && ownerOf(live) !== stack) continue;
+      if (releaseNumberOf(live) !== (isInGit ? number : undefined))
         return `${key} differs from Git`;
-      }
       if (live !== undefined && isEdited(live)) return `${key} is edited`;
       if (live !== undefined && !isRolledOut(live)) return `${key} is not rolled out`;
     }
@@ -100,7 +104,9 @@ export class StateLaws implements WorldObserver {
     }
     for (const each of scopeOf(member)) {
       const isRolledBack = this.#onCall.rollbacksOf(each).some((order) => order.member === each);
-      const cause = isRolledBack ? `${each} is rolled back` : this.findDifference(each, fetched);
+      const cause = isRolledBack
+        ? `${each} is rolled back`
+        : this.findDifference(each, fetched, member === "prod" ? undefined : name);
       if (cause !== undefined) this.#suspect("In sync", `${claim}, but ${cause}`, LIMIT_MS.status);
     }
   }
@@ -121,12 +127,13 @@ export class StateLaws implements WorldObserver {
     const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
     if (live === undefined ? !isMissing : !isEdited(live)) return;
     if (git.isDown && this.#isRolledBackAcrossRename(member)) return;
-    // Only Git can confirm that an object has moved from a child's former name.
-    const owner = labelOf(live ?? {}, "lockstep.dev/stack");
+    if (git.isDown && this.#awaitsDroppedRevision(member)) return;
+    // Only a valid tip of the parent can confirm that an object has moved from a child's former name.
+    const owner = ownerOf(live);
     const former = this.#world.agent
       .statuses()
       .find(({ name, removed }) => name === owner && removed);
-    if (git.isDown && former !== undefined) return;
+    if (former && (git.isDown || git.tip.releases.prod.quality === "invalid")) return;
     const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
     this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
   }
@@ -161,13 +168,14 @@ export class StateLaws implements WorldObserver {
 
   /** The commit that a member must move to now, with the name of the law that says so. */
   #findDueCommit(member: Member): readonly [string, FamilyCommit] | undefined {
-    const { cluster, git, isWindowOpen } = this.#world;
+    const { cluster, git, isWindowOpen, settings } = this.#world;
     const { fetched, failingSinceMs } = git;
     const [rollback, other] = this.#onCall.rollbacksOf(member);
     if (other !== undefined || fetched === undefined) return undefined;
     if (rollback !== undefined) {
       if (!git.isDown) return ["Rollback", rollback.to];
-      const isStored = rollback.isToLastGood && !this.#isRolledBackAcrossRename(member);
+      const isStored =
+        rollback.stepsBack <= settings.revisions && !this.#isRolledBackAcrossRename(member);
       return isStored ? ["Rollback without Git", rollback.to] : undefined;
     }
     const isReadable = failingSinceMs === undefined && !git.isDown;
@@ -179,6 +187,16 @@ export class StateLaws implements WorldObserver {
       this.#onCall.rollbacksOf(member, 0).length === 0;
     const mayBegin = (isWindowOpen || isOverridden) && fetched.releases.prod.quality !== "invalid";
     return isReadable && mayBegin ? ["Progress", fetched] : undefined;
+  }
+
+  /** Whether a rollback to a revision that need not be stored has stopped the member, and the page says so. */
+  #awaitsDroppedRevision(member: Member): boolean {
+    const { agent, settings } = this.#world;
+    const orders = this.#onCall.rollbacksOf(member);
+    return (
+      orders.some(({ stepsBack }) => stepsBack > settings.revisions) &&
+      agent.statuses().some(({ name, notEnforcing }) => memberOf(name) === member && notEnforcing)
+    );
   }
 
   /** Such a rollback needs Git, because the revisions of a former name are deleted with it. */
@@ -195,6 +213,10 @@ export class StateLaws implements WorldObserver {
     if (nowMs - sinceMs > limitMs) this.#world.report(law, text);
     this.#faults.set(law + text, sinceMs);
   }
+}
+
+function ownerOf(live: JsonObject | undefined): string | undefined {
+  return live && labelOf(live, "lockstep.dev/stack");
 }
 
 export function isStoredInSync(state: JsonObject): boolean {

@@ -39,6 +39,7 @@ export class FamilyWorld {
   agent: AgentProcess;
   readonly #delays: Random;
   readonly #workDirectory = new Set<string>();
+  readonly #end = new AbortController();
   #slowRender = { path: "", startMs: this.clock.now() + 1_000 - SLOW_RENDER.intervalMs };
   #process = { isKilled: false, startMs: this.clock.now() };
 
@@ -98,6 +99,12 @@ export class FamilyWorld {
     this.agent = this.#start();
   }
 
+  /** Frees the agents. Node.js keeps whatever listens to a combined signal until that aborts. */
+  close(): void {
+    this.#process.isKilled = true;
+    this.#end.abort();
+  }
+
   /** A write by a user. `undefined` deletes the object. */
   change(key: ObjectKey, after: JsonObject | undefined): void {
     this.#runOperator(key, after);
@@ -133,6 +140,7 @@ export class FamilyWorld {
             if (!process.isKilled) callback();
           }),
       },
+      signal: this.#end.signal,
       onCrash: (error) => this.report("Crash", String(error instanceof Error && error.stack)),
     });
   }

@@ -30,23 +30,27 @@ export class WriteLaws implements WorldObserver {
   sample(): void {
     const { git, isWindowOpen } = this.#world;
     const { fetched } = git;
-    if (fetched === undefined || fetched.releases.prod.quality === "invalid") return;
+    if (fetched === undefined) return;
+    const isValid = fetched.releases.prod.quality !== "invalid";
     if (this.#onCall.suspensionsOf("prod").some((each) => this.#isKnown(each))) return;
     for (const member of MEMBERS) {
-      const isOverridden = fetched.overrides === "prod" || fetched.overrides === member;
+      const isOverridden =
+        isValid && (fetched.overrides === "prod" || fetched.overrides === member);
       const isRolledBack = this.#onCall.rollbacksOf(member).some((each) => this.#isKnown(each));
       if (isRolledBack || !(isWindowOpen || isOverridden)) continue;
-      // While the tip renders, an earlier commit may still begin.
-      for (const { releases } of git.commits.slice(0, fetched.index + 1)) {
+      // While the tip renders, an earlier commit may still begin. While it is invalid, a member may
+      // only return to what an ended rollback has undone.
+      const newest = isValid ? fetched : this.#onCall.rollbacksOf(member, 0).at(-1)?.from;
+      for (const { releases } of git.commits.slice(0, (newest?.index ?? -1) + 1)) {
         if (releases.prod.quality !== "invalid") this.#begun.get(member)?.add(releases[member]);
       }
     }
   }
 
   onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject): void {
+    this.sample();
     const member = memberOf(idOf(after ?? before ?? {}).namespace);
     if (member === undefined) return;
-    this.sample();
     const number = releaseNumberOf(after);
     const stack = labelOf(after ?? before ?? {}, "lockstep.dev/stack");
     this.#world.note(`  ${stack} ${after ? `writes r${number} to` : "deletes"} ${key}`);
