@@ -55,7 +55,10 @@ type Records = readonly RolloutRecord[];
 interface Deps {
   readonly setup: StackSetup;
   readonly source: SourceTracker;
-  readonly state: Pick<StateStore, "allowsWrites" | "current" | "suspension" | "write">;
+  readonly state: Pick<
+    StateStore,
+    "allowsWrites" | "current" | "rollouts" | "suspension" | "write"
+  >;
   readonly elector: Pick<LeaderElector, "isLeader">;
   readonly registry: RolloutRegistry;
 }
@@ -68,9 +71,10 @@ interface Deps {
 export class RolloutRecorder {
   readonly lastChange: LastChange;
   readonly #deps: Deps;
-  #parsed: { readonly text: string; readonly records: Records } = { text: "", records: [] };
   /** A history that is not stored yet. It is valid only while the stored history equals `base`. */
-  #unstored: { readonly base: string; readonly text: string } | undefined;
+  #unstored:
+    | { readonly base: string; readonly text: string; readonly records: Records }
+    | undefined;
   /** The last commit that was fully rolled out. It may have no record if it changed nothing. */
   #rolledOutCommit = "";
   readonly #memos = new Memos();
@@ -87,9 +91,10 @@ export class RolloutRecorder {
 
   /** The rollouts, newest first, including any outcome that is not stored yet. */
   get records(): Records {
-    const text = this.historyToStore(this.#deps.state.current?.content);
-    if (text !== this.#parsed.text) this.#parsed = { text, records: parseRollouts(text) };
-    return this.#parsed.records;
+    const { current, rollouts } = this.#deps.state;
+    return this.#unstored?.base === (current?.content.rollouts ?? "")
+      ? this.#unstored.records
+      : rollouts;
   }
 
   /** The serialized history to write: the one in `stored`, plus any outcome not stored yet. */
@@ -198,7 +203,9 @@ export class RolloutRecorder {
       { ...progress, now: this.#now },
       this.#mask,
     );
-    if (next !== records) this.#unstored = { base, text: this.#serialize(next) };
+    if (next === records) return;
+    const text = this.#serialize(next);
+    this.#unstored = { base, text, records: parseRollouts(text) };
   }
 
   /**

@@ -26,7 +26,14 @@ const LOAD_RETRY_MS = 10_000;
 export interface PinDeps extends UpgradeHoldDeps {
   readonly state: Pick<
     InheritingStateStore,
-    "allowsWrites" | "ancestorRollouts" | "current" | "read" | "readStatus" | "suspension" | "write"
+    | "allowsWrites"
+    | "ancestorRollouts"
+    | "current"
+    | "read"
+    | "readStatus"
+    | "rollouts"
+    | "suspension"
+    | "write"
   >;
   readonly errors: StackErrors;
   readonly calendar: WindowCalendar;

@@ -4,9 +4,7 @@ import type { Manifest } from "../../core/manifests/manifest.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { withEditedValues } from "../../core/plan/desired/live-release.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { describeValidationError } from "../../core/report/messages/errors.ts";
 import type { RevisionEntry } from "../../core/revisions/entry.ts";
 import type { CommitWithInputs, PinForChildren } from "../../core/target/facts.ts";
@@ -27,7 +25,7 @@ import { digestContent } from "./revision-content.ts";
 import type { Restored, RevisionRestorer } from "./revision-restorer.ts";
 
 interface Deps {
-  readonly state: Pick<StateStore, "current" | "read">;
+  readonly state: Pick<StateStore, "read" | "rollouts">;
   readonly inputs: StackInputs;
   readonly renderer: ReleaseRenderer;
   readonly restorer: RevisionRestorer;
@@ -44,10 +42,6 @@ export class RevisionLoader {
   readonly #digestContent = memoize((manifests: readonly Manifest[]) =>
     digestContent(manifests, this.#setup.ports.digest),
   );
-  #rollouts: { readonly text: string; readonly records: readonly RolloutRecord[] } = {
-    text: "",
-    records: [],
-  };
   /** Once this process has rendered the tip, its cache of files is cheaper than the store. */
   hasRenderedTip = false;
 
@@ -57,10 +51,8 @@ export class RevisionLoader {
   }
 
   get history(): RolloutHistory {
-    const text = this.#deps.state.current?.content.rollouts ?? "";
-    if (text !== this.#rollouts.text) this.#rollouts = { text, records: parseRollouts(text) };
     const comparesContent = !declaresChildren(this.#setup.config);
-    return { rollouts: this.#rollouts.records, comparesContent };
+    return { rollouts: this.#deps.state.rollouts, comparesContent };
   }
 
   /** The digest that a rollout's record stores as `content`. */

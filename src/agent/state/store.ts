@@ -17,6 +17,7 @@ import {
   unionScopes,
 } from "../../core/plan/inventory/apply-set.ts";
 import { maskStoredState } from "../../core/plan/inventory/masked-state.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
   activeSuspension,
   EMPTY_STORED_STATE,
@@ -34,6 +35,7 @@ import {
   withRevision,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
+import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ClusterPort, WatchState } from "../../ports/cluster-port.ts";
 import { CONFLICTS_MAX } from "../runtime/errors.ts";
@@ -64,6 +66,7 @@ export class StateStore {
   /** Whether the ConfigMap was there when it was last seen. */
   #exists = false;
   #writeAheadCount = 0;
+  #rollouts = { text: "", records: parseRollouts("") };
   readonly #onConfigMapMissing: () => void;
 
   /**
@@ -86,6 +89,13 @@ export class StateStore {
   get applySetIds(): readonly string[] {
     const { applySetId, earlierApplySetIds } = this.#setup.rules;
     return this.#hasEarlierNames ? [applySetId, ...earlierApplySetIds] : [applySetId];
+  }
+
+  /** The stored rollouts, newest first. Empty until the ConfigMap is read. */
+  get rollouts(): readonly RolloutRecord[] {
+    const text = this.#current?.content.rollouts ?? "";
+    if (text !== this.#rollouts.text) this.#rollouts = { text, records: parseRollouts(text) };
+    return this.#rollouts.records;
   }
 
   /** The active suspension. */
