@@ -187,6 +187,7 @@ export class ChildStacks {
     return new FamilyMember({ setup, stack, lookup: this.#lookup, totals: this.#pruneTotals });
   }
 
+  /** Every stack has a feed, because a renamed child inherits the suspension of its former name too. */
   feedOf(parent: string): ParentFeed {
     const feed =
       this.#feeds.get(parent) ?? new ParentFeed(parent, this.#lookup, () => this.onChange?.());
@@ -199,7 +200,7 @@ export class ChildStacks {
    * such as `plan` runs no children, and pins the commit of each stack instead.
    */
   followsParent({ parent }: StackConfig): boolean {
-    return this.runsChildren && parent?.sharesCommit === true && this.#feeds.has(parent.name);
+    return parent?.sharesCommit === true && this.#feeds.get(parent.name)?.isServed === true;
   }
 
   /**
@@ -426,7 +427,9 @@ export class ChildStacks {
     if (name !== undefined && this.#canSkipRebuild(name)) return;
     this.onChange?.();
     if (name !== undefined) return;
-    for (const each of this.#feeds.keys()) this.#findRunningStack(each)?.queue.requestPass();
+    for (const each of this.#tree.stacks.filter(declaresChildren)) {
+      this.#findRunningStack(each.name)?.queue.requestPass();
+    }
   }
 
   /**

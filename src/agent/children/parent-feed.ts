@@ -1,4 +1,5 @@
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { Target } from "../../core/target/target.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -49,6 +50,11 @@ export class ParentFeed {
   /** It is kept when the parent restarts. */
   get record(): ParentRecord {
     return this.#record;
+  }
+
+  /** Whether the parent has run in this process, so that its children need not fetch. */
+  get isServed(): boolean {
+    return this.#requestFetch !== undefined;
   }
 
   /** Whether the record is that of the parent's tip, or of its pin. */
@@ -142,7 +148,7 @@ export class ParentFeed {
       staysAt: untouched ?? previous.staysAt,
       overrides: findWindowOverrides(this.#name, parent, this.#family),
     });
-    this.#record = record;
+    this.#record = { ...record, state: this.#record.state };
     const keys = ["declarations", "hasFirstResult", "isStalled"] as const;
     if (keys.some((key) => record[key] !== previous[key])) this.#onDeclarationsChanged();
     // A pin that ends before Git has ever been read leaves each child at a commit that is not the tip.
@@ -151,6 +157,11 @@ export class ParentFeed {
     if (this.isBehind || isComparing(parent.source.target)) return;
     this.#requeue(this.#delayed ?? []);
     this.#delayed = undefined;
+  }
+
+  /** It does not wait for an activation, because a suspension must stop the children's next write. */
+  publishState(state: StoredState | undefined): void {
+    if (state !== this.#record.state) this.#record = { ...this.#record, state };
   }
 
   /** Call it if the parent's first fetch is slow, and it has no stored revision to go on with. */

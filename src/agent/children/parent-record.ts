@@ -2,6 +2,7 @@ import { dequal } from "dequal";
 import type { Declaration, Declarations } from "../../core/config/children/declarations.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { PinForChildren } from "../../core/target/facts.ts";
 import { hasTipFailed, type Target } from "../../core/target/target.ts";
 
@@ -36,6 +37,8 @@ export interface ParentRecord {
   /** Whether the parent has no declarations because its source has failed, or its first fetch hangs. */
   readonly isStalled: boolean;
   readonly pin: PinForChildren;
+  /** The parent's suspension, sync request and rollouts, as it last saw them. `undefined` until it has. */
+  readonly state?: StoredState | undefined;
 }
 
 const NOT_READ = "has not read its newest commit yet";

@@ -27,6 +27,10 @@ const REUSE_MS = 2_000;
 interface RunningStacks {
   readonly children: {
     readonly tree: StackTree;
+    feedOf(name: string): {
+      readonly record: { readonly state?: StoredState | undefined };
+      publishState(state: StoredState | undefined): void;
+    };
     hasRendered(stack: StackConfig, commit: string): boolean;
     findPredecessors(child: StackConfig): readonly string[];
     explainKeptByRename(child: StackConfig): string | undefined;
@@ -68,6 +72,8 @@ export class InheritingStateStore extends StateStore {
     super(setup, onConfigMapMissing);
     this.#setup = setup;
     this.#runningStacks = running;
+    // The state that an earlier instance published may be outdated.
+    running.children.feedOf(setup.config.name).publishState(undefined);
   }
 
   override get suspension(): Suspension | undefined {
@@ -165,11 +171,12 @@ export class InheritingStateStore extends StateStore {
     if (this.current !== undefined) this.#onStateSeen(this.current.content);
   }
 
-  /** Remembers the state. If its suspension or sync request has changed, requeues the stacks that inherit it. */
+  /** Publishes the state. If its suspension or sync request has changed, requeues the stacks that inherit it. */
   #onStateSeen(content: StoredState): void {
     const { config, stacks } = this.#setup;
     const previous = this.#lastKnownState;
     this.#lastKnownState = content;
+    this.#runningStacks.children.feedOf(config.name).publishState(content);
     if (previous === content) return;
     const mayBeInherited =
       declaresChildren(config) ||
@@ -275,8 +282,8 @@ export class InheritingStateStore extends StateStore {
   }
 
   #localContentOf(ancestor: string): StoredState | undefined {
-    const state = this.#runningStacks.get(ancestor)?.state;
-    return state instanceof InheritingStateStore ? state.#lastKnownState : undefined;
+    const stacks = this.#runningStacks;
+    return stacks.get(ancestor) && stacks.children.feedOf(ancestor).record.state;
   }
 
   async #readAncestor(name: string): Promise<void> {
