@@ -177,6 +177,13 @@ export class ChildStacks {
     return [...(parent?.lineage ?? []), name].some((each) => released.has(each));
   }
 
+  /** Whether a relative has begun to roll out `commit` by a trailer that overrides an ancestor's window. */
+  hasOverrideBegun({ parent }: StackConfig, commit: string): boolean {
+    return (parent?.lineage ?? []).some(
+      (name) => this.#lookup.recordOf(name).begunOverride === commit,
+    );
+  }
+
   /** Stops watching the state ConfigMaps. */
   close(): void {
     this.#stateWatch?.stop();

@@ -27,6 +27,8 @@ export interface ParentRecord {
    * tip, and the window that they inherit holds its later commits. `undefined` while no such tip is known.
    */
   readonly released: ReadonlyMap<string, Release | undefined>;
+  /** The tip, once a child that its trailer names has begun to roll it out. */
+  readonly begunOverride?: string | undefined;
   /** Why the parent has no commit to give. */
   readonly hold: string | undefined;
   /** A newer tip that is invalid or unreadable, or else empty. */
@@ -63,7 +65,11 @@ export interface WindowOverrides {
   /** The children that have rolled out a later commit than their parent, by an earlier trailer. */
   readonly ahead: readonly string[];
   readonly tip:
-    | { readonly commit: string; readonly declarations: Declarations | undefined }
+    | {
+        readonly commit: string;
+        readonly declarations: Declarations | undefined;
+        readonly hasBegun: boolean;
+      }
     | undefined;
 }
 
@@ -96,6 +102,7 @@ export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRe
       isPinned: target.kind === "pinned",
       staysAt,
       released,
+      begunOverride: facts.overrides?.tip?.hasBegun ? facts.overrides.tip.commit : undefined,
       pin: { ...pin, ...window },
     };
     return { ...common, ...given, hold: undefined, rejectedTip: "" };
@@ -186,7 +193,8 @@ export function comparePins(a: ParentRecord, b: ParentRecord): (child: string) =
   return (child) =>
     concernsAll ||
     heldStacks?.has(child) === true ||
-    a.released.has(child) !== b.released.has(child);
+    a.released.has(child) !== b.released.has(child) ||
+    (b.released.has(child) && a.begunOverride !== b.begunOverride);
 }
 
 function areSame(a: Declarations | undefined, b: Declarations | undefined): boolean {

@@ -23,17 +23,25 @@ export function findWindowOverrides(
     family,
     (name) => mayOverride && message.includes(name) && hasTrailer(message, WINDOW_TRAILER, name),
   );
-  const ahead = findChildrenToward(parent, family, (name) => {
+  function listOverridesAhead(name: string): readonly string[] {
     const history = historyOf(name, family);
     // Few histories have an override, so most need not be parsed.
-    return parseRollouts(history.includes("overrodeWindow") ? history : "").some(
-      ({ commit, overrodeWindow, start }) =>
-        overrodeWindow === true &&
-        start > (parentRollouts[0]?.start ?? "") &&
-        parentRollouts.every((each) => each.commit !== commit),
-    );
-  });
-  return { named, ahead, tip: desired && { commit: desired.revision, declarations } };
+    return parseRollouts(history.includes("overrodeWindow") ? history : "")
+      .filter(
+        ({ commit, overrodeWindow, start }) =>
+          overrodeWindow === true &&
+          start > (parentRollouts[0]?.start ?? "") &&
+          parentRollouts.every((each) => each.commit !== commit),
+      )
+      .map(({ commit }) => commit);
+  }
+  const ahead = findChildrenToward(parent, family, (name) => listOverridesAhead(name).length > 0);
+  const commit = desired?.revision ?? "";
+  const hasBegun =
+    named.length > 0 &&
+    findChildrenToward(parent, family, (name) => listOverridesAhead(name).includes(commit)).length >
+      0;
+  return { named, ahead, tip: desired && { commit, declarations, hasBegun } };
 }
 
 function historyOf(name: string, family: Family): string {

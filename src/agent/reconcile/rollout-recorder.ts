@@ -115,6 +115,7 @@ export class RolloutRecorder {
     const ownChanges = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
     const mayBeginWithoutWrites =
       snapshot.isRollback === true ||
+      this.#deps.source.target.pin.overrodeWindow === true ||
       declaresChildren(this.#deps.setup.config) ||
       hasMoved(records[0], this.#location);
     if (ownChanges.length === 0 && !mayBeginWithoutWrites) return undefined;
@@ -272,7 +273,7 @@ export class RolloutRecorder {
   ): Promise<boolean> {
     const { setup, source } = this.#deps;
     const [newest] = this.records;
-    if (this.#rollbackNeedsRecord(origin)) return true;
+    if (this.#rollbackNeedsRecord(origin) || this.#joinsOverride(origin)) return true;
     if (isRolloutOf(newest, origin)) return false;
     if (findChildRollouts(childRollouts, origin, newest).length > 0) return true;
     if (newest === undefined || ["observe", "off"].includes(setup.config.mode)) return false;
@@ -286,6 +287,19 @@ export class RolloutRecorder {
     if (source.active?.declarations?.toolObjects?.some(mayContainSecret) !== true) return false;
     const difference = await source.pins.comparer.compare(newest, origin);
     return typeof difference !== "string" && difference.has(setup.config.name);
+  }
+
+  /**
+   * The children that one trailer names roll out together, like the objects of one stack. Once one
+   * has begun, a later commit must not cancel those that wait for it.
+   */
+  #joinsOverride(origin: RolloutOrigin): boolean {
+    const { registry, setup } = this.#deps;
+    return (
+      origin.overrodeWindow === true &&
+      !hasSameContent(this.records[0], origin) &&
+      registry.children.hasOverrideBegun(setup.config, origin.commit)
+    );
   }
 
   /**

@@ -1,7 +1,9 @@
-import { expect, test } from "vitest";
-import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { assert, expect, test } from "vitest";
+import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { stateText } from "../../../support/agent/pins.ts";
 
 /** Runs `prod` with the child `web`. From then on, each fetch of the parent lasts until `endFetch`. */
 async function runWithSlowFetches() {
@@ -59,4 +61,25 @@ test("after a restart without Git, the children are listed and held, and none is
       refusals: [{ code: "held-by-parent" }],
     });
   }
+});
+
+test("a parent's rollout is stored before its child's first write, even if the parent cannot plan", async () => {
+  const agent = await runParent({
+    "clusters/prod/own.yaml": configMapText("own", "1"),
+    "apps/web/a.yaml": configMapText("a", "1"),
+  });
+  const parentCommitsAtWrite: (string | undefined)[] = [];
+  agent.cluster.onRequest = (line) => {
+    if (line !== "apply ConfigMap/web/a") return;
+    parentCommitsAtWrite.push(
+      parseRollouts(stateText(agent.cluster, "prod", "rollouts"))[0]?.commit,
+    );
+  };
+  const planning = agent.stackOf("prod")?.planning;
+  assert(planning !== undefined);
+  planning.plan = async () => {
+    throw new ClusterError("unreachable", "down");
+  };
+  const commit = await agent.push({ "apps/web/a.yaml": configMapText("a", "2") });
+  expect(parentCommitsAtWrite).toEqual([commit]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { pause } from "../../../../src/agent/runtime/timers.ts";
-import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import {
   CHART,
   CHART_RENDERER,
@@ -105,6 +105,49 @@ test("a trailer releases a grandchild without its siblings", async () => {
   expect(agent.values(ids)).toEqual(["1", "2", "1"]);
   await agent.restart(app("mail", "3"));
   expect([agent.values(ids), agent.statusOf("one")?.inSync]).toEqual([["1", "2", "1"], true]);
+});
+
+/** Releases `db` and its dependent `api`. The requests that contain `failing` fail. */
+async function runWithWaitingDependent(failing: string) {
+  const api = stackDocument("api", {
+    source: { path: "apps/api" },
+    namespace: "shop",
+    dependsOn: ["db"],
+  });
+  const agent = await runFrozen({
+    ...app("db", "1"),
+    ...app("api", "1"),
+    "clusters/prod/api.yaml": api,
+  });
+  agent.cluster.onRequest = (line) => {
+    if (line.includes(failing)) throw new ClusterError("unreachable", "down");
+  };
+  const fix = {
+    ...app("db", "fix"),
+    "apps/db/b.yaml": configMapText("b", "fix"),
+    ...app("api", "fix"),
+  };
+  await agent.push(fix, `${overriding("db")}\nLockstep-Override-Window: api`);
+  expect(agent.values(["shop/a"])).toEqual(["1"]);
+  return agent;
+}
+
+test("a later commit and a restart do not cancel a released child that waits for one that has begun", async () => {
+  const agent = await runWithWaitingDependent("apply ConfigMap/db/b");
+  await agent.push(app("api", "later"));
+  await agent.uninstall();
+  agent.cluster.onRequest = () => undefined;
+  await agent.restart();
+  await agent.clock.advance(60_000);
+  expect(agent.values(["mail/a", "db/b", "shop/a"])).toEqual(["1", "fix", "fix"]);
+});
+
+test("a later commit cancels an override that no child has begun", async () => {
+  const agent = await runWithWaitingDependent("apply ConfigMap/agents/lockstep-db");
+  await agent.push(app("mail", "3"));
+  agent.cluster.onRequest = () => undefined;
+  await agent.clock.advance(60_000);
+  expect(agent.values(["db/a", "shop/a"])).toEqual(["1", "1"]);
 });
 
 test("a trailer ends the rollback of the child that it names", async () => {
