@@ -87,8 +87,10 @@ export class OtherStacks {
   /** Adds a lookup of single objects to `describe`. The stack gets a pass when an answer changes. */
   describeForPlan(orphans: ReadonlySet<ObjectKey>): Pick<Snapshot, "otherStacks" | "foreign"> {
     this.#registry.objects.forgetLookups(this.#setup.config.name);
+    const otherStacks = this.describe(orphans);
+    if (!this.#isPreview && this.#setup.stacks.current.all.length === 1) return { otherStacks };
     return {
-      otherStacks: this.describe(orphans),
+      otherStacks,
       foreign: { find: (key) => this.#findObject(key), needsCheck: this.#isPreview },
     };
   }
@@ -113,13 +115,16 @@ export class OtherStacks {
     const { stack, edges } = definition;
     // A stack that is behind its tip may be about to get another version.
     const { isAtTip, tipCheckout } = this.#reader.cachedViewOf(stack.config);
-    const isFinal = isAtTip && tipCheckout === undefined && followsGit(definition);
+    const { rollback, window } = this.#reader.localOf(stack.config)?.source.target.status ?? {};
+    const hold = rollback === undefined ? window && "window" : "rollback";
+    const isFinal = hold !== undefined || (isAtTip && tipCheckout === undefined);
     return {
       stack: stack.config.name,
       sharesCommit:
         commitOwnerOf(stack.config, stacks.current) === commitOwnerOf(config, stacks.current),
       edges,
-      version: isFinal ? publicVersionOf(definition) : undefined,
+      version: isFinal && followsGit(definition) ? publicVersionOf(definition) : undefined,
+      hold,
     };
   }
 

@@ -58,7 +58,8 @@ export class StackRegistry {
   readonly objects = new ObjectIndex(
     (name) => {
       const { desired, target } = this.#stacks.get(name)?.source ?? {};
-      const versions = [desired, target?.kind, target?.state, target?.tip.commit];
+      const holds = Object.keys(target?.status ?? {}).join();
+      const versions = [desired, target?.kind, target?.state, target?.tip.commit, holds];
       return desired && { graph: desired.graph, versions };
     },
     (name) => this.#stacks.get(name)?.queue.requestPass(),

@@ -9,6 +9,7 @@ import {
 import { type PlanContext, requestQueries, selectOrphan } from "./context/plan-context.ts";
 import { decidePrune } from "./decisions/prune.ts";
 import { type Deadlocks, findDeadlocks } from "./gates/deadlocks.ts";
+import { findGraphWarnings } from "./gates/graph-warnings.ts";
 import { findHoldingCycles } from "./gates/other-stacks.ts";
 import { planHookDeletes } from "./hooks/cleanup.ts";
 import { findPause, NO_PAUSE, withPauseRecord } from "./hooks/pause.ts";
@@ -149,6 +150,7 @@ function orphanWithDeadlock(plan: OrphanPlan, deadlocks: Deadlocks): OrphanPlan 
 
 function findWarnings(context: PlanContext, snapshot: Snapshot): readonly Warning[] {
   return [
+    ...findGraphWarnings(context),
     ...warnOfAutoscalerListErrors(snapshot.autoscalers.listFailed),
     ...warnOfUnwatchedSources(snapshot.sources),
     ...snapshot.memos.call(firstWarnings, context.select(selectManifestWarnings)),

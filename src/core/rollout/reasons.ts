@@ -177,7 +177,7 @@ export const REASONS = {
     message: summaryWithDetail("it is making no progress"),
   },
   WaitingForWindow: {
-    cause: "A stack of `dependsOn` has a change that waits for a window.",
+    cause: "A stack of `dependsOn`, or the target's, has a change that waits for a window.",
     nextStep: "Wait, or override the window.",
     // A window may open days later, so `sync` does not wait for it.
     endsBy: "user",

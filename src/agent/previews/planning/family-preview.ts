@@ -452,7 +452,7 @@ export class FamilyPreview {
           rootNameOf(stack) === config.name
             ? !touchedStacks.has(name)
             : parent !== undefined && !family.mayTouch(stack, changes);
-        return isUnchanged ? family.get(name)?.source.active : undefined;
+        return isUnchanged ? family.tipCheckoutOf(name) : undefined;
       },
     };
   }

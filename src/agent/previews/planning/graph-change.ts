@@ -2,7 +2,6 @@ import { rootNameOf, type StackTree } from "../../../core/config/children/tree.t
 import type { RenderedStack } from "../../../core/plan/stacks/graph/definition.ts";
 import type { GraphChange } from "../../../core/report/previews/graph.ts";
 import type { Checkout } from "../../source/checkout.ts";
-import { baseStateOf } from "./planner.ts";
 import type { RunningFamily } from "./running-family.ts";
 
 /**
@@ -17,8 +16,7 @@ export function describeGraphChange(
   reviews: GraphChange["reviews"],
 ): GraphChange {
   function baseOf(name: string): RenderedStack["desired"] | undefined {
-    const source = family.get(name)?.source;
-    return source && baseStateOf(source);
+    return family.tipCheckoutOf(name)?.desired;
   }
   function list({ stacks }: StackTree, desiredOf: typeof baseOf): readonly RenderedStack[] {
     return stacks.flatMap((config) => {

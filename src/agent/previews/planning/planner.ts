@@ -452,9 +452,6 @@ function asValidationError(error: unknown, where: string): Problem {
  * The desired state that a pull request is compared with. A stack pinned by a rollback or window
  * uses its tip, so that the held changes are not attributed to the pull request.
  */
-export function baseStateOf({
-  tipRevision,
-  desired,
-}: PreviewedStack["source"]): DesiredState | undefined {
+function baseStateOf({ tipRevision, desired }: PreviewedStack["source"]): DesiredState | undefined {
   return tipRevision?.desired ?? desired;
 }

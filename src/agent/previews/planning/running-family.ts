@@ -104,6 +104,14 @@ export class RunningFamily {
     return name === this.root.setup.config.name ? this.root : this.ports.localStacks.get(name);
   }
 
+  /** What a stack has at the tip. An ancestor's window or rollback keeps the tip from it, so that is unknown. */
+  tipCheckoutOf(name: string): PreviewedStack["source"]["active"] {
+    const { active, target, tipRevision } = this.get(name)?.source ?? {};
+    const { rollback, window } = target?.status ?? {};
+    const isHeldByAncestor = (rollback?.inheritedFrom ?? window?.inheritedFrom) !== undefined;
+    return isHeldByAncestor ? undefined : (tipRevision ?? active);
+  }
+
   /** Whether a stack reads the branch that the pull requests are merged into. */
   isOnBranch(stack: StackConfig): boolean {
     return followSameRef(stack, this.root.setup.config);

@@ -17,13 +17,13 @@ import { findCyclesAcrossStacks } from "../stacks/graph/cycles.ts";
 import { findVersionConflict } from "../stacks/graph/versions.ts";
 
 /** The part of a stack's graph that leads out of the stack. */
-interface Exits {
+export interface Exits {
   readonly targets: ReadonlySet<ObjectKey>;
   /** By dependent: the edges that lead to those targets, directly or not. */
   readonly edgesFrom: ReadonlyMap<ObjectKey, readonly Edge[]>;
 }
 
-function findExits({ edges, tiers }: Graph): Exits {
+export function findExits({ edges, tiers }: Graph): Exits {
   const gated = edges.filter(({ informational }) => !informational);
   const targets = new Set(
     gated.map(({ target }) => objectKey(target)).filter((key) => !tiers.has(key)),
@@ -199,6 +199,15 @@ export function explainByOtherStacks(
   return { value, queries: mustCheck ? checkOtherStacks(item, context) : [] };
 }
 
+/** A held stack does not run what Git declares, so only the end of its hold opens the gate. */
+function explainHold({
+  hold,
+  stack,
+}: ForeignObject): Pick<Blocker, "reason" | "want" | "have"> | undefined {
+  if (hold === "window") return { reason: "WaitingForWindow", want: "", have: "" };
+  return hold && { reason: "Stalled", want: "", have: `its stack ${stack} is rolled back` };
+}
+
 function explainBlocker(
   blocker: Blocker,
   { item, other }: { readonly item: ObjectState; readonly other: ForeignObject },
@@ -222,7 +231,8 @@ function explainBlocker(
           (edge) => findVersionConflict(edge, version, other.version) ?? [],
         );
   if (conflict !== undefined) {
-    return { to, gate, origin, reason: "VersionUnsatisfiable", ...conflict };
+    const unsatisfiable = { reason: "VersionUnsatisfiable", ...conflict } as const;
+    return { to, gate, origin, ...(explainHold(other) ?? unsatisfiable) };
   }
   if (reason !== "TargetNotFound") return blocker;
   // A preview does not fail for a target that the same commit creates.

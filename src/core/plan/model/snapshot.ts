@@ -136,6 +136,8 @@ export interface ForeignObject {
   readonly edges: readonly Edge[];
   /** The version that it is going to run; `undefined` if that is unknown or secret. */
   readonly version: Version | undefined;
+  /** What keeps its stack at an earlier revision. `edges` and `version` are then those of that revision. */
+  readonly hold?: "rollback" | "window" | undefined;
 }
 
 /** Another stack of the same agent. */

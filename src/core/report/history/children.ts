@@ -181,9 +181,13 @@ export function assessFamilyProgress(
       findChangedDescendants(children, commits, records),
     ),
     isPartial:
-      !withChildProgress(ownProgress, descendants).isDone ||
-      descendants.some((each) => each.children.length > 0 && each.records[0]?.partial === true),
+      !withChildProgress(ownProgress, descendants).isDone || descendants.some(isPartialParent),
   };
+}
+
+/** Its record says `succeeded` even if its own objects have failed. A suspended stack holds no rollout. */
+function isPartialParent({ children, records: [newest], status }: ChildRollout): boolean {
+  return children.length > 0 && newest?.partial === true && status?.suspended === undefined;
 }
 
 /** Adds the progress of these descendants to that of their ancestor's own objects. */

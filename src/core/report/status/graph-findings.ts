@@ -5,7 +5,7 @@ import { withVerdict } from "../verdict/assessment.ts";
 
 /**
  * Adds to the plans of several stacks the findings that no single plan has: duplicates as errors,
- * and misspelled targets and uncertain findings as warnings.
+ * and misspelled targets, cycles that hold nothing and uncertain findings as warnings.
  */
 export function withGraphFindings(
   plans: readonly StackStatus[],
@@ -21,12 +21,18 @@ export function withGraphFindings(
     );
     return (kind === "duplicate" ? newcomer : undefined) ?? stacks[0];
   }
+  const heldInCycles = new Set(plans.flatMap(({ cycles }) => cycles.flat()));
   const byStack = groupBy(findings, stackOf);
   return plans.map((plan) => {
     const own = byStack.get(plan.name) ?? [];
     const problems = own.filter(isInvalidInput).map(({ problem }) => problem);
     const warnings = own
-      .filter(({ kind, severity }) => kind === "target" || severity === "warning")
+      .filter(
+        ({ kind, key, severity }) =>
+          kind === "target" ||
+          severity === "warning" ||
+          (kind === "cycle" && !heldInCycles.has(key)),
+      )
       .map(({ problem: { where, what } }) => ({ where, what }));
     const lints = [...plan.lints, ...warnings];
     return withVerdict({ ...plan, problems: [...plan.problems, ...problems], lints }, plan.inSync);

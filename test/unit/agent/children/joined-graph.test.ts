@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { requestRollback } from "../../../support/agent/pins.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 
 const DB = "StatefulSet.apps/db/db";
@@ -15,11 +16,15 @@ function api(tag: string, after = `${DB}@lockstep`) {
   return { "apps/api/api.yaml": workload("api", tag, { "lockstep.dev/after": after }) };
 }
 
-async function runFamily(files: Record<string, string> = { ...db("1.0.0"), ...api("1.0.0") }) {
-  const agent = await runParentWithStatefulSets(files, { onFailure: {} });
+async function runFamily(
+  files: Record<string, string> = { ...db("1.0.0"), ...api("1.0.0") },
+  settings = {},
+) {
+  const agent = await runParentWithStatefulSets(files, { onFailure: {}, ...settings });
   return {
     ...agent,
     blockersOf: (name: string) => agent.statusOf(name)?.objects.flatMap(({ blockers }) => blockers),
+    warningsOf: (name: string) => agent.statusOf(name)?.lints.map(({ what }) => what),
     isInProgress: (name: string) => !assess(agent.stackOf(name).status).isQuiescent,
     async release(changes: Record<string, string>): Promise<void> {
       agent.commit(changes);
@@ -90,7 +95,7 @@ test("a cycle of three new children is named in each of them", async () => {
   expect(cycles).toEqual([3, 3, 3]);
 });
 
-test("objects that already run in a cycle still roll out", async () => {
+test("objects that already run in a cycle still roll out, with a warning until it is opened", async () => {
   const agent = await runFamily({ ...db("1.0.0"), ...api("1.0.0", `${DB}@ready`) });
   // The other child is hidden from a tenant, which lets the cycle form as under an earlier release.
   const allow = { namespaces: ["db", "api"], kinds: ["Namespace", "StatefulSet.apps"] };
@@ -106,6 +111,12 @@ test("objects that already run in a cycle still roll out", async () => {
     ...api("1.2.0", `${DB}@ready`),
   });
   expect(["api/api", "db/db"].map(agent.tagOf)).toEqual(["1.2.0", "1.2.0"]);
+  await agent.restart();
+  await agent.wait(8_000);
+  const named = [expect.stringContaining(`is in a dependency cycle: ${API} → ${DB}`)];
+  expect(["api", "db"].map(agent.warningsOf)).toEqual([named, named]);
+  await agent.release(db("1.2.0"));
+  expect(["api", "db"].map(agent.warningsOf)).toEqual([[], []]);
 });
 
 test("a cycle through a cluster-scoped object holds its newcomer", async () => {
@@ -139,6 +150,62 @@ test("a missing target that another child has in Git is not said to be missing t
   const have = "it is in stack db, which has not created it";
   expect(agent.blockersOf("api")).toMatchObject([{ reason: "TargetNotFound", have }]);
 });
+
+test.for([
+  ["name", `${DB}b`, `did you mean ${DB}?`],
+  ["namespace", "StatefulSet.apps/db", `did you mean ${DB}?`],
+  ["kind", "StatefullSet.apps/db/db", `did you mean ${DB}?`],
+  ["group", "StatefulSet/db/db", `without its API group; expected ${DB}`],
+] as const)("a target with a wrong %s in another child is named", async ([, target, text]) => {
+  const agent = await runFamily();
+  await agent.release(api("1.1.0", target));
+  expect(agent.warningsOf("api")?.[0]).toContain(text);
+  expect(agent.tagOf("api/api")).toBe("1.0.0");
+});
+
+test("a misspelled target is reported alike within one stack and across children", async () => {
+  const agent = await runFamily();
+  const proxy = workload("proxy", "1.0.0", { "lockstep.dev/after": `${DB}b` });
+  await agent.release({ ...api("1.1.0", `${DB}b`), "apps/db/proxy.yaml": proxy });
+  const [within, across] = ["db", "api"].map((name) => [
+    agent.blockersOf(name),
+    agent.warningsOf(name)?.map((each) => each.replace(/^\S+/, "")),
+    assess(agent.stackOf(name).status).reasons,
+  ]);
+  expect(across).toEqual(within);
+  expect(agent.warningsOf("db")).toHaveLength(1);
+});
+
+test("a gate on a child that is rolled back names the rollback", async () => {
+  const agent = await runFamily();
+  await agent.release(db("2.0.0"));
+  requestRollback(agent.cluster, "db", agent.clock.now());
+  await agent.wait(8_000);
+  await agent.release(api("2.0.0"));
+  const have = "its stack db is rolled back";
+  expect(agent.blockersOf("api")).toMatchObject([{ reason: "Stalled", have }]);
+  expect(agent.isInProgress("api")).toBe(false);
+});
+
+test.for(["own", "parent's"])(
+  "a gate on a child that its %s window holds names the window",
+  async (owner) => {
+    // The fake clock starts at 00:16:40.
+    const windows = [{ kind: "deny", schedule: "18 0 * * *", duration: "1m", allowOverride: true }];
+    const own = {
+      "clusters/prod/db.yaml": stackDocument("db", { source: { path: "apps/db" }, windows }),
+    };
+    const files = { ...db("1.0.0"), ...api("1.0.0"), ...(owner === "own" && own) };
+    const agent = await runFamily(files, owner === "own" ? {} : { windows });
+    await agent.clock.advance(18 * 60_000 - agent.clock.now());
+    agent.commit({ ...db("2.0.0"), ...api("2.0.0") }, "Release\n\nLockstep-Override-Window: api");
+    await agent.wait(8_000);
+    expect(agent.blockersOf("api")).toMatchObject([{ reason: "WaitingForWindow", to: DB }]);
+    await agent.clock.advance(52_000);
+    await agent.wait(10_000);
+    expect(["api/api", "db/db"].map(agent.tagOf)).toEqual(["2.0.0", "2.0.0"]);
+  },
+);
 
 test("top-level stacks see each other's versions too", async () => {
   const agent = runFakeManager();

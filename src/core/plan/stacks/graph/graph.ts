@@ -59,9 +59,11 @@ export function joinGraphs(stacks: readonly RenderedStack[], isComplete: boolean
       candidates.find(({ stack }) => stack === dependent.stack) ?? chooseDefinition(candidates);
     if (target !== undefined) return findClosedGates(edge, dependent, target);
     const isMissing = isComplete && !definitions.has(key) && edge.target.kind !== "Namespace";
-    return isMissing
-      ? findMisspelledTarget(edge, dependent, objects()).filter((each) => isNew(each, dependent))
-      : [];
+    if (!isMissing) return [];
+    const place = { key: objectKey(edge.dependent), stacks: [dependent.stack.config.name] };
+    return findMisspelledTarget(edge, dependent.manifest, objects())
+      .map((each): GraphFinding => ({ kind: "target", ...place, ...each }))
+      .filter((each) => isNew(each, dependent));
   }
   return {
     outgoing,

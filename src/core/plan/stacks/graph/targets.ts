@@ -1,4 +1,4 @@
-import { formatLocation } from "../../../manifests/manifest.ts";
+import { formatLocation, type Manifest } from "../../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
 import { suggestKey } from "../../../model/base/spelling.ts";
 import { isBuiltInKind } from "../../../model/object/kind-family.ts";
@@ -6,7 +6,7 @@ import { kindKey, type ObjectId, objectKey } from "../../../model/object/object-
 import { checkTargetKind } from "../../../rollout/graph/annotations/after.ts";
 import type { Edge } from "../../../rollout/graph/model/edge.ts";
 import type { ObjectSet } from "../../../rollout/graph/model/object-set.ts";
-import { type Definition, mayBeSecret } from "./definition.ts";
+import { mayBeSecret } from "./definition.ts";
 import type { GraphFinding } from "./finding.ts";
 
 /**
@@ -17,14 +17,13 @@ import type { GraphFinding } from "./finding.ts";
  */
 export function findMisspelledTarget(
   edge: Edge,
-  { manifest, stack }: Definition,
+  manifest: Manifest,
   all: ObjectSet,
-): readonly GraphFinding[] {
+): readonly Pick<GraphFinding, "severity" | "problem">[] {
   const { target, origin } = edge;
   if ([target.namespace, target.name].some((each) => mayBeSecret(each, manifest))) return [];
   const key = objectKey(manifest.id);
   const where = formatLocation(manifest.location);
-  const common = { kind: "target", key, stacks: [stack.config.name] } as const;
   const { problems = [], warnings = [] } = origin.includes(CONTROL_KEYS.after)
     ? checkTargetKind({ ...manifest, where }, target, all)
     : {};
@@ -37,10 +36,9 @@ export function findMisspelledTarget(
           `${key}: ${field} refers to ${objectKey(target)}, which is not in Git; did you mean ${objectKey(similar)}?`,
         ];
   return [
-    ...problems.map((problem) => ({ ...common, severity: "error", problem }) as const),
+    ...problems.map((problem) => ({ severity: "error", problem }) as const),
     ...texts.map(
-      (what) =>
-        ({ ...common, severity: "warning", problem: { where, what, expected: "" } }) as const,
+      (what) => ({ severity: "warning", problem: { where, what, expected: "" } }) as const,
     ),
   ];
 }

@@ -47,6 +47,21 @@ test.for([
   expect(agent.statuses).toEqual([expect.stringMatching(/^success/)]);
 });
 
+test.for([
+  ["2.0.0", []],
+  ["3.0.0", ["Git declares 2.0.0"]],
+] as const)(
+  "a dependent at %s is compared with the target's version in Git, which a window holds back",
+  async ([tag, expected]) => {
+    // The fake clock starts at 00:16:40.
+    const windows = [{ kind: "deny", schedule: "18 0 * * *", duration: "1h" }];
+    const agent = await runPreviewedParent(FILES, {}, { settings: { windows } });
+    await agent.clock.advance(18 * 60_000 - agent.clock.now());
+    await agent.push({ "apps/db/db.yaml": workload("db", "2.0.0") });
+    expect((await agent.preview(api(tag))).match(/Git declares \S+/g) ?? []).toEqual(expected);
+  },
+);
+
 test("renaming a child's folder names the dependents in other children", async () => {
   const agent = await runPreviewedParent(FILES);
   const renamed = { "apps/db/db.yaml": null, "apps/pg/db.yaml": FILES["apps/db/db.yaml"] };
