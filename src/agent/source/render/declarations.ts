@@ -43,10 +43,9 @@ import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import { kindKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { FieldLocations } from "./field-locations.ts";
-import type { RenderSource } from "./selection-options.ts";
 
 export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "allow">> {
-  readonly source: Pick<SourcePort, "readRepositoryTree">;
+  readonly source: Pick<SourcePort, "readRepositoryTree" | "findFile" | "readBytes">;
   readonly path: string;
   readonly defaultNamespace: string;
   /** The name of the stack's parent, if that declares it by a folder or a Stack document. */
@@ -245,7 +244,7 @@ export class DeclarationCache {
     commit: string,
     documents: readonly ParsedManifest[],
     buildPaths: readonly string[],
-    { children, defaultNamespace, source }: ChildOptions & { readonly source: RenderSource },
+    { children, defaultNamespace, source }: ChildOptions,
   ): Promise<void> {
     const objects = documents.flatMap(
       (each) => this.#readToolObject(each, children?.from, defaultNamespace) ?? [],
