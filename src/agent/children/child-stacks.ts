@@ -348,7 +348,9 @@ export class ChildStacks {
   }
 
   /**
-   * Makes a child's ancestors store their rollouts before the child begins its own.
+   * Makes a child's ancestors store their rollouts before the child begins its own. The record cannot
+   * carry this: only the child's plan shows whether a commit changes it, and waiting for the parent's
+   * pass would stop every child while the parent cannot plan.
    * @throws {ClusterError}
    */
   async recordAncestorRollouts(
