@@ -37,6 +37,9 @@ const UPDATES_MAX = 100;
 /** The number of commits whose last status is remembered. */
 const COMMITS_MAX = 20;
 
+/** How many of a parent's newest rollouts a new leader checks. Each costs a request to the forge. */
+const OVERTAKEN_MAX = 10;
+
 interface Context extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "errors"> {
   readonly rollouts: {
     readonly records: readonly RolloutRecord[];
@@ -108,12 +111,20 @@ export class CommitStatusPublisher {
   }
 
   /**
-   * Forgets what was posted, because another leader may have changed it. Also tracks the recorded
-   * revision, whose commit status that leader may have left as "pending".
+   * Forgets what was posted, because another leader may have changed it. Also tracks the commits that it
+   * may have left as "pending": the recorded one, one that a window holds, and a parent's overtaken ones.
    */
-  restore(recordedRevision: string): void {
+  restore(recordedRevision: string, stored?: StackStatus): void {
     for (const trackedCommit of this.#commits.values()) trackedCommit.postedStatus = "unknown";
-    if (recordedRevision !== "") this.#track(recordedRevision);
+    const records = stored?.children === undefined ? [] : this.#context.rollouts.records;
+    const commits = [
+      ...records
+        .slice(0, OVERTAKEN_MAX)
+        .flatMap((each) => (each.outcome === "superseded" ? each.commit : [])),
+      recordedRevision,
+      stored?.window === undefined ? "" : stored.tip,
+    ];
+    for (const commit of commits) if (commit !== "") this.#track(commit);
   }
 
   /** Waits until everything is sent, has failed or is due later. */

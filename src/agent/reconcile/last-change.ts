@@ -70,7 +70,7 @@ export class LastChange {
     // A rejected declaration belongs to no child, so it counts as part of the parent.
     const unread =
       isComplete === false ? [rejected, await this.#listOwnFiles(desired.revision)] : [];
-    const digest = this.#digest([setup.config.mode, source.loader.digestContent(desired), unread]);
+    const digest = this.#digest([source.loader.digestContent(desired), unread]);
     if (digest !== this.#own?.digest) {
       this.#own = state.allowsWrites ? { commit: desired.revision, digest } : undefined;
     }
@@ -94,7 +94,10 @@ export class LastChange {
   }
 
   #digest(content: readonly unknown[]): string {
-    return this.#deps.setup.ports.digest(JSON.stringify(content)).slice(-16);
+    const { config, ports } = this.#deps.setup;
+    // These settings decide whether the same objects roll out.
+    const settings = [config.mode, config.dependsOn, config.gates.healthChecks];
+    return ports.digest(JSON.stringify([settings, content])).slice(-16);
   }
 
   get #parentCommit(): string | undefined {

@@ -388,7 +388,7 @@ export class Reconciler {
     if (this.elector.isLeader) this.reports.restore(content.queue);
     this.pullRequests.restore(live && content.offers);
     this.notifier.restore(content, status);
-    this.commitStatuses.restore(content.revision);
+    this.commitStatuses.restore(content.revision, status);
     this.promoter.restore(status?.promotion);
     this.#secretCollector.restore(
       (status?.drift.length ?? 0) + this.pullRequests.pullRequestState.proposals.length > 0 ||

@@ -177,6 +177,23 @@ test("a grandchild's release is pending while its parent's window holds it", asy
   expect(prod.finalStatesOf(commit)).toEqual(["success"]);
 });
 
+test.each([
+  ["a child", { source: { path: "apps/web" } }, "web"],
+  [
+    "a child with children",
+    { source: { path: "team" }, children: { folders: ["/units/*"] } },
+    "team",
+  ],
+])("a commit that only adds a failing health check to %s fails", async (_, spec, name) => {
+  const path = `clusters/prod/${name}.yaml`;
+  const prod = await runProd({ ...TEAM, [path]: stackDocument(name, spec) });
+  const gates = { progressDeadline: "5s", healthChecks: [{ kind: "ConfigMap", name: "missing" }] };
+  const commit = await prod.push({ [path]: stackDocument(name, { ...spec, gates }) });
+  await prod.clock.advance(20_000);
+  expect(prod.statusOf(name)?.healthChecks).toHaveLength(1);
+  expect(prod.finalStatesOf(commit)).toEqual(["failure"]);
+});
+
 test("a rejected declaration fails no release of another child", async () => {
   const prod = await runProd();
   const declaration = stackDocument("prod", { source: { path: "other" } });
@@ -260,6 +277,15 @@ test.each([
   },
 );
 
+test("a commit that a later one has overtaken does not stay pending after a restart", async () => {
+  const prod = await runProd();
+  const commit = await prod.push({ "apps/web/job.yaml": JOB });
+  await prod.push(release("mail", "2"));
+  await prod.restart();
+  await prod.endJob("Complete");
+  expect(prod.finalStatesOf(commit)).toEqual(["superseded"]);
+});
+
 test("a pending commit is superseded by one that changes the same child", async () => {
   const prod = await runProd();
   const first = await prod.push({ "apps/web/job.yaml": JOB });
@@ -267,12 +293,17 @@ test("a pending commit is superseded by one that changes the same child", async 
   expect(prod.statusesOf(first).at(-1)).toBe(`superseded superseded by ${second.slice(0, 7)}`);
 });
 
-test("the first of two commits that a window holds is superseded by the second", async () => {
-  // The fake clock starts at 00:16:40.
-  const windows = [{ kind: "deny", schedule: "20 0 * * *", duration: "1h" }];
-  const prod = await runProd({}, { windows });
-  await prod.clock.advance(20 * 60_000 - prod.clock.now());
-  const first = await prod.push(release("web", "2"));
-  const second = await prod.push(release("web", "3"));
-  expect(prod.statusesOf(first).at(-1)).toBe(`superseded superseded by ${second.slice(0, 7)}`);
-});
+test.each(["push", "restart"] as const)(
+  "the first of two commits that a window holds is superseded by the second, seen at a %s",
+  async (deliver) => {
+    // The fake clock starts at 00:16:40.
+    const windows = [{ kind: "deny", schedule: "20 0 * * *", duration: "1h" }];
+    const prod = await runProd({}, { windows });
+    await prod.clock.advance(20 * 60_000 - prod.clock.now());
+    const first = await prod.push(release("web", "2"));
+    await prod[deliver](release("web", "3"));
+    await prod.clock.advance(10_000);
+    const second = prod.statusOf("prod")?.tip ?? "";
+    expect(prod.statusesOf(first).at(-1)).toBe(`superseded superseded by ${second.slice(0, 7)}`);
+  },
+);
