@@ -107,7 +107,19 @@ export class WriteLaws implements WorldObserver {
     const running = this.applied.get(key) ?? this.applied.get(keyOfObject(member, "main")) ?? 0;
     if (release.number < running) return ["Backwards", `after r${running}, without a rollback`];
     if (this.#begun.get(member)?.has(release) === true) return undefined;
+    if (this.#hasUnusedOverride(member, release)) return undefined;
     return ["Held commit", "although a window, a suspension or an invalid parent has held it"];
+  }
+
+  /** A commit that did not change a member has its first rollout there when a rollback ends. */
+  #hasUnusedOverride(member: Member, release: Release): boolean {
+    const hasCommit = this.#world.git.commits.some(
+      ({ index, overrides, releases }) =>
+        (overrides === "prod" || overrides === member) &&
+        releases[member] === release &&
+        release.number < index,
+    );
+    return hasCommit && this.#onCall.rollbacksOf(member, 0).length > 0;
   }
 
   /** A rollback's rollout may go on after the rollback has ended, until another one replaces it. */
