@@ -126,7 +126,6 @@ export class StateLaws implements WorldObserver {
     // The gate between `api` and `db` may hold a create.
     const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
     if (live === undefined ? !isMissing : !isEdited(live)) return;
-    if (git.isDown && this.#isRolledBackAcrossRename(member)) return;
     if (git.isDown && this.#awaitsDroppedRevision(member)) return;
     // Only a valid tip of the parent can confirm that an object has moved from a child's former name.
     const owner = ownerOf(live);
@@ -175,7 +174,7 @@ export class StateLaws implements WorldObserver {
     if (rollback !== undefined) {
       if (!git.isDown) return ["Rollback", rollback.to];
       const isStored =
-        rollback.stepsBack <= settings.revisions && !this.#isRolledBackAcrossRename(member);
+        rollback.stepsBack <= settings.revisions;
       return isStored ? ["Rollback without Git", rollback.to] : undefined;
     }
     const isReadable = failingSinceMs === undefined && !git.isDown;
@@ -197,14 +196,6 @@ export class StateLaws implements WorldObserver {
       orders.some(({ stepsBack }) => stepsBack > settings.revisions) &&
       agent.statuses().some(({ name, notEnforcing }) => memberOf(name) === member && notEnforcing)
     );
-  }
-
-  /** Such a rollback needs Git, because the revisions of a former name are deleted with it. */
-  #isRolledBackAcrossRename(member: Member): boolean {
-    const { fetched } = this.#world.git;
-    return this.#onCall
-      .rollbacksOf(member)
-      .some(({ to }) => to.names[member] !== fetched?.names[member]);
   }
 
   #suspect(law: string, text: string, limitMs: number): void {
