@@ -14,6 +14,8 @@ import {
   isNewCommit,
   nextRecord,
   type ParentRecord,
+  type ParentTarget,
+  targetForChildren,
 } from "./parent-record.ts";
 import type { RunningStack } from "./running-stack.ts";
 import { findWindowOverrides } from "./window-overrides.ts";
@@ -59,13 +61,13 @@ export class ParentFeed {
 
   /** Whether the record is that of the parent's tip, or of its pin. */
   get isAtTip(): boolean {
-    const { commit, state } = this.#family.running(this.#name)?.source.target ?? {};
+    const { commit, state } = this.#target ?? {};
     return state === "reached" && commit === this.#record.commit;
   }
 
   /** Whether the parent may have a tip that it has not published. False while it is pinned. */
   get isBehind(): boolean {
-    const target = this.#family.running(this.#name)?.source.target;
+    const target = this.#target;
     if (target?.kind === "pinned") return false;
     const { commit, rejectedTip } = this.#record;
     return !target?.commit || ![commit, rejectedTip].includes(target.commit);
@@ -127,7 +129,7 @@ export class ParentFeed {
         // The parent's own pass reports API errors.
         if (!(error instanceof ClusterError)) throw error;
       });
-      const hold = this.isAtTip ? undefined : explainHold(parent.source.target);
+      const hold = this.isAtTip ? undefined : explainHold(targetForChildren(parent.source.target));
       this.#record = { ...this.#record, hold };
       request.answered.abort();
     };
@@ -135,7 +137,8 @@ export class ParentFeed {
 
   /** Call it after each activation of the parent. Calls must not overlap. */
   async publish(parent: RunningStack, { source }: StackSetup["ports"]): Promise<void> {
-    const { active, target } = parent.source;
+    const { active } = parent.source;
+    const target = targetForChildren(parent.source.target);
     const { commit } = target;
     const previous = this.#record;
     const isNew = isNewCommit(previous, target);
@@ -180,6 +183,11 @@ export class ParentFeed {
       if (this.#delayed !== delayed || this.#family.running(this.#name) !== parent) return;
       void this.#addDelayed(delayed, parent.source.tip || tip, source);
     });
+  }
+
+  get #target(): ParentTarget | undefined {
+    const parent = this.#family.running(this.#name);
+    return parent && targetForChildren(parent.source.target);
   }
 
   async #addDelayed(delayed: Set<string>, tip: string, source: SourcePort): Promise<void> {

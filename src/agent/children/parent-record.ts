@@ -73,7 +73,17 @@ export interface WindowOverrides {
     | undefined;
 }
 
-type ParentTarget = Pick<Target<unknown>, "kind" | "commit" | "state" | "tip" | "pin">;
+export type ParentTarget = Pick<Target<unknown>, "kind" | "commit" | "state" | "tip" | "pin">;
+
+/** An invalid tip holds the children that it changes, even if a window holds an earlier commit. */
+export function targetForChildren(target: Target<unknown>): ParentTarget {
+  const { tip } = target;
+  const isRejected =
+    target.kind === "pinned" && target.cause === "window" && tip.state === "invalid";
+  return isRejected
+    ? { ...target, kind: "last-good", commit: tip.commit, state: "failed" }
+    : target;
+}
 
 /** A parent after an activation. */
 interface ParentFacts extends Pick<ParentRecord, "declarations" | "staysAt"> {
@@ -169,10 +179,18 @@ export function commitFor(record: ParentRecord, child: string, tip: string): str
 
 export function pinFor({ pin, released }: ParentRecord, child: string): PinForChildren {
   if (!released.has(child)) return pin;
+  const { commit } = released.get(child) ?? {};
   // The child's declaration is from another commit, so a change of it is a change in Git.
-  const declared = [...(pin.origin?.declared ?? []), released.get(child)?.commit];
+  const declared = [...(pin.origin?.declared ?? []), commit];
   const origin = pin.origin && { ...pin.origin, declared };
-  return { isReleased: true, origin, isSourceUnread: pin.isSourceUnread };
+  // A child cannot follow a tip that removes it, so the parent's window holds it again.
+  const window = commit !== pin.window?.commit && pin.window;
+  return {
+    isReleased: true,
+    origin,
+    isSourceUnread: pin.isSourceUnread,
+    ...(window && { window }),
+  };
 }
 
 /** Returns whether a child needs a pass for the change of its pin between two records. */

@@ -76,6 +76,21 @@ test("a trailer releases one child, through later commits, restarts and the open
   expect(agent.takeWrites()).toHaveLength(2);
 });
 
+test("an invalid tip behind a window takes the children that it changes out of sync", async () => {
+  const agent = await runFrozen(app("api", "1"));
+  await agent.push({ ...app("web", "2"), "clusters/prod/bad.yaml": "kind: ConfigMap" });
+  expect(["api", "web"].map((name) => agent.statusOf(name)?.inSync)).toEqual([true, false]);
+  await agent.push({ "clusters/prod/bad.yaml": configMapText("bad", "1") }, overriding("web"));
+  expect([agent.values(), agent.statusOf("web")?.inSync]).toEqual([["1", "2"], true]);
+});
+
+test("a released child is not in sync while the window holds its removal", async () => {
+  const agent = await runFrozen();
+  await agent.push(app("web", "fix"), overriding("web"));
+  await agent.push({ "apps/web/a.yaml": null });
+  expect(agent.statusOf("web")).toMatchObject({ inSync: false, window: { inheritedFrom: "prod" } });
+});
+
 test("a released child is not written again when the window opens", async () => {
   const agent = await runFrozen();
   await agent.push(app("web", "fix"), overriding("web"));
