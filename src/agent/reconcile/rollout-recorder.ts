@@ -275,7 +275,11 @@ export class RolloutRecorder {
     const [newest] = this.records;
     if (this.#rollbackNeedsRecord(origin) || this.#joinsOverride(origin)) return true;
     if (isRolloutOf(newest, origin)) return false;
-    if (findChildRollouts(childRollouts, origin, newest).length > 0) return true;
+    // A last good revision may be older than the children, so it caused no rollout of another commit.
+    const candidates = childRollouts.filter(
+      ({ commit }) => source.target.kind !== "last-good" || commit === origin.commit,
+    );
+    if (findChildRollouts(candidates, origin, newest).length > 0) return true;
     if (newest === undefined || ["observe", "off"].includes(setup.config.mode)) return false;
     // A change of the stack's namespace or path gets a record, because a rollback cannot cross it.
     if (hasMoved(newest, origin.location)) return true;

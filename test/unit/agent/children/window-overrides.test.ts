@@ -91,6 +91,16 @@ test("a released child is not in sync while the window holds its removal", async
   expect(agent.statusOf("web")).toMatchObject({ inSync: false, window: { inheritedFrom: "prod" } });
 });
 
+test("a parent that restarts at an invalid tip records no rollout for a released child", async () => {
+  const agent = await runFrozen();
+  await agent.push({ ...app("mail", "1"), "NOTES.md": "" });
+  await agent.push({ ...app("mail", "2"), ...app("web", "fix") }, overriding("web"));
+  await agent.push({ "clusters/prod/bad.yaml": "kind: ConfigMap" });
+  await agent.openWindow();
+  await agent.restart();
+  expect(agent.stackOf("prod")?.rollouts.records).toHaveLength(1);
+});
+
 test("a released child is not written again when the window opens", async () => {
   const agent = await runFrozen();
   await agent.push(app("web", "fix"), overriding("web"));
