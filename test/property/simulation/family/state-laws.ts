@@ -173,8 +173,7 @@ export class StateLaws implements WorldObserver {
     if (other !== undefined || fetched === undefined) return undefined;
     if (rollback !== undefined) {
       if (!git.isDown) return ["Rollback", rollback.to];
-      const isStored =
-        rollback.stepsBack <= settings.revisions;
+      const isStored = rollback.stepsBack <= settings.revisions;
       return isStored ? ["Rollback without Git", rollback.to] : undefined;
     }
     const isReadable = failingSinceMs === undefined && !git.isDown;
