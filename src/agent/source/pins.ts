@@ -28,6 +28,7 @@ export interface PinDeps extends UpgradeHoldDeps {
     InheritingStateStore,
     | "allowsWrites"
     | "ancestorRollouts"
+    | "readAncestorHistories"
     | "current"
     | "read"
     | "readStatus"

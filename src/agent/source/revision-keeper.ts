@@ -10,7 +10,7 @@ import type { StoredRevision } from "../revisions/restoration.ts";
 import type { RevisionUse } from "../revisions/retention.ts";
 import type { RevisionStore } from "../revisions/store.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { StateStore } from "../state/store.ts";
+import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { EarlierManifests } from "./earlier-manifests.ts";
 import type { Inputs } from "./input-history.ts";
 import { type StackInputs, settingsOf } from "./inputs.ts";
@@ -20,7 +20,7 @@ import type { RevisionLoader } from "./revision-loader.ts";
 
 interface Deps {
   readonly store: RevisionStore<Inputs>;
-  readonly state: Pick<StateStore, "current">;
+  readonly state: Pick<InheritingStateStore, "current" | "readAncestorHistories">;
   readonly inputs: Pick<StackInputs, "readUsedCapabilities">;
   readonly loader: Pick<RevisionLoader, "digestContent" | "history">;
   readonly earlierManifests: Pick<EarlierManifests, "takeRendered">;
@@ -84,6 +84,7 @@ export class RevisionKeeper {
       running: { commit, content, ...(inputsId !== undefined && { inputs: inputsId }) },
       recordedCommit,
       rollback,
+      ancestorHistories: config.parent?.sharesCommit === true ? state.readAncestorHistories() : [],
       targetsMax: config.history.revisions,
     });
     const commits = new Map(

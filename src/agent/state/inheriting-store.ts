@@ -106,6 +106,12 @@ export class InheritingStateStore extends StateStore {
     );
   }
 
+  /** All rollouts of each ancestor, newest first. */
+  readAncestorHistories(): readonly (readonly RolloutRecord[])[] {
+    const { lineage = [] } = this.#setup.config.parent ?? {};
+    return lineage.map((name) => parseRollouts(this.#contentOf(name)?.rollouts));
+  }
+
   /**
    * Whether `apply.manual` stops all writes, because no sync of the stack or an ancestor is running. An
    * active rollback allows writes, as `lockstep sync` does.

@@ -3,6 +3,7 @@ import type { StoredRollback } from "../plan/inventory/stored-rollback.ts";
 import type { RolloutRecord } from "../report/documents/rollout-record.ts";
 import type { RevisionEntry } from "../revisions/entry.ts";
 import type { CommitWithInputs } from "./facts.ts";
+import { findRolloutBefore } from "./inheritance.ts";
 
 type Entry = Pick<RevisionEntry, "commit" | "inputsId" | "content">;
 
@@ -61,6 +62,7 @@ export function selectEntriesToKeep<Stored extends Entry>(
     /** The commit in the state ConfigMap. A restart returns to it until the running one is recorded. */
     readonly recordedCommit: string;
     readonly rollback: StoredRollback | undefined;
+    readonly ancestorHistories: readonly RolloutHistory["rollouts"][];
     readonly targetsMax: number;
   },
 ): readonly Stored[] {
@@ -68,6 +70,8 @@ export function selectEntriesToKeep<Stored extends Entry>(
   const wanted = [
     ...rollouts.slice(0, 1),
     ...listGood(rollouts, { from: running, comparesContent }).slice(0, facts.targetsMax),
+    // An ancestor's last good commit is older than this stack's own while another child fails.
+    ...facts.ancestorHistories.flatMap((each) => findRolloutAtLastGood(each, rollouts) ?? []),
     // A new commit is compared with this one, to see whether it ends the rollback.
     ...(rollback ? [{ commit: rollback.from, inputs: rollback.fromInputs }] : []),
   ];
@@ -76,4 +80,15 @@ export function selectEntriesToKeep<Stored extends Entry>(
     kept.add(findRecordedEntry(entries, recordedCommit, facts));
   }
   return entries.filter((each) => kept.has(each));
+}
+
+/** The rollout to which a stack returns if its ancestor is rolled back. */
+function findRolloutAtLastGood(
+  ancestorRollouts: RolloutHistory["rollouts"],
+  rollouts: RolloutHistory["rollouts"],
+): RolloutRecord | undefined {
+  const [from] = ancestorRollouts;
+  const [target] = from === undefined ? [] : listGood(ancestorRollouts, { from });
+  const undone = target && ancestorRollouts.slice(0, ancestorRollouts.indexOf(target));
+  return undone && findRolloutBefore(undone, rollouts);
 }

@@ -2,6 +2,7 @@ import { gunzipSync } from "node:zlib";
 import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { AGENT_NAMESPACE, releaseNumberOf } from "./cluster.ts";
 import { MEMBERS, memberOf } from "./history.ts";
@@ -37,13 +38,19 @@ export class StoreLaws implements WorldObserver {
         this.#world.report("Accumulation", `${key} outlives its stack`);
       }
     }
+    // A child then keeps its revision of the parent's last good commit too.
+    const history = parseRollouts(textAt(cluster.states().get("prod"), "data", "rollouts"));
+    const hasParentSkipped = history.some(
+      ({ outcome, trigger }) => outcome !== "succeeded" || trigger === "rollback",
+    );
     for (const member of MEMBERS) {
       const commits = this.#storedCommitsOf(git.tip.names[member]);
       // A child may list the running content under two commits, which share all their parts.
       const contents = commits.map((id) =>
         member === "prod" ? id : git.find(id)?.releases[member],
       );
-      if (Math.max(new Set(contents).size, commits.length - 1) > 1 + settings.revisions) {
+      const countMax = 1 + settings.revisions + Number(member !== "prod" && hasParentSkipped);
+      if (Math.max(new Set(contents).size, commits.length - 1) > countMax) {
         const ids = commits.map((id) => id.slice(0, 3));
         this.#world.report("Accumulation", `${member} stores ${ids.join(", ")}`);
       }

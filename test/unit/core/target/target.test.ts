@@ -198,7 +198,13 @@ describe("stored revisions", () => {
   const entries = commits.map((commit) => ({ commit, content: commit.toUpperCase() }));
 
   function keep(changes) {
-    const facts = { comparesContent: true, recordedCommit: "f", targetsMax: 2, ...changes };
+    const facts = {
+      comparesContent: true,
+      recordedCommit: "f",
+      targetsMax: 2,
+      ancestorHistories: [],
+      ...changes,
+    };
     const history = { rollouts: rolloutsOf(...commits), running: entries[0], ...facts };
     return selectEntriesToKeep(entries, history)
       .map(({ commit }) => commit)
@@ -209,6 +215,14 @@ describe("stored revisions", () => {
     expect(keep({})).toBe("fed");
     expect(keep({ recordedCommit: "a" })).toBe("feda");
     expect(keep({ rollback: { from: "b" } })).toBe("fedb");
+  });
+
+  test("a child keeps what it ran at its parent's last good commit", () => {
+    const parent = rolloutsOf(...commits).map((each) =>
+      each.commit > "b" ? { ...each, outcome: "failed" } : each,
+    );
+    expect(keep({ ancestorHistories: [parent] })).toBe("fedb");
+    expect(keep({ ancestorHistories: [rolloutsOf(...commits)] })).toBe("fed");
   });
 
   test("the recorded commit is run neither with replaced inputs nor from a partial entry", () => {
