@@ -9,7 +9,7 @@ import {
 } from "../../core/config/children/tree.ts";
 import { projectId } from "../../core/config/tools/argocd/project.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
-import { Memos } from "../../core/model/base/memoize.ts";
+import { Memos, memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { Slots } from "../../core/model/base/slots.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
@@ -51,6 +51,8 @@ export class ChildStacks {
   readonly #findRunningStack: (name: string) => RunningStack | undefined;
   readonly #feeds = new Map<string, ParentFeed>();
   readonly #memos = new Memos();
+  /** A parent summarizes all its children whenever one of them changes. */
+  readonly #stateOfStatus = memoize((status: StackStatus) => childStateOf(status.name, status));
   #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
   /**
    * Each child's state when its parent last summarized it, or was last requeued for it. A change
@@ -457,7 +459,8 @@ export class ChildStacks {
     const { window } = pinFor(this.#lookup.recordOf(parent?.name ?? ""), name);
     // A held child gets no new tip, so nothing else shows that its status is outdated.
     const predatesWindow = child?.status.inSync === true && window?.stacks.has(name) === true;
-    const state = childStateOf(name, predatesWindow ? undefined : child && currentStatusOf(child));
+    const status = predatesWindow ? undefined : child && currentStatusOf(child);
+    const state = status ? this.#stateOfStatus(status) : childStateOf(name, undefined);
     const isStopped = child === undefined && !this.#lookup.isInTransition(name);
     return isStopped ? { ...state, isProgressing: false } : state;
   }

@@ -16,7 +16,7 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { OwnedLists } from "../cache/owned-lists.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
-import { digestContent } from "../source/revision-content.ts";
+import type { SourceTracker } from "../source/tracker.ts";
 import type { StackDependencies } from "../stacks/dependencies.ts";
 import { readWithRolloutStatus } from "./planning/cluster-queries.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
@@ -45,6 +45,7 @@ interface Deps {
   readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned">;
   readonly dependencies: Pick<StackDependencies, "findWaitFor">;
   readonly requests: SlowRequests;
+  readonly source: Pick<SourceTracker, "loader">;
 }
 
 /**
@@ -74,7 +75,7 @@ export class HealthChecks {
   }
 
   async update({ plan, snapshot }: PlannedPass, isSinglePass: boolean): Promise<void> {
-    const { desired, digest, memos } = snapshot;
+    const { desired } = snapshot;
     const { config, ports, rules } = this.#deps.setup;
     if (config.gates.healthChecks === undefined || this.#passedDesiredState === desired) return;
     if (!plan.objects.every(({ phase }) => FINAL_PHASES.has(phase))) {
@@ -84,7 +85,7 @@ export class HealthChecks {
     }
     const nowMs = ports.clock.now();
     // Commits that change none of the objects must not keep extending the deadline.
-    const content = memos.call(digestContent, desired.manifests, digest);
+    const content = this.#deps.source.loader.digestContent(desired);
     if (this.#deadlineStart?.content !== content) this.#deadlineStart = { content, atMs: nowMs };
     const isPastDeadline = nowMs >= this.#deadlineStart.atMs + rules.progressDeadlineMs;
     const unmet = await this.#refreshUnmet(desired, isSinglePass);

@@ -6,16 +6,27 @@ import { fillPattern } from "../../core/manifests/inputs/generated/generated-tex
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
+import { memoize, memoizeScan } from "../../core/model/base/memoize.ts";
 import { canonicalText } from "../../core/model/object/json.ts";
 import { annotationOf } from "../../core/model/object/live-object.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { Checkout } from "./checkout.ts";
 
-/** A digest of the manifests, which a rollout's record stores as `content`. */
-export function digestContent(manifests: readonly Manifest[], digest: Digest): string {
-  return digest(manifests.map((each) => each.digest ?? JSON.stringify(each.body)).join()).slice(
-    -16,
-  );
+/** From this many objects on, their text is kept, so that a commit serializes only what it changes. */
+const KEPT_TEXT_COUNT_MIN = 500;
+
+/** Returns the function that digests manifests. A rollout's record stores its result as `content`. */
+export function createContentDigest(digest: Digest): (manifests: readonly Manifest[]) => string {
+  const describeSlices = memoizeScan((slice: readonly Manifest[]) => [describeManifests(slice)]);
+  return memoize((manifests: readonly Manifest[]) => {
+    const isSmall = manifests.length < KEPT_TEXT_COUNT_MIN;
+    const text = isSmall ? describeManifests(manifests) : describeSlices(manifests).join();
+    return digest(text).slice(-16);
+  });
+}
+
+function describeManifests(manifests: readonly Manifest[]): string {
+  return manifests.map((each) => each.digest ?? JSON.stringify(each.body)).join();
 }
 
 /**

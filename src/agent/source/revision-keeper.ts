@@ -1,6 +1,6 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
-import { haveSameItems } from "../../core/model/base/memoize.ts";
+import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
 import { compareText } from "../../core/model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
@@ -31,6 +31,8 @@ interface Deps {
 export class RevisionKeeper {
   readonly #setup: StackSetup;
   readonly #deps: Deps;
+  /** Each commit needs the keys of nearly all objects, and waits for them. */
+  readonly #keyOf = memoize(objectKey);
   /** What the last save depended on. */
   #savedKey: readonly unknown[] = [];
   /** Whether the last save left unused parts behind. */
@@ -88,7 +90,7 @@ export class RevisionKeeper {
       targetsMax: config.history.revisions,
     });
     const commits = new Map(
-      carriedOver.map((each) => [objectKey(each.ref.id), each.appliedRevision]),
+      carriedOver.map((each) => [this.#keyOf(each.ref.id), each.appliedRevision]),
     );
     await store.save(stored, {
       appliedAt: (each) => commits.get(each) ?? commit,

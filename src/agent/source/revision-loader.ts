@@ -2,7 +2,6 @@ import { dequal } from "dequal";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
-import { memoize } from "../../core/model/base/memoize.ts";
 import { withEditedValues } from "../../core/plan/desired/live-release.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import { describeValidationError } from "../../core/report/messages/errors.ts";
@@ -21,7 +20,7 @@ import { findFallbackInputs, mayRunLastGood } from "./fallback.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
 import { type LoadedRevision, type LoadResult, locationOf } from "./revision.ts";
-import { digestContent } from "./revision-content.ts";
+import { createContentDigest } from "./revision-content.ts";
 import type { Restored, RevisionRestorer } from "./revision-restorer.ts";
 
 interface Deps {
@@ -39,15 +38,14 @@ interface Deps {
 export class RevisionLoader {
   readonly #setup: StackSetup;
   readonly #deps: Deps;
-  readonly #digestContent = memoize((manifests: readonly Manifest[]) =>
-    digestContent(manifests, this.#setup.ports.digest),
-  );
+  readonly #digestContent: (manifests: readonly Manifest[]) => string;
   /** Once this process has rendered the tip, its cache of files is cheaper than the store. */
   hasRenderedTip = false;
 
   constructor(setup: StackSetup, deps: Deps) {
     this.#setup = setup;
     this.#deps = deps;
+    this.#digestContent = createContentDigest(setup.ports.digest);
   }
 
   get history(): RolloutHistory {

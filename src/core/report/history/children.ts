@@ -232,17 +232,16 @@ function assessChild({ name, status, records: [newest] }: ChildRollout): Rollout
   if (notAppliedReason !== undefined) {
     return { isDone: false, cause: `stack ${name}: ${notAppliedReason}`, held: [] };
   }
-  const state = childStateOf(name, status);
   // A rollout for changed inputs, such as a new chart version in a range, does not come from the parent's
   // commit.
   if (newest === undefined || newest.outcome === "succeeded" || newest.trigger === "inputs") {
-    return assessUnchanged(state, status);
+    return assessUnchanged(childStateOf(name, status), status);
   }
   const { outcome, cause, held = [] } = newest;
+  if (outcome !== "failed") return { isDone: false, held: [] };
   // Until the child has assessed the new commit, a recorded failure may belong to the previous one.
-  if (outcome !== "failed" || state.isProgressing || state.isRolledOut) {
-    return { isDone: false, held: [] };
-  }
+  const { isProgressing, isRolledOut } = childStateOf(name, status);
+  if (isProgressing || isRolledOut) return { isDone: false, held: [] };
   return { isDone: false, cause: `stack ${name}: ${cause}`, held };
 }
 
