@@ -1,5 +1,5 @@
 import { hasFloatingVersion } from "../../core/manifests/render/published-chart.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { Slots } from "../../core/model/base/slots.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
@@ -242,11 +242,9 @@ async function passWithSlot(
   // Run no pass after a stop: a parent would record its stopping children as not in sync.
   if (signal.aborted) return undefined;
   if (slots === undefined) return stack.pass();
-  // Read the state first, so that the stacks that start together share the requests.
-  await stack.restore().catch((error: unknown) => {
-    // The pass reports API errors.
-    if (!(error instanceof ClusterError)) throw error;
-  });
+  // Read the state first, so that the stacks that start together share the requests. The pass
+  // reports API errors.
+  await stack.restore().catch(tolerate(ClusterError));
   return slots.run(async () => (signal.aborted ? undefined : stack.pass()));
 }
 

@@ -1,6 +1,6 @@
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { RenderError } from "../../core/manifests/render/error.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
+import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { withLiveEdits } from "../../core/plan/desired/live-release.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
@@ -301,9 +301,7 @@ export class ReleaseRenderer {
     if (nextRelease.lookups?.responses.length !== 0) return nextRelease;
     await this.#deps
       .readManifests(commit, { ...inputs, release: async () => nextRelease })
-      .catch((error: unknown) => {
-        if (!(error instanceof SourceError)) throw error;
-      });
+      .catch(tolerate(SourceError));
     return nextRelease;
   }
 
