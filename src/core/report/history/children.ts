@@ -112,11 +112,15 @@ export function listDescendants(children: readonly ChildRollout[]): readonly Chi
   return children.flatMap((each) => [each, ...listDescendants(each.children)]);
 }
 
-/** Whether one of `commits` changes a stack's own objects, or may. Only a parent's status can rule that out. */
+/**
+ * Whether one of `commits` changes a stack's own objects, or may. Only a parent's status can rule that out.
+ * An unmet health check counts against every commit, because it may name an object of any child.
+ */
 export function changesOwnObjects(
-  { lastOwnChange }: StackStatus,
+  { healthChecks = [], lastOwnChange }: StackStatus,
   commits: readonly string[],
 ): boolean {
+  if (healthChecks.length > 0) return true;
   return lastOwnChange === undefined || commits.includes(lastOwnChange.commit);
 }
 

@@ -307,3 +307,13 @@ test.each(["push", "restart"] as const)(
     expect(prod.statusesOf(first).at(-1)).toBe(`superseded superseded by ${second.slice(0, 7)}`);
   },
 );
+
+test("a parent's unmet health check fails the release of a child, whose objects it may name", async () => {
+  const healthChecks = [{ kind: "ConfigMap", namespace: "web", name: "x" }];
+  const prod = await runProd({}, { gates: { progressDeadline: "5s", healthChecks } });
+  await prod.push({ "apps/web/x.yaml": configMapText("renamed", "1") });
+  const commit = await prod.push({ "apps/web/x.yaml": configMapText("renamed", "2") });
+  await prod.clock.advance(20_000);
+  expect(prod.statusOf("prod")?.healthChecks).toHaveLength(1);
+  expect(prod.finalStatesOf(commit).at(-1)).toBe("failure");
+});
