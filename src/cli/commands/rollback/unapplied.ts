@@ -11,7 +11,7 @@ import type { StackStatus } from "../../../core/report/documents/status-document
  */
 export async function readUnappliedCommit(
   setup: StackSetup,
-  { undone: [newest] }: RollbackDocument,
+  { undone: [newest] }: Pick<RollbackDocument, "undone">,
   statuses: readonly StackStatus[],
 ): Promise<Pick<RollbackDocument, "unappliedCommit">> {
   const [own] = statuses;
