@@ -20,7 +20,7 @@ import { Promoter } from "../publish/promoter.ts";
 import { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import { ReportPublisher } from "../publish/reports.ts";
 import { StackErrors } from "../runtime/errors.ts";
-import type { StackSetup } from "../runtime/setup.ts";
+import { closePorts, type StackSetup } from "../runtime/setup.ts";
 import { SlowRequests } from "../runtime/slow-requests.ts";
 import { Watchdog } from "../runtime/watchdog.ts";
 import { WorkQueue } from "../runtime/work-queue.ts";
@@ -421,17 +421,7 @@ export class Reconciler {
     for (const part of [this.recorder, this.reports, this.pullRequests, this.commitStatuses]) {
       part.stop();
     }
-    const resources = [
-      ports.source,
-      ports.reportBranch,
-      ...(ports.receivers ?? []),
-      ports.proposals?.forge,
-      ports.proposals?.branch,
-      ports.pullRequests,
-      this.otherStacks,
-      ports.promotion,
-    ];
-    await Promise.all(resources.map(async (each) => each?.close()));
+    await Promise.all([closePorts(ports), this.otherStacks.close()]);
   }
 
   async #pass({ isPreview = false, isSinglePass = false }: PassOptions): Promise<PassResult> {

@@ -68,6 +68,14 @@ export interface StackPorts {
   readonly receivers?: readonly NotificationPort[];
 }
 
+/** Closes the connections that belong to one stack. */
+export async function closePorts(ports: StackPorts): Promise<void> {
+  const { proposals, receivers = [] } = ports;
+  const branches = [ports.reportBranch, proposals?.branch, ports.pullRequests, ports.promotion];
+  const resources = [ports.source, proposals?.forge, ...branches, ...receivers];
+  await Promise.all(resources.map(async (each) => each?.close()));
+}
+
 /** The ids that follow from a stack's name and its earlier names. */
 interface StackIds
   extends Pick<StackRules, "applySetId" | "earlierApplySetIds">,
