@@ -78,7 +78,7 @@ export class RevisionLoader {
           ? findRolloutBefore(undone, this.history.rollouts)
           : undefined;
         const restored = rollout && (await this.#restore(rollout, { commit, isRollback }));
-        return restored && { ...restored.revision, inputs };
+        return restored && { ...restored.revision, inputs, isSubstitute: true };
       },
     );
   }

@@ -13,6 +13,8 @@ export interface LoadedRevision extends RenderedInputs, Pick<RevisionEntry, "com
   readonly secrets: readonly string[];
   /** Set if the revision was read from the store instead of being rendered. */
   readonly stored?: StoredRevision<Inputs> | undefined;
+  /** Set if the commit could not be read, and this is what the child ran when its parent was at it. */
+  readonly isSubstitute?: true;
 }
 
 export type LoadResult =

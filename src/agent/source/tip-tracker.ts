@@ -1,7 +1,7 @@
 import { needsDefaultBranch } from "../../core/config/children/default-branch.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
-import type { Tip } from "../../core/target/facts.ts";
+import type { PinForChildren, Tip } from "../../core/target/facts.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -22,6 +22,7 @@ const FIRST_RENDER_MS = 10_000;
 export interface TipDeps {
   readonly findTip: SourcePort["findTip"];
   readonly onTipMoved: () => void;
+  readonly parentPin: () => PinForChildren | undefined;
   readonly errors: StackErrors;
   readonly requests: Pick<SlowRequests, "run" | "movesToBackground">;
   readonly queue: WorkQueue;
@@ -111,6 +112,8 @@ export class TipTracker {
     const isRendered =
       newest?.commit === commit &&
       newest.inputs === this.#deps.inputs.current &&
+      // A child that was held back did not run the commit's files, so a substitute ends with the rollback.
+      (!newest.isSubstitute || this.#deps.parentPin()?.rollback !== undefined) &&
       !this.#mustRenderAgain &&
       !toRecheck.includes(commit);
     return isRendered ? newest : undefined;

@@ -117,6 +117,26 @@ test("children are not in sync if a rollback ends before Git has been read", asy
   });
 });
 
+test("a child that missed the target of a rollback without Git gets its files afterwards", async () => {
+  const agent = await runParent({
+    ...webFilesWith("1"),
+    "apps/db/a.yaml": configMapText("a", "1"),
+  });
+  await agent.editState("web", { suspendedSince: new Date(agent.clock.now()).toISOString() });
+  await agent.push({ ...webFilesWith("2"), "apps/db/a.yaml": configMapText("a", "2") });
+  await agent.push({ "apps/db/a.yaml": configMapText("a", "3") });
+  requestRollback(agent.cluster, "prod", agent.clock.now());
+  await agent.clock.advance(20_000);
+  const repository = agent.repository("prod");
+  repository.error = new SourceError("unreachable", "down");
+  await agent.restart();
+  repository.error = undefined;
+  await agent.push({});
+  await agent.editState("prod", { rollback: "" });
+  await agent.editState("web", { suspendedSince: "" });
+  expect([liveValue(agent.cluster, "web/a"), agent.statusOf("web")?.inSync]).toEqual(["2", true]);
+});
+
 test("a chart child can be rolled back on its own, until its declaration changes", async () => {
   const agent = await runParentWithBadCommit();
   await agent.rollBack("db");
