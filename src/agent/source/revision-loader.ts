@@ -67,15 +67,15 @@ export class RevisionLoader {
     inputs: InputOptions,
     newest: LoadedRevision | undefined,
   ): Promise<LoadResult> {
-    const { rolledBackAt, undone } = this.#deps.parentPin() ?? {};
+    const { rolledBackAt, history } = this.#deps.parentPin() ?? {};
     const isRollback = rolledBackAt !== undefined;
     // A force-push may have removed the commit that the parent was rolled back to.
-    const followsParent = undone !== undefined && this.#setup.config.parent?.sharesCommit === true;
+    const followsParent = history !== undefined && this.#setup.config.parent?.sharesCommit === true;
     return orElse(
       this.#reuseOrRender(commit, inputs, { isRollback, known: newest?.stored }),
       async () => {
         const rollout = followsParent
-          ? findRolloutBefore(undone, this.history.rollouts)
+          ? findRolloutBefore(history, this.history.rollouts)
           : undefined;
         const restored = rollout && (await this.#restore(rollout, { commit, isRollback }));
         return restored && { ...restored.revision, inputs, isSubstitute: true };

@@ -32,6 +32,13 @@ export interface DeclarationsOrigin {
   readonly inputs: string | undefined;
 }
 
+/** A parent's rollouts, newest first, split at the target of a rollback. */
+export interface HistoryAtTarget {
+  readonly undone: readonly RolloutRecord[];
+  /** The target, and the rollouts before it. */
+  readonly kept: readonly RolloutRecord[];
+}
+
 /** What a parent passes on to its children about its pin. */
 export interface PinForChildren {
   /**
@@ -41,8 +48,8 @@ export interface PinForChildren {
   readonly rolledBackAt?: string | undefined;
   /** Absent once the rollback has ended, even if the parent is still at the rollback's target. */
   readonly rollback?: RollbackStatus | undefined;
-  /** With `rolledBackAt`: the rollouts that the rollback undoes, newest first. */
-  readonly undone?: readonly Pick<RolloutRecord, "commit" | "start">[] | undefined;
+  /** With `rolledBackAt`, unless the history no longer has the target. */
+  readonly history?: HistoryAtTarget | undefined;
   /** Set while a window holds a revision. `stacks` are those that it is known to change. */
   readonly window?: {
     readonly status: WindowHoldStatus;

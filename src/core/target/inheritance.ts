@@ -1,7 +1,7 @@
 import type { StoredRollback } from "../plan/inventory/stored-rollback.ts";
 import type { RollbackStatus } from "../report/documents/incident-status.ts";
 import type { RolloutRecord } from "../report/documents/rollout-record.ts";
-import type { ActivationFacts, PinForChildren, WindowDecision } from "./facts.ts";
+import type { ActivationFacts, HistoryAtTarget, PinForChildren, WindowDecision } from "./facts.ts";
 
 type Facts = ActivationFacts<{ readonly commit: string }>;
 
@@ -19,9 +19,9 @@ export function findPinForChildren(
   const rolledBack: PinForChildren | undefined =
     ownRollback ?? (isAtTip ? inheritRollback(facts, commit) : findEndedRollback(rollouts, commit));
   const windowHold = window?.kind === "held" ? windowHoldOf(window) : inheritWindow(facts);
-  const undone = rolledBack && (rolledBack.undone ?? findUndone(rollouts, commit));
+  const history = rolledBack && (rolledBack.history ?? splitAtTarget(rollouts, commit));
   return {
-    ...(rolledBack && { ...rolledBack, undone }),
+    ...(rolledBack && { ...rolledBack, history }),
     ...(windowHold && { window: windowHold }),
     overrodeWindow: window?.kind === "overridden",
     origin,
@@ -36,7 +36,7 @@ export function inheritRollback(
   { stack, parent, rollouts }: Pick<Facts, "stack" | "parent" | "rollouts">,
   commit: string | undefined,
 ): PinForChildren | undefined {
-  const { rolledBackAt, rollback, undone } = parent ?? {};
+  const { rolledBackAt, rollback, history } = parent ?? {};
   if (rolledBackAt === undefined || stack.parent === undefined) return undefined;
   const follows =
     stack.parent.sharesCommit ||
@@ -46,7 +46,7 @@ export function inheritRollback(
     );
   if (!follows) return undefined;
   const inheritedFrom = rollback?.inheritedFrom ?? stack.parent.name;
-  return { rolledBackAt, rollback: rollback && { ...rollback, inheritedFrom }, undone };
+  return { rolledBackAt, rollback: rollback && { ...rollback, inheritedFrom }, history };
 }
 
 /**
@@ -54,15 +54,16 @@ export function inheritRollback(
  * stays at the last commit that changed it, so that rollout may be of an earlier commit.
  */
 export function findRolloutBefore(
-  undone: NonNullable<PinForChildren["undone"]>,
+  { undone, kept }: HistoryAtTarget,
   rollouts: readonly RolloutRecord[],
 ): RolloutRecord | undefined {
-  const firstUndone = undone.at(-1);
-  return rollouts.find(
-    ({ commit, start }) =>
-      firstUndone === undefined ||
-      (start < firstUndone.start && !undone.some((each) => each.commit === commit)),
-  );
+  const [firstUndone, targetEnd = ""] = [undone.at(-1), kept[0]?.end];
+  return rollouts.find(({ commit, start }) => {
+    // The parent has no record of a commit that a child began while a newer one was being rendered.
+    if (start > targetEnd && !kept.some((each) => each.commit === commit)) return false;
+    if (firstUndone === undefined) return true;
+    return start < firstUndone.start && !undone.some((each) => each.commit === commit);
+  });
 }
 
 /**
@@ -78,16 +79,15 @@ function findEndedRollback(
 }
 
 /** `undefined` if the history no longer has the rollout of `commit`. */
-function findUndone(
+function splitAtTarget(
   rollouts: readonly RolloutRecord[],
   commit: string | undefined,
-): PinForChildren["undone"] {
+): HistoryAtTarget | undefined {
   // The newest records may be those of this rollback.
   const first = rollouts.findIndex((each) => each.commit !== commit || each.trigger !== "rollback");
   const earlier = rollouts.slice(Math.max(0, first));
   const index = earlier.findIndex((each) => each.commit === commit && each.outcome === "succeeded");
-  if (index < 0) return undefined;
-  return earlier.slice(0, index).map((each) => ({ commit: each.commit, start: each.start }));
+  return index < 0 ? undefined : { undone: earlier.slice(0, index), kept: earlier.slice(index) };
 }
 
 function inheritWindow({ stack, parent }: Facts): PinForChildren["window"] {

@@ -89,6 +89,8 @@ function findRolloutAtLastGood(
 ): RolloutRecord | undefined {
   const [from] = ancestorRollouts;
   const [target] = from === undefined ? [] : listGood(ancestorRollouts, { from });
-  const undone = target && ancestorRollouts.slice(0, ancestorRollouts.indexOf(target));
-  return undone && findRolloutBefore(undone, rollouts);
+  if (target === undefined) return undefined;
+  const index = ancestorRollouts.indexOf(target);
+  const [undone, kept] = [ancestorRollouts.slice(0, index), ancestorRollouts.slice(index)];
+  return findRolloutBefore({ undone, kept }, rollouts);
 }

@@ -2,9 +2,8 @@ import { gunzipSync } from "node:zlib";
 import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
-import { AGENT_NAMESPACE, releaseNumberOf } from "./cluster.ts";
+import { AGENT_NAMESPACE, releaseNumberOf, stateKeyOf } from "./cluster.ts";
 import { MEMBERS, memberOf } from "./history.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 
@@ -12,6 +11,8 @@ import type { FamilyWorld, WorldObserver } from "./world.ts";
 export class StoreLaws implements WorldObserver {
   readonly #world: FamilyWorld;
   readonly #applied: ReadonlyMap<ObjectKey, number>;
+  /** Whether a rollout of the parent was not good. A child may then keep its revision of an older one. */
+  #hasParentSkipped = false;
 
   /** @param applied `WriteLaws.applied`. This observer must come first, to see it before a write. */
   constructor(world: FamilyWorld, applied: ReadonlyMap<ObjectKey, number>) {
@@ -20,6 +21,8 @@ export class StoreLaws implements WorldObserver {
   }
 
   onAgentWrite(key: ObjectKey, _?: JsonObject, after?: JsonObject): void {
+    const history = key === stateKeyOf("prod") ? textAt(after, "data", "rollouts") : undefined;
+    this.#hasParentSkipped ||= /"(?:failed|superseded|rollback)"/.test(history ?? "");
     const member = after && memberOf(idOf(after).namespace);
     const number = releaseNumberOf(after);
     if (after === undefined || member === undefined || number === this.#applied.get(key)) return;
@@ -38,18 +41,13 @@ export class StoreLaws implements WorldObserver {
         this.#world.report("Accumulation", `${key} outlives its stack`);
       }
     }
-    // A child then keeps its revision of the parent's last good commit too.
-    const history = parseRollouts(textAt(cluster.states().get("prod"), "data", "rollouts"));
-    const hasParentSkipped = history.some(
-      ({ outcome, trigger }) => outcome !== "succeeded" || trigger === "rollback",
-    );
     for (const member of MEMBERS) {
       const commits = this.#storedCommitsOf(git.tip.names[member]);
       // A child may list the running content under two commits, which share all their parts.
       const contents = commits.map((id) =>
         member === "prod" ? id : git.find(id)?.releases[member],
       );
-      const countMax = 1 + settings.revisions + Number(member !== "prod" && hasParentSkipped);
+      const countMax = 1 + settings.revisions + Number(member !== "prod" && this.#hasParentSkipped);
       if (Math.max(new Set(contents).size, commits.length - 1) > countMax) {
         const ids = commits.map((id) => id.slice(0, 3));
         this.#world.report("Accumulation", `${member} stores ${ids.join(", ")}`);

@@ -164,6 +164,7 @@ function rolloutsOf(...commits) {
     content: commit.toUpperCase(),
     number: commits.length - index,
     start: `2026-01-0${commits.length - index}`,
+    end: `2026-01-0${commits.length - index}T01`,
     outcome: "succeeded",
     trigger: "commit",
   }));
@@ -171,7 +172,7 @@ function rolloutsOf(...commits) {
 
 test("a child of a rolled-back parent returns to its last rollout before the undone ones", () => {
   const rollback = { ...ROLLBACK, to: "b", since: "2026-02" };
-  const { undone } = choose({
+  const { history } = choose({
     rollback,
     pinned: { at: { commit: "b" }, revision: { commit: "b" } },
     rollouts: rolloutsOf("d", "c", "b", "a"),
@@ -179,18 +180,20 @@ test("a child of a rolled-back parent returns to its last rollout before the und
   const [d, , , a] = rolloutsOf("d", "c", "b", "a");
   // With several replicas, a child may record its rollout before its parent does.
   const earlyC = { commit: "c", start: "2026-01-02T23:59" };
-  expect(findRolloutBefore(undone, [d, earlyC, a])).toBe(a);
-  expect(findRolloutBefore(undone, [d])).toBeUndefined();
+  expect(findRolloutBefore(history, [d, earlyC, a])).toBe(a);
+  expect(findRolloutBefore(history, [d])).toBeUndefined();
+  const unrecorded = { commit: "between b and c", start: "2026-01-02T23:59" };
+  expect(findRolloutBefore(history, [d, unrecorded, a])).toBe(a);
 });
 
 test("a rollback does not undo its own rollout, even one that began in the second of the request", () => {
   const own = { commit: "b", trigger: "rollback", outcome: "in-progress" };
-  const { undone } = choose({
+  const { history } = choose({
     rollback: { ...ROLLBACK, to: "b", since: "2026-02-01T00:00:00Z" },
     pinned: { at: { commit: "b" }, revision: { commit: "b" } },
     rollouts: [{ ...own, start: "2026-02-01T00:00:00.100Z" }, ...rolloutsOf("c", "b", "a")],
   }).target.pin;
-  expect(undone.map(({ commit }) => commit)).toEqual(["c"]);
+  expect(history.undone.map(({ commit }) => commit)).toEqual(["c"]);
 });
 
 describe("stored revisions", () => {
