@@ -2,6 +2,8 @@ import { gunzipSync } from "node:zlib";
 import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { isGoodRollout } from "../../../../src/core/report/documents/rollout-record.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { AGENT_NAMESPACE, releaseNumberOf, stateKeyOf } from "./cluster.ts";
 import { MEMBERS, memberOf } from "./history.ts";
@@ -21,8 +23,12 @@ export class StoreLaws implements WorldObserver {
   }
 
   onAgentWrite(key: ObjectKey, _?: JsonObject, after?: JsonObject): void {
-    const history = key === stateKeyOf("prod") ? textAt(after, "data", "rollouts") : undefined;
-    this.#hasParentSkipped ||= /"(?:failed|superseded|rollback)"/.test(history ?? "");
+    if (key === stateKeyOf("prod")) {
+      this.#hasParentSkipped ||= parseRollouts(textAt(after, "data", "rollouts")).some(
+        (each) =>
+          each.outcome !== "in-progress" && (!isGoodRollout(each) || each.trigger === "rollback"),
+      );
+    }
     const member = after && memberOf(idOf(after).namespace);
     const number = releaseNumberOf(after);
     if (after === undefined || member === undefined || number === this.#applied.get(key)) return;

@@ -21,6 +21,7 @@ export class WriteLaws implements WorldObserver {
   readonly #begun = new Map(MEMBERS.map((member) => [member, new Set<Release>()]));
   /** When each member last got a release that no rollback asked for. */
   readonly #advancedAtMs = new Map<Member, number>();
+  #apiCreatedAtMs = 0;
 
   constructor(world: FamilyWorld, onCall: FamilyOnCall) {
     this.#world = world;
@@ -62,6 +63,8 @@ export class WriteLaws implements WorldObserver {
       this.#checkChange(member, key, number);
       if (after["kind"] === "Server") this.#checkGate(member, before, after);
     }
+    if (key === keyOfObject("api", "main") && before === undefined)
+      this.#apiCreatedAtMs = this.#world.clock.now();
   }
 
   #checkChange(member: Member, key: ObjectKey, number: number): void {
@@ -130,7 +133,12 @@ export class WriteLaws implements WorldObserver {
   }
 
   #checkGate(member: Member, before: JsonObject | undefined, after: JsonObject): void {
-    const { objects } = this.#world.cluster;
+    const {
+      clock,
+      cluster: { objects },
+    } = this.#world;
+    // `db` may have seen that a user deleted `api`, just before `api` was created again.
+    if (member === "db" && this.#apiCreatedAtMs > clock.now() - GRACE_MS) return;
     const other = objects.get(keyOfObject(member === "api" ? "db" : "api", "main"));
     const otherVersions = [majorVersionOf(other, "spec"), majorVersionOf(other, "status")];
     const [from = 0, to = 0] = [majorVersionOf(before, "spec"), majorVersionOf(after, "spec")];
