@@ -80,8 +80,9 @@ export class StateLaws implements WorldObserver {
       const live = this.#world.cluster.objects.get(key);
       const isInGit = name === "main" || hasExtra;
       if (!isInGit && stack !== undefined && ownerOf(live) !== stack) continue;
-      if (releaseNumberOf(live) !== (isInGit ? number : undefined))
+      if (releaseNumberOf(live) !== (isInGit ? number : undefined)) {
         return `${key} differs from Git`;
+      }
       if (live !== undefined && isEdited(live)) return `${key} is edited`;
       if (live !== undefined && !isRolledOut(live)) return `${key} is not rolled out`;
     }
@@ -92,11 +93,7 @@ export class StateLaws implements WorldObserver {
     const { fetched, failingSinceMs } = this.#world.git;
     const member = memberOf(name);
     if (member === undefined || fetched === undefined) return;
-    // Until the parent has rendered and compared a commit, a child cannot know that it is changed.
-    const { slowFile, isWindowOpen } = this.#world;
-    const isOwnRender =
-      slowFile?.startsWith(`${member}/`) === true && isWindowOpen && name === fetched.names[member];
-    if (member !== "prod" && slowFile !== undefined && !isOwnRender) return;
+    if (member !== "prod" && this.#awaitsParentRender(member, name)) return;
     const claim = `${where} says that ${name} is in sync`;
     // A child that runs may stay in sync with the last commit that its parent has fetched.
     if (failingSinceMs !== undefined && (member === "prod" || this.#world.isStartedWithoutGit)) {
@@ -109,6 +106,17 @@ export class StateLaws implements WorldObserver {
         : this.findDifference(each, fetched, member === "prod" ? undefined : name);
       if (cause !== undefined) this.#suspect("In sync", `${claim}, but ${cause}`, LIMIT_MS.status);
     }
+  }
+
+  /** Until the parent has rendered and compared a commit, a child cannot know that it is changed. */
+  #awaitsParentRender(member: Member, name: string): boolean {
+    const { git, isWindowOpen, slowFile } = this.#world;
+    if (slowFile === undefined) return false;
+    return !(
+      slowFile.startsWith(`${member}/`) &&
+      isWindowOpen &&
+      name === git.fetched?.names[member]
+    );
   }
 
   #checkOutageIsShown(parent: StackStatus | undefined): void {

@@ -13,8 +13,8 @@ import type { FamilyWorld, WorldObserver } from "./world.ts";
 export class StoreLaws implements WorldObserver {
   readonly #world: FamilyWorld;
   readonly #applied: ReadonlyMap<ObjectKey, number>;
-  /** Whether a rollout of the parent was not good. A child may then keep its revision of an older one. */
-  #hasParentSkipped = false;
+  /** Whether a rollout was not good. A child and its parent may then have different rollback targets. */
+  #hasBadRollout = false;
 
   /** @param applied `WriteLaws.applied`. This observer must come first, to see it before a write. */
   constructor(world: FamilyWorld, applied: ReadonlyMap<ObjectKey, number>) {
@@ -23,8 +23,8 @@ export class StoreLaws implements WorldObserver {
   }
 
   onAgentWrite(key: ObjectKey, _?: JsonObject, after?: JsonObject): void {
-    if (key === stateKeyOf("prod")) {
-      this.#hasParentSkipped ||= parseRollouts(textAt(after, "data", "rollouts")).some(
+    if (key.startsWith(stateKeyOf(""))) {
+      this.#hasBadRollout ||= parseRollouts(textAt(after, "data", "rollouts")).some(
         (each) =>
           each.outcome !== "in-progress" && (!isGoodRollout(each) || each.trigger === "rollback"),
       );
@@ -53,7 +53,7 @@ export class StoreLaws implements WorldObserver {
       const contents = commits.map((id) =>
         member === "prod" ? id : git.find(id)?.releases[member],
       );
-      const countMax = 1 + settings.revisions + Number(member !== "prod" && this.#hasParentSkipped);
+      const countMax = 1 + settings.revisions + Number(member !== "prod" && this.#hasBadRollout);
       if (Math.max(new Set(contents).size, commits.length - 1) > countMax) {
         const ids = commits.map((id) => id.slice(0, 3));
         this.#world.report("Accumulation", `${member} stores ${ids.join(", ")}`);

@@ -2,7 +2,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import { keyOfObject, majorVersionOf, releaseNumberOf } from "./cluster.ts";
-import { MEMBERS, type Member, memberOf, type Release } from "./history.ts";
+import { type FamilyCommit, MEMBERS, type Member, memberOf, type Release } from "./history.ts";
 import type { FamilyOnCall, Order } from "./on-call.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 
@@ -29,23 +29,28 @@ export class WriteLaws implements WorldObserver {
   }
 
   sample(): void {
-    const { git, isWindowOpen } = this.#world;
-    const { fetched } = git;
+    const { commits, fetched } = this.#world.git;
     if (fetched === undefined) return;
-    const isValid = fetched.releases.prod.quality !== "invalid";
     if (this.#onCall.suspensionsOf("prod").some((each) => this.#isKnown(each))) return;
     for (const member of MEMBERS) {
-      const isOverridden =
-        isValid && (fetched.overrides === "prod" || fetched.overrides === member);
-      const isRolledBack = this.#onCall.rollbacksOf(member).some((each) => this.#isKnown(each));
-      if (isRolledBack || !(isWindowOpen || isOverridden)) continue;
-      // While the tip renders, an earlier commit may still begin. While it is invalid, a member may
-      // only return to what an ended rollback has undone.
-      const newest = isValid ? fetched : this.#onCall.rollbacksOf(member, 0).at(-1)?.from;
-      for (const { releases } of git.commits.slice(0, (newest?.index ?? -1) + 1)) {
+      const index = this.#findNewestAllowed(member, fetched)?.index ?? -1;
+      // While the tip renders, an earlier commit may still begin.
+      for (const { releases } of commits.slice(0, index + 1)) {
         if (releases.prod.quality !== "invalid") this.#begun.get(member)?.add(releases[member]);
       }
     }
+  }
+
+  /** The newest commit whose rollout may begin now. */
+  #findNewestAllowed(member: Member, fetched: FamilyCommit): FamilyCommit | undefined {
+    const { isWindowOpen } = this.#world;
+    if (this.#onCall.rollbacksOf(member).some((each) => this.#isKnown(each))) return undefined;
+    if (fetched.releases.prod.quality === "invalid") {
+      // A member may only return to what an ended rollback has undone.
+      return isWindowOpen ? this.#onCall.rollbacksOf(member, 0).at(-1)?.from : undefined;
+    }
+    const isOverridden = fetched.overrides === "prod" || fetched.overrides === member;
+    return isWindowOpen || isOverridden ? fetched : undefined;
   }
 
   onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject): void {
@@ -63,8 +68,9 @@ export class WriteLaws implements WorldObserver {
       this.#checkChange(member, key, number);
       if (after["kind"] === "Server") this.#checkGate(member, before, after);
     }
-    if (key === keyOfObject("api", "main") && before === undefined)
+    if (key === keyOfObject("api", "main") && before === undefined) {
       this.#apiCreatedAtMs = this.#world.clock.now();
+    }
   }
 
   #checkChange(member: Member, key: ObjectKey, number: number): void {
