@@ -34,9 +34,11 @@ export function hasChanges({ active, orphans }: Plan): boolean {
   );
 }
 
-function writesChange({ step, drifts }: ObjectPlan): boolean {
-  // A create with drift only restores a deleted object.
-  if (step?.why === "create") return drifts.length === 0;
+function writesChange({ appliedRevision, drifts, isAppliedAsDeclared, step }: ObjectPlan): boolean {
+  if (step?.why === "create") {
+    // A create with drift restores a deleted object, which Git may have changed since.
+    return drifts.length === 0 || (step.revision !== appliedRevision && !isAppliedAsDeclared);
+  }
   return step?.why === "change" || step?.why === "recreate";
 }
 

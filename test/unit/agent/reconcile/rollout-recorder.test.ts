@@ -75,6 +75,14 @@ describe("a stack", () => {
     });
   });
 
+  test("records a change that is written by restoring a deleted object", async () => {
+    const stack = await openInstalled();
+    stack.delete(app(1));
+    stack.commit(app(2));
+    await stack.sync();
+    expect(outcomes(stack.cluster)).toEqual(["2 commit succeeded", "1 commit succeeded"]);
+  });
+
   test("stores the record and the start of a hook before the first write", async () => {
     const stack = await openInstalled();
     const recordsAtWrites: unknown[] = [];
