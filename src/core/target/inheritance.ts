@@ -58,9 +58,10 @@ export function findRolloutBefore(
   rollouts: readonly RolloutRecord[],
 ): RolloutRecord | undefined {
   const [firstUndone, targetEnd = ""] = [undone.at(-1), kept[0]?.end];
-  return rollouts.find(({ commit, start }) => {
-    // The parent has no record of a commit that a child began while a newer one was being rendered.
-    if (start > targetEnd && !kept.some((each) => each.commit === commit)) return false;
+  return rollouts.find(({ commit, start, trigger }) => {
+    // A later rollout counts only if it caught up with the target, as after a suspension.
+    const hasCaughtUp = trigger !== "rollback" && kept.some((each) => each.commit === commit);
+    if (start > targetEnd && !hasCaughtUp) return false;
     if (firstUndone === undefined) return true;
     return start < firstUndone.start && !undone.some((each) => each.commit === commit);
   });

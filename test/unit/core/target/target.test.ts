@@ -177,11 +177,13 @@ test("a child of a rolled-back parent returns to its last rollout before the und
     pinned: { at: { commit: "b" }, revision: { commit: "b" } },
     rollouts: rolloutsOf("d", "c", "b", "a"),
   }).target.pin;
-  const [d, , , a] = rolloutsOf("d", "c", "b", "a");
+  const [d, , b, a] = rolloutsOf("d", "c", "b", "a");
   // With several replicas, a child may record its rollout before its parent does.
   const earlyC = { commit: "c", start: "2026-01-02T23:59" };
   expect(findRolloutBefore(history, [d, earlyC, a])).toBe(a);
   expect(findRolloutBefore(history, [d])).toBeUndefined();
+  const ownRollback = { commit: "a", trigger: "rollback", start: "2026-01-02T23:59" };
+  expect(findRolloutBefore(history, [d, ownRollback, b, a])).toBe(b);
   const unrecorded = { commit: "between b and c", start: "2026-01-02T23:59" };
   expect(findRolloutBefore(history, [d, unrecorded, a])).toBe(a);
 });
