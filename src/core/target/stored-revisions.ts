@@ -71,7 +71,7 @@ export function selectEntriesToKeep<Stored extends Entry>(
     ...rollouts.slice(0, 1),
     ...listGood(rollouts, { from: running, comparesContent }).slice(0, facts.targetsMax),
     // An ancestor's last good commit is older than this stack's own while another child fails.
-    ...facts.ancestorHistories.flatMap((each) => findRolloutAtLastGood(each, rollouts) ?? []),
+    ...facts.ancestorHistories.flatMap((each) => findRolloutsAtLastGood(each, rollouts)),
     // A new commit is compared with this one, to see whether it ends the rollback.
     ...(rollback ? [{ commit: rollback.from, inputs: rollback.fromInputs }] : []),
   ];
@@ -82,15 +82,17 @@ export function selectEntriesToKeep<Stored extends Entry>(
   return entries.filter((each) => kept.has(each));
 }
 
-/** The rollout to which a stack returns if its ancestor is rolled back. */
-function findRolloutAtLastGood(
+/** The rollouts to which a stack returns if its ancestor is rolled back, now or after its next commit. */
+function findRolloutsAtLastGood(
   ancestorRollouts: RolloutHistory["rollouts"],
   rollouts: RolloutHistory["rollouts"],
-): RolloutRecord | undefined {
-  const [from] = ancestorRollouts;
-  const [target] = from === undefined ? [] : listGood(ancestorRollouts, { from });
-  if (target === undefined) return undefined;
-  const index = ancestorRollouts.indexOf(target);
-  const [undone, kept] = [ancestorRollouts.slice(0, index), ancestorRollouts.slice(index)];
-  return findRolloutBefore({ undone, kept }, rollouts);
+): readonly RolloutRecord[] {
+  const good = listGood(ancestorRollouts);
+  return good
+    .slice(0, good[0]?.commit === ancestorRollouts[0]?.commit ? 2 : 1)
+    .flatMap((target) => {
+      const index = ancestorRollouts.indexOf(target);
+      const [undone, kept] = [ancestorRollouts.slice(0, index), ancestorRollouts.slice(index)];
+      return findRolloutBefore({ undone, kept }, rollouts) ?? [];
+    });
 }

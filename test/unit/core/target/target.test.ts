@@ -228,6 +228,8 @@ describe("stored revisions", () => {
     );
     expect(keep({ ancestorHistories: [parent] })).toBe("fedb");
     expect(keep({ ancestorHistories: [rolloutsOf(...commits)] })).toBe("fed");
+    // The parent has not recorded the child's newest commits yet.
+    expect(keep({ ancestorHistories: [rolloutsOf("b", "a")] })).toBe("fedba");
   });
 
   test("the recorded commit is run neither with replaced inputs nor from a partial entry", () => {
