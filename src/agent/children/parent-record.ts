@@ -201,6 +201,7 @@ export function comparePins(a: ParentRecord, b: ParentRecord): (child: string) =
       rollback,
       window?.status,
       window?.stacks,
+      window?.mayChangeAll,
       overrodeWindow === true,
       isSourceUnread,
     ],

@@ -54,6 +54,8 @@ export interface PinForChildren {
   readonly window?: {
     readonly status: WindowHoldStatus;
     readonly stacks: ReadonlySet<string>;
+    /** Set if the comparison has failed, so that the revision may change any child. */
+    readonly mayChangeAll?: true;
     /** In an ancestor's record: the commit that is held. */
     readonly commit?: string;
   };

@@ -102,7 +102,8 @@ function windowHoldOf({
   difference,
 }: Extract<WindowDecision, { kind: "held" }>): PinForChildren["window"] {
   if (difference === "pending") return undefined;
-  return { status, stacks: difference === "unknown" ? new Set() : difference };
+  if (difference === "unknown") return { status, stacks: new Set(), mayChangeAll: true };
+  return { status, stacks: difference };
 }
 
 function statusOf(rollback: StoredRollback): RollbackStatus {

@@ -205,7 +205,8 @@ function describePin(
   ownPin: Pin | undefined,
   { rollback, window }: PinForChildren,
 ): Target<unknown>["status"] {
-  const isHeld = decision?.kind === "held" || window?.stacks.has(stack.name) === true;
+  const mayBeChanged = window?.mayChangeAll === true && stack.parent?.sharesCommit === true;
+  const isHeld = decision?.kind === "held" || mayBeChanged || window?.stacks.has(stack.name);
   return {
     ...(rollback && { rollback }),
     ...(isHeld && window && { window: window.status }),

@@ -102,8 +102,9 @@ export class FamilyOnCall implements WorldObserver {
 
   /** Checks that the agent ends a rollback only for a commit that changes the stack. */
   onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject): void {
-    if (after === undefined || hasRollback(after)) return;
     const member = memberOf(key.replace(stateKeyOf(""), ""));
+    if (member && before === undefined && hasRollback(after)) this.#repeatLostResume(member);
+    if (after === undefined || hasRollback(after)) return;
     const order = member && this.rollbacksOf(member).find((each) => each.member === member);
     // A renamed child begins with a new state, which may leave the rollback behind.
     if (order === undefined || (before !== undefined && !hasRollback(before))) return;
@@ -112,6 +113,16 @@ export class FamilyOnCall implements WorldObserver {
       this.#world.report("Rollback", `that of ${member} ends although no commit has changed it`);
     }
     this.#end(this.#rollbacks, order.member);
+  }
+
+  /** A renamed child may have read its former state just before a resume. The user then repeats it. */
+  #repeatLostResume(member: Member): void {
+    const { clock } = this.#world;
+    const order = this.#rollbacks.findLast((each) => each.member === member);
+    if (order === undefined || Math.abs(clock.now() - order.endMs) > 1_000) return;
+    clock.after(0, () => {
+      for (const [name] of this.#statesOf(member)) this.#store(name, { rollback: null });
+    });
   }
 
   /** Whether the tip, or the parent's own rollback, changes what was rolled back. */

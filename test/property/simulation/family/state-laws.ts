@@ -135,12 +135,7 @@ export class StateLaws implements WorldObserver {
     const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
     if (live === undefined ? !isMissing : !isEdited(live)) return;
     if (git.isDown && this.#awaitsDroppedRevision(member)) return;
-    // Only a valid tip of the parent can confirm that an object has moved from a child's former name.
-    const owner = ownerOf(live);
-    const former = this.#world.agent
-      .statuses()
-      .find(({ name, removed }) => name === owner && removed);
-    if (former && (git.isDown || git.tip.releases.prod.quality === "invalid")) return;
+    if (this.#awaitsTakeOver(member, live)) return;
     const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
     this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
   }
@@ -193,6 +188,19 @@ export class StateLaws implements WorldObserver {
       this.#onCall.rollbacksOf(member, 0).length === 0;
     const mayBegin = (isWindowOpen || isOverridden) && fetched.releases.prod.quality !== "invalid";
     return isReadable && mayBegin ? ["Progress", fetched] : undefined;
+  }
+
+  /** Whether the object still belongs to a former name, and the tip or a gate holds its move. */
+  #awaitsTakeOver(member: Member, live: JsonObject | undefined): boolean {
+    const { agent, git } = this.#world;
+    const { releases } = git.tip;
+    const isHeld =
+      git.isDown ||
+      releases.prod.quality === "invalid" ||
+      this.#mayGateHold(member, releases[member]);
+    return (
+      isHeld && agent.statuses().some(({ name, removed }) => name === ownerOf(live) && removed)
+    );
   }
 
   /** Whether a rollback to a revision that need not be stored has stopped the member, and the page says so. */

@@ -157,6 +157,14 @@ test("nothing is pruned until the process has read Git, except by a rollback", (
   expect(facts.map((each) => choose(each).target.mayPrune)).toEqual([false, true, true]);
 });
 
+test("a child is behind while its parent holds a commit that cannot be compared", () => {
+  const window = { ...HELD, difference: "unknown" };
+  const { pin } = choose({ stack: { name: "prod" }, window, pinned: PINNED }).target;
+  expect(choose({ parent: pin }).target.freshness).toBe("behind");
+  const stack = { name: "web", parent: { name: "prod", sharesCommit: false } };
+  expect(choose({ stack, parent: pin }).target.freshness).toBe("newest");
+});
+
 /** Successful rollouts, newest first. The content of each is its commit in upper case. */
 function rolloutsOf(...commits) {
   return commits.map((commit, index) => ({
