@@ -13,8 +13,8 @@ import type { FamilyWorld, WorldObserver } from "./world.ts";
 export class StoreLaws implements WorldObserver {
   readonly #world: FamilyWorld;
   readonly #applied: ReadonlyMap<ObjectKey, number>;
-  /** Whether a rollout was not good. A child and its parent may then have different rollback targets. */
-  #hasBadRollout = false;
+  /** Whether a child may keep its parent's rollback targets beside its own, after a failure or an override. */
+  #mayTargetsDiffer = false;
 
   /** @param applied `WriteLaws.applied`. This observer must come first, to see it before a write. */
   constructor(world: FamilyWorld, applied: ReadonlyMap<ObjectKey, number>) {
@@ -24,9 +24,11 @@ export class StoreLaws implements WorldObserver {
 
   onAgentWrite(key: ObjectKey, _?: JsonObject, after?: JsonObject): void {
     if (key.startsWith(stateKeyOf(""))) {
-      this.#hasBadRollout ||= parseRollouts(textAt(after, "data", "rollouts")).some(
+      this.#mayTargetsDiffer ||= parseRollouts(textAt(after, "data", "rollouts")).some(
         (each) =>
-          each.outcome !== "in-progress" && (!isGoodRollout(each) || each.trigger === "rollback"),
+          each.overrodeWindow === true ||
+          each.trigger === "rollback" ||
+          (each.outcome !== "in-progress" && !isGoodRollout(each)),
       );
     }
     const member = after && memberOf(idOf(after).namespace);
@@ -53,7 +55,8 @@ export class StoreLaws implements WorldObserver {
       const contents = commits.map((id) =>
         member === "prod" ? id : git.find(id)?.releases[member],
       );
-      const countMax = 1 + settings.revisions + Number(member !== "prod" && this.#hasBadRollout);
+      const countMax =
+        1 + settings.revisions + (member !== "prod" && this.#mayTargetsDiffer ? 2 : 0);
       if (Math.max(new Set(contents).size, commits.length - 1) > countMax) {
         const ids = commits.map((id) => id.slice(0, 3));
         this.#world.report("Accumulation", `${member} stores ${ids.join(", ")}`);
