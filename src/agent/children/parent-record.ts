@@ -75,11 +75,10 @@ export interface WindowOverrides {
 
 export type ParentTarget = Pick<Target<unknown>, "kind" | "commit" | "state" | "tip" | "pin">;
 
-/** An invalid tip holds the children that it changes, even if a window holds an earlier commit. */
+/** An unusable tip holds the children that it changes, even if a window holds an earlier commit. */
 export function targetForChildren(target: Target<unknown>): ParentTarget {
   const { tip } = target;
-  const isRejected =
-    target.kind === "pinned" && target.cause === "window" && tip.state === "invalid";
+  const isRejected = target.kind === "pinned" && target.cause === "window" && target.isTipUnusable;
   return isRejected
     ? { ...target, kind: "last-good", commit: tip.commit, state: "failed" }
     : target;

@@ -319,21 +319,29 @@ export class SourceTracker {
       isForced: !wasPinned && !inputs.isActive,
       isIdle: active === undefined && this.pins.requestedRollback === undefined,
     });
-    let facts: Facts = { ...this.pins.readFacts(), newest: tip.newest, isNewestTip: false };
-    for (let need = this.#findNeed(facts); need !== undefined; need = this.#findNeed(facts)) {
-      facts = { ...facts, ...(await this.#provide(need, facts, !mustRecheckScopes)) };
-    }
+    let facts = await this.#gatherFacts(!mustRecheckScopes);
     if (wasPinned && findPin(facts) === undefined && epoch === tip.epoch) {
       // The pin has ended. Render the tip again, because its Helm revision must be numbered after the
       // pinned one, and its lookups may be stale. If that fails, the pinned revision stays active.
       tip.newest = activeOf(this.#facts);
       await tip.load({ isForced: true, isIdle: tip.newest === undefined });
       if (tip.newest === undefined) await tip.loadLastGood();
+      // The tip may have moved meanwhile, and the windows have not judged that commit.
+      const hasMoved = tip.isNewestTip && tip.commit !== facts.newest?.commit;
+      if (hasMoved) facts = await this.#gatherFacts(!mustRecheckScopes);
     }
     if (epoch !== tip.epoch) return;
     const { newest, isNewestTip } = tip;
     facts = { ...facts, newest, isNewestTip, parent: this.#deps.parentPin() };
     this.#setFacts(this.pins.onChosen(facts, activeOf(facts)));
+  }
+
+  async #gatherFacts(mayReuse: boolean): Promise<Facts> {
+    let facts: Facts = { ...this.pins.readFacts(), newest: this.#tip.newest, isNewestTip: false };
+    for (let need = this.#findNeed(facts); need !== undefined; need = this.#findNeed(facts)) {
+      facts = { ...facts, ...(await this.#provide(need, facts, mayReuse)) };
+    }
+    return facts;
   }
 
   #findNeed(facts: Facts): TargetNeed | undefined {

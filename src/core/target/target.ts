@@ -42,6 +42,8 @@ type TargetChoice<Revision> =
 /** What a stack should run. */
 export type Target<Revision> = TargetChoice<Revision> & {
   readonly tip: Tip;
+  /** Whether a fetched tip has no valid revision, because it is invalid or cannot be read. */
+  readonly isTipUnusable: boolean;
   /** The commit that the stack should be at: the pinned one, or else the tip. */
   readonly commit: string;
   /** Whether `revision` is of that commit. If `failed`, it will not be until something is repaired. */
@@ -86,6 +88,7 @@ export function chooseTarget<Revision extends { readonly commit: string }>(
   const target: Target<Revision> = {
     ...choice,
     tip,
+    isTipUnusable: hasTipFailed(tip) && tip.commit !== "" && !facts.isNewestTip,
     commit: ownPin?.at?.commit ?? tip.commit,
     state: stateOf(choice, tip),
     isCurrent: writes === "all",

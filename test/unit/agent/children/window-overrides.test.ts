@@ -80,6 +80,10 @@ test("an invalid tip behind a window takes the children that it changes out of s
   const agent = await runFrozen(app("api", "1"));
   await agent.push({ ...app("web", "2"), "clusters/prod/bad.yaml": "kind: ConfigMap" });
   expect(["api", "web"].map((name) => agent.statusOf(name)?.inSync)).toEqual([true, false]);
+  agent.repository("prod").error = new SourceError("unreachable", "down");
+  await agent.push({});
+  expect(agent.statusOf("web")?.inSync).toBe(false);
+  agent.repository("prod").error = undefined;
   await agent.push({ "clusters/prod/bad.yaml": configMapText("bad", "1") }, overriding("web"));
   expect([agent.values(), agent.statusOf("web")?.inSync]).toEqual([["1", "2"], true]);
 });

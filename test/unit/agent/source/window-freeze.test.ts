@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { pause } from "../../../../src/agent/runtime/timers.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
@@ -123,6 +124,20 @@ test("a freeze allows an override and a rollback, but a resume applies the tip o
   expect(agent.values()).toBe("1 1");
   await agent.advanceTo("2026-10-25T03:00:01Z");
   expect(agent.values()).toBe("3 3");
+});
+
+test("an override does not release a commit that arrives while it is rendered", async () => {
+  const agent = await startBeforeFreeze();
+  await agent.advanceTo("2026-10-25T00:30:00Z");
+  await agent.push("2");
+  agent.source.onRequest = async (line) => {
+    if (line !== "blob") return;
+    agent.source.onRequest = () => undefined;
+    agent.source.commit({ "a.yaml": configMapText("a", "4"), "b.yaml": configMapText("b", "4") });
+    await pause(agent.clock, 1_000);
+  };
+  await agent.push("3", "Fix it\n\nLockstep-Override-Window: shop");
+  expect([agent.values(), agent.stack().status.window?.opensAt]).toEqual(["1 1", OPENS_AT]);
 });
 
 const RENDERED = ["commonMetadata: { labels: { team: shop } }"];
