@@ -2,6 +2,7 @@ import pLimit from "p-limit";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
+import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import type { ChangedStacks } from "../../core/target/facts.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
@@ -57,11 +58,11 @@ export async function compareChildren(
   const changes = new TreeChanges(treeBefore, await source.readRepositoryTree(revision));
   // A child's footprint (the paths that it reads) is known only for the active commit. If a file in
   // it differs between the active commit and `before`, the footprint may not be valid for `before`,
-  // so the child must be rendered.
-  const changesFromActiveToBefore = new TreeChanges(
-    await source.readRepositoryTree(active.desired.revision),
-    treeBefore,
-  );
+  // so the child must be rendered. The same goes if a force-push has removed the active commit.
+  const activeTree = await source
+    .readRepositoryTree(active.desired.revision)
+    .catch(tolerate(SourceError, "lost-commit"));
+  const changesFromActiveToBefore = activeTree && new TreeChanges(activeTree, treeBefore);
   const activeDeclarations = declarationsByName(active);
   const unrenderableChangedChildren = [...declarationsAfter].flatMap(([name, each]) => {
     const paths = pathsInDeclaration(each);
@@ -77,7 +78,7 @@ export async function compareChildren(
     const { footprint = ["."] } = child.active;
     const mayHaveChanged =
       declaresChildren(config) ||
-      [changes, changesFromActiveToBefore].some((each) => each.touches(footprint));
+      [changes, changesFromActiveToBefore].some((each) => each?.touches(footprint) ?? true);
     if (!mayHaveChanged) return new Set<string>();
     const result = await child.pins.comparer.compareCommits(before, revision, options);
     if (result === "unknown" && options.countsUnknown === true && changes.touches(footprint)) {

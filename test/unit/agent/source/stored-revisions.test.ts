@@ -156,15 +156,25 @@ describe.each(["prod", "db"])("a rollback of %s", (stack) => {
   });
 });
 
-test("a fix ends a rollback after a force-push has removed the bad commit", async () => {
-  const agent = await runFamily();
-  const bad = await agent.push(webAt("bad"));
-  await agent.rollBack("web");
-  agent.git.loseCommit(bad);
-  await agent.push(webAt("fixed"));
-  await agent.wait();
-  expect([agent.values()[1], agent.statusOf("web").rollback]).toEqual(["fixed", undefined]);
-});
+test.each([
+  ["web", "bad"],
+  ["web", "good"],
+  ["prod", "good"],
+])(
+  "only a fix ends a rollback of %s after a force-push has removed the %s commit",
+  async (stack, lost) => {
+    const agent = await runFamily();
+    const commits = { good: await agent.push(webAt("good")), bad: await agent.push(webAt("bad")) };
+    await agent.rollBack(stack);
+    agent.git.loseCommit(commits[lost]);
+    await agent.push({ "README.md": "unrelated" });
+    await agent.wait();
+    expect(agent.values()[1]).toBe("good");
+    await agent.push(webAt("fixed"));
+    await agent.wait();
+    expect([agent.values()[1], agent.statusOf(stack).rollback]).toEqual(["fixed", undefined]);
+  },
+);
 
 function declareAt(path) {
   return {
