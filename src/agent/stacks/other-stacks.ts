@@ -30,7 +30,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 import { findLoadFailure, UNKNOWN_CHILDREN } from "./load-failures.ts";
-import type { RegisteredStack, StackRegistry } from "./registry.ts";
+import { findFaults, type RegisteredStack, type StackRegistry } from "./registry.ts";
 import { type SourceView, StackReader } from "./stack-reader.ts";
 
 const NO_MANIFESTS: OtherStack["manifests"] = [];
@@ -115,7 +115,8 @@ export class OtherStacks {
     const { stack, edges } = definition;
     // A stack that is behind its tip may be about to get another version.
     const { isAtTip, tipCheckout } = this.#reader.cachedViewOf(stack.config);
-    const { rollback, window } = this.#reader.localOf(stack.config)?.source.target.status ?? {};
+    const local = this.#reader.localOf(stack.config);
+    const { rollback, window } = local?.source.target.status ?? {};
     const hold = rollback === undefined ? window && "window" : "rollback";
     const isFinal = hold !== undefined || (isAtTip && tipCheckout === undefined);
     return {
@@ -125,6 +126,7 @@ export class OtherStacks {
       edges,
       version: isFinal && followsGit(definition) ? publicVersionOf(definition) : undefined,
       hold,
+      fault: isFinal ? findFaults(local).get(key) : undefined,
     };
   }
 

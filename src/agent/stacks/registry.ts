@@ -2,8 +2,9 @@ import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
-import type { OtherStack } from "../../core/plan/model/snapshot.ts";
+import type { ForeignObject, OtherStack } from "../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
@@ -32,6 +33,19 @@ export interface RegisteredStack extends RunningStack {
   readonly hasFinished: boolean;
 }
 
+/** The objects that the last pass found rejected or stalled, if it was over the active revision. */
+export function findFaults(
+  stack: RegisteredStack | undefined,
+): ReadonlyMap<string, ForeignObject["fault"]> {
+  const status = stack?.ownStatus;
+  if (status === undefined || status.revision !== stack?.source.desired?.revision) return new Map();
+  const stalled = withoutReady(status.objects).filter(({ phase }) => phase === "Stalled");
+  return new Map<string, ForeignObject["fault"]>([
+    ...stalled.map(({ id }) => [id, "stalled"] as const),
+    ...status.refusals.map(({ id }) => [id, "rejected"] as const),
+  ]);
+}
+
 /** What a stack's last pass waited for. */
 export interface StackWaits {
   readonly stacks: ReadonlySet<string>;
@@ -57,9 +71,11 @@ export class StackRegistry {
   readonly possibleScopes = new PossibleScopeReader();
   readonly objects = new ObjectIndex(
     (name) => {
-      const { desired, target } = this.#stacks.get(name)?.source ?? {};
+      const stack = this.#stacks.get(name);
+      const { desired, target } = stack?.source ?? {};
       const holds = Object.keys(target?.status ?? {}).join();
-      const versions = [desired, target?.kind, target?.state, target?.tip.commit, holds];
+      const faults = [...findFaults(stack)].join();
+      const versions = [desired, target?.kind, target?.state, target?.tip.commit, holds, faults];
       return desired && { graph: desired.graph, versions };
     },
     (name) => this.#stacks.get(name)?.queue.requestPass(),

@@ -7,6 +7,7 @@ import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import { buildGraph, cycleProblemsOf } from "../../rollout/graph/graph.ts";
 import { type Edge, formatGate, type Graph, unmergeEdge } from "../../rollout/graph/model/edge.ts";
 import type { CyclicComponent } from "../../rollout/graph/order/tiers.ts";
+import { reasonInfo } from "../../rollout/reasons.ts";
 import { type Blocker, STACK_ORIGIN } from "../../rollout/verdict.ts";
 import { parseVersion } from "../../rollout/versions/version.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
@@ -208,6 +209,19 @@ function explainHold({
   return hold && { reason: "Stalled", want: "", have: `its stack ${stack} is rolled back` };
 }
 
+/** As within one stack, waiting for a rejected or stalled target does not help. */
+function explainFault(
+  { reason }: Blocker,
+  { fault, stack }: ForeignObject,
+): Pick<Blocker, "reason" | "want" | "have"> | undefined {
+  const { becomesStalled, endsBy, needsTargetChange } = reasonInfo(reason);
+  if (fault === "rejected" && (endsBy === "write" || needsTargetChange)) {
+    return { reason: "Refused", want: "applied", have: `its change is rejected in stack ${stack}` };
+  }
+  if (fault !== "stalled" || !becomesStalled) return undefined;
+  return { reason: "Stalled", want: "", have: `it is stalled in stack ${stack}` };
+}
+
 function explainBlocker(
   blocker: Blocker,
   { item, other }: { readonly item: ObjectState; readonly other: ForeignObject },
@@ -234,6 +248,8 @@ function explainBlocker(
     const unsatisfiable = { reason: "VersionUnsatisfiable", ...conflict } as const;
     return { to, gate, origin, ...(explainHold(other) ?? unsatisfiable) };
   }
+  const failed = explainFault(blocker, other);
+  if (failed !== undefined) return { to, gate, origin, ...failed };
   if (reason !== "TargetNotFound") return blocker;
   // A preview does not fail for a target that the same commit creates.
   const code = snapshot.foreign?.needsCheck === true ? "TargetNotApplied" : reason;

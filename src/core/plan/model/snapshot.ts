@@ -138,6 +138,8 @@ export interface ForeignObject {
   readonly version: Version | undefined;
   /** What keeps its stack at an earlier revision. `edges` and `version` are then those of that revision. */
   readonly hold?: "rollback" | "window" | undefined;
+  /** Why its stack does not get it to what Git declares. `rejected` includes a change that closes a cycle. */
+  readonly fault?: "rejected" | "stalled" | undefined;
 }
 
 /** Another stack of the same agent. */

@@ -87,6 +87,22 @@ test("a cycle holds only the change that closes it, until any member opens it", 
   expect(agent.statusOf("prod")?.inSync).toBe(true);
 });
 
+test("a child that waits for a change which a cycle holds is not in progress", async () => {
+  const agent = await runFamily();
+  await agent.release(api("2.0.0"));
+  await agent.release(db("2.0.0", API));
+  expect(agent.blockersOf("api")).toMatchObject([{ to: DB, reason: "Refused" }]);
+  expect(["api", "db", "prod"].map(agent.isInProgress)).toEqual([false, false, false]);
+  await agent.release(db("2.0.0"));
+  expect(["api/api", "db/db"].map(agent.tagOf)).toEqual(["2.0.0", "2.0.0"]);
+});
+
+test("a child that waits for a stalled object of another is not in progress", async () => {
+  const agent = await runFamily();
+  await agent.deploy({ ...api("2.0.0"), ...db("2.0.9") });
+  expect(["api", "db", "prod"].map(agent.isInProgress)).toEqual([false, false, false]);
+});
+
 test("a cycle of three new children is named in each of them", async () => {
   const web = workload("web", "1.0.0", { "lockstep.dev/after": API });
   const files = { ...db("1.0.0", "StatefulSet.apps/web/web"), ...api("1.0.0") };
