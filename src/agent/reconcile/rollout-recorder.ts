@@ -19,6 +19,7 @@ import {
   type ChildRollout,
   findChildChanges,
   findChildRollouts,
+  findLateChildChanges,
   listSameSourceRollouts,
   type RolloutStart,
 } from "../../core/report/history/children.ts";
@@ -130,7 +131,11 @@ export class RolloutRecorder {
       : records;
     const next = addChanges(
       currentRecords,
-      [...ownChanges, ...findChildChanges(children, currentRecords)],
+      [
+        ...ownChanges,
+        ...findChildChanges(children, currentRecords),
+        ...findLateChildChanges(children, currentRecords),
+      ],
       this.#mask,
     );
     return next === records ? undefined : this.#serialize(next);

@@ -1,6 +1,7 @@
 import type { StackSetup } from "../../../agent/runtime/setup.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
+import { sharesCommitOf } from "../../../core/config/children/record.ts";
 import { buildStackTree, declaresChildren } from "../../../core/config/children/tree.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { Memos } from "../../../core/model/base/memoize.ts";
@@ -8,6 +9,7 @@ import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
+import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import {
   type ChildStateConfigMap,
@@ -62,6 +64,23 @@ export function findRestoredChildren(
   return { restoredChildren: declared.flatMap(({ name }) => (states.has(name) ? [] : name)) };
 }
 
+/**
+ * Whether a child's rollout goes back with its parent's `undone` rollouts. A child stays at the last commit
+ * that changed it, and the parent has no rollout of a commit that was held, so the times decide too.
+ */
+function isUndone(
+  { commit, end, overrodeWindow, start, trigger }: RolloutRecord,
+  target: RolloutRecord,
+  undone: readonly RolloutRecord[],
+): boolean {
+  if (start <= (target.end ?? target.start)) return false;
+  if (undone.some((each) => each.commit === commit)) return true;
+  if (trigger === "inputs") return undone.some(({ inputs }) => inputs !== target.inputs);
+  if (trigger !== "commit" || commit === target.commit) return false;
+  // One that ended before the parent moved on only caught up with the target, as after a suspension.
+  return overrodeWindow === true || end === undefined || undone.some((each) => each.start <= end);
+}
+
 /** The descendants that changed in the rollouts to undo, with the version changes that the rollback makes in each. */
 export function findChildrenToRollBack(
   parent: StackConfig,
@@ -70,12 +89,14 @@ export function findChildrenToRollBack(
 ): Pick<RollbackDocument, "children"> {
   if (!declaresChildren(parent)) return {};
   if (states === undefined || target === undefined) return { children: [] };
-  const undoneCommits = new Set(undone.map(({ commit }) => commit));
-  const children = [...states.values()].flatMap(({ name, live }) => {
+  const followers = new Set([parent.name]);
+  // Each state comes after that of its parent.
+  const children = [...states.values()].flatMap((state) => {
+    const { name, live } = state;
+    if (!followers.has(state.parent) || !sharesCommitOf(state)) return [];
+    followers.add(name);
     const { rollouts, status } = readStoredState(live);
-    const undoneRollouts = parseRollouts(rollouts).filter(
-      ({ commit, start }) => undoneCommits.has(commit) && start > (target.end ?? target.start),
-    );
+    const undoneRollouts = parseRollouts(rollouts).filter((each) => isUndone(each, target, undone));
     if (undoneRollouts.length === 0) return [];
     // The child was created by an undone rollout. The trigger `found` marks a stack that already
     // existed when its history began.

@@ -50,21 +50,27 @@ export function listSameSourceRollouts(
  */
 export function findChildRollouts<Rollout extends RolloutStart>(
   rollouts: readonly Rollout[],
-  revision: Revision,
+  revision: Revision & { readonly start?: string },
   previous: RolloutRecord | undefined,
 ): readonly Rollout[] {
   const hasNewInputs = previous !== undefined && previous.inputs !== revision.inputs;
   function isCausedByParent({ trigger }: RolloutStart): boolean {
-    if (trigger === "inputs") return hasNewInputs;
-    return trigger === "rollback" ? revision.trigger === "rollback" : trigger !== "found";
+    if ((trigger === "rollback") !== (revision.trigger === "rollback")) return false;
+    return trigger === "inputs" ? hasNewInputs : trigger !== "found";
   }
   function isAfterPreviousRollout({ commit, start }: RolloutStart): boolean {
     if (previous === undefined) return true;
-    if (commit === previous.commit && !hasNewInputs) return false;
+    // A child that catches up with the previous commit begins no rollout of the parent, but joins one.
+    if (commit === previous.commit && !hasNewInputs) {
+      return revision.start !== undefined && start > revision.start;
+    }
     // A child stays at the last commit that touched it, so its commit may match neither of the parent's
     // rollouts. The start time then decides.
     const isAtNewCommit = commit === revision.commit && commit !== previous.commit;
-    return isAtNewCommit ? start >= previous.start : start > (previous.end ?? previous.start);
+    if (isAtNewCommit) return start >= previous.start;
+    // Children join a failed rollout until the next one begins.
+    if (previous.outcome === "failed" && revision.start) return start >= revision.start;
+    return start > (previous.end ?? previous.start);
   }
   return rollouts.filter((each) => isCausedByParent(each) && isAfterPreviousRollout(each));
 }
@@ -106,6 +112,20 @@ export function findChildChanges(
       (each) => findRolloutForChangedDeclaration(each, declarationsChangedAt) ?? [],
     ),
   ];
+}
+
+/**
+ * The children's rollouts that join a `partial` rollout of their parent, such as that of a child whose
+ * gate it opened. A child that overrode a window for a later commit is ahead of it.
+ */
+export function findLateChildChanges(
+  children: readonly ChildRollout[],
+  [newest, previous]: readonly RolloutRecord[],
+): readonly RolloutRecord[] {
+  if (newest?.partial !== true) return [];
+  return findChildRollouts(listSameSourceRollouts(children), newest, previous).filter(
+    ({ commit, overrodeWindow }) => overrodeWindow !== true || commit === newest.commit,
+  );
 }
 
 export function listDescendants(children: readonly ChildRollout[]): readonly ChildRollout[] {

@@ -88,11 +88,12 @@ export function beginRollout(
 
 /**
  * Adds changes to the newest rollout. Only the first version change of each object is kept. Once
- * the rollout has succeeded, only `startedHooks` is updated.
+ * the rollout is good, only `startedHooks` is updated. A `partial` one ends with the last child that
+ * joins it, because `end` tells a rollback which of the children's rollouts to keep.
  */
 export function addChanges(
   records: Records,
-  changes: readonly (RolloutChanges & Pick<RolloutRecord, "overrodeWindow">)[],
+  changes: readonly (RolloutChanges & Pick<RolloutRecord, "end" | "overrodeWindow">)[],
   mask: Mask,
 ): Records {
   const [newest, ...older] = records;
@@ -101,19 +102,28 @@ export function addChanges(
   function toVersion(text: string | null): string | null {
     return text === null ? null : toMaskedLine(text, LENGTHS_MAX.version, mask);
   }
-  const addedChanges = newest.outcome === "succeeded" ? [] : changes;
+  const addedChanges = isGoodRollout(newest) ? [] : changes;
   for (const { id, before, after } of addedChanges.flatMap((each) => each.versions)) {
     if (versions.size >= LISTED_MAX) break;
     if (versions.has(id)) continue;
     versions.set(id, { id, before: toVersion(before), after: toVersion(after) });
   }
   const startsHooks = !newest.startedHooks && changes.some((each) => each.startedHooks);
+  const end = [newest, ...changes]
+    .flatMap((each) => each.end ?? [])
+    .toSorted()
+    .at(-1);
+  // A child that had ended before its parent began did not take the parent's other changes with it.
+  const overrodeWindow = addedChanges.some(
+    (each) => each.overrodeWindow && (each.end ?? newest.start) >= newest.start,
+  );
   const next: RolloutRecord = {
     ...newest,
+    ...(newest.partial && end !== undefined && { end }),
     versions: [...versions.values()],
     ...changedSecretsField([newest, ...addedChanges]),
     ...(startsHooks && { startedHooks: true }),
-    ...(addedChanges.some((each) => each.overrodeWindow) && { overrodeWindow: true }),
+    ...(overrodeWindow && { overrodeWindow }),
   };
   return dequal(next, newest) ? records : [next, ...older];
 }
