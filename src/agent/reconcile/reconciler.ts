@@ -556,7 +556,7 @@ export class Reconciler {
     const futureTimesMs = [
       ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
       // A retry that became due during the pass has not been attempted yet.
-      ...[...this.planning.history.retryTimesMs].filter((atMs) => atMs > (passStartMs ?? nowMs)),
+      ...this.planning.retryTimesMs.filter((atMs) => atMs > (passStartMs ?? nowMs)),
     ];
     const earliestMs = [
       planRequeueAtMs,

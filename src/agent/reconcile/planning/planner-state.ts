@@ -163,6 +163,11 @@ export class PlannerState {
     return this.#builder.slowKeys.size > 0;
   }
 
+  /** When the failed writes and reads are due again. */
+  get retryTimesMs(): readonly number[] {
+    return [...this.history.retryTimesMs, this.#builder.commitRetryAtMs];
+  }
+
   restore(status: StackStatus | undefined, stored: StoredState): void {
     this.history.restore(status, stored);
     this.receipts.restore(stored.receipts);

@@ -51,6 +51,8 @@ type KeyedParts = Pick<
  * which objects changed.
  */
 export class SnapshotBuilder {
+  /** When to read a commit again that was unreachable. No event says that Git is back. */
+  commitRetryAtMs = 0;
   #changedKeys = new Set<ObjectKey>();
   readonly #markChanged = (key: ObjectKey): void => {
     this.#changedKeys.add(key);
@@ -172,6 +174,8 @@ export class SnapshotBuilder {
       case "dry-run-create":
         return this.#dryRunCreates.set(result, isCacheableDryRunCreate(result) ? Infinity : 0);
       case "manifest-at":
+        if (result.value === "unreachable")
+          this.commitRetryAtMs = nowMs + COMMIT_RETRY_MS.unreachable;
         return this.#earlierManifests.set(
           result,
           typeof result.value === "string" ? nowMs + COMMIT_RETRY_MS[result.value] : Infinity,

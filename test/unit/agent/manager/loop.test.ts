@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { pause } from "../../../../src/agent/runtime/timers.ts";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
-import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import type { LeaseState } from "../../../../src/ports/lease-port.ts";
 import { fakeLease } from "../../../support/agent/fake-lease.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
@@ -211,6 +211,26 @@ describe("runStack", () => {
       expect(stored).toContain(String.raw`\"inSync\":${staysInSync}`);
     },
   );
+
+  test("an applied commit that was unreachable is read again without waiting for the schedule", async () => {
+    const config = ["history: { revisions: 0 }"];
+    const previousAgent = openFakeStack({ config });
+    const applied = previousAgent.source.commit(twoConfigMaps("1"));
+    const previousRun = run(previousAgent);
+    await previousAgent.clock.advance(10_000);
+    await previousRun.stop();
+    previousAgent.source.commit(twoConfigMaps("2"));
+    const fake = openFakeStack({ config, reuseFrom: previousAgent });
+    fake.source.onRequest = (line) => {
+      if (line === `tree ${applied.slice(0, 7)}`) throw new SourceError("unreachable", "down");
+    };
+    run(fake);
+    await fake.clock.advance(3_000);
+    expect(valueOf(fake)).toEqual({ x: "1" });
+    fake.source.onRequest = () => undefined;
+    await fake.clock.advance(6_000);
+    expect(valueOf(fake)).toEqual({ x: "2" });
+  });
 
   test("sends no more requests after it is stopped", async () => {
     const fake = openFakeStack();
