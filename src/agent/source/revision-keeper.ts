@@ -4,6 +4,7 @@ import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
 import { compareText } from "../../core/model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
+import { hasChanges } from "../../core/report/history/observation.ts";
 import { findEntry, PARTIAL, selectEntriesToKeep } from "../../core/target/stored-revisions.ts";
 import { digestRenderInputs } from "../revisions/render-digest.ts";
 import type { StoredRevision } from "../revisions/restoration.ts";
@@ -84,6 +85,7 @@ export class RevisionKeeper {
     const targets = selectEntriesToKeep(await store.list(), {
       ...loader.history,
       running: { commit, content, ...(inputsId !== undefined && { inputs: inputsId }) },
+      beginsRollout: hasChanges(plan),
       recordedCommit,
       rollback,
       ancestorHistories: config.parent?.sharesCommit === true ? state.readAncestorHistories() : [],

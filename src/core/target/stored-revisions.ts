@@ -59,6 +59,7 @@ export function selectEntriesToKeep<Stored extends Entry>(
   entries: readonly Stored[],
   facts: RolloutHistory & {
     readonly running: Revision;
+    readonly beginsRollout: boolean;
     /** The commit in the state ConfigMap. A restart returns to it until the running one is recorded. */
     readonly recordedCommit: string;
     readonly rollback: StoredRollback | undefined;
@@ -67,9 +68,11 @@ export function selectEntriesToKeep<Stored extends Entry>(
   },
 ): readonly Stored[] {
   const { rollouts, running, recordedCommit, rollback, comparesContent } = facts;
+  // A rollback undoes the newest rollout, and a commit that writes nothing has none.
+  const from = facts.beginsRollout ? running : (rollouts[0] ?? running);
   const wanted = [
     ...rollouts.slice(0, 1),
-    ...listGood(rollouts, { from: running, comparesContent }).slice(0, facts.targetsMax),
+    ...listGood(rollouts, { from, comparesContent }).slice(0, facts.targetsMax),
     // An ancestor's last good commit is older than this stack's own while another child fails.
     ...facts.ancestorHistories.flatMap((each) => findRolloutsAtLastGood(each, rollouts)),
     // A new commit is compared with this one, to see whether it ends the rollback.

@@ -230,6 +230,12 @@ describe("stored revisions", () => {
     expect(keep({ rollback: { from: "b" } })).toBe("fedb");
   });
 
+  test("a commit without a rollout takes no rollback target's place", () => {
+    const unrecorded = { comparesContent: false, running: { commit: "g" } };
+    expect(keep(unrecorded)).toBe("fed");
+    expect(keep({ ...unrecorded, beginsRollout: true })).toBe("fe");
+  });
+
   test("a child keeps what it ran at its parent's last good commit", () => {
     const parent = rolloutsOf(...commits).map((each) =>
       each.commit > "b" ? { ...each, outcome: "failed" } : each,
