@@ -49,12 +49,15 @@ export class StoreLaws implements WorldObserver {
         this.#world.report("Accumulation", `${key} outlives its stack`);
       }
     }
+    // The tip stands for the parent's newest rollout if it began none.
+    const [newest] = parseRollouts(textAt(cluster.states().get("prod"), "data", "rollouts"));
     for (const member of MEMBERS) {
       const commits = this.#storedCommitsOf(git.tip.names[member]);
       // A child may list the running content under two commits, which share all their parts.
-      const contents = commits.map((id) =>
-        member === "prod" ? id : git.find(id)?.releases[member],
-      );
+      const contents = commits.map((id) => {
+        if (member !== "prod") return git.find(id)?.releases[member];
+        return id === git.tip.id ? newest?.commit : id;
+      });
       const countMax =
         1 + settings.revisions + (member !== "prod" && this.#mayTargetsDiffer ? 2 : 0);
       if (Math.max(new Set(contents).size, commits.length - 1) > countMax) {

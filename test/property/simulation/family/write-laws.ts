@@ -9,6 +9,9 @@ import type { FamilyWorld, WorldObserver } from "./world.ts";
 /** How long the agent may act on an outdated fact: a pass that has begun cannot know the new one. */
 const GRACE_MS = 1_000;
 
+/** The writes of two stacks may cross: each has checked the gate before the other one wrote. */
+const CROSSING_MS = 200;
+
 type Breach = readonly [law: string, text: string];
 
 /** Checks each write of a managed object against Git, the windows and what the user has asked for. */
@@ -21,7 +24,8 @@ export class WriteLaws implements WorldObserver {
   readonly #begun = new Map(MEMBERS.map((member) => [member, new Set<Release>()]));
   /** When each member last got a release that no rollback asked for. */
   readonly #advancedAtMs = new Map<Member, number>();
-  #apiCreatedAtMs = 0;
+  /** When `api` was last raised, and `db` lowered. */
+  readonly #narrowedAtMs = new Map<Member, number>();
 
   constructor(world: FamilyWorld, onCall: FamilyOnCall) {
     this.#world = world;
@@ -68,9 +72,9 @@ export class WriteLaws implements WorldObserver {
       this.#checkChange(member, key, number);
       if (after["kind"] === "Server") this.#checkGate(member, before, after);
     }
-    if (key === keyOfObject("api", "main") && before === undefined) {
-      this.#apiCreatedAtMs = this.#world.clock.now();
-    }
+    const step = (majorVersionOf(after, "spec") ?? 0) - (majorVersionOf(before, "spec") ?? 0);
+    if (member === "api" ? step > 0 : step < 0)
+      this.#narrowedAtMs.set(member, this.#world.clock.now());
   }
 
   #checkChange(member: Member, key: ObjectKey, number: number): void {
@@ -143,9 +147,9 @@ export class WriteLaws implements WorldObserver {
       clock,
       cluster: { objects },
     } = this.#world;
-    // `db` may have seen that a user deleted `api`, just before `api` was created again.
-    if (member === "db" && this.#apiCreatedAtMs > clock.now() - GRACE_MS) return;
-    const other = objects.get(keyOfObject(member === "api" ? "db" : "api", "main"));
+    const otherMember = member === "api" ? "db" : "api";
+    if ((this.#narrowedAtMs.get(otherMember) ?? 0) > clock.now() - CROSSING_MS) return;
+    const other = objects.get(keyOfObject(otherMember, "main"));
     const otherVersions = [majorVersionOf(other, "spec"), majorVersionOf(other, "status")];
     const [from = 0, to = 0] = [majorVersionOf(before, "spec"), majorVersionOf(after, "spec")];
     if (member === "api" && to > from && otherVersions.some((each = 0) => each < to)) {
