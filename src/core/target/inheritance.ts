@@ -60,10 +60,11 @@ export function findRolloutBefore(
   const [firstUndone, targetEnd = ""] = [undone.at(-1), kept[0]?.end];
   return rollouts.find(({ commit, start, trigger }) => {
     // A later rollout counts only if it caught up with the target, as after a suspension.
-    const hasCaughtUp = trigger !== "rollback" && kept.some((each) => each.commit === commit);
-    if (start > targetEnd && !hasCaughtUp) return false;
+    const isKept = kept.some((each) => each.commit === commit);
+    if (start > targetEnd && (!isKept || trigger === "rollback")) return false;
     if (firstUndone === undefined) return true;
-    return start < firstUndone.start && !undone.some((each) => each.commit === commit);
+    // An undone rollout may have returned to a commit that is kept.
+    return start < firstUndone.start && (isKept || !undone.some((each) => each.commit === commit));
   });
 }
 

@@ -192,6 +192,8 @@ test("a child of a rolled-back parent returns to its last rollout before the und
   expect(findRolloutBefore(history, [d])).toBeUndefined();
   const ownRollback = { commit: "a", trigger: "rollback", start: "2026-01-02T23:59" };
   expect(findRolloutBefore(history, [d, ownRollback, b, a])).toBe(b);
+  const undoneTwice = { ...history, undone: [{ ...b, start: d.start }, ...history.undone] };
+  expect(findRolloutBefore(undoneTwice, [d, b, a])).toBe(b);
   const unrecorded = { commit: "between b and c", start: "2026-01-02T23:59" };
   expect(findRolloutBefore(history, [d, unrecorded, a])).toBe(a);
 });
