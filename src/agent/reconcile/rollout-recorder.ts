@@ -20,6 +20,7 @@ import {
   findChildChanges,
   findChildRollouts,
   findLateChildChanges,
+  listDescendants,
   listSameSourceRollouts,
   type RolloutStart,
 } from "../../core/report/history/children.ts";
@@ -28,13 +29,16 @@ import {
   assessProgress,
   findChanges,
   hasChanges,
+  onlyPrunes,
   type RolloutProgress,
 } from "../../core/report/history/observation.ts";
 import {
   addChanges,
+  addPrunes,
   beginRollout,
   endRolloutIfDoneOrFailed,
   findFirstFailedCommit,
+  findRolloutForCommit,
   hasMoved,
   hasSameContent,
   isRolloutOf,
@@ -111,25 +115,35 @@ export class RolloutRecorder {
   }
 
   /** The history to store before the plan's steps, or `undefined` if it is unchanged. */
-  async prepare({ plan, snapshot }: PlannedPass): Promise<string | undefined> {
+  async prepare(planned: PlannedPass): Promise<string | undefined> {
     const { children, records } = this;
+    const descendantRollouts = listDescendants(children).flatMap((each) => each.records[0] ?? []);
+    const next = addPrunes(await this.#withPlan(records, children, planned), descendantRollouts);
+    return next === records ? undefined : this.#serialize(next);
+  }
+
+  async #withPlan(
+    records: Records,
+    children: readonly ChildRollout[],
+    { plan, snapshot }: PlannedPass,
+  ): Promise<Records> {
     const ownChanges = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
     const mayBeginWithoutWrites =
       snapshot.isRollback === true ||
       this.#deps.source.target.pin.overrodeWindow === true ||
       declaresChildren(this.#deps.setup.config) ||
       hasMoved(records[0], this.#location);
-    if (ownChanges.length === 0 && !mayBeginWithoutWrites) return undefined;
-    const origin = this.#origin(snapshot);
+    if (ownChanges.length === 0 && !mayBeginWithoutWrites) return records;
+    const origin = this.#withRemoval(this.#origin(snapshot), plan);
     const continuesNewestRollout = hasSameContent(records[0], origin);
     const beginsRollout =
       (ownChanges.length > 0 && !continuesNewestRollout) ||
       (await this.#beginsWithoutWrites(origin, listSameSourceRollouts(children)));
-    if (!beginsRollout && !continuesNewestRollout) return undefined;
+    if (!beginsRollout && !continuesNewestRollout) return records;
     const currentRecords = beginsRollout
       ? await this.#beginAfterAncestors(records, origin)
       : records;
-    const next = addChanges(
+    return addChanges(
       currentRecords,
       [
         ...ownChanges,
@@ -138,7 +152,6 @@ export class RolloutRecorder {
       ],
       this.#mask,
     );
-    return next === records ? undefined : this.#serialize(next);
   }
 
   /**
@@ -269,6 +282,24 @@ export class RolloutRecorder {
     const hasNewInputsOrLocation =
       isKnownCommit && (newest?.inputs !== revision.inputs || hasMoved(newest, revision.location));
     return { trigger: hasNewInputsOrLocation ? "inputs" : "commit", ...revision };
+  }
+
+  /**
+   * A child's prunes belong to the parent's rollout that removed the objects, however late they run.
+   * A commit that only confirms them thus begins no rollout of the parent.
+   */
+  #withRemoval(origin: RolloutOrigin, plan: PlannedPass["plan"]): RolloutOrigin {
+    const { registry, setup } = this.#deps;
+    const { parent } = setup.config;
+    if (parent?.sharesCommit !== true || origin.trigger !== "commit" || !onlyPrunes(plan)) {
+      return origin;
+    }
+    const records = registry.get(parent.name)?.rollouts.records ?? [];
+    const removal = findRolloutForCommit(records, this.lastChange.commit);
+    // The end of the parent's rollback needs a record of its own.
+    return removal && records[0]?.trigger !== "rollback"
+      ? { ...origin, removedBy: removal.commit }
+      : origin;
   }
 
   /** Whether a rollout begins even if none of the stack's own objects change. */

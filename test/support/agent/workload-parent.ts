@@ -23,7 +23,7 @@ function tagOf(live: JsonObject | undefined): string {
 }
 
 /** Acts as the StatefulSet controller: writes the pod and the status for the current template. */
-function rollOut(cluster: FakeCluster, live: JsonObject): void {
+export function rollOut(cluster: FakeCluster, live: JsonObject): void {
   const { name, namespace } = idOf(live);
   const revision = `${name}-${tagOf(live)}`;
   const isReady = !revision.endsWith("9");

@@ -69,11 +69,12 @@ export function findRestoredChildren(
  * that changed it, and the parent has no rollout of a commit that was held, so the times decide too.
  */
 function isUndone(
-  { commit, end, overrodeWindow, start, trigger }: RolloutRecord,
+  { commit, end, overrodeWindow, removedBy, start, trigger }: RolloutRecord,
   target: RolloutRecord,
   undone: readonly RolloutRecord[],
 ): boolean {
   if (start <= (target.end ?? target.start)) return false;
+  if (removedBy !== undefined) return undone.some((each) => each.commit === removedBy);
   if (undone.some((each) => each.commit === commit)) return true;
   if (trigger === "inputs") return undone.some(({ inputs }) => inputs !== target.inputs);
   if (trigger !== "commit" || commit === target.commit) return false;

@@ -83,12 +83,13 @@ function warnOfUnappliedCommit({ unappliedCommit, undone }: RollbackDocument): r
 /** Without a plan, the history shows only that the declarations differ. */
 function warnOfRestoredChildren(document: RollbackDocument): readonly Line[] {
   const { restoredChildren, target, undone } = document;
-  const need = "only while the agent can read Git, because its revisions were deleted with it";
+  const need =
+    "only while the agent can read Git; it is installed afresh, so deleted data and generated values do not come back";
   const mayRestore =
     target?.declarations !== undefined && target.declarations !== undone[0]?.declarations;
   const texts =
-    restoredChildren?.map((name) => `stack ${name} was removed, and comes back ${need}`) ??
-    (mayRestore ? [`if a child has been removed since, it comes back ${need}`] : []);
+    restoredChildren?.map((name) => `stack ${name} was removed, and returns ${need}`) ??
+    (mayRestore ? [`if a child has been removed since, it returns ${need}`] : []);
   return texts.slice(0, CHILDREN_SHOWN_MAX).map((text) => findingLine("warning", text, "wait"));
 }
 
@@ -135,6 +136,7 @@ function listVersions({
   children = [],
   plan,
   planError,
+  restoredChildren = [],
   versions,
 }: RollbackDocument): readonly Line[] {
   const whyNoPlan = planError ?? "that needs the configuration file and Git";
@@ -144,13 +146,16 @@ function listVersions({
   const parentVersions = versions.filter(({ id }) => !childObjectIds.has(id));
   const hiddenCount = children.length - CHILDREN_SHOWN_MAX;
   const summary =
-    parentVersions.length + childObjectIds.size === 0
+    parentVersions.length + childObjectIds.size + restoredChildren.length === 0
       ? "no version changes"
       : "these versions change:";
   return [
     ...(plan === undefined ? [`  no full plan: ${whyNoPlan}`] : []),
     `  according to the history, ${summary}`,
     ...parentVersions.map((each) => `    ${each.id}  ${describeVersionChange(each)}`),
+    ...restoredChildren
+      .slice(0, CHILDREN_SHOWN_MAX)
+      .map((name) => `    stack ${name} is installed again`),
     ...children.slice(0, CHILDREN_SHOWN_MAX).flatMap(describeChild),
     ...(hiddenCount > 0 ? [`    and ${hiddenCount} more; --output json lists all`] : []),
     "  other changes are undone too, and new objects are deleted unless they hold data",

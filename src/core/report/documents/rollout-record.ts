@@ -45,6 +45,8 @@ export const rolloutRecordSchema = z.object({
   ),
   /** The ids of the Secrets whose values it replaces or removes. Bounded. */
   secrets: z.array(z.string()).exactOptional(),
+  /** For a child that only prunes: the commit of the parent's rollout that removed the objects. */
+  removedBy: z.string().exactOptional(),
   /** A hook of this rollout has started. */
   startedHooks: z.literal(true).exactOptional(),
   /** A commit trailer let it begin outside a window. */

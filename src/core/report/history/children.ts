@@ -33,7 +33,7 @@ type Revision = Pick<RolloutRecord, "commit" | "inputs" | "trigger">;
 /**
  * The start of a child's rollout. The parent is told about it before the child stores the record.
  */
-export type RolloutStart = Pick<RolloutRecord, "commit" | "trigger" | "start">;
+export type RolloutStart = Pick<RolloutRecord, "commit" | "trigger" | "start" | "removedBy">;
 
 /** The newest rollouts of the children that follow their parent's repository and ref. */
 export function listSameSourceRollouts(
@@ -54,7 +54,8 @@ export function findChildRollouts<Rollout extends RolloutStart>(
   previous: RolloutRecord | undefined,
 ): readonly Rollout[] {
   const hasNewInputs = previous !== undefined && previous.inputs !== revision.inputs;
-  function isCausedByParent({ trigger }: RolloutStart): boolean {
+  function isCausedByParent({ removedBy, trigger }: RolloutStart): boolean {
+    if (removedBy !== undefined) return false;
     if ((trigger === "rollback") !== (revision.trigger === "rollback")) return false;
     return trigger === "inputs" ? hasNewInputs : trigger !== "found";
   }

@@ -34,6 +34,11 @@ export function hasChanges({ active, orphans }: Plan): boolean {
   );
 }
 
+/** Whether the plan prunes, and writes no change from Git. */
+export function onlyPrunes(plan: Plan): boolean {
+  return hasChanges(plan) && !hasChanges({ ...plan, orphans: [] });
+}
+
 function writesChange({ appliedRevision, drifts, isAppliedAsDeclared, step }: ObjectPlan): boolean {
   if (step?.why === "create") {
     // A create with drift restores a deleted object, which Git may have changed since.

@@ -23,7 +23,14 @@ type Mask = (text: string) => string;
 /** What identifies the active revision of a stack, and why it is active. */
 export type RolloutOrigin = Pick<
   RolloutRecord,
-  "trigger" | "commit" | "inputs" | "location" | "content" | "declarations" | "overrodeWindow"
+  | "trigger"
+  | "commit"
+  | "inputs"
+  | "location"
+  | "content"
+  | "declarations"
+  | "overrodeWindow"
+  | "removedBy"
 >;
 
 /** Whether the record is of this commit, rendered with these inputs at this location. */
@@ -126,6 +133,37 @@ export function addChanges(
     ...(overrodeWindow && { overrodeWindow }),
   };
   return dequal(next, newest) ? records : [next, ...older];
+}
+
+/** The rollout that a parent began for this commit. */
+export function findRolloutForCommit(
+  records: Records,
+  commit: string | undefined,
+): RolloutRecord | undefined {
+  return records.find((each) => each.commit === commit && each.trigger === "commit");
+}
+
+/**
+ * Adds the prunes of descendants to the rollouts that removed the objects, even if those have ended.
+ * Only undoing such a rollout brings the objects back.
+ */
+export function addPrunes(records: Records, descendantRollouts: Records): Records {
+  let next = records;
+  for (const prune of descendantRollouts) {
+    const removal = findRolloutForCommit(next, prune.removedBy);
+    if (removal === undefined) continue;
+    const added = prune.versions.filter(({ id }) =>
+      removal.versions.every((each) => each.id !== id),
+    );
+    const amended: RolloutRecord = {
+      ...removal,
+      versions: [...removal.versions, ...added].slice(0, LISTED_MAX),
+      ...changedSecretsField([removal, prune]),
+      ...(prune.startedHooks && { startedHooks: true }),
+    };
+    if (!dequal(amended, removal)) next = next.with(next.indexOf(removal), amended);
+  }
+  return next;
 }
 
 /**
