@@ -1,4 +1,5 @@
 import { groupBy } from "../../model/base/group-by.ts";
+import { compareText } from "../../model/base/text.ts";
 import type { StackConfig } from "../agent-config.ts";
 import type { ChildConfig } from "./inheritance.ts";
 import type { StateOwners } from "./names.ts";
@@ -15,7 +16,13 @@ export function indexFormerNames(
   states: StateOwners | undefined,
 ): (child: StackConfig) => string | undefined {
   if (undeclared.length === 0) return () => undefined;
-  const byKey = groupBy(undeclared, (each) => {
+  function createdAt({ name }: ChildConfig): string {
+    const state = states?.get(name);
+    return state === "foreign" ? "" : (state?.createdAt ?? "");
+  }
+  // After two renames, the state of the first name may still exist.
+  const newestFirst = undeclared.toSorted((a, b) => compareText(createdAt(b), createdAt(a)));
+  const byKey = groupBy(newestFirst, (each) => {
     const state = states?.get(each.name);
     return state !== "foreign" && state?.hasRelease === true ? releaseKey(each) : filesKey(each);
   });

@@ -1,6 +1,6 @@
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
-import { idOf, labelOf } from "../../model/object/live-object.ts";
+import { createdAt, idOf, labelOf } from "../../model/object/live-object.ts";
 
 /** The labels on the state ConfigMap of a child stack. A configured stack has neither. */
 export const CHILD_LABELS = { parent: "lockstep.dev/child-of", root: "lockstep.dev/root" } as const;
@@ -20,6 +20,8 @@ export interface ChildRecord {
 /** A child as its state ConfigMap records it. */
 export interface RecordedChild extends ChildRecord {
   readonly name: string;
+  /** When its state ConfigMap was created, in RFC 3339. */
+  readonly createdAt?: string;
   /** Whether the child has a Helm release. */
   readonly hasRelease: boolean;
   /**
@@ -44,5 +46,10 @@ export function readRecordedChild(stateConfigMap: JsonObject): RecordedChild | u
   const hasRelease = textAt(stateConfigMap, "data", "release") !== undefined;
   const keptBecause = textAt(stateConfigMap, "data", "keptBecause");
   const child = { name: name.slice(prefix.length), parent, root, settings, hasRelease };
-  return keptBecause === undefined ? child : { ...child, keptBecause };
+  const time = createdAt(stateConfigMap);
+  return {
+    ...child,
+    ...(time && { createdAt: time }),
+    ...(keptBecause !== undefined && { keptBecause }),
+  };
 }

@@ -1,5 +1,14 @@
-import { type JsonObject, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
-import { generationOf, idOf } from "../../../../src/core/model/object/live-object.ts";
+import {
+  type JsonObject,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../../../../src/core/model/object/json.ts";
+import {
+  generationOf,
+  idOf,
+  resourceVersionOf,
+} from "../../../../src/core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../../src/core/model/object/object-id.ts";
 import { stateConfigMapId } from "../../../../src/core/plan/inventory/state-config-map.ts";
 import type { ClusterPort, ServedKind } from "../../../../src/ports/cluster-port.ts";
@@ -30,7 +39,8 @@ export class FamilyCluster extends FakeCluster {
   override put(object: JsonObject): void {
     const key = objectKey(idOf(object));
     this.#onAgentWrite(key, this.objects.get(key), object);
-    super.put(object);
+    const isNewState = key.startsWith(stateKeyOf("")) && !this.objects.has(key);
+    super.put(isNewState ? withCreationTime(object) : object);
   }
 
   override remove(id: string): void {
@@ -59,6 +69,12 @@ export class FamilyCluster extends FakeCluster {
     const states = [...this.objects].filter(([key]) => key.startsWith(prefix));
     return new Map(states.map(([key, live]) => [key.slice(prefix.length), live]));
   }
+}
+
+/** Only the order of these times matters, and the fake's resource versions rise with each write. */
+function withCreationTime(object: JsonObject): JsonObject {
+  const creationTimestamp = new Date(Number(resourceVersionOf(object)) * 1_000).toISOString();
+  return { ...object, metadata: { ...objectAt(object, "metadata"), creationTimestamp } };
 }
 
 export function stateKeyOf(stack: string): ObjectKey {

@@ -151,7 +151,10 @@ export class FamilyOnCall implements WorldObserver {
   /** `undefined` in the middle of a rename, when the user could not tell which name to use. */
   #findOnlyState(member: Member): readonly [string, JsonObject] | undefined {
     const states = this.#statesOf(member);
-    return states.length === 1 ? states[0] : undefined;
+    const isRemoved = this.#world.agent
+      .statuses()
+      .some(({ name, removed }) => memberOf(name) === member && removed);
+    return states.length === 1 && !isRemoved ? states[0] : undefined;
   }
 
   /** Sets keys of a state ConfigMap. `null` removes one. */
