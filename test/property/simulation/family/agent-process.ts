@@ -51,6 +51,8 @@ function parseFamilyConfig({ hasWindows, revisions }: FamilySettings): AgentConf
 export interface AgentProcess {
   /** The statuses on the page. */
   statuses(): readonly StackStatus[];
+  /** The names of the stacks, including those that are still starting. */
+  names(): readonly string[];
   /** Fetches Git, as the schedule does. */
   poll(): void;
 }
@@ -113,6 +115,7 @@ export function startProcess(options: ProcessOptions): AgentProcess {
   manager.setStacks(config.stacks);
   return {
     statuses: () => manager.view.read().stacks.map(({ status }) => status),
+    names: () => registry.children.tree.stacks.map(({ name }) => name),
     poll() {
       for (const callback of schedules) callback();
     },

@@ -151,10 +151,11 @@ export class FamilyOnCall implements WorldObserver {
   /** `undefined` in the middle of a rename, when the user could not tell which name to use. */
   #findOnlyState(member: Member): readonly [string, JsonObject] | undefined {
     const states = this.#statesOf(member);
-    const isRemoved = this.#world.agent
-      .statuses()
-      .some(({ name, removed }) => memberOf(name) === member && removed);
-    return states.length === 1 && !isRemoved ? states[0] : undefined;
+    const [[stateName] = []] = states;
+    const isRenamed = this.#world.agent
+      .names()
+      .some((name) => memberOf(name) === member && name !== stateName);
+    return states.length === 1 && !isRenamed ? states[0] : undefined;
   }
 
   /** Sets keys of a state ConfigMap. `null` removes one. */
