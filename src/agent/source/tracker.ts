@@ -321,19 +321,26 @@ export class SourceTracker {
     });
     let facts = await this.#gatherFacts(!mustRecheckScopes);
     if (wasPinned && findPin(facts) === undefined && epoch === tip.epoch) {
-      // The pin has ended. Render the tip again, because its Helm revision must be numbered after the
-      // pinned one, and its lookups may be stale. If that fails, the pinned revision stays active.
-      tip.newest = activeOf(this.#facts);
-      await tip.load({ isForced: true, isIdle: tip.newest === undefined });
-      if (tip.newest === undefined) await tip.loadLastGood();
-      // The tip may have moved meanwhile, and the windows have not judged that commit.
-      const hasMoved = tip.isNewestTip && tip.commit !== facts.newest?.commit;
-      if (hasMoved) facts = await this.#gatherFacts(!mustRecheckScopes);
+      facts = await this.#leavePin(facts, !mustRecheckScopes);
     }
     if (epoch !== tip.epoch) return;
     const { newest, isNewestTip } = tip;
     facts = { ...facts, newest, isNewestTip, parent: this.#deps.parentPin() };
     this.#setFacts(this.pins.onChosen(facts, activeOf(facts)));
+  }
+
+  /**
+   * Renders the tip again, because its Helm revision must be numbered after the pinned one, and its
+   * lookups may be stale. If that fails, the pinned revision stays active.
+   */
+  async #leavePin(facts: Facts, mayReuse: boolean): Promise<Facts> {
+    const tip = this.#tip;
+    tip.newest = activeOf(this.#facts);
+    await tip.load({ isForced: true, isIdle: tip.newest === undefined });
+    if (tip.newest === undefined) await tip.loadLastGood();
+    // The tip may have moved meanwhile, and the windows have not judged that commit.
+    const hasMoved = tip.isNewestTip && tip.commit !== facts.newest?.commit;
+    return hasMoved ? this.#gatherFacts(mayReuse) : facts;
   }
 
   async #gatherFacts(mayReuse: boolean): Promise<Facts> {

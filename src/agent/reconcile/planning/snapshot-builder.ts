@@ -174,14 +174,16 @@ export class SnapshotBuilder {
       case "dry-run-create":
         return this.#dryRunCreates.set(result, isCacheableDryRunCreate(result) ? Infinity : 0);
       case "manifest-at":
-        if (result.value === "unreachable")
-          this.commitRetryAtMs = nowMs + COMMIT_RETRY_MS.unreachable;
-        return this.#earlierManifests.set(
-          result,
-          typeof result.value === "string" ? nowMs + COMMIT_RETRY_MS[result.value] : Infinity,
-        );
+        return this.#addEarlierManifest(result, nowMs);
     }
     this.#markOverridden(object);
+  }
+
+  #addEarlierManifest(result: KeyedResult<EarlierManifest>, nowMs: number): void {
+    const { value } = result;
+    const untilMs = typeof value === "string" ? nowMs + COMMIT_RETRY_MS[value] : Infinity;
+    if (value === "unreachable") this.commitRetryAtMs = untilMs;
+    this.#earlierManifests.set(result, untilMs);
   }
 
   #addRead({ object, value, rollout }: Extract<QueryResult, { type: "object" }>): void {

@@ -72,9 +72,13 @@ export class WriteLaws implements WorldObserver {
       this.#checkChange(member, key, number);
       if (after["kind"] === "Server") this.#checkGate(member, before, after);
     }
+    this.#recordNarrowing(member, before, after);
+  }
+
+  #recordNarrowing(member: Member, before?: JsonObject, after?: JsonObject): void {
     const step = (majorVersionOf(after, "spec") ?? 0) - (majorVersionOf(before, "spec") ?? 0);
-    if (member === "api" ? step > 0 : step < 0)
-      this.#narrowedAtMs.set(member, this.#world.clock.now());
+    const isNarrowed = member === "api" ? step > 0 : step < 0;
+    if (isNarrowed) this.#narrowedAtMs.set(member, this.#world.clock.now());
   }
 
   #checkChange(member: Member, key: ObjectKey, number: number): void {
