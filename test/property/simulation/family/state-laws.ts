@@ -52,7 +52,7 @@ export class StateLaws implements WorldObserver {
     }
     this.#checkOutageIsShown(statuses.find(({ name }) => name === "prod"));
     for (const [name, state] of cluster.states()) {
-      if (isStoredInSync(state)) this.#checkInSync(name, "the stored status");
+      if (isStoredInSync(state) && !this.#isIdleStart) this.#checkInSync(name, "the stored status");
     }
     for (const member of MEMBERS) {
       const hasRun = this.#writes.applied.has(keyOfObject(member, "main"));
@@ -106,6 +106,19 @@ export class StateLaws implements WorldObserver {
         : this.findDifference(each, fetched, member === "prod" ? undefined : name);
       if (cause !== undefined) this.#suspect("In sync", `${claim}, but ${cause}`, LIMIT_MS.status);
     }
+  }
+
+  /** A restart without a change from Git or a user's order leaves the stored status until its first pass. */
+  get #isIdleStart(): boolean {
+    const { git, isStartDelayed } = this.#world;
+    return (
+      isStartDelayed &&
+      MEMBERS.every(
+        (member) =>
+          this.#onCall.rollbacksOf(member).length === 0 &&
+          this.#writes.applied.get(keyOfObject(member, "main")) === git.tip.releases[member].number,
+      )
+    );
   }
 
   /** Until the parent has rendered and compared a commit, a child cannot know that it is changed. */

@@ -61,6 +61,12 @@ export class FamilyWorld {
     return (this.git.failingSinceMs ?? Infinity) <= this.#process.startMs + DELAY_MS_MAX.request;
   }
 
+  /** Whether a slow render delays the first passes of the running process. */
+  get isStartDelayed(): boolean {
+    const delayMs = this.#slowRender.startMs - this.#process.startMs;
+    return this.slowFile !== undefined && delayMs >= 0 && delayMs < 1_000;
+  }
+
   /** The file whose slow render is in progress. */
   get slowFile(): string | undefined {
     const { path, startMs } = this.#slowRender;
