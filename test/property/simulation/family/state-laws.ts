@@ -165,12 +165,7 @@ export class StateLaws implements WorldObserver {
 
   #mayGateHold(member: Member, { version }: Release): boolean {
     const { cluster, git } = this.#world;
-    if (member === "db") {
-      const api = cluster.objects.get(keyOfObject("api", "main"));
-      return [majorVersionOf(api, "spec"), majorVersionOf(api, "status")].some(
-        (each = 0) => each > version,
-      );
-    }
+    if (member === "db") return this.#mayApiHoldDb(version);
     if (member !== "api") return false;
     const live = cluster.objects.get(keyOfObject("api", "main"));
     const isDowngrade = version < (majorVersionOf(live, "spec") ?? 0);
@@ -179,6 +174,17 @@ export class StateLaws implements WorldObserver {
       this.#onCall.rollbacksOf("db").length === 0 &&
       this.findDifference("db", git.tip) === undefined;
     return !isDowngrade && !isDbDone;
+  }
+
+  /** Until `api` is rolled out, its highest version is unknown, which holds any downgrade. */
+  #mayApiHoldDb(version: number): boolean {
+    const { objects } = this.#world.cluster;
+    const api = objects.get(keyOfObject("api", "main"));
+    const versions = [majorVersionOf(api, "spec"), majorVersionOf(api, "status")];
+    if (api !== undefined && !isRolledOut(api)) {
+      versions.push(majorVersionOf(objects.get(keyOfObject("db", "main")), "spec"));
+    }
+    return versions.some((each = 0) => each > version);
   }
 
   /** The commit that a member must move to now, with the name of the law that says so. */
