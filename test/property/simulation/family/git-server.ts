@@ -45,6 +45,7 @@ interface CloneOptions {
   /** Waits for a file to be read. A slow one stands for a slow renderer. */
   readonly readFile: (path: string) => Promise<void>;
   readonly now: () => number;
+  readonly onFetched: () => void;
 }
 
 /** A shallow clone. As in production, a commit is fetched when it is first read. */
@@ -66,6 +67,7 @@ export class SimClone implements SourcePort {
     this.#requireServer();
     server.fetched = server.tip;
     this.#options.workDirectory.add(server.tip.id);
+    this.#options.onFetched();
     return server.tip.id;
   }
 

@@ -16,6 +16,7 @@ const DELAY_MS_MAX = { request: 20, rollout: 6_000 } as const;
 export interface WorldObserver {
   /** Called before a write of the agent takes effect. `after` is `undefined` for a delete. */
   onAgentWrite?(key: ObjectKey, before?: JsonObject, after?: JsonObject): void;
+  onFetched?(): void;
   /** Called several times in each simulated second. */
   sample?(): void;
 }
@@ -137,6 +138,9 @@ export class FamilyWorld {
         travel: this.#networkOfProcess(),
         readFile: async (path) => this.#readFile(path),
         now,
+        onFetched: () => {
+          for (const observer of this.observers) observer.onFetched?.();
+        },
       }),
       clock: {
         now,

@@ -45,6 +45,11 @@ export class WriteLaws implements WorldObserver {
     }
   }
 
+  /** The window may close before the next sample. */
+  onFetched(): void {
+    this.sample();
+  }
+
   /** The newest commit whose rollout may begin now. */
   #findNewestAllowed(member: Member, fetched: FamilyCommit): FamilyCommit | undefined {
     const { isWindowOpen } = this.#world;
