@@ -126,9 +126,9 @@ export class FamilyOnCall implements WorldObserver {
   }
 
   /** Whether the tip, or the parent's own rollback, changes what was rolled back. */
-  #mayEnd({ member, from }: RollbackOrder): boolean {
+  #mayEnd({ member, from, sinceMs }: RollbackOrder): boolean {
     const { fetched = from } = this.#world.git;
-    const parentRollbacks = member === "prod" ? [] : this.rollbacksOf("prod");
+    const parentRollbacks = member === "prod" ? [] : this.rollbacksOf("prod", sinceMs);
     return [fetched, ...parentRollbacks.map(({ to }) => to)].some(({ releases, names }) =>
       scopeOf(member).some(
         (each) =>
