@@ -4,6 +4,8 @@ import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
+import { pathWith } from "../support/real/programs.ts";
+import { MemorySampler } from "./memory-sampler.ts";
 
 const WAIT_MS_MAX = 20 * 60_000;
 
@@ -17,14 +19,20 @@ export interface AgentOptions {
   readonly profilePrefix: string | undefined;
 }
 
-interface Usage {
+export interface Usage {
+  /** Includes `childCpuMs`. */
   readonly cpuMs: number;
+  readonly childCpuMs: number;
+  /** The child processes that were started, such as `helm template`. */
+  readonly processes: readonly string[];
+  /** The agent's own resident memory. */
   readonly peakMiB: number;
 }
 
 /** `lockstep run` as a child process. */
 export class AgentProcess {
   readonly startedAtMs = performance.now();
+  readonly memory: MemorySampler;
   readonly #options: AgentOptions;
   readonly #child: ChildProcess;
   readonly #exit: Promise<unknown>;
@@ -35,9 +43,11 @@ export class AgentProcess {
     const probe = `${pathToFileURL(join(import.meta.dirname, "probe.js")).href}${options.profilePrefix ? "?profile" : ""}`;
     this.#child = spawn(process.execPath, ["--import", probe, options.main, "run"], {
       cwd: options.folder,
+      env: { ...process.env, PATH: pathWith("helm") },
       stdio: ["ignore", log, log, "ipc"],
     });
     closeSync(log);
+    this.memory = new MemorySampler(this.#child.pid ?? 0);
     this.#exit = once(this.#child, "exit");
   }
 
@@ -91,16 +101,18 @@ export class AgentProcess {
     );
   }
 
-  /** Waits until the agent uses less than a fifth of a core, for at most 50 intervals. */
+  /** Waits until the agent runs no program and uses less than a fifth of a core, or 200 intervals. */
   async untilIdle(intervalMs: number): Promise<void> {
-    for (let tries = 0; tries < 50; tries += 1) {
+    for (let tries = 0; tries < 200; tries += 1) {
       const before = await this.usage();
       await delay(intervalMs);
-      if ((await this.usage()).cpuMs - before.cpuMs < intervalMs / 5) return;
+      const { cpuMs } = await this.usage();
+      if (cpuMs - before.cpuMs < intervalMs / 5 && !this.memory.hasChildren) return;
     }
   }
 
   async stop(): Promise<void> {
+    this.memory.stop();
     this.#child.kill("SIGTERM");
     const timer = setTimeout(() => this.#child.kill("SIGKILL"), 30_000);
     await this.#exit;

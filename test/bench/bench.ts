@@ -3,26 +3,39 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { commitFiles, makeRepository } from "../support/git/git-repository.ts";
-import { type Figure, measureScenario, measureVersion, ROWS } from "./measurements.ts";
+import { withChartRepository } from "./chart-repository.ts";
+import { measureScenario, measureVersion } from "./measurements.ts";
+import { median } from "./median.ts";
 import { renderTable } from "./render-table.ts";
+import { type Figure, ROWS, type Row } from "./rows.ts";
 import { type Column, compareWithTargets } from "./targets.ts";
-import { filesOf, parseSize, type Size } from "./workload.ts";
+import { filesOf, parseSize, range, type Size } from "./workload.ts";
 
 const ROW_NAMES = [...Object.keys(ROWS), "version"];
-/** The rows that are also measured with the build that `--baseline` names. */
-const BASELINE_ROWS = ["sync-cpu", "status"];
 /** Above this number of children, only the rows in `MANY_CHILDREN_ROWS` are measured. */
 const CHILDREN_MAX = 200;
-const MANY_CHILDREN_ROWS = ["idle", "idle-requests", "commit", "sync", "sync-cpu", "memory"];
+const MANY_CHILDREN_ROWS = [
+  "idle",
+  "idle-requests",
+  "commit",
+  "commit-cpu",
+  "sync",
+  "sync-cpu",
+  "memory",
+  "anonymous",
+];
 
 const { values } = parseArgs({
   options: {
     sizes: {
       type: "string",
-      default: "400,4000,40000,merged:200x20,children:200x20,children:1000x20",
+      default: "400,4000,40000,merged:200x20,children:200x20,children:1000x20,charts:50",
     },
     rows: { type: "string", default: ROW_NAMES.join(",") },
     baseline: { type: "string" },
+    runs: { type: "string", default: "1" },
+    // One minute includes one scheduled poll of the repository.
+    "status-seconds": { type: "string", default: "60" },
     profile: { type: "string" },
     main: { type: "string", default: join(import.meta.dirname, "../../dist/main.js") },
   },
@@ -39,43 +52,60 @@ if (values.profile !== undefined) await mkdir(values.profile, { recursive: true 
 if (rows.delete("version")) process.stdout.write(`${measureVersion(main)}\n`);
 if (rows.size > 0) {
   const columns: Column[] = [];
-  for (const size of sizes) columns.push(...(await measureSize(size)));
+  await withChartRepository(async (chartsUrl) => {
+    for (const size of sizes) columns.push(...(await measureSize(size, chartsUrl)));
+  });
   process.stdout.write(renderTable(tableOf(columns)));
   const comparisons = compareWithTargets(columns);
   if (comparisons.length > 0) process.stdout.write(`\n${renderTable(comparisons)}`);
 }
 
-async function measureSize(size: Size): Promise<readonly Column[]> {
-  const hasChildren = size.shape === "children";
-  if (hasChildren && size.folders > CHILDREN_MAX) {
-    return [{ size, figures: await measure(size, main, MANY_CHILDREN_ROWS) }];
+/** Measures the two builds in turn, so that a change of the machine's load affects both. */
+async function measureSize(size: Size, chartsUrl: string): Promise<readonly Column[]> {
+  const baselineSize = { ...size, label: `baseline:${size.label}` };
+  const runs: Column["figures"][] = [];
+  const baselineRuns: Column["figures"][] = [];
+  for (const _ of range(Number(values.runs))) {
+    runs.push(await measure(size, main, chartsUrl));
+    if (values.baseline === undefined) continue;
+    baselineRuns.push(await measure(baselineSize, resolve(values.baseline), chartsUrl));
   }
-  const figures = await measure(size, main, ROW_NAMES);
+  const [figures, baseline] = [medianFigures(runs), medianFigures(baselineRuns)];
   if (values.baseline === undefined) return [{ size, figures }];
-  // The baseline build may not support child stacks, so it gets a configured stack for each folder.
-  const shape = hasChildren ? "stacks" : size.shape;
-  const baselineSize = { ...size, shape, label: `baseline:${size.label}` };
-  const baseline = await measure(baselineSize, resolve(values.baseline), BASELINE_ROWS);
   return [
     { size, figures, baseline },
-    { size: baselineSize, figures: baseline },
+    { size: baselineSize, figures: baseline, isBaseline: true },
   ];
+}
+
+function medianFigures(runs: readonly Column["figures"][]): Column["figures"] {
+  return new Map(
+    runs
+      .flatMap((figures) => [...figures])
+      .filter(
+        ([row, { value }]) => value === median(runs.flatMap((each) => each.get(row)?.value ?? [])),
+      ),
+  );
 }
 
 async function measure(
   size: Size,
   entryScript: string,
-  possibleRows: readonly string[],
-): Promise<ReadonlyMap<string, Figure>> {
-  const figures = new Map<string, Figure>();
+  chartsUrl: string,
+): Promise<Column["figures"]> {
+  const hasManyChildren = size.shape === "children" && size.folders > CHILDREN_MAX;
+  const possibleRows = hasManyChildren ? MANY_CHILDREN_ROWS : ROW_NAMES;
+  const figures = new Map<Row, Figure>();
   const repository = await makeRepository(await mkdtemp(join(tmpdir(), "lockstep-bench-")));
   try {
-    await commitFiles(repository, { files: filesOf(size) });
+    await commitFiles(repository, { files: filesOf(size, chartsUrl) });
     await measureScenario({
       main: entryScript,
       size,
       rows: new Set(possibleRows.filter((row) => rows.has(row))),
       repository,
+      chartsUrl,
+      statusMs: Number(values["status-seconds"]) * 1000,
       profilePrefix: values.profile && resolve(values.profile, size.label.replaceAll(":", "-")),
       report(row, figure) {
         figures.set(row, figure);
@@ -96,7 +126,7 @@ function tableOf(columns: readonly Column[]): string[][] {
       .filter(([row]) => rows.has(row))
       .map(([row, title]) => [
         title,
-        ...columns.map(({ figures }) => figures.get(row)?.text ?? ""),
+        ...columns.map(({ figures }) => new Map<string, Figure>(figures).get(row)?.text ?? ""),
       ]),
   ];
 }

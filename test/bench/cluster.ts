@@ -39,6 +39,7 @@ export interface LoggedRequest {
 export interface Scenario extends Pick<AgentOptions, "main" | "profilePrefix"> {
   readonly size: Size;
   readonly repository: string;
+  readonly chartsUrl: string;
 }
 
 /** An API server. It has no controllers, because their load would distort the measurements. */
@@ -114,10 +115,11 @@ export class BenchCluster {
     return elapsedMs;
   }
 
-  /** Reports a Deployment as rolled out, as its controller would. */
-  async writeStatus(size: Size, file: number, message: string): Promise<void> {
+  /** Reports a Deployment as rolled out, or as waiting for an old pod, as its controller would. */
+  async writeStatus(size: Size, file: number, message: string, isRolledOut = true): Promise<void> {
+    const reason = isRolledOut ? "NewReplicaSetAvailable" : "ReplicaSetUpdated";
     const conditions = [
-      { type: "Progressing", status: "True", reason: "NewReplicaSetAvailable" },
+      { type: "Progressing", status: "True", reason },
       { type: "Available", status: "True", reason: "MinimumReplicasAvailable", message },
     ];
     await this.admin.patch(
@@ -127,7 +129,7 @@ export class BenchCluster {
         namespace: namespaceOf(size, file),
         name: `app-${file}`,
       },
-      { merge: { status: { observedGeneration: 1, conditions } } },
+      { merge: { status: { observedGeneration: 1, replicas: isRolledOut ? 0 : 1, conditions } } },
       { fieldManager: "kube-controller-manager", subresource: "status" },
     );
   }
@@ -145,7 +147,7 @@ export class BenchCluster {
         // A restarted pod has an empty work directory.
         workDir: `work-${this.#agents.length}`,
       },
-      stacks: stacksOf(scenario.size, scenario.repository).map((stack) => ({
+      stacks: stacksOf(scenario.size, scenario.repository, scenario.chartsUrl).map((stack) => ({
         ...stack,
         apply: { preflight },
       })),

@@ -1,59 +1,28 @@
 import { execFileSync } from "node:child_process";
-import { EventEmitter, once } from "node:events";
 import { copyFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import pLimit from "p-limit";
 import { WATCH_TIMES } from "../../src/adapters/kubernetes/watch/watch-stream.ts";
 import { groupBy } from "../../src/core/model/base/group-by.ts";
 import { textAt } from "../../src/core/model/object/json.ts";
-import { commitFiles, git } from "../support/git/git-repository.ts";
+import { commitFiles } from "../support/git/git-repository.ts";
 import type { AgentProcess } from "./agent-process.ts";
-import { BenchCluster, type LoggedRequest, type Scenario } from "./cluster.ts";
+import { BenchCluster, type LoggedRequest } from "./cluster.ts";
+import {
+  describeProcesses,
+  measureBusyReverts,
+  measureCommits,
+  measureRestartRevert,
+  measureReverts,
+  SAMPLES,
+} from "./latencies.ts";
 import { median } from "./median.ts";
+import { type ActiveRun, type Figure, type Row, type Run, seconds } from "./rows.ts";
 import { watchObjects } from "./watch-objects.ts";
-import { countStacks, fileOf, namespaceOf, OBJECTS_PER_FILE, range } from "./workload.ts";
+import { countObjects, countStacks, fileOf, namespaceOf, range } from "./workload.ts";
 
-/** The rows of the result table: each row's name in `--rows`, and its title. */
-export const ROWS = {
-  idle: "Idle: share of a core",
-  "idle-requests": "Idle: requests a minute",
-  status: "CPU at 5 status updates a second",
-  revert: "Edit to reverted, median",
-  commit: "Commit of one file to applied, median",
-  stored: "Stored for such a commit, at most",
-  // The baseline for a first sync: the same objects are applied directly, without the agent.
-  raw: "Raw applies on 16 connections",
-  sync: "Process start to all created",
-  "sync-cpu": "CPU per object in that time",
-  "no-preflight": "The same without preflight",
-  memory: "Peak resident memory",
-  restart: "Requests after a restart",
-};
-
-export type Row = keyof typeof ROWS;
-
-/** The result of one measurement. */
-export interface Figure {
-  /** The number that `targets.ts` compares with a performance target. */
-  readonly value: number;
-  readonly text: string;
-  /** The requests behind the figure, by verb and resource. */
-  readonly requests?: string;
-}
-
-interface Run extends Scenario {
-  readonly rows: ReadonlySet<string>;
-  readonly report: (row: Row, figure: Figure) => void;
-}
-
-interface ActiveRun extends Run {
-  readonly cluster: BenchCluster;
-  readonly agent: AgentProcess;
-}
-
-const CONFIG_MAPS = "/api/v1/configmaps";
+const FIRST_SYNC_ROWS = new Set(["raw", "no-preflight", "sync", "sync-cpu"]);
 const SECRETS = "/api/v1/secrets";
-const SAMPLES = 11;
 /** One minute, so that the measurement includes one scheduled poll of the repository. */
 const IDLE_MS = 60_000;
 /**
@@ -61,15 +30,13 @@ const IDLE_MS = 60_000;
  * and that work must not count as idle use.
  */
 const SETTLE_MS = 110_000;
-/** One minute of updates, so that the measurement includes one scheduled poll of the repository. */
-const STATUS_UPDATES = 300;
 const STATUS_INTERVAL_MS = 200;
 
 /** Measures the selected rows at one size. */
 export async function measureScenario(run: Run): Promise<void> {
   const { rows, size, report } = run;
   let rawMs: number | undefined;
-  if (rows.has("raw")) {
+  if (rows.has("raw") && size.shape !== "charts") {
     rawMs = await BenchCluster.use(async (cluster) => cluster.applyRaw(size));
     report("raw", { value: rawMs, text: seconds(rawMs) });
   }
@@ -78,43 +45,66 @@ export async function measureScenario(run: Run): Promise<void> {
       measureFirstSync(run, cluster, "no-preflight", rawMs),
     );
   }
-  const measuresIdle = rows.has("idle") || rows.has("idle-requests");
-  const needsSyncedAgent =
-    measuresIdle ||
-    ["status", "revert", "commit", "stored", "memory", "restart"].some((row) => rows.has(row));
-  if (!needsSyncedAgent && !rows.has("sync") && !rows.has("sync-cpu")) return;
+  if ([...rows].every((row) => row === "raw" || row === "no-preflight")) return;
   await BenchCluster.use(async (cluster) => {
     const readRequests = await cluster.recordRequests();
     const agent = await measureFirstSync(run, cluster, "sync", rawMs);
-    if (!needsSyncedAgent) return;
-    await pLimit(8).map(range(size.files), async (file) =>
-      cluster.writeStatus(size, file, "ready"),
-    );
-    await agent.untilInSync(countStacks(size));
-    if (measuresIdle) await measureIdle({ ...run, cluster, agent }, await readRequests());
-    const steps = {
-      status: measureStatusLoad,
-      revert: measureReverts,
-      commit: measureCommits,
-      stored: measureStoredBytes,
-    };
-    for (const row of ["status", "revert", "commit", "stored"] as const) {
-      if (!rows.has(row)) continue;
-      await agent.untilIdle(500);
-      await agent.restartProfile();
-      const readRowRequests = await cluster.recordRequests();
-      const figure = await steps[row]({ ...run, cluster, agent });
-      report(row, { ...figure, requests: describeRequests(await readRowRequests()) });
-      await agent.restartProfile(row);
+    if ([...rows].every((row) => FIRST_SYNC_ROWS.has(row))) return;
+    const activeRun = { ...run, cluster, agent };
+    if (rows.has("status-rollout")) {
+      await writeStatuses(activeRun, false);
+      await measureRow(activeRun, "status-rollout", async () => measureStatus(activeRun, false));
     }
-    const { peakMiB } = await agent.usage();
-    report("memory", { value: peakMiB, text: `${Math.round(peakMiB)} MiB` });
+    await writeStatuses(activeRun, true);
+    await agent.untilInSync(countStacks(size));
+    if (rows.has("idle") || rows.has("idle-requests")) {
+      await measureIdle(activeRun, await readRequests());
+    }
+    await measureChanges(activeRun);
     await agent.stop();
     if (rows.has("restart")) report("restart", await measureRestart(run, cluster));
+    if (rows.has("restart-revert")) {
+      report("restart-revert", await measureRestartRevert(run, cluster));
+    }
     if (run.profilePrefix !== undefined) {
       await copyFile(cluster.address.auditLog, `${run.profilePrefix}-audit.log`);
     }
   });
+}
+
+async function writeStatuses({ cluster, size }: ActiveRun, isRolledOut: boolean): Promise<void> {
+  await pLimit(8).map(range(size.files), async (file) =>
+    cluster.writeStatus(size, file, "ready", isRolledOut),
+  );
+}
+
+/** Measures the rows that need a synced agent, and then its peak memory. */
+async function measureChanges(run: ActiveRun): Promise<void> {
+  const { rows, agent, report } = run;
+  if (rows.has("status")) await measureRow(run, "status", async () => measureStatus(run, true));
+  if (rows.has("revert")) await measureRow(run, "revert", measureReverts);
+  if (rows.has("commit") || rows.has("commit-cpu")) await measureRow(run, "commit", measureCommits);
+  if (rows.has("stored")) await measureRow(run, "stored", measureStoredBytes);
+  if (rows.has("revert-busy") && run.size.shape === "charts") {
+    await measureRow(run, "revert-busy", measureBusyReverts);
+  }
+  const { peakMiB } = await agent.usage();
+  report("memory", { value: peakMiB, text: `${Math.round(peakMiB)} MiB` });
+  const value = agent.memory.peakMiB;
+  report("anonymous", { value, text: `${Math.round(value)} MiB` });
+}
+
+async function measureRow(
+  run: ActiveRun,
+  row: Row,
+  measure: (run: ActiveRun) => Promise<Figure>,
+): Promise<void> {
+  await run.agent.untilIdle(500);
+  await run.agent.restartProfile();
+  const readRequests = await run.cluster.recordRequests();
+  const figure = await measure(run);
+  run.report(row, { ...figure, requests: describeRequests(await readRequests()) });
+  await run.agent.restartProfile(row);
 }
 
 async function measureFirstSync(
@@ -123,7 +113,7 @@ async function measureFirstSync(
   row: Row,
   rawMs: number | undefined,
 ): Promise<AgentProcess> {
-  const objects = run.size.files * OBJECTS_PER_FILE;
+  const objects = countObjects(run.size);
   const readRequests = await cluster.recordRequests();
   async function readCreateTimes(): Promise<readonly number[]> {
     return (await readRequests()).filter((each) => each.isCreateOfApp).map(({ atMs }) => atMs);
@@ -133,7 +123,7 @@ async function measureFirstSync(
   // The times come from the audit log. Polling often enough to time the creates would slow down the
   // agent, and make the comparison with the raw applies unfair.
   await agent.until(async () => (await readCreateTimes()).length >= objects, 500);
-  const { cpuMs } = await agent.usage();
+  const { cpuMs, childCpuMs, processes } = await agent.usage();
   const timesMs = (await readCreateTimes()).toSorted((a, b) => a - b);
   const [firstMs, elapsedMs] = [timesMs[0], timesMs[timesMs.length - 1]].map(
     (atMs) => atMs - agent.startedAtMs,
@@ -146,7 +136,7 @@ async function measureFirstSync(
     requests: describeRequests(await readRequests()),
   });
   const perObjectMs = cpuMs / objects;
-  const text = `${perObjectMs.toFixed(2)} ms`;
+  const text = `${perObjectMs.toFixed(2)} ms${describeProcesses(processes, childCpuMs)}`;
   if (row === "sync") run.report("sync-cpu", { value: perObjectMs, text });
   return agent;
 }
@@ -177,11 +167,12 @@ function isWatch({ verbAndResource }: LoggedRequest): boolean {
   return verbAndResource.startsWith("watch ");
 }
 
-async function measureStatusLoad({ cluster, agent, size }: ActiveRun): Promise<Figure> {
+async function measureStatus(run: ActiveRun, isRolledOut: boolean): Promise<Figure> {
+  const { cluster, agent, size, statusMs } = run;
   return measureCpuShare(agent, async () => {
     const start = performance.now();
-    for (const update of range(STATUS_UPDATES)) {
-      await cluster.writeStatus(size, update % size.files, `update ${update}`);
+    for (const update of range(statusMs / STATUS_INTERVAL_MS)) {
+      await cluster.writeStatus(size, update % size.files, `update ${update}`, isRolledOut);
       await delay(Math.max(0, start + (update + 1) * STATUS_INTERVAL_MS - performance.now()));
     }
   });
@@ -203,42 +194,6 @@ function describeRequests(requests: readonly LoggedRequest[]): string {
     .filter(([, group]) => group.length * 200 >= requests.length)
     .map(([verbAndResource, group]) => `${group.length} ${verbAndResource}`)
     .join(", ");
-}
-
-/**
- * Measures the time from an edit to its revert. Each edit targets a different object, because the
- * agent treats repeated edits as a fight and delays their reverts.
- */
-async function measureReverts(activeRun: ActiveRun): Promise<Figure> {
-  return measureLatency(activeRun, async (file, sample) => {
-    // Each file has ConfigMaps 0 to 8. Skip 0, which `measureCommits` changes, and 8, which the
-    // file's Deployment uses.
-    const name = `app-${file}-${1 + (sample % 7)}`;
-    const namespace = namespaceOf(activeRun.size, file);
-    const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name };
-    const patch = { merge: { data: { mode: "edited" } } };
-    return {
-      awaitedEvent: `${name} initial`,
-      trigger: async () =>
-        activeRun.cluster.admin.patch(target, patch, { fieldManager: "kubectl-edit" }),
-    };
-  });
-}
-
-/**
- * Measures the time from a commit to its apply. The commit is written beforehand, so timing starts
- * when the branch moves.
- */
-async function measureCommits(activeRun: ActiveRun): Promise<Figure> {
-  const { repository, size } = activeRun;
-  return measureLatency(activeRun, async (file, sample) => {
-    const files = Object.fromEntries([fileOf(size, file, `commit-${sample}`)]);
-    const commit = await commitFiles(repository, { files, branch: "next", from: "main^0" });
-    return {
-      awaitedEvent: `app-${file}-0 commit-${sample}`,
-      trigger: async () => git(repository, ["update-ref", "refs/heads/main", commit]),
-    };
-  });
 }
 
 /**
@@ -283,48 +238,6 @@ async function measureStoredBytes({
   return { value, text: `${Math.round(value)} kB` };
 }
 
-interface Change {
-  /** The watch event to wait for: a ConfigMap's name and its `mode`. */
-  readonly awaitedEvent: string;
-  readonly trigger: () => Promise<unknown>;
-}
-
-/**
- * Measures the median time until the agent reacts to a change. The CPU time is counted until the
- * agent is idle again.
- */
-async function measureLatency(
-  { cluster, agent, size }: ActiveRun,
-  prepare: (file: number, sample: number) => Promise<Change>,
-): Promise<Figure> {
-  const list = await cluster.admin.request({ method: "GET", path: `${CONFIG_MAPS}?limit=1` });
-  const path = `${CONFIG_MAPS}?watch=true&resourceVersion=${textAt(list.body, "metadata", "resourceVersion")}`;
-  const events = new EventEmitter();
-  const stop = await watchObjects(cluster.address, path, ({ object }) => {
-    const event = `${textAt(object, "metadata", "name")} ${textAt(object, "data", "mode")}`;
-    events.emit(event, performance.now());
-  });
-  const wallMs: number[] = [];
-  const cpuMs: number[] = [];
-  try {
-    for (const sample of range(SAMPLES)) {
-      const change = await prepare(Math.floor((sample * size.files) / SAMPLES), sample);
-      const before = await agent.usage();
-      const arrival = once(events, change.awaitedEvent);
-      const start = performance.now();
-      await change.trigger();
-      const [end] = await agent.whileAlive(arrival);
-      wallMs.push(end - start);
-      await agent.untilIdle(150);
-      cpuMs.push((await agent.usage()).cpuMs - before.cpuMs);
-    }
-  } finally {
-    stop();
-  }
-  const value = median(wallMs);
-  return { value, text: `${Math.round(value)} ms (CPU ${Math.round(median(cpuMs))} ms)` };
-}
-
 async function measureRestart(run: Run, cluster: BenchCluster): Promise<Figure> {
   const readRequests = await cluster.recordRequests();
   const agent = await cluster.startAgent(run, /* preflight */ true);
@@ -334,6 +247,7 @@ async function measureRestart(run: Run, cluster: BenchCluster): Promise<Figure> 
   const { cpuMs, peakMiB } = await agent.usage();
   await agent.restartProfile("restart");
   const requests = await readRequests();
+  await agent.stop();
   return {
     value: requests.length,
     text: `${requests.length} in ${seconds(elapsedMs)} (CPU ${seconds(cpuMs)}, ${Math.round(peakMiB)} MiB)`,
@@ -352,8 +266,4 @@ function timeNode(...args: string[]): number {
   const start = performance.now();
   execFileSync(process.execPath, args);
   return performance.now() - start;
-}
-
-function seconds(ms: number): string {
-  return `${(ms / 1000).toFixed(2)} s`;
 }

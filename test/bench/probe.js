@@ -1,6 +1,8 @@
 // Loaded into the measured agent with --import. Reports its resource use and records CPU profiles on request.
+import { subscribe } from "node:diagnostics_channel";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { Session } from "node:inspector";
+import { basename } from "node:path";
 
 const session = new Session();
 if (import.meta.url.endsWith("?profile")) {
@@ -9,9 +11,17 @@ if (import.meta.url.endsWith("?profile")) {
   session.post("Profiler.start");
 }
 
+/** The program and first argument of each child process, such as `helm template`. */
+const processes = [];
+subscribe("child_process", ({ process: child }) => {
+  queueMicrotask(() => processes.push(`${basename(child.spawnfile)} ${child.spawnargs[1]}`));
+});
+
 process.on("message", ({ restartProfile, profileFile }) => {
   const { user, system } = process.cpuUsage();
-  const usage = { cpuMs: (user + system) / 1000, peakMiB: peakKiB() / 1024 };
+  const childCpuMs = readChildCpuMs();
+  const cpuMs = (user + system) / 1000 + childCpuMs;
+  const usage = { cpuMs, childCpuMs, processes, peakMiB: peakKiB() / 1024 };
   if (restartProfile) {
     session.post("Profiler.stop", (_, { profile }) => {
       if (profileFile) writeFileSync(profileFile, JSON.stringify(profile));
@@ -22,6 +32,13 @@ process.on("message", ({ restartProfile, profileFile }) => {
 });
 process.on("disconnect", () => process.exit(1));
 process.channel.unref();
+
+/** The CPU time of the child processes that have ended: `cutime` and `cstime`, in ticks of 10 ms. */
+function readChildCpuMs() {
+  if (!existsSync("/proc/self/stat")) return 0;
+  const fields = readFileSync("/proc/self/stat", "utf8").split(") ").at(-1).split(" ");
+  return (Number(fields[13]) + Number(fields[14])) * 10;
+}
 
 /**
  * The peak resident memory. It prefers /proc, because on Linux maxRSS starts at the size of the

@@ -1,12 +1,13 @@
-import { type Figure, ROWS, type Row } from "./measurements.ts";
+import { type Figure, ROWS, type Row } from "./rows.ts";
 import type { Size } from "./workload.ts";
 
 /** The figures of one size, by row. */
 export interface Column {
   readonly size: Size;
-  readonly figures: ReadonlyMap<string, Figure>;
+  readonly figures: ReadonlyMap<Row, Figure>;
   /** The same rows for the build of `--baseline`. */
-  readonly baseline?: ReadonlyMap<string, Figure>;
+  readonly baseline?: ReadonlyMap<Row, Figure>;
+  readonly isBaseline?: true;
 }
 
 interface PerformanceTarget {
@@ -33,20 +34,45 @@ const CHILDREN_TARGETS: readonly PerformanceTarget[] = [
 /** The limit for what a commit of one file stores. */
 const STORED_KB_MAX = 200;
 
-/** The limit for CPU use, as a multiple of the baseline's. */
-const BASELINE_RATIO_MAX = 0.5;
+/** The limit for a revert while releases render, as a multiple of its usual time. */
+const BUSY_REVERT_RATIO_MAX = 5;
+
+/** Limits as multiples of the figures of release `a0193d6`. Other rows may be a tenth above it. */
+const BASELINE_RATIOS_MAX: Partial<Record<Size["shape"], Partial<Record<Row, number>>>> = {
+  charts: {
+    sync: 0.6,
+    "sync-cpu": 0.7,
+    commit: 0.5,
+    "commit-cpu": 0.5,
+    "restart-revert": 0.15,
+    anonymous: 0.8,
+  },
+  children: { sync: 0.7, status: 0.4, "status-rollout": 0.4, anonymous: 0.8 },
+};
+const BASELINE_RATIO_MAX = 1.1;
 
 /** A table of the performance targets whose figures were measured. Empty if there are none. */
 export function compareWithTargets(columns: readonly Column[]): readonly (readonly string[])[] {
   const mergedColumn = columns.find(({ size }) => size.shape === "merged");
-  const lines = columns.flatMap((column) => [
-    ...(column.size.shape === "children" ? compareChildren(column, mergedColumn) : []),
-    ...lineOf(column, "stored", STORED_KB_MAX),
-    ...(["sync-cpu", "status"] as const).flatMap((row) =>
-      lineOf(column, row, BASELINE_RATIO_MAX, { name: "baseline", figures: column.baseline }),
-    ),
-  ]);
+  const lines = columns
+    .filter(({ isBaseline }) => isBaseline !== true)
+    .flatMap((column) => [
+      ...(column.size.shape === "children" ? compareChildren(column, mergedColumn) : []),
+      ...lineOf(column, "stored", STORED_KB_MAX),
+      ...lineOf(column, "revert-busy", BUSY_REVERT_RATIO_MAX),
+      ...compareWithBaseline(column),
+    ]);
   return lines.length === 0 ? [] : [["Target", "Size", "Result", "At most", ""], ...lines];
+}
+
+function compareWithBaseline(column: Column): readonly string[][] {
+  const reference = { name: "baseline", figures: column.baseline };
+  return [...column.figures.keys()]
+    .filter((row) => row !== "raw" && row !== "revert-busy")
+    .flatMap((row) => {
+      const max = BASELINE_RATIOS_MAX[column.size.shape]?.[row] ?? BASELINE_RATIO_MAX;
+      return lineOf(column, row, max, reference);
+    });
 }
 
 function compareChildren(column: Column, mergedColumn: Column | undefined): readonly string[][] {

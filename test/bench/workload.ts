@@ -1,16 +1,21 @@
 import { stringify } from "yaml";
 import type { JsonObject } from "../../src/core/model/object/json.ts";
 import { deployment } from "../support/manifests/kube-manifests.ts";
+import { fluxObject } from "../support/stack/flux-objects.ts";
+import { OBJECTS_PER_RELEASE } from "./chart-repository.ts";
 
-export const OBJECTS_PER_FILE = 10;
+const OBJECTS_PER_FILE = 10;
+/** Beside the releases, the `charts` shape has a plain child with this many ConfigMaps. */
+export const OTHER_CONFIG_MAPS = 22;
 
 /**
  * How the folders become stacks. Except in `plain`, each folder has its own namespace.
  * - `plain` and `stacks`: a configured stack for each folder.
  * - `children`: one configured stack, with a child for each folder.
  * - `merged`: one stack for all folders.
+ * - `charts`: one configured stack, with a HelmRelease in each folder.
  */
-const SHAPES = ["plain", "stacks", "children", "merged"] as const;
+const SHAPES = ["plain", "stacks", "children", "merged", "charts"] as const;
 
 export interface Size {
   readonly label: string;
@@ -22,14 +27,21 @@ export interface Size {
 
 /** Parses a size: `4000` is one folder of 4,000 objects, and `children:200x20` is 200 folders of 20. */
 export function parseSize(label: string): Size {
+  const releases = Number(/^charts:([1-9]\d*)$/.exec(label)?.[1] ?? 0);
+  if (releases > 0) return { label, shape: "charts", folders: releases, files: releases };
   const [, name = "plain", folders = "1", objects] =
     /^(?:(\w+):)?(?:([1-9]\d*)x)?([1-9]\d*0)$/.exec(label) ?? [];
   const shape = SHAPES.find((each) => each === name);
-  if (shape === undefined || objects === undefined) {
-    throw new Error(`--sizes: "${label}" is not [SHAPE:][FOLDERSx]OBJECTS, in multiples of 10`);
+  if (shape === undefined || shape === "charts" || objects === undefined) {
+    throw new Error(`--sizes: "${label}" is not charts:N, or [SHAPE:][FOLDERSx]OBJECTS in tens`);
   }
   const files = (Number(folders) * Number(objects)) / OBJECTS_PER_FILE;
   return { label, shape, folders: Number(folders), files };
+}
+
+/** The number of objects whose name starts with `app-`. */
+export function countObjects({ shape, files }: Size): number {
+  return files * (shape === "charts" ? OBJECTS_PER_RELEASE : OBJECTS_PER_FILE);
 }
 
 export function namespaceOf({ shape, folders }: Size, file: number): string {
@@ -44,11 +56,16 @@ export function newNamespacesOf(size: Size): readonly string[] {
 /** The number of stacks that the agent runs. */
 export function countStacks({ shape, folders }: Size): number {
   if (shape === "merged") return 1;
+  if (shape === "charts") return folders + 2;
   return shape === "children" ? folders + 1 : folders;
 }
 
 /** The configured stacks. */
-export function stacksOf(size: Size, url: string): readonly JsonObject[] {
+export function stacksOf(size: Size, url: string, chartsUrl: string): readonly JsonObject[] {
+  if (size.shape === "charts") {
+    const source = { url, path: "apps", allowHosts: [new URL(chartsUrl).host] };
+    return [{ name: "all", source, children: { from: ["flux"], folders: ["/plain/*"] } }];
+  }
   if (size.shape === "merged") return [{ name: "all", source: { url, path: "apps" } }];
   if (size.shape === "children") {
     return [{ name: "all", source: { url, path: "cluster" }, children: { folders: ["/apps/*"] } }];
@@ -96,11 +113,40 @@ export function objectsOf(
   return [...configMaps, deployment(name, overrides)];
 }
 
+function releaseOf(file: number, mode: string | undefined, namespace: string): JsonObject {
+  const sourceRef = { kind: "HelmRepository", name: "charts", namespace: "team-0" };
+  return fluxObject("HelmRelease", `${namespace}/app-${file}`, {
+    interval: "10m",
+    driftDetection: { mode: "enabled" },
+    chart: { spec: { chart: "app", version: "1.0.0", sourceRef } },
+    values: { mode: mode ?? "initial" },
+  });
+}
+
+/** The files that the `charts` shape has beside its releases. */
+function chartFilesOf(chartsUrl: string): readonly (readonly string[])[] {
+  const repository = fluxObject("HelmRepository", "team-0/charts", {
+    interval: "10m",
+    url: chartsUrl,
+  });
+  const configMaps = range(OTHER_CONFIG_MAPS).map((index) => ({
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name: `other-${index}` },
+    data: { mode: "initial" },
+  }));
+  return [
+    ["apps/charts.yaml", stringify(repository)],
+    ["plain/other/maps.yaml", configMaps.map((each) => stringify(each)).join("---\n")],
+  ];
+}
+
 /** The path and text of a file. */
 export function fileOf(size: Size, file: number, mode?: string): [string, string] {
-  const documents = objectsOf(file, mode, namespaceOf(size, file)).map((object) =>
-    stringify(object),
-  );
+  const namespace = namespaceOf(size, file);
+  const objects =
+    size.shape === "charts" ? [releaseOf(file, mode, namespace)] : objectsOf(file, mode, namespace);
+  const documents = objects.map((object) => stringify(object));
   return [`apps/team-${file % size.folders}/app-${file}.yaml`, documents.join("---\n")];
 }
 
@@ -108,13 +154,14 @@ export function fileOf(size: Size, file: number, mode?: string): [string, string
  * The files of the first commit. The `children` shape needs no Namespace manifests, because each
  * child stack creates its own namespace.
  */
-export function filesOf(size: Size): Record<string, string> {
+export function filesOf(size: Size, chartsUrl: string): Record<string, string> {
   const namespaces = (size.shape === "children" ? [] : newNamespacesOf(size)).map((name) => [
     `apps/${name}/namespace.yaml`,
     stringify(namespaceObject(name)),
   ]);
   const files = range(size.files).map((file) => fileOf(size, file));
-  return Object.fromEntries([["cluster/README.md", ""], ...namespaces, ...files]);
+  const others = size.shape === "charts" ? chartFilesOf(chartsUrl) : [["cluster/README.md", ""]];
+  return Object.fromEntries([...others, ...namespaces, ...files]);
 }
 
 export function namespaceObject(name: string): JsonObject {
