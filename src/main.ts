@@ -24,7 +24,7 @@ import { openAppLogins } from "./adapters/forge/app-logins.ts";
 import { openForge, openProposalPorts, previewSharingKey } from "./adapters/forge/connection.ts";
 import { PullRequestPool } from "./adapters/forge/pull-request-pool.ts";
 import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
-import { NO_REPORT_BRANCH, openReportBranch } from "./adapters/git/branches/report-branch.ts";
+import { openReportBranch } from "./adapters/git/branches/report-branch.ts";
 import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseAuthorship } from "./adapters/git/signing/commit-signer.ts";
@@ -45,7 +45,7 @@ import { PreviewPublisher, type PublisherPorts } from "./agent/previews/publishe
 import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
 import { OutputPool, type ReportOutputs } from "./agent/publish/children/outputs.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
-import { createSetup } from "./agent/runtime/setup.ts";
+import { createSetup, NO_REPORT_BRANCH } from "./agent/runtime/setup.ts";
 import { NO_EXTERNAL, NO_SOURCE, noCredentialsError } from "./agent/source/no-source.ts";
 import { limitToMergedUses, openSecretReader } from "./agent/source/secret-reader.ts";
 import { StackRegistry } from "./agent/stacks/registry.ts";

@@ -1,7 +1,7 @@
 import { forgeOf, type StackConfig } from "../../core/config/agent-config.ts";
 import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
 import { openProposalBranches } from "../git/branches/proposal-branch.ts";
-import type { Authorship } from "../git/signing/commit-signer.ts";
+import type { Authorship } from "../git/store/commit-writer.ts";
 import { openForge } from "./connection.ts";
 
 type Options = Parameters<typeof openProposalBranches>[2] & {

@@ -10,8 +10,8 @@ import type { LocatedSource, SourceArgument } from "../../ports/source-locator.t
 import { findGitRoot } from "../files/folder-source.ts";
 import { findCommonDir, findGitdir, resolveDotGit } from "./local/gitdir.ts";
 import { listLocalRefs } from "./local/ref-files.ts";
-import type { RepositoryOptions } from "./remote/clone-settings.ts";
-import { openTransport } from "./remote/clone-settings.ts";
+import { openRemote } from "./remote/advertised-refs.ts";
+import { openTransport, type RepositoryOptions } from "./remote/clone-settings.ts";
 import { translateGitError } from "./remote/errors.ts";
 import { DEFAULT_GIT_LIMITS } from "./remote/limits.ts";
 import { parseRepositoryUrl } from "./remote/location.ts";
@@ -37,17 +37,8 @@ export async function locateSource(
   }
   const { url } = location;
   const path = normalizeFolder(argument.path ?? "");
-  const source = {
-    url,
-    path,
-    branch: "",
-    tokenEnv: argument.tokenEnv,
-    sshKeyFile: argument.sshKeyFile,
-    knownHostsFile: argument.knownHostsFile,
-    username: undefined,
-    tokenFile: undefined,
-    caFile: undefined,
-  };
+  const { tokenEnv, sshKeyFile, knownHostsFile } = argument;
+  const source = { url, tokenEnv, sshKeyFile, knownHostsFile };
   const refs = await listAdvertisedRefs(source, options, "fetch");
   const defaultBranch = refs.find(({ ref }) => ref === "HEAD")?.target?.slice(HEADS.length);
   const ref = await toRefSetting(url, argument.ref ?? defaultBranch ?? "main", async (prefix) =>
@@ -120,22 +111,22 @@ async function toRefSetting(
 }
 
 async function listAdvertisedRefs(
-  source: SourceConfig,
+  source: Parameters<typeof openTransport>[0],
   options: RepositoryOptions,
   purpose: "fetch" | "push",
 ): Promise<readonly ServerRef[]> {
-  const { refsBytesMax, shortTimeoutMs } = DEFAULT_GIT_LIMITS;
   const transport = openTransport(source, options, DEFAULT_GIT_LIMITS);
+  const remote = openRemote(source.url, transport, DEFAULT_GIT_LIMITS);
   try {
     return await listServerRefs({
-      http: transport.client({ responseBytesMax: refsBytesMax, timeoutMs: shortTimeoutMs }),
+      http: remote.http,
       url: isomorphicGitUrl(source.url),
       forPush: purpose === "push",
       protocolVersion: 1,
       symrefs: true,
     });
   } catch (error) {
-    throw translateGitError(error, { url: source.url, mask: (text) => transport.mask(text) });
+    throw translateGitError(error, remote);
   } finally {
     await transport.release?.();
     await transport.close();

@@ -4,14 +4,9 @@ import pLimit from "p-limit";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { FolderSource, overlayFolder } from "../files/folder-source.ts";
-import { openSource, type SourceOptions } from "./source.ts";
+import { openSource, type RepositorySource, type SourceOptions } from "./source.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
-
-/** A source whose `readTree` can list any path. */
-export interface RepositorySource extends SourcePort {
-  readTree(commit: string, path?: string): ReturnType<SourcePort["readTree"]>;
-}
 
 type RepositoryOpener = (config: SourceConfig, options: SourceOptions) => RepositorySource;
 

@@ -1,22 +1,20 @@
 import { dirname, join, resolve } from "node:path";
 import type { AgentConfig, SourceConfig, StackConfig } from "../../core/config/agent-config.ts";
 import type { RemoteSettings } from "../../core/manifests/render/settings.ts";
-import type { ClockPort } from "../../ports/clock-port.ts";
 import type { CredentialHelperPort } from "../../ports/credentials-port.ts";
+import type { SourcePort } from "../../ports/source-port.ts";
+import { decodeEditableText } from "../files/folder-source.ts";
 import { seedRepository } from "./example/repository.ts";
-import { LocalRepository } from "./local/repository.ts";
+import { LocalRepository, type LocalRepositoryOptions } from "./local/repository.ts";
 import { openRemoteClone, type RepositoryOptions } from "./remote/clone-settings.ts";
 import { parseRepositoryUrl } from "./remote/location.ts";
 import { RemoteRepository } from "./remote/repository.ts";
 import { CommitVerifier } from "./signing/commit-verifier.ts";
+import type { CommitReader } from "./store/commit-reader.ts";
 
-export interface SourceOptions extends RepositoryOptions {
-  readonly clock: ClockPort;
-  /**
-   * Set only for the example repository: the folder of manifests from which the agent creates that
-   * repository on its first start.
-   */
-  readonly seedFolder?: string | undefined;
+export interface SourceOptions
+  extends RepositoryOptions,
+    Pick<LocalRepositoryOptions, "clock" | "seedFolder"> {
   /** The allowed hosts and their credentials, if the source is an OCI artifact. */
   readonly remotes?: RemoteSettings | undefined;
   readonly credentialHelpers?: CredentialHelperPort | undefined;
@@ -26,39 +24,75 @@ export interface SourceOptions extends RepositoryOptions {
     | undefined;
 }
 
+/** A source whose `readTree` can list any path. */
+export interface RepositorySource extends SourcePort {
+  readTree(commit: string, path?: string): ReturnType<SourcePort["readTree"]>;
+}
+
 /**
  * Opens the configured remote or local repository. Sends no request.
  *
  * @throws {SourceError} `unsupported` for an unsupported URL.
  */
-export function openSource(
-  config: SourceConfig,
-  options: SourceOptions,
-): LocalRepository | RemoteRepository {
-  const { workDir, configFolder, searchPath, clock, seedFolder } = options;
-  const { path, verify } = config;
+export function openSource(config: SourceConfig, options: SourceOptions): RepositorySource {
+  const { workDir, configFolder, searchPath } = options;
+  const { verify } = config;
   const verifier =
     verify &&
     new CommitVerifier({ keysFile: resolve(configFolder, verify.keysFile), workDir, searchPath });
-  const location = parseRepositoryUrl(config.url, configFolder);
+  const repository = openRepository(config, options);
+
+  /** Verifies a commit's signature first. Every read of a commit's files or message must use this. */
+  async function readVerified<Result>(
+    commit: string,
+    work: (reader: CommitReader) => Promise<Result>,
+  ): Promise<Result> {
+    return repository.read(commit, async (reader) => {
+      await verifier?.verify(reader.store, commit);
+      return work(reader);
+    });
+  }
+
+  const source: RepositorySource = {
+    async findTip() {
+      const tip = await repository.findTip();
+      // Reading the commit verifies its signature.
+      if (verifier !== undefined) await source.readCommit(tip);
+      return tip;
+    },
+    findDefaultBranch: async () => repository.findDefaultBranch(),
+    readTree: async (commit, path = config.path) =>
+      readVerified(commit, async (reader) => reader.readTree(commit, path)),
+    readRepositoryTree: async (commit) => source.readTree(commit, "."),
+    findFile: async (commit, path) =>
+      readVerified(commit, async (reader) => reader.findFile(commit, path)),
+    readBytes: async (blob) => repository.read(undefined, async (reader) => reader.readBytes(blob)),
+    readText: async (blob) => decodeEditableText(await source.readBytes(blob)),
+    readCommit: async (commit) => readVerified(commit, async (reader) => reader.readCommit(commit)),
+    readSignedCommit: async (commit) =>
+      readVerified(commit, async ({ store }) => verifier?.copy(store, commit)),
+    verifySignedCommit: async (commit, signed) => verifier?.verifyCopy(commit, signed),
+    relate: async (commit, other) => repository.relate(commit, other),
+    // A remote repository has no change events.
+    watch: (onChange) => ("watch" in repository ? repository.watch(onChange) : () => undefined),
+    close: async () => repository.close(),
+  };
+  return source;
+}
+
+function openRepository(
+  config: SourceConfig,
+  options: SourceOptions,
+): LocalRepository | RemoteRepository {
+  const location = parseRepositoryUrl(config.url, options.configFolder);
   const isRevisionCommitId =
     /^[0-9a-f]{40}$/i.test(config.revision ?? "") && config.commit === undefined;
   const ref = isRevisionCommitId
     ? { branch: config.branch, commit: config.revision?.toLowerCase() }
     : config;
-  if (location.kind === "folder") {
-    const folder = location.path;
-    return new LocalRepository({
-      folder,
-      ref,
-      verifier,
-      path,
-      clock,
-      seedFolder,
-    });
-  }
-  const clone = openRemoteClone(config, { url: location.url, ref }, options);
-  return new RemoteRepository({ clone, verifier, path });
+  return location.kind === "folder"
+    ? new LocalRepository({ ...options, folder: location.path, ref })
+    : new RemoteRepository(openRemoteClone(config, { url: location.url, ref }, options));
 }
 
 /** Completes the options for a stack's repository. Each stack has its own work folder. */

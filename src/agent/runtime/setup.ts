@@ -303,6 +303,16 @@ function createReadOnlySetup(
   return createSetup(config, { ...stack, dependsOn: undefined }, { ...options, ports });
 }
 
+/**
+ * A report branch that discards reports, for a repository that must only be read, such as one named
+ * on the command line.
+ */
+export const NO_REPORT_BRANCH: ReportBranchPort = {
+  readFiles: async () => new Map(),
+  commit: async () => undefined,
+  close: async () => undefined,
+};
+
 function noop(): undefined {
   return undefined;
 }
@@ -320,11 +330,7 @@ function readOnlyPorts(
     contentKeys,
     cryptography,
     source,
-    reportBranch: {
-      readFiles: async () => new Map(),
-      commit: async () => undefined,
-      close: async () => undefined,
-    },
+    reportBranch: NO_REPORT_BRANCH,
     log: { debug: noop, info: noop, warn: noop, error: noop },
     metrics: {
       passStarted: noop,

@@ -150,8 +150,6 @@ test.each([
     const source = new LocalRepository({
       folder: join(folder, "repository"),
       ref: { branch: "main" },
-      verifier: undefined,
-      path: ".",
       clock: createSystemClock(),
       seedFolder: join(folder, "manifests-example"),
     });

@@ -1,11 +1,9 @@
-import { join } from "node:path";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
-import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
-import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
-import { parseRepositoryUrl } from "../remote/location.ts";
+import type { CommitRelation } from "../../../ports/source-port.ts";
+import { openSeparateClone, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { RemoteRepository } from "../remote/repository.ts";
 
 /**
@@ -13,16 +11,9 @@ import { RemoteRepository } from "../remote/repository.ts";
  * that fetching history never delays the sync.
  */
 export function openPromotion(config: SourceConfig, options: RepositoryOptions): PromotionPort {
-  const location = parseRepositoryUrl(config.url, options.configFolder);
-  if (location.kind === "folder") {
-    throw new SourceError("unsupported", `${config.url}: promotion needs a remote repository`);
-  }
-  const clone = openRemoteClone(
-    config,
-    { url: location.url, ref: config },
-    { ...options, workDir: join(options.workDir, "promote") },
-  );
-  const repository: SourcePort = new RemoteRepository({ clone, verifier: undefined, path: "." });
+  const use = { folder: "promote", purpose: "promotion needs", ref: config };
+  const clone = openSeparateClone(config, use, options);
+  const repository = new RemoteRepository(clone);
 
   /** The branch's tip, and how it relates to `commit`. Both are unset if the branch is missing. */
   async function compare(
@@ -52,13 +43,7 @@ export function openPromotion(config: SourceConfig, options: RepositoryOptions):
       if (!mayPush()) return false;
       // No objects are sent, because the server already has the commit. The server moves the branch
       // only if it is still at `tip`.
-      return (
-        (await clone.push({
-          branch,
-          expected: tip,
-          commit: { commit, newObjectIds: new Set() },
-        })) === "pushed"
-      );
+      return clone.push({ branch, expected: tip, commit: { commit, newObjectIds: new Set() } });
     },
     close: async () => repository.close(),
   };

@@ -114,18 +114,17 @@ interface RefUpdate {
 }
 
 /**
- * Moves a ref under Git's lock. Returns `lost-race` if it is locked or has an unexpected value.
+ * Moves a ref under Git's lock. Returns false if it is locked or has an unexpected value.
  * @throws {SourceError} `push-refused` if the name conflicts with another branch, as `a` does with
  * `a/b`.
  */
-export async function updateRef(update: RefUpdate): Promise<"updated" | "lost-race"> {
+export async function updateRef(update: RefUpdate): Promise<boolean> {
   const { gitdir, ref, expected, value } = update;
   await checkPackedConflict(update);
   const lock = new RefLock(gitdir, ref);
   try {
-    if (!(await lock.acquire(value))) return "lost-race";
-    if ((await readRef(gitdir, ref)) !== expected) return "lost-race";
-    return (await lock.commit()) ? "updated" : "lost-race";
+    if (!(await lock.acquire(value))) return false;
+    return (await readRef(gitdir, ref)) === expected && (await lock.commit());
   } catch (error) {
     const isNameConflict = ["EISDIR", "ENOTDIR", "ENOTEMPTY", "EEXIST"].includes(
       errorCode(error) ?? "",

@@ -1,11 +1,21 @@
 import { type HttpClient, listServerRefs } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { type GitRef, HEADS } from "../store/refs.ts";
-import { bodyFrom, bytesOf, isomorphicGitUrl } from "../transport/transport.ts";
+import { PKT_FLUSH, renderPktLine } from "../transport/pkt-line.ts";
+import { bodyFrom, bytesOf, type GitTransport, isomorphicGitUrl } from "../transport/transport.ts";
+import type { GitLimits } from "./limits.ts";
 
 export interface Remote {
   readonly url: string;
   readonly http: HttpClient;
+  /** Removes credentials, which servers sometimes echo. */
+  readonly mask: (text: string) => string;
+}
+
+/** A remote for listing refs and for pushes. */
+export function openRemote(url: string, transport: GitTransport, limits: GitLimits): Remote {
+  const requestLimits = { responseBytesMax: limits.refsBytesMax, timeoutMs: limits.shortTimeoutMs };
+  return { url, http: transport.client(requestLimits), mask: (text) => transport.mask(text) };
 }
 
 /** The tip of a remote branch, or `undefined` if it does not exist. Costs two small requests. */
@@ -36,8 +46,7 @@ export async function listRemoteRefs(
     peelTags: true,
     protocolVersion,
   });
-  const nonSha1Ref = refs.find(({ oid }) => !/^[0-9a-f]{40}$/.test(oid));
-  if (nonSha1Ref !== undefined) {
+  if (refs.some(({ oid }) => !/^[0-9a-f]{40}$/.test(oid))) {
     // A SHA-256 repository has longer ids.
     throw new SourceError(
       "unsupported",
@@ -48,7 +57,7 @@ export async function listRemoteRefs(
 }
 
 /** Each line of Git's protocol (a pkt-line) starts with its length in this many hex digits. */
-const LENGTH_DIGITS = 4;
+const LENGTH_DIGITS = PKT_FLUSH.length;
 
 /**
  * Wraps a client so that HEAD points to `branch` if the server advertises no target for it.
@@ -79,12 +88,8 @@ function addSymref(advertisement: Buffer, branch: string): Buffer {
   if (!line.includes("\0") || line.includes(" symref=HEAD:")) return advertisement;
   const target = Buffer.from(`refs/heads/${branch}`, "utf8").toString("latin1");
   const extended = `${line.trimEnd()} symref=HEAD:${target}\n`;
-  const length = (extended.length + LENGTH_DIGITS).toString(16).padStart(LENGTH_DIGITS, "0");
-  return Buffer.concat([
-    advertisement.subarray(0, start),
-    Buffer.from(`${length}${extended}`, "latin1"),
-    advertisement.subarray(end),
-  ]);
+  const packet = renderPktLine(Buffer.from(extended, "latin1"));
+  return Buffer.concat([advertisement.subarray(0, start), packet, advertisement.subarray(end)]);
 }
 
 function pktLineLengthAt(buffer: Buffer, offset: number): number {

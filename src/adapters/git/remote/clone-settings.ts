@@ -2,6 +2,7 @@ import { join, resolve } from "node:path";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { parseSshAddress } from "../../../core/config/git/address.ts";
 import { followsBranch, type SourceRef } from "../../../core/config/git/ref.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { TokenFile } from "../../files/secrets.ts";
 import type { AddressCheck, NetworkSettings } from "../../http/connections.ts";
@@ -11,6 +12,7 @@ import { SshTransport } from "../transport/ssh-transport.ts";
 import type { GitTransport } from "../transport/transport.ts";
 import { RemoteClone } from "./clone.ts";
 import { DEFAULT_GIT_LIMITS, type GitLimits } from "./limits.ts";
+import { parseRepositoryUrl } from "./location.ts";
 
 /** What a Git repository needs from the environment. `main.ts` reads it. */
 export interface RepositoryOptions extends NetworkSettings, SecretOptions {
@@ -58,9 +60,28 @@ export function openRemoteClone(
   });
 }
 
+/**
+ * Opens another clone of a source, in a subfolder of the stack's work folder.
+ * @param use.ref The default is the source's branch.
+ * @throws {SourceError} `unsupported` for a local repository. `use.purpose` starts the reason.
+ */
+export function openSeparateClone(
+  source: SourceConfig,
+  use: { readonly folder: string; readonly purpose: string; readonly ref?: SourceRef },
+  options: RepositoryOptions,
+): RemoteClone {
+  const location = parseRepositoryUrl(source.url, options.configFolder);
+  if (location.kind === "folder") {
+    throw new SourceError("unsupported", `${source.url}: ${use.purpose} a remote repository`);
+  }
+  const target = { url: location.url, ref: use.ref ?? { branch: source.branch } };
+  const workDir = join(options.workDir, use.folder);
+  return openRemoteClone(source, target, { ...options, workDir });
+}
+
 /** @param configuredUrl The URL as written in the configuration, before it was normalized. */
 export function openTransport(
-  source: SourceConfig,
+  source: Partial<SourceConfig> & Pick<SourceConfig, "url">,
   options: RepositoryOptions,
   limits: GitLimits,
   configuredUrl = source.url,
@@ -90,15 +111,13 @@ export function openTransport(
 }
 
 function tokenReader(
-  source: SourceConfig,
+  source: Partial<SourceConfig>,
   { configFolder, token, recordCredentials }: RepositoryOptions,
 ): (() => Promise<string>) | undefined {
   if (source.tokenFile !== undefined) {
     const file = new TokenFile(resolve(configFolder, source.tokenFile), recordCredentials);
     return async () => await file.read();
   }
-  const trimmed = token?.trim();
-  return trimmed === undefined || trimmed === ""
-    ? undefined
-    : async () => await Promise.resolve(trimmed);
+  const trimmed = token?.trim() ?? "";
+  return trimmed === "" ? undefined : async () => trimmed;
 }

@@ -1,6 +1,8 @@
 import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
-import { addRemote, Errors, init } from "isomorphic-git";
+import { join } from "node:path";
+import { addRemote, Errors, fetch as fetchPack, init } from "isomorphic-git";
 import { LRUCache } from "lru-cache";
 import pLimit from "p-limit";
 import { followsBranch, type SourceRef } from "../../../core/config/git/ref.ts";
@@ -10,7 +12,6 @@ import { atomicFs } from "../store/atomic-fs.ts";
 import {
   countPacks,
   hasTooManyLooseObjects,
-  isInitialized,
   largestPackBytes,
   removeAbandonedFolders,
 } from "../store/clone-folder.ts";
@@ -32,12 +33,14 @@ import {
   findRemoteDefaultBranch,
   findRemoteTip,
   listRemoteRefs,
+  openRemote,
+  type Remote,
   withHeadSymref,
 } from "./advertised-refs.ts";
 import { DefaultBranch } from "./default-branch.ts";
-import { fetchIfExists, translateGitError } from "./errors.ts";
+import { translateGitError } from "./errors.ts";
 import type { GitLimits } from "./limits.ts";
-import { type PushOutcome, pushCommit } from "./push.ts";
+import { pushCommit } from "./push.ts";
 
 const REMOTE = "origin";
 /**
@@ -68,6 +71,7 @@ export class RemoteClone {
   readonly store: ObjectStore;
   readonly defaultBranch: DefaultBranch;
   readonly #options: CloneOptions;
+  readonly #remote: Remote;
   readonly #queue = pLimit(1);
   /**
    * Incremented for each new clone, so that two readers of a damaged clone replace it only once.
@@ -91,9 +95,10 @@ export class RemoteClone {
 
   constructor(options: CloneOptions) {
     this.#options = options;
+    this.#remote = openRemote(options.url, options.transport, options.limits);
     this.store = new ObjectStore(options.gitdir);
     this.defaultBranch = new DefaultBranch(`${options.gitdir}.head`, async () =>
-      this.#exclusively(async () => findRemoteDefaultBranch(this.#remoteForListingRefs())),
+      this.#exclusively(async () => findRemoteDefaultBranch(this.#remote)),
     );
   }
 
@@ -129,9 +134,7 @@ export class RemoteClone {
     const { url, ref } = this.#options;
     // Protocol version 1, because a SHA-256 repository sends nothing at all in version 2.
     return await this.#exclusively(async () =>
-      missingRefError(url, ref, async (prefix) =>
-        listRemoteRefs(this.#remoteForListingRefs(), prefix, 1),
-      ),
+      missingRefError(url, ref, async (prefix) => listRemoteRefs(this.#remote, prefix, 1)),
     );
   }
 
@@ -142,24 +145,18 @@ export class RemoteClone {
    */
   async withRepair<Result>(work: () => Promise<Result>): Promise<Result> {
     const generation = this.#generation;
-    const { gitdir } = this.#options;
-    try {
-      return await work();
-    } catch (error) {
-      if (!(error instanceof DamagedStoreError)) throw translateFileError(error, gitdir);
-    }
-    await this.#exclusively(async () => {
-      if (this.#generation === generation) await this.#repair();
-    });
-    try {
-      return await work();
-    } catch (error) {
-      if (!(error instanceof DamagedStoreError)) throw translateFileError(error, gitdir);
-      throw new SourceError(
-        "unreachable",
-        `${this.#options.url}: a fresh clone is incomplete: ${error.message}`,
-        error,
-      );
+    const { gitdir, url } = this.#options;
+    for (let isRetry = false; ; isRetry = true) {
+      try {
+        return await work();
+      } catch (error) {
+        if (!(error instanceof DamagedStoreError)) throw translateFileError(error, gitdir);
+        const message = `${url}: a fresh clone is incomplete: ${error.message}`;
+        if (isRetry) throw new SourceError("unreachable", message, error);
+      }
+      await this.#exclusively(async () => {
+        if (this.#generation === generation) await this.#repair();
+      });
     }
   }
 
@@ -192,54 +189,37 @@ export class RemoteClone {
 
   /** The tip of another branch, without fetching it. */
   async findTipOfBranch(branch: string): Promise<string | undefined> {
-    return await this.#exclusively(
-      async () => await findRemoteTip(this.#remoteForListingRefs(), branch),
-    );
+    return await this.#exclusively(async () => await findRemoteTip(this.#remote, branch));
   }
 
   /** Fetches a commit by its id. Returns false if the server refuses, or is unreachable. */
   async tryFetch(commit: string): Promise<boolean> {
-    return await this.#exclusively(async () => {
-      if (!(await this.#hasCommit(commit))) await this.#tryFetchById(commit);
-      return await this.#hasCommit(commit);
-    });
+    return await this.#exclusively(
+      async () => (await this.#hasCommit(commit)) || this.#tryFetchById(commit),
+    );
   }
 
   /**
    * Pushes a commit to `branch`, which defaults to the clone's branch. The remote must already have
-   * the commit's parent.
+   * the commit's parent. Returns false if the branch has moved.
    */
   async push(push: {
     readonly commit: WrittenCommit;
     /** The branch's expected tip, or `undefined` if it must not exist. */
     readonly expected: string | undefined;
     readonly branch?: string;
-  }): Promise<PushOutcome> {
-    const { url, ref, gitdir, transport, limits } = this.#options;
+  }): Promise<boolean> {
+    const { ref, gitdir } = this.#options;
     return await this.#exclusively(async () => {
       this.#mayHaveNewLooseObjects = true;
-      const requestLimits = {
-        responseBytesMax: limits.refsBytesMax,
-        timeoutMs: limits.shortTimeoutMs,
-      };
-      return await pushCommit({
-        url,
-        branch: ref.branch,
-        ...push,
-        gitdir,
-        cache: this.store.cache,
-        http: transport.client(requestLimits),
-        mask: (text) => transport.mask(text),
-      });
+      const { cache } = this.store;
+      return await pushCommit({ ...this.#remote, branch: ref.branch, ...push, gitdir, cache });
     });
   }
 
   /** Creates an empty clone if there is none, for the first commit of a new branch. */
   async ensureInitialized(): Promise<void> {
-    await this.#exclusively(async () => {
-      const { gitdir } = this.#options;
-      if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
-    });
+    await this.#exclusively(async () => this.#initializeIfMissing());
   }
 
   async close(): Promise<void> {
@@ -251,10 +231,7 @@ export class RemoteClone {
       try {
         return await work();
       } catch (error) {
-        throw translateGitError(
-          translateFileError(error, this.#options.gitdir),
-          this.#errorContext(),
-        );
+        throw translateGitError(translateFileError(error, this.#options.gitdir), this.#remote);
       } finally {
         await this.#options.transport.release?.();
       }
@@ -264,7 +241,7 @@ export class RemoteClone {
   async #findRemoteRef(): Promise<GitRef | undefined> {
     return await findRef(
       this.#options.ref,
-      async (prefix) => listRemoteRefs(this.#remoteForListingRefs(), prefix),
+      async (prefix) => listRemoteRefs(this.#remote, prefix),
       async (tag) => this.#commitTimes.get(tag.oid) ?? this.#fetchCommitTime(tag),
     );
   }
@@ -278,20 +255,18 @@ export class RemoteClone {
 
   /** A server finds commits only by their full id, so this searches the history of all refs. */
   async #findShortCommit(prefix: string): Promise<string | undefined> {
-    const { gitdir, limits } = this.#options;
     if (this.#lastTip?.startsWith(prefix) === true) return this.#lastTip;
-    if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
+    await this.#initializeIfMissing();
     let commit = await expandCommit(this.store, prefix);
     if (commit === undefined) {
-      const remote = this.#remoteForListingRefs();
       const refs = [
-        ...(await listRemoteRefs(remote, HEADS)),
-        ...(await listRemoteRefs(remote, TAGS)),
+        ...(await listRemoteRefs(this.#remote, HEADS)),
+        ...(await listRemoteRefs(this.#remote, TAGS)),
       ];
       const [state, remoteRef] = [JSON.stringify(refs), refs[0]?.ref];
       if (remoteRef === undefined || state === this.#searchedRefs) return undefined;
       for (const depth of FETCH_DEPTHS) {
-        await this.#fetch({ remoteRef, depth, bytesMax: limits.cloneBytesMax, allRefs: true });
+        await this.#fetch({ remoteRef, depth, allRefs: true });
         commit = await expandCommit(this.store, prefix);
         if (commit !== undefined) break;
       }
@@ -303,18 +278,12 @@ export class RemoteClone {
 
   /** The commit that a ref points to, or `undefined` if the clone does not have it yet. */
   async #localCommitOf(ref: GitRef): Promise<string | undefined> {
-    try {
-      const commit = ref.peeled ?? (await peelRef(this.store, ref));
-      return (await hasCommit(this.store, commit)) ? commit : undefined;
-    } catch (error) {
-      if (error instanceof DamagedStoreError) return undefined;
-      throw error;
-    }
+    const commit = ref.peeled ?? (await peelRef(this.store, ref).catch(ignoreDamage));
+    return commit !== undefined && (await this.#hasCommit(commit)) ? commit : undefined;
   }
 
   async #fetchTip(remoteRef: string): Promise<string> {
-    const { gitdir, limits } = this.#options;
-    const packCount = await countPacks(gitdir);
+    const packCount = await countPacks(this.#options.gitdir);
     if (packCount === 0 || packCount > PACKS_MAX) return await this.#reclone(remoteRef);
     try {
       // A fetch with a depth makes the server send all of the commit's files. So set a depth only
@@ -322,7 +291,7 @@ export class RemoteClone {
       const fetchLimits =
         remoteRef.startsWith(HEADS) || this.#lastTip !== undefined
           ? { bytesMax: await this.#historyBytesMax() }
-          : { bytesMax: limits.cloneBytesMax, depth: 1 };
+          : { depth: 1 };
       const fetched = await this.#fetch({ remoteRef, ...fetchLimits });
       const tip = fetched && (await this.#localCommitOf(fetched));
       if (tip !== undefined) return tip;
@@ -347,34 +316,28 @@ export class RemoteClone {
    * that points to the commit, and then the history of our ref.
    */
   async #fetchCommitWithFallbacks(commit: string): Promise<void> {
-    const { url, gitdir, limits } = this.#options;
-    const bytesMax = limits.cloneBytesMax;
     if (await this.#hasCommit(commit)) return;
-    if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
-    await this.#tryFetchById(commit);
-    if (await this.#hasCommit(commit)) return;
-    const tag = (await listRemoteRefs(this.#remoteForListingRefs(), TAGS)).find(
-      ({ peeled }) => peeled === commit,
-    );
-    if (tag !== undefined) await this.#fetch({ remoteRef: tag.ref, depth: 1, bytesMax });
+    await this.#initializeIfMissing();
+    if (await this.#tryFetchById(commit)) return;
+    const tag = (await listRemoteRefs(this.#remote, TAGS)).find(({ peeled }) => peeled === commit);
+    if (tag !== undefined) await this.#fetch({ remoteRef: tag.ref, depth: 1 });
     if (await this.#hasCommit(commit)) return;
     const found = await this.#findRemoteRef();
     if (found !== undefined) {
       // If the ref has moved since the last deep fetch, its history must be searched again.
       if ((await this.#localCommitOf(found)) === undefined) this.#fetchedDepth = 0;
       for (const depth of FETCH_DEPTHS) {
-        await this.#deepenTo(found.ref, depth, bytesMax);
+        await this.#deepenTo(found.ref, depth);
         if (await this.#hasCommit(commit)) return;
       }
     }
     // The first fetch by id may have failed only because of a brief outage.
-    await this.#tryFetchById(commit);
-    if (await this.#hasCommit(commit)) return;
+    if (await this.#tryFetchById(commit)) return;
     const searchedSuffix =
       found === undefined ? "" : ` or in the last ${this.#fetchedDepth} commits of ${found.ref}`;
     throw new SourceError(
       "lost-commit",
-      `${url}: commit ${commit} was not found by its SHA${searchedSuffix}`,
+      `${this.#options.url}: commit ${commit} was not found by its SHA${searchedSuffix}`,
     );
   }
 
@@ -403,17 +366,12 @@ export class RemoteClone {
    * clone in its place.
    */
   async #reclone(remoteRef: string): Promise<string> {
-    const { gitdir, limits, url } = this.#options;
+    const { gitdir, url } = this.#options;
     await removeAbandonedFolders(gitdir);
     const newGitdir = `${gitdir}.new-${randomUUID()}`;
     try {
       await this.#initialize(newGitdir);
-      const fetched = await this.#fetch({
-        gitdir: newGitdir,
-        remoteRef,
-        depth: 1,
-        bytesMax: limits.cloneBytesMax,
-      });
+      const fetched = await this.#fetch({ gitdir: newGitdir, remoteRef, depth: 1 });
       const store = new ObjectStore(newGitdir);
       const tip = fetched && (await peelRef(store, fetched));
       if (tip === undefined || !(await hasCommit(store, tip))) {
@@ -431,6 +389,11 @@ export class RemoteClone {
     }
   }
 
+  async #initializeIfMissing(): Promise<void> {
+    const { gitdir } = this.#options;
+    if (!existsSync(join(gitdir, "config"))) await this.#initialize(gitdir);
+  }
+
   async #initialize(gitdir: string): Promise<void> {
     await mkdir(gitdir, { recursive: true });
     await init({ fs: atomicFs, gitdir, bare: true });
@@ -440,23 +403,17 @@ export class RemoteClone {
   /**
    * Tries to fetch a commit by its id, and ignores `unreachable`. Servers reject such a fetch in
    * many ways that look like an outage; a real outage also fails the caller's next fetch.
+   * @returns whether the clone has the commit now.
    */
-  async #tryFetchById(commit: string): Promise<void> {
-    try {
-      await this.#fetch({
-        remoteRef: commit,
-        depth: 1,
-        bytesMax: this.#options.limits.cloneBytesMax,
-      });
-    } catch (error) {
-      const translatedError = translateGitError(error, this.#errorContext());
-      if (!(translatedError instanceof SourceError) || translatedError.code !== "unreachable") {
-        throw error;
-      }
-    }
+  async #tryFetchById(commit: string): Promise<boolean> {
+    await this.#fetch({ remoteRef: commit, depth: 1 }).catch((error: unknown) => {
+      const translated = translateGitError(error, this.#remote);
+      if (!(translated instanceof SourceError) || translated.code !== "unreachable") throw error;
+    });
+    return await this.#hasCommit(commit);
   }
 
-  async #deepenTo(remoteRef: string, depth: number, bytesMax: number): Promise<void> {
+  async #deepenTo(remoteRef: string, depth: number, bytesMax?: number): Promise<void> {
     if (this.#fetchedDepth >= depth) return;
     await this.#fetch({ remoteRef, depth, bytesMax });
     this.#fetchedDepth = depth;
@@ -467,15 +424,17 @@ export class RemoteClone {
     readonly gitdir?: string;
     readonly remoteRef: string;
     readonly depth?: number;
-    readonly bytesMax: number;
+    /** The default is the limit for a clone. */
+    readonly bytesMax?: number | undefined;
     /** Whether to fetch all other branches and tags too. */
     readonly allRefs?: boolean;
   }): Promise<GitRef | undefined> {
     const { url, ref, transport, limits } = this.#options;
     const { branch } = ref;
     const { gitdir = this.#options.gitdir, remoteRef, depth, allRefs = false } = request;
-    const requestLimits = { responseBytesMax: request.bytesMax, timeoutMs: limits.packTimeoutMs };
-    const fetched = await fetchIfExists({
+    const { bytesMax = limits.cloneBytesMax } = request;
+    const requestLimits = { responseBytesMax: bytesMax, timeoutMs: limits.packTimeoutMs };
+    const fetched = await fetchPack({
       fs: atomicFs,
       gitdir,
       cache: gitdir === this.#options.gitdir ? this.store.cache : {},
@@ -490,6 +449,7 @@ export class RemoteClone {
       tags: allRefs,
       ...(depth === undefined ? {} : { depth }),
     }).catch(async (error: unknown) => {
+      if (error instanceof Errors.NotFoundError) return undefined;
       if (!(error instanceof Errors.NoRefspecError)) throw error;
       // Another process with the same work folder may have removed the clone, to replace it.
       await this.#initialize(gitdir);
@@ -500,28 +460,13 @@ export class RemoteClone {
   }
 
   async #hasCommit(commit: string): Promise<boolean> {
-    try {
-      return await hasCommit(this.store, commit);
-    } catch (error) {
-      if (error instanceof DamagedStoreError) return false;
-      throw error;
-    }
+    return (await hasCommit(this.store, commit).catch(ignoreDamage)) === true;
   }
+}
 
-  #errorContext(): Parameters<typeof translateGitError>[1] {
-    return { url: this.#options.url, mask: (text) => this.#options.transport.mask(text) };
-  }
-
-  #remoteForListingRefs(): Parameters<typeof findRemoteTip>[0] {
-    const { url, transport, limits } = this.#options;
-    return {
-      url,
-      http: transport.client({
-        responseBytesMax: limits.refsBytesMax,
-        timeoutMs: limits.shortTimeoutMs,
-      }),
-    };
-  }
+function ignoreDamage(error: unknown): undefined {
+  if (error instanceof DamagedStoreError) return undefined;
+  throw error;
 }
 
 function isTooLarge(error: unknown): boolean {

@@ -1,20 +1,14 @@
-import { Errors, type FetchResult, fetch as fetchPack } from "isomorphic-git";
+import { Errors } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { DamagedStoreError } from "../store/object-store.ts";
+import type { Remote } from "./advertised-refs.ts";
 
 const MESSAGE_LENGTH_MAX = 500;
 const PROTOCOL_ERRORS = [Errors.SmartHttpError, Errors.EmptyServerResponseError, Errors.ParseError];
 const CORRUPTION_ERRORS = [Errors.InternalError, Errors.NotFoundError];
 
-/**
- * Translates an error of isomorphic-git. Unknown errors are returned unchanged.
- *
- * @param mask Removes credentials, which servers sometimes echo.
- */
-export function translateGitError(
-  error: unknown,
-  { url, mask }: { readonly url: string; readonly mask: (text: string) => string },
-): unknown {
+/** Translates an error of isomorphic-git. Unknown errors are returned unchanged. */
+export function translateGitError(error: unknown, { url, mask }: Remote): unknown {
   if (error instanceof SourceError || !(error instanceof Error)) return error;
   const maskedText = mask(error.message).replace(/\s+/g, " ").slice(0, MESSAGE_LENGTH_MAX);
   if (PROTOCOL_ERRORS.some((kind) => error instanceof kind)) {
@@ -34,16 +28,4 @@ export function translateGitError(
     return new SourceError("unreachable", `${url}: the server aborted the transfer: ${maskedText}`);
   }
   return error;
-}
-
-/** Fetches a ref. Returns `undefined` if the remote does not have it. */
-export async function fetchIfExists(
-  request: Parameters<typeof fetchPack>[0],
-): Promise<FetchResult | undefined> {
-  try {
-    return await fetchPack(request);
-  } catch (error) {
-    if (error instanceof Errors.NotFoundError) return undefined;
-    throw error;
-  }
 }

@@ -3,26 +3,13 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import { withoutTrailing } from "../../../core/model/base/text.ts";
 import { atomicFs } from "../store/atomic-fs.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
-import {
-  PKT_FLUSH,
-  type PktLine,
-  parsePktLines,
-  renderPktLine,
-  textOfPkt,
-} from "../transport/pkt-line.ts";
+import { PKT_FLUSH, parsePktLines, renderPktLine, textOfPkt } from "../transport/pkt-line.ts";
 import { bodyFrom, bytesOf } from "../transport/transport.ts";
 import { findRemoteTip, type Remote } from "./advertised-refs.ts";
-
-/**
- * The result of a push. `lost-race` means that the branch has moved, so the caller must fetch and
- * commit again.
- */
-export type PushOutcome = "pushed" | "lost-race";
 
 const MESSAGE_LENGTH_MAX = 500;
 
 interface PushRequest extends Remote {
-  readonly mask: (text: string) => string;
   readonly gitdir: string;
   readonly cache: object;
   readonly branch: string;
@@ -36,21 +23,21 @@ interface PushRequest extends Remote {
  * After a rejection, the tip is read again to find the cause. If it has moved, another client
  * pushed first. If not, the server refused, for example because of branch protection.
  *
+ * @returns false if the branch has moved, so that the caller must fetch and commit again.
  * @throws {SourceError} `push-refused`, with the server's message.
  */
-export async function pushCommit(request: PushRequest): Promise<PushOutcome> {
+export async function pushCommit(request: PushRequest): Promise<boolean> {
   const { gitdir, cache, branch, expected } = request;
   const { commit, newObjectIds } = request.commit;
   const ref = `refs/heads/${branch}`;
   const tipBeforePush = await readRefForPush(request, ref);
-  if (tipBeforePush !== expected) return tipBeforePush === commit ? "pushed" : "lost-race";
+  if (tipBeforePush !== expected) return tipBeforePush === commit;
   const { packfile } = await packObjects({ fs: atomicFs, gitdir, cache, oids: [...newObjectIds] });
   if (packfile === undefined) throw new Error("the library made no pack");
   const rejection = await updateRemoteRef(request, ref, packfile);
-  if (rejection === undefined) return "pushed";
+  if (rejection === undefined) return true;
   const tip = await findRemoteTip(request, branch);
-  if (tip === commit) return "pushed";
-  if (tip !== expected) return "lost-race";
+  if (tip === commit || tip !== expected) return tip === commit;
   const reason = request.mask(rejection.replace(/\s+/g, " ").trim()).slice(0, MESSAGE_LENGTH_MAX);
   throw new SourceError(
     "push-refused",
@@ -109,33 +96,21 @@ async function updateRemoteRef(
   });
   const lines = parsePktLines(await bytesOf(response.body));
   if (lines === undefined) throw invalidResponseError(url);
-  const { pushStatus, serverText } = splitBands(lines);
-  const status = parsePktLines(pushStatus)?.map(textOfPkt) ?? [];
+  // Band 1 carries the push status. The others carry messages of the server and its hooks.
+  const status = parsePktLines(joinBands(lines, (band) => band === 1))?.map(textOfPkt) ?? [];
   if (status.includes("unpack ok") && status.includes(`ok ${ref}`)) return undefined;
   // `ng` ("not good") is Git's status for a rejected ref.
   const rejections = status.filter((line) => line.startsWith("ng ") || /^unpack (?!ok)/.test(line));
-  return [...rejections, serverText].join(" ");
+  return [...rejections, joinBands(lines, (band) => band !== 1).toString("utf8")].join(" ");
 }
 
 /**
- * Splits a side-band response. Band 1 carries the push status. The others carry messages of the
- * server and its hooks. A pkt-line may end in the middle of a character, so the bytes are joined
- * before they are decoded.
+ * The data of some bands of a side-band response. A pkt-line may end in the middle of a character,
+ * so the bytes are joined before they are decoded.
  * @see https://git-scm.com/docs/pack-protocol#_packfile_data
  */
-function splitBands(lines: readonly PktLine[]): { pushStatus: Buffer; serverText: string } {
-  const pushStatus: Buffer[] = [];
-  const serverText: Buffer[] = [];
-  for (const line of lines) {
-    if (line.kind === "flush") continue;
-    const data = line.data.subarray(1);
-    if (line.data[0] === 1) pushStatus.push(data);
-    else serverText.push(data);
-  }
-  return {
-    pushStatus: Buffer.concat(pushStatus),
-    serverText: Buffer.concat(serverText).toString("utf8"),
-  };
+function joinBands(lines: readonly Buffer[], isWanted: (band?: number) => boolean): Buffer {
+  return Buffer.concat(lines.filter(([band]) => isWanted(band)).map((line) => line.subarray(1)));
 }
 
 function invalidResponseError(url: string): SourceError {

@@ -7,7 +7,7 @@ import { errorCode } from "../../files/errors.ts";
 import type { CredentialRecorder } from "../../files/secrets.ts";
 import { parsePrivateKey } from "../keys/private-key.ts";
 import { sshMpint, sshString } from "../keys/ssh-wire.ts";
-import type { Committer, SignCommit } from "../store/commit-writer.ts";
+import type { Authorship, SignCommit } from "../store/commit-writer.ts";
 
 const KEY_BYTES_MAX = 64 * 1024;
 
@@ -82,11 +82,6 @@ async function readText(path: string): Promise<string> {
 
 function keyError(path: string, reason: string, cause?: unknown): SourceError {
   return new SourceError("no-signature", `the signing key ${path} ${reason}`, cause);
-}
-
-export interface Authorship {
-  readonly committer: Committer;
-  readonly sign?: SignCommit | undefined;
 }
 
 /** The committer and signer for a stack's commits. */

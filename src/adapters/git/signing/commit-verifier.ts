@@ -45,9 +45,8 @@ export class CommitVerifier {
     await this.#verify(commit, async () => store.read(commit, "commit"));
   }
 
-  /** The verified commit object in base64, for `verifyCopy`. @throws {SourceError} like `verify`. */
+  /** A commit object in base64, for `verifyCopy`. */
   async copy(store: ObjectStore, commit: string): Promise<string> {
-    await this.verify(store, commit);
     return Buffer.from(await store.read(commit, "commit")).toString("base64");
   }
 

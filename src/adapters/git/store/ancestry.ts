@@ -10,10 +10,10 @@ type ReadParents = (commit: string) => Promise<readonly string[] | undefined>;
  * Relates two commits using the local history. `ancestor` means that `commit` comes before `other`.
  */
 export async function relateCommits(
-  pair: { readonly commit: string; readonly other: string },
+  commit: string,
+  other: string,
   readParents: ReadParents,
 ): Promise<CommitRelation> {
-  const { commit, other } = pair;
   if (commit === other) return "same";
   const ancestorSearch = await searchAncestors({ from: other, wanted: commit }, readParents);
   if (ancestorSearch === "found") return "ancestor";

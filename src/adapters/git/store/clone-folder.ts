@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { errorCode } from "../../files/errors.ts";
@@ -29,7 +30,7 @@ export async function hasTooManyLooseObjects(gitdir: string): Promise<boolean> {
 /** The number of packs in a clone, or 0 if there is no clone. */
 export async function countPacks(gitdir: string): Promise<number> {
   const folder = join(gitdir, "objects/pack");
-  if (!(await exists(folder))) return 0;
+  if (!existsSync(folder)) return 0;
   return (await readdir(folder)).filter((name) => name.endsWith(".idx")).length;
 }
 
@@ -58,18 +59,4 @@ async function isAbandoned(path: string): Promise<boolean> {
   // The process that created the folder may have removed it since it was listed.
   const stats = await stat(path).catch(() => undefined);
   return stats !== undefined && stats.mtimeMs < Date.now() - ABANDONED_AFTER_MS;
-}
-
-export async function isInitialized(gitdir: string): Promise<boolean> {
-  return await exists(join(gitdir, "config"));
-}
-
-async function exists(path: string): Promise<boolean> {
-  try {
-    await stat(path);
-    return true;
-  } catch (error) {
-    if (errorCode(error) === "ENOENT") return false;
-    throw error;
-  }
 }

@@ -1,19 +1,30 @@
 import { LRUCache } from "lru-cache";
 import { normalizeFolder, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import { checkFileSize, decodeEditableText } from "../../files/folder-source.ts";
+import type { CommitRelation } from "../../../ports/source-port.ts";
+import { checkFileSize } from "../../files/folder-source.ts";
+import { relateCommits } from "./ancestry.ts";
 import { type GitCommit, parseGitCommit } from "./commit-format.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 import { TreeReader } from "./tree-reader.ts";
+
+/**
+ * The size of the blob cache. It serves the files that charts and kustomizations read at every
+ * commit; parsed files are cached elsewhere.
+ */
+const CACHED_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
  * Reads commits, trees and blobs of one object store. Throws `DamagedStoreError` for a missing
  * object.
  */
 export class CommitReader {
-  readonly #store: ObjectStore;
+  readonly store: ObjectStore;
   readonly #trees: TreeReader;
-  readonly #blobs: BlobReader;
+  readonly #blobs = new LRUCache<string, Uint8Array>({
+    maxSize: CACHED_BYTES_MAX,
+    sizeCalculation: (bytes) => bytes.length + 1,
+  });
   /**
    * A short-lived cache. Loading a revision reads its commit several times, and all children of a
    * stack read the same commit.
@@ -29,14 +40,13 @@ export class CommitReader {
   });
 
   constructor(store: ObjectStore) {
-    this.#store = store;
+    this.store = store;
     this.#trees = new TreeReader(store);
-    this.#blobs = new BlobReader(store);
   }
 
   /** Reads a commit, or returns `undefined` if the store does not have it. */
   async findCommit(id: string): Promise<GitCommit | undefined> {
-    const found = await this.#store.find(id);
+    const found = await this.store.find(id);
     if (found === undefined) return undefined;
     const commit = found.type === "commit" ? parseGitCommit(found.bytes) : undefined;
     if (commit === undefined) throw new DamagedStoreError(`${id} is not a commit`);
@@ -48,7 +58,7 @@ export class CommitReader {
     if (cached !== undefined) return cached;
     const commit = await this.findCommit(id);
     if (commit === undefined) {
-      throw new DamagedStoreError(`commit ${id} is missing in ${this.#store.gitdir}`);
+      throw new DamagedStoreError(`commit ${id} is missing in ${this.store.gitdir}`);
     }
     this.#commits.set(id, commit);
     return commit;
@@ -74,48 +84,23 @@ export class CommitReader {
     return found?.kind === "file" ? { path, kind: "file", oid: found.oid } : undefined;
   }
 
-  async readBytes(blobId: string): Promise<Uint8Array> {
-    return await this.#blobs.readBytes(blobId);
-  }
-
-  async readText(blobId: string): Promise<string> {
-    return decodeEditableText(await this.#blobs.readBytes(blobId));
-  }
-
-  async readParents(id: string): Promise<readonly string[] | undefined> {
-    const parents = this.#parents.get(id) ?? (await this.findCommit(id))?.parents;
-    this.#parents.set(id, parents);
-    return parents;
-  }
-}
-
-/**
- * The size of the blob cache. It serves the files that charts and kustomizations read at every
- * commit; parsed files are cached elsewhere.
- */
-const CACHED_BYTES_MAX = 16 * 1024 * 1024;
-
-/** Reads blobs through an LRU cache. */
-class BlobReader {
-  readonly #store: ObjectStore;
-  readonly #cache = new LRUCache<string, Uint8Array>({
-    maxSize: CACHED_BYTES_MAX,
-    sizeCalculation: (bytes) => bytes.length + 1,
-  });
-
-  constructor(store: ObjectStore) {
-    this.#store = store;
-  }
-
   /** @throws {SourceError} `too-large` over 128 MiB. */
   async readBytes(blobId: string): Promise<Uint8Array> {
-    const cachedBytes = this.#cache.get(blobId);
+    const cachedBytes = this.#blobs.get(blobId);
     if (cachedBytes !== undefined) return cachedBytes;
-    const stored = await this.#store.read(blobId, "blob");
+    const stored = await this.store.read(blobId, "blob");
     checkFileSize(stored.length);
     // Copied, because a view would keep its whole backing buffer in the cache.
     const bytes = new Uint8Array(stored);
-    this.#cache.set(blobId, bytes);
+    this.#blobs.set(blobId, bytes);
     return bytes;
+  }
+
+  async relate(commit: string, other: string): Promise<CommitRelation> {
+    return relateCommits(commit, other, async (id) => {
+      const parents = this.#parents.get(id) ?? (await this.findCommit(id))?.parents;
+      this.#parents.set(id, parents);
+      return parents;
+    });
   }
 }

@@ -1,4 +1,4 @@
-import { writeBlob, writeObject } from "isomorphic-git";
+import { writeObject } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { FileChange } from "../../../ports/proposal-branch-port.ts";
@@ -13,7 +13,7 @@ const SUBMODULE_MODE = "160000";
 const EMPTY_TREE = "4b825dc642cb6eb9a060e54bf8d69288fbee4904";
 const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 
-export interface Committer {
+interface Committer {
   readonly name: string;
   readonly email: string;
   /** Appended to each commit message. */
@@ -27,25 +27,24 @@ export interface Committer {
  */
 export type SignCommit = (text: string) => Promise<string>;
 
-type Files = ReadonlyMap<string, FileChange>;
+export interface Authorship {
+  readonly committer: Committer;
+  readonly sign?: SignCommit | undefined;
+}
 
 /** A commit to write. Without a parent, it is a root commit. */
-interface CommitRequest {
+interface CommitRequest extends Authorship {
   readonly store: ObjectStore;
   readonly parent: string | undefined;
-  readonly change: { readonly files: Files; readonly message: string };
-  readonly committer: Committer;
-  readonly sign: SignCommit | undefined;
+  readonly change: { readonly files: ReadonlyMap<string, FileChange>; readonly message: string };
   /** The commit time in epoch milliseconds. */
   readonly atMs: number;
 }
 
-/** A tree that is written but not committed yet. */
-interface StagedTree {
+/** A commit whose tree is in the store. */
+interface StagedCommit {
   readonly tree: string;
-  /** Whether it equals the parent's tree. */
-  readonly isUnchanged: boolean;
-  readonly newObjectIds: ReadonlySet<string>;
+  readonly write: () => Promise<WrittenCommit>;
 }
 
 /** A commit in the store. */
@@ -61,51 +60,41 @@ interface ObjectWriter {
   readonly newObjectIds: Set<string>;
 }
 
-/** A file's text, or an entry that is copied from another tree. `null` deletes the file. */
-type Leaf = string | StoredEntry | null;
+interface PathChange {
+  /** The path from the folder that is being written, in the form of `StoredEntry.name`. */
+  readonly segments: readonly string[];
+  /** A file's text, or an entry that is copied from another tree. `null` deletes the file. */
+  readonly leaf: string | StoredEntry | null;
+}
 
 /**
- * The changes in a folder, by name. `leaf` changes the file of that name, and `children` changes
- * the contents of the folder of that name. A name can have both if a file replaces a folder or vice
- * versa.
- */
-type ChangeTree = ReadonlyMap<
-  string,
-  { readonly leaf: Leaf | undefined; readonly children: ChangeTree }
->;
-
-/**
- * Commits the files on top of the parent's tree.
+ * Writes the files and their trees, keeping the parent's other entries.
  *
- * @returns `undefined` if that would change nothing.
+ * @returns `undefined` if that changes nothing.
  */
-export async function writeCommit(request: CommitRequest): Promise<WrittenCommit | undefined> {
-  const staged = await stageFiles(request.store, request.parent, request.change.files);
-  return staged.isUnchanged ? undefined : await commitTree(request, staged);
-}
-
-/** Writes the files and their trees, keeping the parent's other entries. */
-export async function stageFiles(
-  store: ObjectStore,
-  parent: string | undefined,
-  files: Files,
-): Promise<StagedTree> {
-  const previousTree = parent === undefined ? undefined : await readRootTree(store, parent);
+export async function stageCommit(request: CommitRequest): Promise<StagedCommit | undefined> {
+  const { store, parent, sign } = request;
+  const findEntry = createEntryFinder(store);
+  const root = parent === undefined ? undefined : await findEntry(parent, []);
+  const changes: PathChange[] = [];
+  for (const [path, change] of request.change.files) {
+    const segments = segmentsOf(path);
+    if (change === null || typeof change === "string") changes.push({ segments, leaf: change });
+    else {
+      // Copy the file from the commit `change.from`, or delete it if that commit has no such file.
+      const entry = await findEntry(change.from, segments);
+      changes.push({ segments, leaf: entry === undefined || isTree(entry) ? null : entry });
+    }
+  }
   const writer: ObjectWriter = { store, newObjectIds: new Set() };
-  const tree = await writeFolder(writer, previousTree, await toChangeTree(store, files));
-  return { tree, isUnchanged: tree === previousTree, newObjectIds: writer.newObjectIds };
-}
-
-/** Writes the commit of a staged tree. */
-export async function commitTree(
-  request: CommitRequest,
-  { tree, newObjectIds }: StagedTree,
-): Promise<WrittenCommit> {
-  const writer: ObjectWriter = { store: request.store, newObjectIds: new Set(newObjectIds) };
-  const text = renderCommit(request, tree);
-  const signed = request.sign === undefined ? text : addSignature(text, await request.sign(text));
-  const commit = await storeObject(writer, "commit", Buffer.from(signed, "utf8"));
-  return { commit, newObjectIds: writer.newObjectIds };
+  const tree = await writeFolder(writer, root, changes);
+  async function write(): Promise<WrittenCommit> {
+    const text = renderCommit(request, tree);
+    const signed = sign === undefined ? text : addSignature(text, await sign(text));
+    const commit = await storeObject(writer, "commit", Buffer.from(signed, "utf8"));
+    return { commit, newObjectIds: writer.newObjectIds };
+  }
+  return tree === root?.oid ? undefined : { tree, write };
 }
 
 /** @see https://git-scm.com/docs/git-commit-tree#_commit_information */
@@ -133,7 +122,7 @@ function addSignature(text: string, signature: string): string {
 
 async function storeObject(
   { store, newObjectIds }: ObjectWriter,
-  type: "commit" | "tree",
+  type: "blob" | "commit" | "tree",
   object: Uint8Array,
 ): Promise<string> {
   const { gitdir } = store;
@@ -148,73 +137,79 @@ export async function readFilesAt(
   commit: string,
   paths: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
-  const root = await readRootTree(store, commit);
-  const texts = await Promise.all(
-    paths.map(async (path) => [path, await readFileIn(store, root, segmentsOf(path))] as const),
-  );
-  return new Map(
-    texts.flatMap(([path, text]) => (text === undefined ? [] : [[path, text] as const])),
-  );
-}
-
-async function readRootTree(store: ObjectStore, id: string): Promise<string> {
-  const commit = parseGitCommit(await store.read(id, "commit"));
-  if (commit === undefined) throw new DamagedStoreError(`commit ${id} is corrupt`);
-  return commit.tree;
-}
-
-async function readFileIn(
-  store: ObjectStore,
-  tree: string,
-  segments: readonly string[],
-): Promise<string | undefined> {
-  const [first = "", ...remainingSegments] = segments;
-  const entry = (await readEntries(store, tree)).find(({ name }) => name === toStoredName(first));
-  if (entry === undefined) return undefined;
-  if (remainingSegments.length > 0) {
-    return isTree(entry) ? await readFileIn(store, entry.oid, remainingSegments) : undefined;
+  const findEntry = createEntryFinder(store);
+  const texts = new Map<string, string>();
+  for (const path of paths) {
+    const entry = await findEntry(commit, segmentsOf(path));
+    // Regular files have the mode 100644 or 100755.
+    if (entry?.mode.startsWith("100") !== true) continue;
+    const bytes = await store.read(entry.oid, "blob");
+    if (bytes.length <= TEXT_BYTES_MAX) texts.set(path, Buffer.from(bytes).toString("utf8"));
   }
-  // Regular files have the mode 100644 or 100755.
-  if (!entry.mode.startsWith("100")) return undefined;
-  const bytes = await store.read(entry.oid, "blob");
-  return bytes.length > TEXT_BYTES_MAX ? undefined : Buffer.from(bytes).toString("utf8");
+  return texts;
 }
 
+type FindEntry = (commit: string, segments: readonly string[]) => Promise<StoredEntry | undefined>;
+
+/** Finds the entry at a path of a commit, or its root for an empty path. Each folder is read once. */
+function createEntryFinder(store: ObjectStore): FindEntry {
+  const entriesByFolder = new Map<string, ReadonlyMap<string, StoredEntry>>();
+  return async function findEntry(commit, segments): ReturnType<FindEntry> {
+    const [folder, name] = [segments.slice(0, -1), segments.at(-1)];
+    if (name === undefined) {
+      const parsed = parseGitCommit(await store.read(commit, "commit"));
+      if (parsed === undefined) throw new DamagedStoreError(`commit ${commit} is corrupt`);
+      return { mode: TREE_MODE, name: "", oid: parsed.tree };
+    }
+    const key = [commit, ...folder].join("/");
+    const entries =
+      entriesByFolder.get(key) ?? (await readEntries(store, await findEntry(commit, folder)));
+    entriesByFolder.set(key, entries);
+    return entries.get(name);
+  };
+}
+
+/** The entries of a folder by name. Anything but a folder has none. */
+async function readEntries(
+  store: ObjectStore,
+  folder: StoredEntry | undefined,
+): Promise<Map<string, StoredEntry>> {
+  if (folder === undefined || !isTree(folder)) return new Map();
+  const entries = parseGitTree(await store.read(folder.oid, "tree"));
+  if (entries === undefined) throw new DamagedStoreError(`tree ${folder.oid} is corrupt`);
+  return new Map(entries.map((entry) => [entry.name, entry]));
+}
+
+/** If `previous` is a file, the folder replaces it. */
 async function writeFolder(
   writer: ObjectWriter,
-  previousTree: string | undefined,
-  changeTree: ChangeTree,
+  previous: StoredEntry | undefined,
+  changes: readonly PathChange[],
 ): Promise<string> {
-  const previousEntries =
-    previousTree === undefined ? [] : await readEntries(writer.store, previousTree);
-  const entries = new Map(previousEntries.map((entry) => [entry.name, entry]));
-  for (const [segment, change] of changeTree) {
-    const name = toStoredName(segment);
-    const existing = entries.get(name);
-    const entry = await writeEntry(writer, { name, existing, ...change });
+  const entries = await readEntries(writer.store, previous);
+  for (const [name, group] of groupBy(changes, ({ segments }) => segments[0] ?? "")) {
+    const entry = await writeEntry(writer, entries.get(name), group);
     // Git stores no empty folders.
     if (entry === undefined || entry.oid === EMPTY_TREE) entries.delete(name);
-    else entries.set(name, entry);
+    else entries.set(name, { ...entry, name });
   }
   return await storeObject(writer, "tree", renderGitTree([...entries.values()]));
 }
 
-/** Applies the change to one name. Returns the new entry, or `undefined` for a deleted file. */
+/**
+ * Applies the changes to one name. They concern both a file and a folder if one replaces the other.
+ * @returns the new entry, or `undefined` for a deleted file.
+ */
 async function writeEntry(
   writer: ObjectWriter,
-  entry: {
-    readonly name: string;
-    readonly existing: StoredEntry | undefined;
-    readonly leaf: Leaf | undefined;
-    readonly children: ChangeTree;
-  },
-): Promise<StoredEntry | undefined> {
-  const { name, existing, leaf, children } = entry;
+  existing: StoredEntry | undefined,
+  changes: readonly PathChange[],
+): Promise<Omit<StoredEntry, "name"> | undefined> {
+  const leaf = changes.find(({ segments }) => segments.length === 1)?.leaf;
   if (typeof leaf === "string") {
-    const blob = Buffer.from(leaf, "utf8");
-    const oid = await writeBlob({ fs: atomicFs, gitdir: writer.store.gitdir, blob });
-    writer.newObjectIds.add(oid);
-    return { mode: modeOf(existing), name, oid };
+    // A rewritten file keeps its executable bit.
+    const mode = existing?.mode === EXECUTABLE_MODE ? EXECUTABLE_MODE : FILE_MODE;
+    return { mode, oid: await storeObject(writer, "blob", Buffer.from(leaf, "utf8")) };
   }
   if (leaf) {
     // Count a copied blob as new, so that it is pushed. The server may have garbage-collected it if
@@ -223,83 +218,19 @@ async function writeEntry(
     if (needsPush) writer.newObjectIds.add(leaf.oid);
     return leaf;
   }
-  if (children.size === 0) return undefined;
-  // If a file exists where the change needs a folder, the folder replaces the file.
-  const previousTree = existing !== undefined && isTree(existing) ? existing.oid : undefined;
-  return { mode: TREE_MODE, name, oid: await writeFolder(writer, previousTree, children) };
-}
-
-/** The mode for a rewritten file. It keeps the executable bit. */
-function modeOf(existing: StoredEntry | undefined): string {
-  return existing?.mode === EXECUTABLE_MODE ? EXECUTABLE_MODE : FILE_MODE;
-}
-
-async function readEntries(store: ObjectStore, tree: string): Promise<readonly StoredEntry[]> {
-  const entries = parseGitTree(await store.read(tree, "tree"));
-  if (entries === undefined) throw new DamagedStoreError(`tree ${tree} is corrupt`);
-  return entries;
-}
-
-interface PathChange {
-  readonly segments: readonly string[];
-  readonly leaf: Leaf;
-}
-
-async function toChangeTree(store: ObjectStore, files: Files): Promise<ChangeTree> {
-  const entriesByFolder = new Map<string, ReadonlyMap<string, StoredEntry>>();
-  /** The entries of a folder in a commit. Each folder is read once. */
-  async function listFolder(
-    commit: string,
-    segments: readonly string[],
-  ): Promise<ReadonlyMap<string, StoredEntry>> {
-    const key = [commit, ...segments].join("/");
-    const cachedEntries = entriesByFolder.get(key);
-    if (cachedEntries !== undefined) return cachedEntries;
-    const folder =
-      segments.length === 0
-        ? { mode: TREE_MODE, name: "", oid: await readRootTree(store, commit) }
-        : await findEntry(commit, segments);
-    const entries = folder && isTree(folder) ? await readEntries(store, folder.oid) : [];
-    const byName = new Map(entries.map((entry) => [entry.name, entry]));
-    entriesByFolder.set(key, byName);
-    return byName;
-  }
-  async function findEntry(
-    commit: string,
-    segments: readonly string[],
-  ): Promise<StoredEntry | undefined> {
-    return (await listFolder(commit, segments.slice(0, -1))).get(
-      toStoredName(segments.at(-1) ?? ""),
-    );
-  }
-  const changes: PathChange[] = [];
-  for (const [path, change] of files) {
-    const segments = segmentsOf(path);
-    if (change === null || typeof change === "string") changes.push({ segments, leaf: change });
-    else {
-      // Copy the file from the commit `change.from`, or delete it if that commit has no such file.
-      const entry = await findEntry(change.from, segments);
-      changes.push({ segments, leaf: entry === undefined || isTree(entry) ? null : entry });
-    }
-  }
-  return groupBySegment(changes);
-}
-
-function groupBySegment(changes: readonly PathChange[]): ChangeTree {
-  return new Map(
-    [...groupBy(changes, ({ segments }) => segments[0] ?? "")].map(([first, group]) => {
-      const leaf = group.find(({ segments }) => segments.length === 1)?.leaf;
-      const children = group.flatMap((change) =>
-        change.segments.length === 1 ? [] : [{ ...change, segments: change.segments.slice(1) }],
-      );
-      return [first, { leaf, children: groupBySegment(children) }] as const;
-    }),
+  const children = changes.flatMap((change) =>
+    change.segments.length === 1 ? [] : [{ ...change, segments: change.segments.slice(1) }],
   );
+  if (children.length === 0) return undefined;
+  return { mode: TREE_MODE, oid: await writeFolder(writer, existing, children) };
 }
 
-/** @throws {SourceError} `unsupported` for a path that Git rejects. */
+/**
+ * Splits a path into the form of `StoredEntry.name`: one character for each UTF-8 byte.
+ * @throws {SourceError} `unsupported` for a path that Git rejects.
+ */
 function segmentsOf(path: string): readonly string[] {
-  const segments = path.split("/");
+  const segments = Buffer.from(path, "utf8").toString("latin1").split("/");
   const hasInvalidSegment = segments.some(
     (part) => part === "" || part === "." || part === ".." || part.toLowerCase() === ".git",
   );
@@ -307,11 +238,6 @@ function segmentsOf(path: string): readonly string[] {
     throw new SourceError("unsupported", `${path} is not a valid file path in Git`);
   }
   return segments;
-}
-
-/** Converts a name to the form of `StoredEntry.name`: one character for each UTF-8 byte. */
-function toStoredName(name: string): string {
-  return Buffer.from(name, "utf8").toString("latin1");
 }
 
 const TRAILER_LINE = /^[A-Za-z0-9-]+: \S/;

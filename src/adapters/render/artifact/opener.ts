@@ -1,7 +1,6 @@
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { tagRulesOf } from "../../../core/config/git/ref.ts";
-import { openSource, type SourceOptions } from "../../git/source.ts";
-import type { RepositorySource } from "../../git/source-pool.ts";
+import { openSource, type RepositorySource, type SourceOptions } from "../../git/source.ts";
 import type { EnvironmentVariables } from "../process/program.ts";
 import { RemoteAccess, serverSettingsOf } from "../remote/access.ts";
 import { Downloader } from "../remote/downloader.ts";
