@@ -1,9 +1,10 @@
 import type { LiveView } from "../agent/manager/live-view.ts";
 import type { AgentConfig, ListenAddress } from "../core/config/agent-config.ts";
+import { readPageAssets } from "./assets.ts";
 import type { RunningServer } from "./http/listener.ts";
 import { textResponse, type WebResponse } from "./http/response.ts";
 import { startServer } from "./http/server.ts";
-import { readPageAssets, startPageServer } from "./page-server.ts";
+import { startPageServer } from "./page-server.ts";
 import { startWebhookServer, type WebhookOptions } from "./webhooks/server.ts";
 
 interface ServerInputs extends Probes, Omit<WebhookOptions, "readSecret"> {
@@ -18,7 +19,7 @@ interface ServerInputs extends Probes, Omit<WebhookOptions, "readSecret"> {
  * @returns The stop function.
  */
 export async function serveAgent(
-  addresses: Pick<AgentConfig["agent"], "probes" | "page" | "hooks">,
+  addresses: Pick<AgentConfig["agent"], "probes" | "page" | "pageUrl" | "hooks">,
   inputs: ServerInputs,
 ): Promise<() => Promise<void>> {
   const runningServers: RunningServer[] = [];
@@ -27,10 +28,9 @@ export async function serveAgent(
   }
   try {
     runningServers.push(await startProbesServer(addresses.probes, inputs));
-    const { view, now, readSecret } = inputs;
-    runningServers.push(
-      await startPageServer(addresses.page, { view, now, assets: await readPageAssets() }),
-    );
+    const { readSecret } = inputs;
+    const page = { ...inputs, url: addresses.pageUrl, assets: await readPageAssets() };
+    runningServers.push(await startPageServer(addresses.page, page));
     if (addresses.hooks !== undefined && readSecret !== undefined) {
       runningServers.push(
         await startWebhookServer(addresses.hooks.listen, { ...inputs, readSecret }),

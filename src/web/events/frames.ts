@@ -32,14 +32,18 @@ export function openFrameSeries(
 ): FrameSeries {
   const memos = new Memos();
   let renderCount = 0;
+  let document = read();
   let frame = render();
   function render(): Frame {
-    return { id: `${seriesId}-${renderCount}`, ...renderRoute(read(), route, memos) };
+    return { id: `${seriesId}-${renderCount}`, ...renderRoute(document, route, memos) };
   }
   return {
     frame: () => frame,
     advance() {
-      const previous = frame;
+      const [previous, previousDocument] = [frame, document];
+      document = read();
+      // A change of a stack that the visitor does not see leaves their document as it is.
+      if (document === previousDocument) return undefined;
       renderCount += 1;
       frame = render();
       if (!dequal(previous.main, frame.main)) return previous;

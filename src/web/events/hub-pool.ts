@@ -1,4 +1,4 @@
-import type { LiveView } from "../../agent/manager/live-view.ts";
+import type { Visitor } from "../http/route-table.ts";
 import type { Route } from "../views/route.ts";
 import { openFrameSeries } from "./frames.ts";
 import { DEFAULT_LIMITS, EventHub, type HubLimits } from "./hub.ts";
@@ -10,11 +10,10 @@ import { DEFAULT_LIMITS, EventHub, type HubLimits } from "./hub.ts";
 const IDLE_HUBS_MAX = 4;
 
 /**
- * Keeps one `EventHub` per route in use. A browser gets only the updates of its own page, and only
+ * Keeps one `EventHub` per route and visitor. A browser gets only the updates of its own page, and only
  * open pages are rendered.
  */
 export class EventHubPool {
-  readonly #view: LiveView;
   readonly #now: () => number;
   readonly #limits: HubLimits;
   readonly #startedAtMs: number;
@@ -22,17 +21,16 @@ export class EventHubPool {
   readonly #hubs = new Map<string, EventHub>();
   #openedCount = 0;
 
-  constructor(view: LiveView, now: () => number, limits: Partial<HubLimits>) {
-    this.#view = view;
+  constructor(now: () => number, limits: Partial<HubLimits>) {
     this.#now = now;
     this.#limits = { ...DEFAULT_LIMITS, ...limits };
     this.#startedAtMs = now();
   }
 
   /** Returns the route's hub. Closes surplus idle hubs, the least recently requested first. */
-  open(route: Route): EventHub {
-    const key = JSON.stringify(route);
-    const hub = this.#hubs.get(key) ?? this.#createHub(route);
+  open(route: Route, visitor: Visitor): EventHub {
+    const key = JSON.stringify([route, visitor.key]);
+    const hub = this.#hubs.get(key) ?? this.#createHub(route, visitor);
     this.#hubs.delete(key);
     this.#hubs.set(key, hub);
     const idleHubs = [...this.#hubs].filter(([, { readerCount }]) => readerCount === 0);
@@ -55,12 +53,12 @@ export class EventHubPool {
     this.#hubs.clear();
   }
 
-  #createHub(route: Route): EventHub {
+  #createHub(route: Route, visitor: Visitor): EventHub {
     this.#openedCount += 1;
     const id = `${this.#startedAtMs.toString(36)}-${this.#openedCount}`;
     return new EventHub({
-      series: openFrameSeries(() => this.#view.read(), route, id),
-      watch: (onChange) => this.#view.watch(onChange),
+      series: openFrameSeries(() => visitor.read(), route, id),
+      watch: (onChange) => visitor.watch(onChange),
       now: this.#now,
       limits: this.#limits,
     });

@@ -16,6 +16,11 @@ export function textResponse(status: number, text: string): WebResponse {
   return { status, contentType: "text/plain; charset=utf-8", body: `${text}\n` };
 }
 
+export function jsonResponse(status: number, document: object): WebResponse {
+  const body = `${JSON.stringify(document, undefined, 2)}\n`;
+  return { status, contentType: "application/json; charset=utf-8", body };
+}
+
 /** Writes the status and headers of a response whose length is known. */
 export function writeHead(response: ServerResponse, reply: WebResponse): void {
   response.writeHead(reply.status, {

@@ -11,9 +11,11 @@ function start(): void {
   const ages = startAgeUpdates(Number(document.body.dataset["now"]));
   const redrawEdges = startEdgeHighlighting(main);
   const applyFilters = startFilters(main);
+  const initialFrameId = document.body.dataset["frame"];
+  if (initialFrameId === undefined) return;
   // A frame is one version of the page. The server sends a new one after each change.
   watchEvents({
-    initialFrameId: document.body.dataset["frame"] ?? "",
+    initialFrameId,
     connection,
     onHeartbeat: (nowMs) => {
       ages.setNow(nowMs);

@@ -6,10 +6,13 @@ import type { Page } from "./page.ts";
 
 /**
  * Renders a frame (a version of the page) as a whole HTML document. It works without JavaScript;
- * the script adds live updates, the text filter and dependency lines.
+ * the script adds the text filter, dependency lines and, if there is an `id`, live updates.
  */
-export function renderDocument(frame: Page & { readonly id: string }, nowMs: number): string {
-  const { id, title, cluster, main } = frame;
+export function renderDocument(
+  { id, title, cluster, main }: Omit<Page, "isFound"> & { readonly id?: string },
+  nowMs: number,
+  user?: string,
+): string {
   const html = element(
     "html",
     { lang: "en" },
@@ -19,12 +22,17 @@ export function renderDocument(frame: Page & { readonly id: string }, nowMs: num
       { "data-frame": id, "data-now": String(nowMs) },
       element("a", { class: "skip", href: "#main" }, "Skip to the stacks"),
       iconSprite(),
-      renderBanner(cluster, nowMs),
+      renderBanner(cluster, nowMs, user),
       main,
       element(
         "footer",
         {},
-        element("p", {}, "This page is read-only. To change the cluster, commit to Git. "),
+        element(
+          "p",
+          {},
+          user === undefined ? "This page is read-only. " : "",
+          "To change the cluster, commit to Git. ",
+        ),
         statusLink(),
       ),
     ),
@@ -46,7 +54,7 @@ function renderHead(title: string): PageNode {
   );
 }
 
-function renderBanner(cluster: string, nowMs: number): PageNode {
+function renderBanner(cluster: string, nowMs: number, user: string | undefined): PageNode {
   return element(
     "header",
     { class: "banner" },
@@ -55,7 +63,7 @@ function renderBanner(cluster: string, nowMs: number): PageNode {
       { class: "brand" },
       element("img", { src: "/assets/icon.svg", alt: "", width: "22", height: "22" }),
       element("h1", {}, "Lockstep"),
-      element("span", { class: "cluster" }, `cluster ${cluster}`),
+      cluster === "" ? undefined : element("span", { class: "cluster" }, `cluster ${cluster}`),
     ),
     element(
       "p",
@@ -63,5 +71,12 @@ function renderBanner(cluster: string, nowMs: number): PageNode {
       { id: "connection", class: "connection", role: "status", "data-connection": "still" },
       `As of ${utcText(nowMs)}; reload to update`,
     ),
+    user &&
+      element(
+        "form",
+        { class: "user", method: "post", action: "/logout" },
+        element("span", {}, user),
+        element("button", {}, "Log out"),
+      ),
   );
 }

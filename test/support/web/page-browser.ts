@@ -1,8 +1,9 @@
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
+import { readPageAssets } from "../../../src/web/assets.ts";
 import type { HubLimits } from "../../../src/web/events/hub.ts";
 import type { RunningServer } from "../../../src/web/http/listener.ts";
-import { readPageAssets, startPageServer } from "../../../src/web/page-server.ts";
+import { startPageServer } from "../../../src/web/page-server.ts";
 import { fakeView } from "../agent/fake-view.ts";
 import { NOW_MS } from "../documents/status-builder.ts";
 import { programPath } from "../real/programs.ts";

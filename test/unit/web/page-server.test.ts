@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { expect, test } from "vitest";
-import { isAllowedHost, PAGE_SCRIPTS } from "../../../src/web/page-server.ts";
+import { PAGE_SCRIPTS } from "../../../src/web/assets.ts";
+import { isAllowedHost } from "../../../src/web/page-server.ts";
 
 const SRC = join(import.meta.dirname, "../../../src");
 const IMPORT_PATTERN = /^import (?!type )[^;]*?"([^"]+)";/gm;
