@@ -208,6 +208,10 @@ export function isEmptyValue(value: Json | undefined): boolean {
   return value === null || (isJsonObject(value) && Object.keys(value).length === 0);
 }
 
+export function isNonEmptyCollection(value: Json): boolean {
+  return typeof value === "object" && !isEmptyValue(value);
+}
+
 /**
  * Finds changes when the last applied object is unknown: the paths that the pending desired object
  * sets and that only other managers own.

@@ -201,7 +201,7 @@ function isCausedBy(drift: Drift, { before = null, after }: ValueEdit): boolean 
 }
 
 /** Whether `actual` has every desired value. It may also have defaults that the server added. */
-function isSubsetOf(desired: Json | undefined, actual: Json): boolean {
+export function isSubsetOf(desired: Json | undefined, actual: Json): boolean {
   if (isJsonObject(desired)) {
     return Object.keys(desired).every((key) => {
       const actualValue = valueAt(actual, key);

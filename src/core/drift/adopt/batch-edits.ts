@@ -1,16 +1,15 @@
-import { isMap, isScalar, isSeq } from "yaml";
+import { isCollection, isScalar } from "yaml";
 import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
-import { type DocumentEdit, planDocumentChange, withoutOldValueCheck } from "./changes.ts";
+import { type DocumentEdit, planRemainingChange } from "./changes.ts";
 import {
-  haveSameIds,
   type ParseBudget,
   type ParsedSource,
-  parseManifestsWithBudget,
   parseWithBudget,
+  reparseManifests,
 } from "./parse-budget.ts";
 import { hasValueAt } from "./paths.ts";
-import type { EditableDocument, EditableText } from "./text/document.ts";
+import type { EditableText } from "./text/document.ts";
 import { findDisjointSplices } from "./text/edits.ts";
 import { spanOf, traceNode } from "./text/nodes.ts";
 import { splitChange, type ValueChange, withChanges } from "./text/text-change.ts";
@@ -20,33 +19,29 @@ import { applySplices, type Splice } from "./text/text-lines.ts";
  * Applies independent edits together and parses the result once. Verifying a hundred edits of a
  * large file one by one would block the agent for a minute. If the batch fails, each half is tried.
  * Edits near YAML anchors, and any edit that ends up alone in a batch, are left to the caller.
- *
- * @param progress.appliedEdits Receives the edits that were applied.
  */
 export function editInBatch(
   source: ParsedSource,
   edits: readonly DocumentEdit[],
-  progress: { readonly appliedEdits: Set<DocumentEdit>; readonly budget: ParseBudget },
-): ParsedSource {
+  budget: ParseBudget,
+): { readonly source: ParsedSource; readonly applied: readonly DocumentEdit[] } {
   const splicedEdits = withoutOverlaps(
     edits.flatMap((edit) => splicedEditOf(source.editable, edit) ?? []),
   );
-  if (splicedEdits.length < 2 || progress.budget.remaining < 0) return source;
-  const edited = tryBatch(source, splicedEdits, progress.budget);
-  if (edited !== undefined) {
-    for (const { edit } of splicedEdits) progress.appliedEdits.add(edit);
-    return edited;
-  }
-  const middle = splicedEdits.length >> 1;
+  if (splicedEdits.length < 2 || budget.remaining < 0) return { source, applied: [] };
   const batch = splicedEdits.map(({ edit }) => edit);
-  const afterFirstHalf = editInBatch(source, batch.slice(0, middle), progress);
-  return editInBatch(afterFirstHalf, batch.slice(middle), progress);
+  const edited = tryBatch(source, splicedEdits, budget);
+  if (edited !== undefined) return { source: edited, applied: batch };
+  const first = editInBatch(source, batch.slice(0, batch.length >> 1), budget);
+  const second = editInBatch(first.source, batch.slice(batch.length >> 1), budget);
+  return { source: second.source, applied: [...first.applied, ...second.applied] };
 }
 
 /** An edit with the text replacements (splices) that perform it. */
 interface SplicedEdit {
   readonly edit: DocumentEdit;
   readonly changes: readonly ValueChange[];
+  /** Sorted and disjoint. */
   readonly splices: readonly Splice[];
 }
 
@@ -55,59 +50,47 @@ interface SplicedEdit {
  * or the edit is near a YAML anchor.
  */
 function splicedEditOf(editable: EditableText, edit: DocumentEdit): SplicedEdit | undefined {
-  const document = editable.documents[edit.document];
-  if (document === undefined) return undefined;
-  const change = planDocumentChange(document.value, edit.manifestPath, withoutOldValueCheck(edit));
-  if (typeof change === "string" || isNearAnchor(editable, document, change)) return undefined;
-  const changes = splitChange(document.value, change);
-  const splices = findDisjointSplices(editable, document, changes);
+  const { root, value = null } = editable.documents[edit.document] ?? {};
+  const change = planRemainingChange(value, edit);
+  if (typeof change === "string" || isNearAnchor(editable.text, root, change)) return undefined;
+  const changes = splitChange(value, change);
+  const splices = findDisjointSplices(editable, edit.document, changes);
   return splices === undefined ? undefined : { edit, changes, splices };
 }
 
 /** Whether there may be an anchor, alias or merge key above or below the changed node. */
-function isNearAnchor(
-  editable: EditableText,
-  { root }: EditableDocument,
-  { steps }: ValueChange,
-): boolean {
-  const nodesOnPath = [...steps.keys(), steps.length].map((depth) =>
-    traceNode(root, steps.slice(0, depth)),
-  );
-  const isShared = nodesOnPath.some(
-    ({ kind, node }) => kind === "alias" || kind === "merged" || isAnchored(node),
-  );
-  const last = nodesOnPath.at(-1);
-  const span = last?.kind === "node" ? spanOf(editable.text, last.node) : undefined;
-  return isShared || (span !== undefined && /[&*]/.test(editable.text.slice(span.start, span.end)));
+function isNearAnchor(text: string, root: unknown, { steps }: ValueChange): boolean {
+  const { kind, node, parent } = traceNode(root, steps);
+  if (kind === "alias" || kind === "merged" || isAnchored(node)) return true;
+  for (let each = parent; each !== undefined; each = each.parent) {
+    if (isAnchored(each.node)) return true;
+  }
+  const span = kind === "node" ? spanOf(text, node) : undefined;
+  return span !== undefined && /[&*]/.test(text.slice(span.start, span.end));
 }
 
 function isAnchored(node: unknown): boolean {
-  return (isMap(node) || isSeq(node) || isScalar(node)) && node.anchor !== undefined;
+  return (isCollection(node) || isScalar(node)) && node.anchor !== undefined;
 }
 
 /** Drops each edit whose text overlaps that of an earlier one. */
 function withoutOverlaps(splicedEdits: readonly SplicedEdit[]): readonly SplicedEdit[] {
   let nextFreeOffset = 0;
   return splicedEdits
-    .map((splicedEdit) => ({
-      splicedEdit,
-      start: Math.min(...splicedEdit.splices.map(({ start }) => start)),
-      end: Math.max(...splicedEdit.splices.map(({ end }) => end)),
-    }))
-    .toSorted((a, b) => a.start - b.start)
-    .filter(({ start, end }) => {
-      const isFree = start >= nextFreeOffset;
-      if (isFree) nextFreeOffset = end;
+    .toSorted((a, b) => (a.splices[0]?.start ?? 0) - (b.splices[0]?.start ?? 0))
+    .filter(({ splices }) => {
+      const isFree = (splices[0]?.start ?? 0) >= nextFreeOffset;
+      if (isFree) nextFreeOffset = splices.at(-1)?.end ?? 0;
       return isFree;
-    })
-    .map(({ splicedEdit }) => splicedEdit);
+    });
 }
 
 function tryBatch(
-  { path, editable, manifests }: ParsedSource,
+  source: ParsedSource,
   splicedEdits: readonly SplicedEdit[],
   budget: ParseBudget,
 ): ParsedSource | undefined {
+  const { editable } = source;
   const text = applySplices(
     editable.text,
     splicedEdits.flatMap(({ splices }) => splices),
@@ -123,33 +106,15 @@ function tryBatch(
   );
   const actual = edited.documents.map(({ value }) => value);
   if (!isJsonEqual(expected, actual)) return undefined;
-  const after = parseManifestsWithBudget(path, text, budget);
-  const isValid = after !== undefined && hasLiveValues(manifests, after, splicedEdits);
-  return isValid ? { path, editable: edited, manifests: after } : undefined;
-}
-
-/**
- * Whether the edited file has the same objects, as many changed as were edited, and each live value
- * is in a changed object.
- */
-function hasLiveValues(
-  before: ParsedSource["manifests"],
-  after: ParsedSource["manifests"],
-  splicedEdits: readonly SplicedEdit[],
-): boolean {
-  const changed = after.filter(
-    ({ body }, index) => !isJsonEqual(body, before[index]?.body ?? null),
-  );
+  const after = reparseManifests(source, text, budget);
   const editedObjects = new Set(
-    splicedEdits.map(({ edit: { document, manifestPath } }) =>
-      JSON.stringify([document, manifestPath]),
-    ),
+    splicedEdits.map(({ edit }) => JSON.stringify([edit.document, edit.manifestPath])),
   );
-  return (
-    haveSameIds(before, after) &&
-    changed.length === editedObjects.size &&
+  // As many objects must have changed as were edited, and each live value must be in one of them.
+  const isValid =
+    after?.changed.length === editedObjects.size &&
     splicedEdits.every(({ edit }) =>
-      changed.some(({ body }) => hasValueAt(body, edit.path, edit.live)),
-    )
-  );
+      after.changed.some(({ body }) => hasValueAt(body, edit.path, edit.live)),
+    );
+  return isValid ? { ...source, editable: edited, manifests: after.manifests } : undefined;
 }

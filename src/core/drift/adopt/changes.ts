@@ -6,7 +6,9 @@ import {
   type PathSegment,
   valueAt,
 } from "../../model/object/json.ts";
-import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
+import type { FieldPath } from "../ownership/fields/path.ts";
+import { canContain } from "../ownership/fields/resolution.ts";
+import { isSubsetOf } from "../watched-edits.ts";
 import type { UnadoptedReason } from "./adoption.ts";
 import { type FollowedPath, followPath, withoutControlKeys } from "./paths.ts";
 import type { ValueChange } from "./text/text-change.ts";
@@ -17,9 +19,9 @@ export interface FieldEdit {
   /** `undefined` removes the field. */
   readonly live: Json | undefined;
   /** The value in Git when the drift was detected. `undefined` if it is unknown or was not set. */
-  readonly desired: Json | undefined;
+  readonly desired?: Json | undefined;
   /** Git did not set the field when the drift was detected. */
-  readonly isAddition: boolean;
+  readonly isAddition?: boolean;
 }
 
 /** A field edit for one object in a file. */
@@ -31,11 +33,14 @@ export interface DocumentEdit extends FieldEdit {
 }
 
 /**
- * Drops the edit's check against the old value in Git. That check is valid only before other edits
- * have changed the text.
+ * The change that an edit still needs. It skips the check against the old value in Git, which is
+ * valid only before other edits have changed the text.
  */
-export function withoutOldValueCheck<Each extends FieldEdit>(edit: Each): Each {
-  return { ...edit, desired: undefined, isAddition: false };
+export function planRemainingChange(
+  document: Json | undefined,
+  { manifestPath, path, live }: DocumentEdit,
+): ValueChange | UnadoptedReason {
+  return planDocumentChange(document ?? null, manifestPath, { path, live });
 }
 
 /**
@@ -51,20 +56,12 @@ export function planDocumentChange(
 ): ValueChange | UnadoptedReason {
   const resolved = followPath(valueAt(document, ...manifestPath) ?? null, edit.path);
   const [next] = resolved.unresolved;
-  if (next !== undefined && !canContain(resolved.value, next)) return "unclear-path";
+  // A null can become a map or a list.
+  if (next && resolved.value !== null && !canContain(resolved.value, next)) return "unclear-path";
   const steps = [...manifestPath, ...resolved.steps];
   return resolved.unresolved.length === 0
     ? changeExisting(resolved.value, steps, edit)
     : changeMissing(resolved, steps, edit);
-}
-
-/**
- * Whether a value has the right type to contain the path element. A null can become a map or a
- * list.
- */
-function canContain(collection: Json, element: PathElement): boolean {
-  if (collection === null) return true;
-  return element.kind === "field" ? isJsonObject(collection) : isJsonList(collection);
 }
 
 function changeExisting(
@@ -107,19 +104,12 @@ function changeMissing(
   const { live } = edit;
   if (live === undefined) return "not-in-file";
   if (isItemGone(unresolved, edit)) return "git-moved";
-  const [element, ...remainingPath] = unresolved;
-  if (element === undefined) return "unclear-path";
   const collection = wrapInPath(unresolved, live);
   if (collection === undefined) return "unclear-path";
   if (value === null) return { kind: "set", steps, value: collection };
-  if (isJsonList(collection) && isJsonList(value)) {
-    const [item = null] = collection;
-    return { kind: "set", steps: [...steps, value.length], value: item };
-  }
-  const member = wrapInPath(remainingPath, live);
-  return element.kind !== "field" || member === undefined
-    ? "unclear-path"
-    : { kind: "set", steps: [...steps, element.name], value: member };
+  // The new collection has one member, which is added to the existing one.
+  const [name = "", member = null] = Object.entries(collection ?? {})[0] ?? [];
+  return { kind: "set", steps: [...steps, isJsonList(value) ? value.length : name], value: member };
 }
 
 /**
@@ -171,32 +161,11 @@ function findReordering(gitValue: Json, live: Json): readonly number[] | undefin
   const order = live.map((item) => {
     const index =
       [...unmatchedIndexes].find((each) => isJsonEqual(gitValue[each], item)) ??
-      [...unmatchedIndexes].find((each) => isSubset(gitValue[each] ?? null, item)) ??
+      [...unmatchedIndexes].find((each) => isSubsetOf(gitValue[each], item)) ??
       -1;
     unmatchedIndexes.delete(index);
     return index;
   });
   const isReordered = order.some((from, to) => from !== to);
   return isReordered && !order.includes(-1) ? order : undefined;
-}
-
-/** Whether `whole` has every value that `part` has. */
-function isSubset(part: Json, whole: Json): boolean {
-  if (isJsonObject(part) && isJsonObject(whole)) {
-    return Object.entries(part).every(
-      ([key, value]) => Object.hasOwn(whole, key) && isSubset(value, whole[key] ?? null),
-    );
-  }
-  if (isJsonList(part) && isJsonList(whole)) {
-    return (
-      part.length === whole.length &&
-      part.every((item, index) => isSubset(item, whole[index] ?? null))
-    );
-  }
-  return isJsonEqual(part, whole);
-}
-
-/** An edit that sets a value regardless of what Git had before. */
-export function unconditionalEdit(path: FieldPath, live: Json | undefined): FieldEdit {
-  return { path, live, desired: undefined, isAddition: false };
 }

@@ -1,26 +1,21 @@
-import type { ParsedManifest } from "../../manifests/manifest.ts";
 import { canonicalText, isJsonEqual, type Json, valueAt } from "../../model/object/json.ts";
 import type { UnadoptedReason } from "./adoption.ts";
 import { editInBatch } from "./batch-edits.ts";
-import { type DocumentEdit, planDocumentChange, withoutOldValueCheck } from "./changes.ts";
+import { type DocumentEdit, planDocumentChange, planRemainingChange } from "./changes.ts";
 import {
-  haveSameIds,
   type ParseBudget,
   type ParsedSource,
-  parseManifestsWithBudget,
   parseWithBudget,
+  reparseManifests,
 } from "./parse-budget.ts";
 import { hasValueAt } from "./paths.ts";
-import { type EditableText, mayHaveAnchor } from "./text/document.ts";
-import { editText, findDisjointSplices } from "./text/edits.ts";
+import type { EditableText } from "./text/document.ts";
+import { findDisjointSplices, findSplices } from "./text/edits.ts";
 import { splitChange, type ValueChange, withChange } from "./text/text-change.ts";
 import { applySplices } from "./text/text-lines.ts";
 
 /** The text with all possible edits applied, and the outcome of each edit in order. */
-export interface EditedFile {
-  readonly editable: EditableText;
-  readonly outcomes: readonly ("edited" | UnadoptedReason)[];
-}
+export type EditOutcome = "edited" | UnadoptedReason;
 
 /**
  * Applies as many edits as possible. After each one, the text is parsed again and may differ only
@@ -30,101 +25,50 @@ export function editFile(
   original: ParsedSource,
   edits: readonly DocumentEdit[],
   budget: ParseBudget,
-): EditedFile {
-  const outcomes = edits.map((edit) => findInitialObstacle(original.editable, edit));
-  let source = editIndependent(original, { edits, outcomes, budget });
+): { readonly editable: EditableText; readonly outcomes: ReadonlyMap<DocumentEdit, EditOutcome> } {
+  const outcomes = new Map<DocumentEdit, EditOutcome>();
+  for (const edit of edits) {
+    const document = original.editable.documents[edit.document]?.value ?? null;
+    const change = planDocumentChange(document, edit.manifestPath, edit);
+    outcomes.set(edit, typeof change === "string" ? change : "no-safe-edit");
+  }
+  function isPending(edit: DocumentEdit): boolean {
+    return RETRYABLE.has(outcomes.get(edit));
+  }
+  const batch = editInBatch(original, edits.filter(isPending), budget);
+  let { source } = batch;
+  for (const edit of batch.applied) outcomes.set(edit, "edited");
   // One edit can unblock another, for example by replacing the last other alias of an anchor.
-  for (let hasChanged = true; hasChanged; ) {
-    hasChanged = false;
-    for (const [index, edit] of edits.entries()) {
-      if (!isRetryable(outcomes[index])) continue;
-      const otherPendingEdits = edits.filter(
-        (_, otherIndex) => otherIndex !== index && isRetryable(outcomes[otherIndex]),
-      );
+  for (let previous: ParsedSource | undefined; source !== previous; ) {
+    previous = source;
+    for (const edit of edits) {
+      if (!isPending(edit)) continue;
+      const otherPendingEdits = edits.filter((other) => other !== edit && isPending(other));
       const result =
-        budget.remaining < 0
-          ? "too-large"
-          : applyEdit(source, { edit: withoutOldValueCheck(edit), otherPendingEdits, budget });
-      if (typeof result === "string") {
-        outcomes[index] = result;
-        continue;
-      }
-      for (const other of newlyApplied(source.editable, result.editable, otherPendingEdits)) {
-        outcomes[edits.indexOf(other)] = "edited";
+        budget.remaining < 0 ? "too-large" : applyEdit(source, { edit, otherPendingEdits, budget });
+      outcomes.set(edit, typeof result === "string" ? result : "edited");
+      if (typeof result === "string") continue;
+      for (const other of otherPendingEdits) {
+        const isNowApplied =
+          !isApplied(source.editable, other) && isApplied(result.editable, other);
+        if (isNowApplied) outcomes.set(other, "edited");
       }
       source = result;
-      hasChanged = true;
-      outcomes[index] = "edited";
     }
   }
-  return {
-    editable: source.editable,
-    outcomes: outcomes.map((outcome) => outcome ?? "no-safe-edit"),
-  };
+  return { editable: source.editable, outcomes };
 }
 
 /**
- * Applies the independent edits in a batch, and marks them `edited` in `outcomes`. Edits near YAML
- * anchors are skipped, because one of them may change the field of another.
+ * Outcomes that another edit of the same file may resolve: the edit failed because of a YAML anchor,
+ * a merge key (`merged`) or the surrounding text. An edit that was not tried yet is `no-safe-edit`.
  */
-function editIndependent(
-  source: ParsedSource,
-  request: {
-    readonly edits: readonly DocumentEdit[];
-    readonly outcomes: (Outcome | undefined)[];
-    readonly budget: ParseBudget;
-  },
-): ParsedSource {
-  const { edits, outcomes, budget } = request;
-  const appliedEdits = new Set<DocumentEdit>();
-  const pendingEdits = edits.filter((_, index) => isRetryable(outcomes[index]));
-  const edited = editInBatch(source, pendingEdits, { appliedEdits, budget });
-  for (const [index, edit] of edits.entries()) {
-    if (appliedEdits.has(edit)) outcomes[index] = "edited";
-  }
-  return edited;
-}
-
-type Outcome = EditedFile["outcomes"][number];
-
-/**
- * Outcomes that another edit of the same file may resolve: not tried yet (`undefined`), or failed
- * because of a YAML anchor, a merge key (`merged`) or the surrounding text.
- */
-const RETRYABLE: ReadonlySet<Outcome | undefined> = new Set<Outcome | undefined>([
-  undefined,
-  "shared-anchor",
-  "merged",
-  "no-safe-edit",
-]);
-
-function isRetryable(outcome: Outcome | undefined): boolean {
-  return RETRYABLE.has(outcome);
-}
-
-/** Why an edit cannot be applied to the original text, or `undefined` if it can be tried. */
-function findInitialObstacle(editable: EditableText, edit: DocumentEdit): Outcome | undefined {
-  const value = editable.documents[edit.document]?.value;
-  const change =
-    value === undefined ? "no-manifest" : planDocumentChange(value, edit.manifestPath, edit);
-  return typeof change === "string" ? change : undefined;
-}
-
-function newlyApplied(
-  before: EditableText,
-  after: EditableText,
-  edits: readonly DocumentEdit[],
-): readonly DocumentEdit[] {
-  return edits.filter((edit) => !isApplied(before, edit) && isApplied(after, edit));
-}
+const RETRYABLE: ReadonlySet<unknown> = new Set(["shared-anchor", "merged", "no-safe-edit"]);
 
 /** Whether the text has the live value (`already`), or lacks a field that is to be removed. */
-function isApplied(editable: EditableText, edit: DocumentEdit): boolean {
-  const value = editable.documents[edit.document]?.value ?? null;
-  return (
-    planDocumentChange(value, edit.manifestPath, withoutOldValueCheck(edit)) ===
-    (edit.live === undefined ? "not-in-file" : "already")
-  );
+function isApplied({ documents }: EditableText, edit: DocumentEdit): boolean {
+  const change = planRemainingChange(documents[edit.document]?.value, edit);
+  return change === (edit.live === undefined ? "not-in-file" : "already");
 }
 
 interface EditAttempt {
@@ -135,26 +79,16 @@ interface EditAttempt {
 
 function applyEdit(source: ParsedSource, attempt: EditAttempt): ParsedSource | UnadoptedReason {
   const { edit, budget } = attempt;
-  const document = source.editable.documents[edit.document];
-  if (document === undefined) return "no-manifest";
-  const change = planDocumentChange(document.value, edit.manifestPath, edit);
+  const document = source.editable.documents[edit.document]?.value ?? null;
+  const change = planRemainingChange(document, edit);
   if (typeof change === "string") return change;
-  let reason: UnadoptedReason = "no-safe-edit";
-  for (const { changes, editable } of strategiesFor(source.editable, document.value, change)) {
-    const edited = applyChanges(editable, { documentIndex: edit.document, changes, budget });
-    if (typeof edited === "string") reason = edited;
-    else {
-      const verified = verifyEdit(source, edited, { ...attempt, change });
-      if (typeof verified !== "string") return verified;
-      reason = verified;
-    }
+  let result: ParsedSource | UnadoptedReason = "no-safe-edit";
+  for (const { changes, editable } of strategiesFor(source.editable, document, change)) {
+    const edited = applyChanges(editable, edit.document, changes, budget);
+    result = typeof edited === "string" ? edited : verifyEdit(source, edited, change, attempt);
+    if (typeof result !== "string") break;
   }
-  return reason;
-}
-
-interface EditStrategy {
-  readonly editable: EditableText;
-  readonly changes: readonly ValueChange[];
+  return result;
 }
 
 /**
@@ -165,7 +99,7 @@ function strategiesFor(
   editable: EditableText,
   document: Json,
   change: ValueChange,
-): readonly EditStrategy[] {
+): readonly { readonly editable: EditableText; readonly changes: readonly ValueChange[] }[] {
   if (change.kind === "reorder") {
     // If the items cannot be moved as text, their values are replaced instead.
     const { steps } = change;
@@ -188,113 +122,80 @@ function strategiesFor(
   return [{ editable, changes: minimalChanges }, ...wholeValueStrategy, ...oneLineStrategy];
 }
 
+/** Checks that the file has the same objects, and that only the edited fields have changed. */
 function verifyEdit(
   source: ParsedSource,
   edited: EditableText,
-  attempt: EditAttempt & { readonly change: ValueChange },
+  change: ValueChange,
+  { edit, otherPendingEdits, budget }: EditAttempt,
 ): ParsedSource | UnadoptedReason {
-  const { edit, change, budget } = attempt;
-  const before = source.editable.documents.map(({ value }) => value);
   const after = edited.documents.map(({ value }) => value);
-  // The original documents with only this change applied.
-  const withOnlyThisChange = before.map((value, index) =>
+  const expected = source.editable.documents.map(({ value }, index) =>
     index === edit.document ? withChange(value, change) : value,
   );
-  const expected = isJsonEqual(withOnlyThisChange, after)
-    ? withOnlyThisChange
-    : withSharedAnchorEdits(withOnlyThisChange, edited, attempt.otherPendingEdits);
-  if (!isJsonEqual(expected, after)) {
-    return mayHaveAnchor(edited) ? "shared-anchor" : "no-safe-edit";
-  }
-  const manifests = parseManifestsWithBudget(source.path, edited.text, budget);
-  if (manifests === undefined) return "no-safe-edit";
-  // The live items of a reordered list may have defaults that Git lacks, so skip the value check.
-  const checksValue = change.kind !== "reorder";
-  const error = findManifestError(source.manifests, manifests, checksValue ? edit : undefined);
-  return error ?? { path: source.path, editable: edited, manifests };
-}
-
-/**
- * Adds to the expected documents each other edit that the new text also performs through a shared
- * anchor.
- */
-function withSharedAnchorEdits(
-  documents: readonly Json[],
-  edited: EditableText,
-  otherPendingEdits: readonly DocumentEdit[],
-): readonly Json[] {
-  return otherPendingEdits.reduce((expected, other) => {
+  // The new text may also perform other edits, through a shared anchor.
+  for (const other of isJsonEqual(expected, after) ? [] : otherPendingEdits) {
     const value = expected[other.document] ?? null;
-    const change = planDocumentChange(value, other.manifestPath, withoutOldValueCheck(other));
-    return typeof change === "string" || !isApplied(edited, other)
-      ? expected
-      : expected.with(other.document, withChange(value, change));
-  }, documents);
+    const otherChange = planRemainingChange(value, other);
+    if (typeof otherChange !== "string" && isApplied(edited, other)) {
+      expected[other.document] = withChange(value, otherChange);
+    }
+  }
+  if (!isJsonEqual(expected, after)) return explainFailure(edited);
+  const reparsed = reparseManifests(source, edited.text, budget);
+  if (reparsed === undefined) return "no-safe-edit";
+  // The parser strips fields such as server-set ones and Lockstep's labels. An edit of those
+  // changes no manifest, so it would never reach the cluster. The live items of a reordered list
+  // may have defaults that Git lacks, so their values are not checked.
+  const hasValue = reparsed.changed.some(
+    ({ body }) => change.kind === "reorder" || hasValueAt(body, edit.path, edit.live),
+  );
+  return hasValue ? { ...source, editable: edited, manifests: reparsed.manifests } : "control-key";
 }
 
-/** Checks that the file has the same objects, and that a changed one has the live value. */
-function findManifestError(
-  before: readonly ParsedManifest[],
-  after: readonly ParsedManifest[],
-  appliedEdit: DocumentEdit | undefined,
-): UnadoptedReason | undefined {
-  if (!haveSameIds(before, after)) return "no-safe-edit";
-  const changed = after.filter(({ body }, index) => !isJsonEqual(body, before[index]?.body));
-  // The parser strips fields such as server-set ones and Lockstep's labels. An edit of those
-  // changes no manifest, so it would never reach the cluster.
-  if (changed.length === 0) return "control-key";
-  const hasValue =
-    appliedEdit === undefined ||
-    changed.some(({ body }) => hasValueAt(body, appliedEdit.path, appliedEdit.live));
-  return hasValue ? undefined : "control-key";
+/** Blames an anchor if the raw text has `&name`, which may also be inside a string or comment. */
+function explainFailure({ text }: EditableText): UnadoptedReason {
+  return /(?:^|[\s,[{])&\S/.test(text) ? "shared-anchor" : "no-safe-edit";
 }
 
 /** The most characters to parse for changes that must be applied one at a time. */
 const ONE_BY_ONE_LENGTH_MAX = 1024 * 1024;
 
-/** Changes to one document of a text. */
-interface ChangeBatch {
-  readonly documentIndex: number;
-  readonly changes: readonly ValueChange[];
-  readonly budget: ParseBudget;
-}
-
 /**
  * Applies the changes all at once if possible, because parsing a large text after each one is slow.
  */
-function applyChanges(original: EditableText, batch: ChangeBatch): EditableText | UnadoptedReason {
-  const { length } = batch.changes;
-  const allowsOneByOne = length === 1 || length * original.text.length <= ONE_BY_ONE_LENGTH_MAX;
-  const edited = length === 1 ? undefined : applyAtOnce(original, batch);
-  return edited ?? (allowsOneByOne ? applyOneByOne(original, batch) : "too-large");
-}
-
-function applyAtOnce(
+function applyChanges(
   original: EditableText,
-  { documentIndex, changes, budget }: ChangeBatch,
-): EditableText | undefined {
-  const document = original.documents[documentIndex];
-  if (document === undefined) return undefined;
+  document: number,
+  changes: readonly ValueChange[],
+  budget: ParseBudget,
+): EditableText | UnadoptedReason {
+  if (changes.length === 1) return applyOneByOne(original, document, changes, budget);
   const splices = findDisjointSplices(original, document, changes);
-  if (splices === undefined) return undefined;
-  const edited = parseWithBudget(applySplices(original.text, splices), budget);
-  const expected = changes.reduce(withChange, document.value);
-  return isJsonEqual(edited?.documents[documentIndex]?.value, expected) ? edited : undefined;
+  const edited = splices && parseWithBudget(applySplices(original.text, splices), budget);
+  if (edited !== undefined) {
+    const expected = changes.reduce(withChange, original.documents[document]?.value ?? null);
+    if (isJsonEqual(edited.documents[document]?.value, expected)) return edited;
+  }
+  const allowsOneByOne = changes.length * original.text.length <= ONE_BY_ONE_LENGTH_MAX;
+  return allowsOneByOne ? applyOneByOne(original, document, changes, budget) : "too-large";
 }
 
-function applyOneByOne(
+/** Applies changes to one document of a text, which is parsed again after each. */
+export function applyOneByOne(
   original: EditableText,
-  { documentIndex, changes, budget }: ChangeBatch,
+  document: number,
+  changes: readonly ValueChange[],
+  budget: ParseBudget,
 ): EditableText | UnadoptedReason {
   let editable = original;
   for (const change of changes) {
-    const document = editable.documents[documentIndex];
-    if (document === undefined) return "no-safe-edit";
-    const edited = editText(editable, document, change);
-    if (typeof edited === "string") return edited;
-    const after = parseWithBudget(edited.text, budget);
+    const splices = findSplices(editable, document, change);
+    if (typeof splices === "string") return splices;
+    if (splices.length === 0) return "no-safe-edit";
+    const after = parseWithBudget(applySplices(editable.text, splices), budget);
     // An alias whose anchor was removed no longer parses.
-    if (after === undefined) return mayHaveAnchor(editable) ? "shared-anchor" : "no-safe-edit";
+    if (after === undefined) return explainFailure(editable);
     editable = after;
   }
   return editable;

@@ -2,6 +2,7 @@ import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import type { ParsedManifest } from "../../manifests/manifest.ts";
 import { parseFile } from "../../manifests/parsing/file.ts";
 import { haveSameItems } from "../../model/base/memoize.ts";
+import { isJsonEqual } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { type EditableText, parseEditableText } from "./text/document.ts";
 
@@ -44,13 +45,24 @@ export function parseManifestsWithBudget(
   return parsed.ok ? parsed.value.manifests : undefined;
 }
 
-/** Whether two versions of a file have the same objects in the same order. */
-export function haveSameIds(
-  before: readonly ParsedManifest[],
-  after: readonly ParsedManifest[],
-): boolean {
-  return haveSameItems(
-    before.map(({ id }) => objectKey(id)),
-    after.map(({ id }) => objectKey(id)),
+/**
+ * Parses an edited file, and lists the manifests that have changed. Returns `undefined` unless it
+ * has the same objects as before, in the same order.
+ */
+export function reparseManifests(
+  before: Pick<ParsedSource, "path" | "manifests">,
+  text: string,
+  budget: ParseBudget,
+): Readonly<Record<"manifests" | "changed", readonly ParsedManifest[]>> | undefined {
+  const manifests = parseManifestsWithBudget(before.path, text, budget);
+  if (manifests === undefined || !haveSameItems(keysOf(before.manifests), keysOf(manifests)))
+    return undefined;
+  const changed = manifests.filter(
+    ({ body }, index) => !isJsonEqual(body, before.manifests[index]?.body),
   );
+  return { manifests, changed };
+}
+
+function keysOf(manifests: readonly ParsedManifest[]): readonly string[] {
+  return manifests.map(({ id }) => objectKey(id));
 }

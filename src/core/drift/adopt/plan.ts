@@ -12,7 +12,7 @@ import type {
   UnadoptedReason,
 } from "./adoption.ts";
 import type { FieldEdit } from "./changes.ts";
-import { editByDocument, type ParsedTextFile } from "./document-edits.ts";
+import { editByDocument } from "./document-edits.ts";
 import { findUnadoptableReason, isBuilt } from "./eligibility.ts";
 import { PARSE_BUDGET_MAX } from "./parse-budget.ts";
 
@@ -26,30 +26,11 @@ const FILE_LENGTH_MAX = 1024 * 1024;
 export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<D>): Adoption<D> {
   const manifests = new Map(request.manifests.map((each) => [objectKey(each.id), each]));
   const editsOrUnadopted = request.drifts.map((drift) => driftEditOf(drift, request, manifests));
-  const driftEdits = editsOrUnadopted.flatMap((each) => ("edit" in each ? [each] : []));
+  const driftEdits = editsOrUnadopted.flatMap((each) => ("edit" in each ? each : []));
+  const unadopted = editsOrUnadopted.flatMap((each) => ("reason" in each ? each : []));
   const byFile = groupBy(driftEdits, ({ manifest }) => manifest.location.file);
-  const files = new Map<string, string>();
-  const edited = new Map<D, AdoptedDrift<D>>();
-  const unadopted = new Map<D, UnadoptedDrift<D>>();
-  for (const [file, fileEdits] of byFile) {
-    const original = parseOriginalFile(file, request);
-    if (typeof original === "string") {
-      for (const each of fileEdits) unadopted.set(each.drift, asUnadopted(each, original));
-      continue;
-    }
-    const editedFile = editDriftsInFile(file, original, fileEdits, request);
-    if (editedFile.text !== original.text) files.set(file, editedFile.text);
-    for (const result of editedFile.results) {
-      if ("reason" in result) unadopted.set(result.drift, result);
-      else edited.set(result.drift, result);
-    }
-  }
-  for (const each of editsOrUnadopted) if ("reason" in each) unadopted.set(each.drift, each);
-  return {
-    files,
-    edited: request.drifts.flatMap((drift) => edited.get(drift) ?? []),
-    unadopted: request.drifts.flatMap((drift) => unadopted.get(drift) ?? []),
-  };
+  const adoptions = [...byFile].map(([file, edits]) => adoptInFile(file, edits, request));
+  return joinAdoptions([{ unadopted }, ...adoptions], request.drifts);
 }
 
 /** Joins adoptions that edit different files, in the order of the drifts. */
@@ -102,67 +83,54 @@ function asUnadopted<D extends AdoptableDrift>(
   return { drift, reason, file: manifest.location.file, line: manifest.location.line };
 }
 
-function parseOriginalFile(
-  path: string,
-  { files, profile }: AdoptionRequest,
-): ParsedTextFile | UnadoptedReason {
-  const text = files.get(path);
-  if (text === undefined) return "no-file";
-  if (text.length > FILE_LENGTH_MAX) return "too-large";
-  const parsed = parseFile({ path, text, profile });
-  return parsed.ok ? { text, manifests: parsed.value.manifests } : "no-safe-edit";
-}
-
-function editDriftsInFile<D extends AdoptableDrift>(
+function adoptInFile<D extends AdoptableDrift>(
   file: string,
-  original: ParsedTextFile,
   driftEdits: readonly DriftEdit<D>[],
-  { budget: sharedBudget, profile }: AdoptionRequest<D>,
-): { readonly text: string; readonly results: readonly (AdoptedDrift<D> | UnadoptedDrift<D>)[] } {
-  const byName = groupBy(original.manifests, ({ id }) => keyWithoutNamespace(id));
-  const located = driftEdits.map((each) => ({
-    ...each,
-    location: locationOf(each.manifest.id, byName),
-  }));
-  const edits = located.flatMap(({ edit, location }) =>
-    location === undefined ? [] : [{ edit, location }],
-  );
+  { files, budget: sharedBudget, profile }: AdoptionRequest<D>,
+): Partial<Adoption<D>> {
+  function refuseAll(reason: UnadoptedReason): Partial<Adoption<D>> {
+    return { unadopted: driftEdits.map((each) => asUnadopted(each, reason)) };
+  }
+  const original = files.get(file);
+  if (original === undefined) return refuseAll("no-file");
+  if (original.length > FILE_LENGTH_MAX) return refuseAll("too-large");
+  const parsed = parseFile({ path: file, text: original, profile });
+  if (!parsed.ok) return refuseAll("no-safe-edit");
+  const { manifests } = parsed.value;
+  const byName = groupBy(manifests, ({ id }) => keyWithoutNamespace(id));
+  const unadopted: UnadoptedDrift<D>[] = [];
+  const edits = driftEdits.flatMap((each) => {
+    const location = locationOf(each.manifest.id, byName);
+    if (location === undefined) unadopted.push(asUnadopted(each, "no-manifest"));
+    return location === undefined ? [] : { ...each, location };
+  });
   const parseLimit = Math.min(PARSE_BUDGET_MAX, sharedBudget?.remaining ?? PARSE_BUDGET_MAX);
   const budget = { remaining: parseLimit, profile };
-  const { text, outcomes } = editByDocument(file, original, { edits, budget });
+  const { text, outcomes } = editByDocument(file, { text: original, manifests }, { edits, budget });
   if (sharedBudget !== undefined) sharedBudget.remaining -= parseLimit - budget.remaining;
-  const remainingOutcomes = [...outcomes];
-  const results = located.map((each) => {
-    const result = each.location === undefined ? undefined : remainingOutcomes.shift();
-    if (result === undefined) return asUnadopted(each, "no-manifest");
-    const { outcome, line } = result;
-    return outcome === "edited"
-      ? { drift: each.drift, file, line }
-      : { drift: each.drift, reason: outcome, file, line };
-  });
-  return { text, results };
+  const edited: AdoptedDrift<D>[] = [];
+  for (const [index, { drift }] of edits.entries()) {
+    const { outcome = "no-manifest", line = 1 } = outcomes[index] ?? {};
+    if (outcome === "edited") edited.push({ drift, file, line });
+    else unadopted.push({ drift, reason: outcome, file, line });
+  }
+  return { files: new Map(text === original ? [] : [[file, text]]), edited, unadopted };
 }
 
 /**
  * The position of an object's manifest in a file. Returns `undefined` unless exactly one manifest
- * matches.
+ * matches. The manifest may omit its namespace.
  */
 function locationOf(
   id: ObjectId,
   byName: ReadonlyMap<ObjectKey, readonly ParsedManifest[]>,
 ): ParsedManifest["location"] | undefined {
   const matches = (byName.get(keyWithoutNamespace(id)) ?? []).filter((each) =>
-    matchesId(each.id, id),
+    [id.namespace, ""].includes(each.id.namespace),
   );
   return matches.length === 1 ? matches[0]?.location : undefined;
 }
 
 function keyWithoutNamespace(id: ObjectId): ObjectKey {
   return objectKey({ ...id, namespace: "" });
-}
-
-/** Whether a manifest's id matches an object's. The manifest may omit its namespace. */
-function matchesId(manifestId: ObjectId, id: ObjectId): boolean {
-  const namespace = manifestId.namespace === "" ? id.namespace : manifestId.namespace;
-  return objectKey({ ...manifestId, namespace }) === objectKey(id);
 }

@@ -1,12 +1,7 @@
 import type { Memos } from "../../model/base/memoize.ts";
-import {
-  isJsonEqual,
-  isJsonList,
-  isJsonObject,
-  type Json,
-  type JsonObject,
-} from "../../model/object/json.ts";
+import { isJsonEqual, isJsonList, type JsonObject } from "../../model/object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { isNonEmptyCollection } from "../changes.ts";
 import { itemsByName } from "../ownership/fields/atomic-values.ts";
 import {
   EMPTY_SET,
@@ -288,10 +283,4 @@ function findAtomicAncestors(
       selectsItemsByName && isJsonList(found.value) && itemsByName(found.value) !== undefined;
     return [{ ignoredPath: path, ancestorPath: leafPointer, hasNamedItems }];
   });
-}
-
-function isNonEmptyCollection(value: Json): boolean {
-  return isJsonList(value)
-    ? value.length > 0
-    : isJsonObject(value) && Object.keys(value).length > 0;
 }

@@ -8,7 +8,7 @@ import {
 } from "../../../model/object/json.ts";
 import { isEmptyValue } from "../../changes.ts";
 import { formatPath } from "../../ownership/fields/path.ts";
-import { planDocumentChange, unconditionalEdit } from "../changes.ts";
+import { planDocumentChange } from "../changes.ts";
 import { followPath } from "../paths.ts";
 import { type ValueChange, withChange } from "../text/text-change.ts";
 import { imageChangeOf, type RenderedField } from "./render-comparison.ts";
@@ -159,11 +159,7 @@ function copiedBlockChanges(
       !isEmptyValue(node.value) &&
       isJsonEqual(node.value, followPath(object.body, path.slice(0, depth + 1)).value);
     if (!isNamedAlike && !isCopy) return [];
-    const change = planDocumentChange(
-      merged,
-      node.steps,
-      unconditionalEdit(path.slice(depth + 1), live),
-    );
+    const change = planDocumentChange(merged, node.steps, { path: path.slice(depth + 1), live });
     if (typeof change === "string") return [];
     const changed = valueAt(withChange(merged, change), ...node.steps) ?? null;
     return isSameShape(node.value, changed) ? [change] : [];

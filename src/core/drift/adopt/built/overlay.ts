@@ -10,7 +10,7 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import { pointerOf } from "../../../model/object/pointer.ts";
-import { planDocumentChange, unconditionalEdit, wrapInPath } from "../changes.ts";
+import { planDocumentChange, wrapInPath } from "../changes.ts";
 import { parseEditableText } from "../text/document.ts";
 import { type ValueChange, withChange } from "../text/text-change.ts";
 import { type Image, imageChangeOf, type RenderedField } from "./render-comparison.ts";
@@ -58,7 +58,7 @@ export function* overlayEdits(
   yield* patchEdits(overlay, localFiles, (document) =>
     documentChanges(driftedField, document, mergePatchValueOf(driftedField)),
   );
-  for (const change of newPatchChanges(driftedField, root)) yield* editSource(overlay, change);
+  yield* fieldPatchEdits(driftedField, overlay);
 }
 
 /** Candidate edits of manifests that kustomize builds without a kustomization in Git. */
@@ -67,11 +67,9 @@ export function* manifestEdits(
   files: readonly SourceText[],
 ): Generator<SourceEdit> {
   for (const file of files) {
-    for (const [index, { value }] of file.documents.entries()) {
-      for (const change of documentChanges(driftedField, value, driftedField.live)) {
-        yield* editSource(file, change, index);
-      }
-    }
+    yield* documentEdits(file, (document) =>
+      documentChanges(driftedField, document, driftedField.live),
+    );
   }
 }
 
@@ -144,14 +142,9 @@ export function* patchEdits(
   localFiles: readonly SourceText[],
   changesOf: (document: Json) => readonly ValueChange[],
 ): Generator<SourceEdit> {
-  function editsOf(file: SourceText): readonly SourceEdit[] {
-    return file.documents.flatMap(({ value }, index) =>
-      changesOf(value).flatMap((change) => editSource(file, change, index)),
-    );
-  }
   for (const [index, entry] of [...listAt(rootOf(overlay), "patches").entries()].toReversed()) {
     const inline = parseSourceText(overlay.path, textAt(entry, "patch"));
-    for (const { text } of inline === undefined ? [] : editsOf(inline)) {
+    for (const { text } of inline === undefined ? [] : documentEdits(inline, changesOf)) {
       yield* editSource(overlay, {
         kind: "set",
         steps: ["patches", index, "patch"],
@@ -159,7 +152,16 @@ export function* patchEdits(
       });
     }
   }
-  for (const file of localFiles) yield* editsOf(file);
+  for (const file of localFiles) yield* documentEdits(file, changesOf);
+}
+
+function* documentEdits(
+  file: SourceText,
+  changesOf: (document: Json) => readonly ValueChange[],
+): Generator<SourceEdit> {
+  for (const [index, { value }] of file.documents.entries()) {
+    for (const change of changesOf(value)) yield* editSource(file, change, index);
+  }
 }
 
 /** Changes to a document that already sets the field. A document that is a list is a JSON patch. */
@@ -189,7 +191,7 @@ function documentChanges(
   ) {
     return [];
   }
-  const change = planDocumentChange(document, [], unconditionalEdit(driftedField.path, value));
+  const change = planDocumentChange(document, [], { path: driftedField.path, live: value });
   return typeof change === "string" ? [] : [change];
 }
 
@@ -197,18 +199,13 @@ function documentChanges(
  * Candidate new patches: a merge patch, then a JSON patch. Some fields need a JSON patch, because
  * kustomize moves a list item to the front if a merge patch names it.
  */
-function newPatchChanges(driftedField: RenderedField, root: Json): readonly ValueChange[] {
+function* fieldPatchEdits(driftedField: RenderedField, overlay: SourceText): Generator<SourceEdit> {
   const { kind, namespace } = driftedField.object.id;
-  const name = nameBeforeOverlayOf(driftedField, root);
-  const patches = [mergePatchOf(driftedField, name), jsonPatchOf(driftedField)].filter(
-    (each) => each !== undefined,
-  );
-  const targets = [{ kind, name }, ...(namespace === "" ? [] : [{ kind, name, namespace }])];
-  return targets.flatMap((target) =>
-    patches.map((patch) =>
-      appendChange(root, "patches", { target, patch: inlinePatch(renderYaml(patch)) }),
-    ),
-  );
+  const name = nameBeforeOverlayOf(driftedField, rootOf(overlay));
+  const patches = [mergePatchOf(driftedField, name), jsonPatchOf(driftedField)];
+  for (const target of [{ kind, name }, ...(namespace === "" ? [] : [{ kind, name, namespace }])]) {
+    for (const patch of patches) if (patch) yield* newPatchEdits(overlay, target, patch);
+  }
 }
 
 /**

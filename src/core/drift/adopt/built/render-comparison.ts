@@ -5,7 +5,7 @@ import { type ObjectId, objectKey } from "../../../model/object/object-id.ts";
 import { isEmptyValue } from "../../changes.ts";
 import { type FieldPath, parsePath } from "../../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adoption.ts";
-import { planDocumentChange, unconditionalEdit } from "../changes.ts";
+import { planDocumentChange } from "../changes.ts";
 import { followPath } from "../paths.ts";
 import { type ValueChange, withChange } from "../text/text-change.ts";
 
@@ -77,11 +77,8 @@ export function compareRenders<D extends AdoptableDrift>(
     const key = objectKey(driftedField.object.id);
     const body = expectedBodies.get(key) ?? null;
     // Compute the change again, because an earlier one in this loop may have moved list items.
-    const change = planDocumentChange(
-      body,
-      [],
-      unconditionalEdit(driftedField.path, driftedField.live),
-    );
+    const { path, live } = driftedField;
+    const change = planDocumentChange(body, [], { path, live });
     if (typeof change === "string") continue;
     const removedFieldParent = change.kind === "remove" ? change.steps.slice(0, -1) : [];
     expectedBodies.set(key, withoutEmpty(withChange(body, change), removedFieldParent));

@@ -1,8 +1,8 @@
 import { CIPHERTEXT } from "../../../manifests/files/ciphertext.ts";
 import { locateNode } from "../../../manifests/yaml/document.ts";
 import { isJsonEqual, type Json, type PathSegment } from "../../../model/object/json.ts";
+import { applyOneByOne } from "../file-edits.ts";
 import { type EditableText, parseEditableText } from "../text/document.ts";
-import { editText } from "../text/edits.ts";
 import { renderBlock } from "../text/rendering.ts";
 import { splitChange, type ValueChange, withChange } from "../text/text-change.ts";
 
@@ -51,22 +51,10 @@ export function editSource(
   const edited =
     before === null
       ? appendDocument(file, expected)
-      : applyChanges(file, splitChange(before, change), document);
-  return edited !== undefined && isJsonEqual(edited.documents[document]?.value, expected)
+      : applyOneByOne(file, document, splitChange(before, change), { remaining: Infinity });
+  return typeof edited === "object" && isJsonEqual(edited.documents[document]?.value, expected)
     ? [{ path: file.path, text: edited.text, document, steps: change.steps }]
     : [];
-}
-
-function applyChanges(
-  file: EditableText,
-  changes: readonly ValueChange[],
-  index: number,
-): EditableText | undefined {
-  return changes.reduce<EditableText | undefined>((editable, change) => {
-    const document = editable?.documents[index];
-    const edited = editable && document && editText(editable, document, change);
-    return typeof edited === "object" ? parseEditableText(edited.text) : undefined;
-  }, file);
 }
 
 /** Appends a value to a file that is empty or has only comments, as a values file may. */

@@ -1,4 +1,4 @@
-import { isMap, isSeq, LineCounter, type YAMLMap } from "yaml";
+import { isMap, isPair, isSeq, LineCounter, type YAMLMap } from "yaml";
 import { convertYaml } from "../../../manifests/yaml/conversion.ts";
 import type { YamlDialect } from "../../../manifests/yaml/scalars.ts";
 import { parseSyntaxTreesWithoutAliasLimit } from "../../../manifests/yaml/syntax-trees.ts";
@@ -6,7 +6,7 @@ import type { Json } from "../../../model/object/json.ts";
 import { columnOfMembers, isBlockCollection } from "./nodes.ts";
 
 /** One YAML document, as a syntax tree and as a value. */
-export interface EditableDocument {
+interface EditableDocument {
   /** The root node, from the `yaml` package. */
   readonly root: unknown;
   /** The value in the dialect that the text was parsed in. */
@@ -55,23 +55,23 @@ export function parseEditableText(text: string, dialect?: YamlDialect): Editable
   };
 }
 
-/** Whether the raw text has `&name`, which may also be inside a string or comment. */
-export function mayHaveAnchor({ text }: EditableText): boolean {
-  return /(?:^|[\s,[{])&\S/.test(text);
-}
-
 /** The formatting of a text. Inserted lines use it too. */
-interface TextStyle {
+export interface TextStyle {
   readonly eol: "\n" | "\r\n";
   /** The indentation of a nested map, in columns. */
   readonly indent: number;
   /** The indentation of a list's dashes relative to its key, in columns. */
   readonly dashIndent: number;
+  /** The preferred quoting of a new string. */
+  readonly quotes: Quotes;
   /** The whole text is JSON. */
   readonly isJson: boolean;
   /** Multi-line strings are written as block scalars (`|`). */
   readonly usesBlockScalars: boolean;
 }
+
+/** The preferred quoting of a string. Double quotes are used if the content requires them. */
+export type Quotes = "none" | "single" | "double";
 
 /** How many nodes are examined to detect the style. */
 const NODES_MAX = 2_000;
@@ -79,13 +79,18 @@ const NODES_MAX = 2_000;
 /** Detects the style from the first nested map and the first nested list. */
 function findTextStyle(text: string, roots: readonly unknown[]): TextStyle {
   const samples = [...blockMapsIn(roots)].flatMap((map) =>
-    map.items.flatMap(({ value }) => nestedIndentation(text, map, value)),
+    map.items.flatMap(({ value }) => {
+      const columns = columnOfMembers(text, value) - columnOfMembers(text, map);
+      return isBlockCollection(value) ? { isList: isSeq(value), columns } : [];
+    }),
   );
+  const isJson = isJsonText(text);
   return {
     eol: /^[^\n]*\r\n/.test(text) ? "\r\n" : "\n",
     indent: samples.find(({ isList, columns }) => !isList && columns > 0)?.columns ?? 2,
     dashIndent: samples.find(({ isList }) => isList)?.columns ?? 0,
-    isJson: isJsonText(text),
+    quotes: isJson ? "double" : "none",
+    isJson,
     usesBlockScalars: true,
   };
 }
@@ -106,30 +111,13 @@ function* blockMapsIn(roots: readonly unknown[]): Generator<YAMLMap> {
   for (let count = 0; count < NODES_MAX; count += 1) {
     const node = pending.pop();
     if (node === undefined) return;
-    if (isMap(node) && node.flow !== true) {
-      yield node;
-      pending.push(
-        ...node.items
-          .slice(0, NODES_MAX)
-          .map(({ value }) => value)
-          .toReversed(),
-      );
-    }
-    if (isSeq(node) && node.flow !== true) {
-      pending.push(...node.items.slice(0, NODES_MAX).toReversed());
-    }
+    if (!isBlockCollection(node)) continue;
+    if (isMap(node)) yield node;
+    const children = node.items
+      .slice(0, NODES_MAX)
+      .map((item) => (isPair(item) ? item.value : item));
+    pending.push(...children.toReversed());
   }
-}
-
-/** The indentation of a nested block relative to its parent map. */
-function nestedIndentation(
-  text: string,
-  map: YAMLMap,
-  value: unknown,
-): readonly { readonly isList: boolean; readonly columns: number }[] {
-  if (!isBlockCollection(value) || !isBlockCollection(map)) return [];
-  const columns = columnOfMembers(text, value) - columnOfMembers(text, map);
-  return [{ isList: isSeq(value), columns }];
 }
 
 /** A part of a text that is parsed and edited separately. */

@@ -1,10 +1,11 @@
 import {
   type CST,
   isAlias,
+  isCollection,
   isMap,
   isNode,
+  isPair,
   isScalar,
-  isSeq,
   Scalar,
   type YAMLMap,
   type YAMLSeq,
@@ -35,37 +36,27 @@ const PREFIX_TOKENS: ReadonlySet<string> = new Set([
   "tag",
 ]);
 
-/** The tokens of each member, in the order of `map.items`. */
-export function memberTokensOf(map: YAMLMap): readonly EntryTokens[] {
-  return map.items.map(({ srcToken }) => ({
-    before: srcToken?.start ?? [],
-    between: srcToken?.sep ?? [],
-  }));
-}
-
-/** The tokens of each item, in the order of `seq.items`. */
-export function itemTokensOf(seq: YAMLSeq): readonly EntryTokens[] {
-  const token = seq.srcToken;
-  if (token === undefined || !("items" in token)) return [];
-  // A trailing comma or comment has an entry in `token.items`, but none in `seq.items`.
-  const items = token.items.filter(
+/** The tokens of the map member or list item at `index`. */
+export function tokensAt(node: YAMLMap | YAMLSeq, index: number): EntryTokens {
+  if (isMap(node)) {
+    const token = node.items[index]?.srcToken;
+    return { before: token?.start ?? [], between: token?.sep ?? [] };
+  }
+  const items = node.srcToken !== undefined && "items" in node.srcToken ? node.srcToken.items : [];
+  // A trailing comma or comment has an entry in `items`, but none in `node.items`.
+  const token = items.filter(
     ({ start, value }) => value !== undefined || start.some(({ type }) => PREFIX_TOKENS.has(type)),
-  );
-  return items.map(({ start }) => ({ before: start, between: [] }));
+  )[index];
+  return { before: token?.start ?? [], between: [] };
 }
 
 /**
  * The offset after the last colon, dash, anchor or tag that precedes a value. Returns `undefined`
  * if there is none.
  */
-export function prefixEnd({ before, between }: EntryTokens): number | undefined {
+function prefixEnd({ before, between }: EntryTokens): number | undefined {
   const last = [...before, ...between].findLast(({ type }) => PREFIX_TOKENS.has(type));
   return last === undefined ? undefined : last.offset + last.source.length;
-}
-
-/** Whether a node has an explicit tag such as `!!str`. */
-export function hasTag(node: unknown): boolean {
-  return (isScalar(node) || isMap(node) || isSeq(node)) && node.tag !== undefined;
 }
 
 export function isBlockScalar(node: unknown): node is Scalar {
@@ -74,14 +65,9 @@ export function isBlockScalar(node: unknown): node is Scalar {
   );
 }
 
-/** Whether a node is a map or list in flow style, such as `{a: 1}`. */
-export function isFlow(node: unknown): node is YAMLMap | YAMLSeq {
-  return (isMap(node) || isSeq(node)) && node.flow === true;
-}
-
 /** Whether a node is a map or list in block style. */
 export function isBlockCollection(node: unknown): node is YAMLMap | YAMLSeq {
-  return (isMap(node) || isSeq(node)) && node.flow !== true;
+  return isCollection(node) && node.flow !== true;
 }
 
 /** The text range of a node. Returns `undefined` for an implicit null, which has no text. */
@@ -95,107 +81,71 @@ export function spanOf(text: string, node: unknown): TextRange | undefined {
   return { start, end: endOf(text, node, node.items.length - 1) ?? end };
 }
 
-/** The start offset of the map member or list item at `index`. */
+/** The start offset of a member: its dash or `?`, or else its anchor, tag, key or value. */
 export function startOf(node: YAMLMap | YAMLSeq, index: number): number | undefined {
-  return isMap(node) ? memberStart(node, index) : itemStart(node, index);
-}
-
-/** The end offset of the map member or list item at `index`. */
-export function endOf(text: string, node: YAMLMap | YAMLSeq, index: number): number | undefined {
-  return isMap(node) ? memberEnd(text, node, index) : itemEnd(text, node, index);
-}
-
-/** The end offset of a map member, before any trailing comment. */
-export function memberEnd(text: string, map: YAMLMap, index: number): number | undefined {
-  const pair = map.items[index];
-  const tokens = memberTokensOf(map)[index];
-  if (pair === undefined || tokens === undefined) return undefined;
-  return spanOf(text, pair.value)?.end ?? prefixEnd(tokens) ?? spanOf(text, pair.key)?.end;
-}
-
-/** The end offset of a list item, before any trailing comment. */
-export function itemEnd(text: string, seq: YAMLSeq, index: number): number | undefined {
-  const tokens = itemTokensOf(seq)[index];
-  return (
-    spanOf(text, seq.items[index])?.end ?? (tokens === undefined ? undefined : prefixEnd(tokens))
-  );
-}
-
-/** The start offset of a map member: its key, or an anchor, tag or `?` before the key. */
-export function memberStart(map: YAMLMap, index: number): number | undefined {
-  const { before = [] } = memberTokensOf(map)[index] ?? {};
-  const prefixToken = before.find(
+  const prefixToken = tokensAt(node, index).before.find(
     ({ type }) => PREFIX_TOKENS.has(type) || type === "explicit-key-ind",
   );
-  const key = map.items[index]?.key;
-  const range = isScalar(key) || isAlias(key) ? key.range : undefined;
-  return prefixToken?.offset ?? range?.[0];
+  const first = isMap(node) ? node.items[index]?.key : node.items[index];
+  return prefixToken?.offset ?? (isNode(first) ? first.range?.[0] : undefined);
 }
 
-/** The start offset of a list item: its dash, or in flow style its anchor, tag or value. */
-export function itemStart(seq: YAMLSeq, index: number): number | undefined {
-  const { before = [] } = itemTokensOf(seq)[index] ?? {};
-  const prefixToken = before.find(({ type }) => PREFIX_TOKENS.has(type));
-  const node = seq.items[index];
-  const range = isNode(node) ? node.range : null;
-  return prefixToken?.offset ?? range?.[0];
+/** The end offset of the map member or list item at `index`, before any trailing comment. */
+export function endOf(text: string, node: YAMLMap | YAMLSeq, index: number): number | undefined {
+  const item = node.items[index];
+  const { key, value } = isPair(item) ? item : { key: undefined, value: item };
+  return spanOf(text, value)?.end ?? prefixEnd(tokensAt(node, index)) ?? spanOf(text, key)?.end;
 }
 
 /** The column of a block map's keys or a block list's dashes. Returns 0 for a scalar. */
 export function columnOfMembers(text: string, node: unknown): number {
-  const start = isMap(node) || isSeq(node) ? startOf(node, 0) : undefined;
+  const start = isCollection(node) ? startOf(node, 0) : undefined;
   return start === undefined ? 0 : columnOf(text, start);
 }
 
 /** A node with its context in the parent collection. */
 export interface NodeInParent {
   readonly node: unknown;
-  /** `undefined` for the root of a document. */
-  readonly tokens: EntryTokens | undefined;
+  /** The offset after its colon or dash, anchor and tag. `undefined` for the root of a document. */
+  readonly afterPrefix?: number | undefined;
   /** The node is inside a flow collection. */
   readonly isInFlow: boolean;
   /** `undefined` for the root of a document. */
-  readonly parent: YAMLMap | YAMLSeq | undefined;
+  readonly parent?: NodeInParent;
+  /** Its position among the members of `parent`. */
+  readonly index: number;
 }
 
-/**
- * The result of following a path through the syntax tree. If the end of the path was not reached,
- * `depth` is the number of steps that were followed.
- */
-export type TracedNode =
-  | ({ readonly kind: "node" } & NodeInParent)
-  /** The node has no such member or item. */
-  | ({ readonly kind: "missing"; readonly depth: number } & NodeInParent)
-  /** The path continues through an alias, whose content is written elsewhere. */
-  | ({ readonly kind: "alias"; readonly depth: number } & NodeInParent)
-  /** The map does not have the key itself, but may get it from a merge key. */
-  | ({ readonly kind: "merged"; readonly map: YAMLMap; readonly depth: number } & NodeInParent);
+/** The node at which a path through the syntax tree ends, after `depth` of its steps. */
+export interface TracedNode extends NodeInParent {
+  /**
+   * - `node`: the end of the path was reached.
+   * - `missing`: the node has no such member or item.
+   * - `alias`: the path continues through an alias, whose content is written elsewhere.
+   * - `merged`: the map does not have the key itself, but may get it from a merge key.
+   */
+  readonly kind: "node" | "missing" | "alias" | "merged";
+  readonly depth: number;
+}
 
 /** Follows a path from the root of a document, without resolving aliases or merge keys. */
 export function traceNode(root: unknown, steps: readonly PathSegment[]): TracedNode {
-  let current: NodeInParent = {
-    node: root,
-    tokens: undefined,
-    isInFlow: false,
-    parent: undefined,
-  };
+  let current: NodeInParent = { node: root, isInFlow: false, index: 0 };
   for (const [depth, step] of steps.entries()) {
     const { node } = current;
     if (isAlias(node)) return { kind: "alias", depth, ...current };
     const next = childOf(current, step);
     if (next === undefined) {
       const hasMergeKey = isMap(node) && node.items.some(({ key }) => isMergeKey(key));
-      return hasMergeKey
-        ? { kind: "merged", map: node, depth, ...current }
-        : { kind: "missing", depth, ...current };
+      return { kind: hasMergeKey ? "merged" : "missing", depth, ...current };
     }
     current = next;
   }
-  return { kind: "node", ...current };
+  return { kind: "node", depth: steps.length, ...current };
 }
 
 /** The index of a key in `map.items`, or -1. */
-export function indexOfKey(map: YAMLMap, name: PathSegment): number {
+function indexOfKey(map: YAMLMap, name: PathSegment): number {
   return map.items.findIndex(({ key }) => !isMergeKey(key) && hasName(key, name));
 }
 
@@ -209,15 +159,16 @@ function isMergeKey(key: unknown): boolean {
   return isScalar(key) && key.value === "<<" && key.type === Scalar.PLAIN;
 }
 
-function childOf(current: NodeInParent, step: PathSegment): NodeInParent | undefined {
-  const { node } = current;
-  const isInFlow = current.isInFlow || isFlow(node);
-  if (isMap(node)) {
-    const index = indexOfKey(node, step);
-    const pair = node.items[index];
-    if (pair === undefined) return undefined;
-    return { node: pair.value, tokens: memberTokensOf(node)[index], isInFlow, parent: node };
-  }
-  if (!isSeq(node) || typeof step !== "number" || step >= node.items.length) return undefined;
-  return { node: node.items[step], tokens: itemTokensOf(node)[step], isInFlow, parent: node };
+function childOf(parent: NodeInParent, step: PathSegment): NodeInParent | undefined {
+  const { node, isInFlow } = parent;
+  if (!isCollection(node)) return undefined;
+  const index = isMap(node) ? indexOfKey(node, step) : step;
+  if (typeof index !== "number" || index < 0 || index >= node.items.length) return undefined;
+  return {
+    node: isMap(node) ? node.items[index]?.value : node.items[index],
+    afterPrefix: prefixEnd(tokensAt(node, index)),
+    isInFlow: isInFlow || node.flow === true,
+    parent,
+    index,
+  };
 }

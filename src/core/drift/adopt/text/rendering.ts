@@ -1,21 +1,12 @@
 import { parseScalar } from "../../../manifests/yaml/scalars.ts";
 import { isJsonList, isJsonObject, type Json } from "../../../model/object/json.ts";
-import type { EditableText } from "./document.ts";
+import { isNonEmptyCollection } from "../../changes.ts";
+import type { EditableText, Quotes, TextStyle } from "./document.ts";
 import { spanOf } from "./nodes.ts";
 import { indented } from "./text-lines.ts";
 
 /** The options for rendering in block style. */
-interface BlockFormat {
-  readonly indent: number;
-  readonly dashIndent: number;
-  readonly quotes: Quotes;
-  readonly usesBlockScalars: boolean;
-}
-
-export function isNonEmptyCollection(value: Json): boolean {
-  if (isJsonList(value)) return value.length > 0;
-  return isJsonObject(value) && Object.keys(value).length > 0;
-}
+type BlockFormat = Omit<TextStyle, "eol" | "isJson">;
 
 /** Renders a map or list in block style, or a scalar on one line. */
 export function renderBlock(value: Json, format: BlockFormat): readonly string[] {
@@ -29,14 +20,14 @@ export function renderBlock(value: Json, format: BlockFormat): readonly string[]
 }
 
 /** Renders `- item`. */
-export function renderItem(item: Json, format: BlockFormat): readonly string[] {
+function renderItem(item: Json, format: BlockFormat): readonly string[] {
   const literal = format.usesBlockScalars ? renderLiteralBlock(item, 2) : undefined;
   const [first = "", ...otherLines] = literal ?? renderBlock(item, format);
   return [`- ${first}`, ...(literal === undefined ? indented(otherLines, 2) : otherLines)];
 }
 
 /** Renders `key: value`. */
-export function renderMember(key: string, value: Json, format: BlockFormat): readonly string[] {
+function renderMember(key: string, value: Json, format: BlockFormat): readonly string[] {
   const name = renderScalar(key, { quotes: "none", isInFlow: false });
   const literal = format.usesBlockScalars ? renderLiteralBlock(value, format.indent) : undefined;
   if (literal !== undefined) return [`${name}: ${literal[0] ?? ""}`, ...literal.slice(1)];
@@ -46,7 +37,7 @@ export function renderMember(key: string, value: Json, format: BlockFormat): rea
 }
 
 /** Renders a scalar, `{}` or `[]`. */
-function renderInline(value: Json, format: BlockFormat): string {
+export function renderInline(value: Json, format: BlockFormat): string {
   return typeof value === "object" && value !== null
     ? JSON.stringify(value)
     : renderScalar(value, { quotes: format.quotes, isInFlow: false });
@@ -85,8 +76,8 @@ export function renderFlow(value: Json, format: FlowFormat): string {
     return `[${value.map((item) => renderFlow(item, format)).join(`,${format.space}`)}]`;
   }
   if (isJsonObject(value)) {
-    const members = Object.entries(value).map(([key, member]) =>
-      renderFlowMember(key, member, format),
+    const members = Object.entries(value).map(
+      ([key, member]) => renderFlowKey(key, format) + renderFlow(member, format),
     );
     return `{${members.join(`,${format.space}`)}}`;
   }
@@ -94,25 +85,12 @@ export function renderFlow(value: Json, format: FlowFormat): string {
   return renderScalar(value, { quotes, isInFlow: true });
 }
 
-/** Renders `key: value` in flow style. */
-export function renderFlowMember(key: string, value: Json, format: FlowFormat): string {
+/** Renders `key: ` in flow style. */
+export function renderFlowKey(key: string, format: FlowFormat): string {
   const name = renderScalar(key, { quotes: format.isJson ? "double" : "none", isInFlow: true });
   // After an unquoted key, YAML requires a space after the colon.
-  const space = name.startsWith('"') ? format.space : " ";
-  return `${name}:${space}${renderFlow(value, format)}`;
+  return `${name}:${name.startsWith('"') ? format.space : " "}`;
 }
-
-/** Renders a map or list as indented JSON. */
-export function renderIndentedJson(
-  value: Json,
-  layout: { readonly indent: number; readonly column: number; readonly eol: string },
-): string {
-  const [first = "", ...otherLines] = JSON.stringify(value, null, layout.indent).split("\n");
-  return [first, ...indented(otherLines, layout.column)].join(layout.eol);
-}
-
-/** The preferred quoting of a string. Double quotes are used if the content requires them. */
-export type Quotes = "none" | "single" | "double";
 
 interface ScalarFormat {
   readonly quotes: Quotes;
@@ -121,7 +99,7 @@ interface ScalarFormat {
 }
 
 /** Renders a scalar on one line, so that kubectl parses it as the same value. */
-export function renderScalar(value: Json, format: ScalarFormat): string {
+function renderScalar(value: Json, format: ScalarFormat): string {
   if (typeof value !== "string") return JSON.stringify(value);
   if (format.quotes === "none" && canBePlain(value, format.isInFlow)) return value;
   if (format.quotes === "single" && isPrintable(value)) return `'${value.replaceAll("'", "''")}'`;
@@ -177,8 +155,4 @@ export function flowFormatOf({ text, style }: EditableText, node: unknown): Flow
   const isCompact =
     /^[{[]\s*"(?:[^"\\]|\\.)*"[:,]\S/.test(nodeText) || /^\[[^\s,]+,\S/.test(nodeText);
   return { isJson, quotes: isJson ? "double" : "none", space: isCompact ? "" : " " };
-}
-
-export function defaultQuotesOf({ style }: EditableText): Quotes {
-  return style.isJson ? "double" : "none";
 }

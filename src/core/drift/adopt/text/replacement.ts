@@ -1,29 +1,32 @@
-import { isScalar, isSeq, Scalar } from "yaml";
+import { isCollection, isScalar, isSeq, Scalar } from "yaml";
 import { isJsonList, type Json } from "../../../model/object/json.ts";
-import type { EditableText } from "./document.ts";
+import { isNonEmptyCollection } from "../../changes.ts";
+import type { EditableText, Quotes } from "./document.ts";
 import {
   columnOfMembers,
   isBlockCollection,
   isBlockScalar,
-  isFlow,
   type NodeInParent,
-  prefixEnd,
   spanOf,
   type TextRange,
 } from "./nodes.ts";
 import {
-  defaultQuotesOf,
   flowFormatOf,
-  isNonEmptyCollection,
-  type Quotes,
   renderBlock,
   renderFlow,
-  renderFlowMember,
+  renderFlowKey,
+  renderInline,
   renderLiteralBlock,
-  renderMember,
-  renderScalar,
 } from "./rendering.ts";
-import { beforeBreak, indented, lineEnd, lineStart, type Splice } from "./text-lines.ts";
+import {
+  beforeBreak,
+  indented,
+  insertion,
+  lineEnd,
+  lineStart,
+  removal,
+  type Splice,
+} from "./text-lines.ts";
 
 /**
  * Replaces a node's value and keeps its anchor, tag and surrounding comments. Returns no splices if
@@ -34,15 +37,12 @@ export function replaceNode(
   value: Json,
   editable: EditableText,
 ): readonly Splice[] {
-  const { node, tokens, isInFlow } = located;
+  const { node, afterPrefix, isInFlow } = located;
   const span = spanOf(editable.text, node);
-  const afterPrefix = tokens === undefined ? undefined : prefixEnd(tokens);
-  if (isInFlow || (isFlow(node) && node.items.length > 0)) {
+  if (isInFlow || (isCollection(node) && node.flow === true && node.items.length > 0)) {
     const text = renderFlow(value, { ...flowFormatOf(editable, node), quotes: quotesOf(node) });
     if (span !== undefined) return [{ ...span, text }];
-    return afterPrefix === undefined
-      ? []
-      : [{ start: afterPrefix, end: afterPrefix, text: ` ${text}` }];
+    return afterPrefix === undefined ? [] : [insertion(afterPrefix, ` ${text}`)];
   }
   if (afterPrefix === undefined) return [];
   const oldNode: OldNode = { ...located, span, afterPrefix };
@@ -58,19 +58,18 @@ export function overrideAlias(
   member: { readonly key: string; readonly value: Json },
   editable: EditableText,
 ): readonly Splice[] {
-  const { node, tokens, isInFlow } = located;
+  const { node, afterPrefix, isInFlow } = located;
   const span = spanOf(editable.text, node);
-  const afterPrefix = tokens === undefined ? undefined : prefixEnd(tokens);
   if (span === undefined) return [];
   const mergeLine = `<<: ${editable.text.slice(span.start, span.end)}`;
   if (isInFlow) {
-    const newText = renderFlowMember(member.key, member.value, flowFormatOf(editable, node));
+    const format = flowFormatOf(editable, node);
+    const newText = renderFlowKey(member.key, format) + renderFlow(member.value, format);
     return [{ ...span, text: `{${mergeLine}, ${newText}}` }];
   }
   if (afterPrefix === undefined) return [];
   const oldNode: OldNode = { ...located, span, afterPrefix };
-  const format = { ...editable.style, quotes: defaultQuotesOf(editable) };
-  const lines = [mergeLine, ...renderMember(member.key, member.value, format)];
+  const lines = [mergeLine, ...renderBlock({ [member.key]: member.value }, editable.style)];
   return replaceWithLines(
     oldNode,
     { header: "", lines: indented(lines, columnOfLines(oldNode, {}, editable)) },
@@ -98,8 +97,7 @@ function renderLines(
 ): BlockLines | undefined {
   const column = columnOfLines(oldNode, value, editable);
   if (isNonEmptyCollection(value)) {
-    const format = { ...editable.style, quotes: defaultQuotesOf(editable) };
-    return { header: "", lines: indented(renderBlock(value, format), column) };
+    return { header: "", lines: indented(renderBlock(value, editable.style), column) };
   }
   // Avoid a block scalar if the old value is double-quoted, or has comments above it that the block
   // scalar would absorb.
@@ -122,18 +120,14 @@ function columnOfLines(
     const indentation = /\n( +)\S/.exec(text.slice(span.start, span.end));
     if (indentation?.[1] !== undefined) return indentation[1].length;
   }
-  const column = columnOfMembers(text, parent);
-  if (isSeq(parent)) return column + 2;
+  const column = columnOfMembers(text, parent?.node);
+  if (isSeq(parent?.node)) return column + 2;
   return column + (isJsonList(value) ? style.dashIndent : style.indent);
 }
 
-function inlineText(node: unknown, value: Json, editable: EditableText): string {
-  if (typeof value === "object" && value !== null) return JSON.stringify(value);
+function inlineText(node: unknown, value: Json, { style }: EditableText): string {
   const quotes = quotesOf(node);
-  return renderScalar(value, {
-    quotes: quotes === "none" ? defaultQuotesOf(editable) : quotes,
-    isInFlow: false,
-  });
+  return renderInline(value, quotes === "none" ? style : { ...style, quotes });
 }
 
 function quotesOf(node: unknown): Quotes {
@@ -147,18 +141,15 @@ function quotesOf(node: unknown): Quotes {
  */
 function replaceInline(oldNode: OldNode, newText: string, text: string): readonly Splice[] {
   const { span, afterPrefix } = oldNode;
-  if (span === undefined) return [{ start: afterPrefix, end: afterPrefix, text: ` ${newText}` }];
+  const inserted = insertion(afterPrefix, ` ${newText}`);
+  if (span === undefined) return [inserted];
   if (!startsOnLaterLine(oldNode, text)) return [{ ...span, text: newText }];
-  const insertion: Splice = { start: afterPrefix, end: afterPrefix, text: ` ${newText}` };
   const commentsEnd = leadingCommentsEnd(oldNode, text);
-  if (commentsEnd === undefined) {
-    return [insertion, { start: lineEnd(text, afterPrefix), end: span.end, text: "" }];
-  }
+  if (commentsEnd === undefined) return [inserted, removal(lineEnd(text, afterPrefix), span.end)];
   // A trailing comment on the last line ends up below the leading comments.
-  const endOffset = lineEnd(text, span.end);
-  const comment = text.slice(span.end, endOffset).trimStart();
-  if (comment === "") return [insertion, { start: commentsEnd, end: endOffset, text: "" }];
-  return [insertion, { start: span.start, end: endOffset, text: comment }];
+  const end = lineEnd(text, span.end);
+  const comment = text.slice(span.end, end).trimStart();
+  return [inserted, { start: comment === "" ? commentsEnd : span.start, end, text: comment }];
 }
 
 /** The end of the comments between a key or dash and its nested block, if there are any. */
@@ -180,23 +171,14 @@ function replaceWithLines(
   if (span !== undefined && startsOnLaterLine(oldNode, text)) {
     // Remove a trailing comment that would become part of the block scalar.
     const endOffset = header === "" ? span.end : lineEnd(text, span.end);
-    return [
-      { start: afterPrefix, end: afterPrefix, text: header },
-      {
-        start: leadingCommentsEnd(oldNode, text) ?? lineEnd(text, afterPrefix),
-        end: endOffset,
-        text: indentedText,
-      },
-    ];
+    const start = leadingCommentsEnd(oldNode, text) ?? lineEnd(text, afterPrefix);
+    return [insertion(afterPrefix, header), { start, end: endOffset, text: indentedText }];
   }
   const end = span?.end ?? afterPrefix;
-  if (isSeq(oldNode.parent) && header === "") {
+  if (isSeq(oldNode.parent?.node) && header === "") {
     return [{ start: afterPrefix, end, text: ` ${indentedText.trimStart()}` }];
   }
-  return [
-    { start: afterPrefix, end, text: header },
-    { start: lineEnd(text, end), end: lineEnd(text, end), text: indentedText },
-  ];
+  return [{ start: afterPrefix, end, text: header }, insertion(lineEnd(text, end), indentedText)];
 }
 
 /** Whether the node is a block map or list that starts on a line below its key or dash. */

@@ -5,6 +5,14 @@ export interface Splice {
   readonly text: string;
 }
 
+export function insertion(offset: number, text: string): Splice {
+  return { start: offset, end: offset, text };
+}
+
+export function removal(start: number, end: number): Splice {
+  return { start, end, text: "" };
+}
+
 /** The start of the line that contains an offset, after any byte order mark. */
 export function lineStart(text: string, offset: number): number {
   const start = text.lastIndexOf("\n", offset - 1) + 1;

@@ -45,7 +45,8 @@ export function defaultOfKey(key: string): Json | undefined {
   return key === "protocol" ? "TCP" : undefined;
 }
 
-function canContain(collection: Json, element: PathElement): boolean {
+/** Whether a value has the right type to contain the path element. */
+export function canContain(collection: Json, element: PathElement): boolean {
   return element.kind === "field" ? isJsonObject(collection) : isJsonList(collection);
 }
 

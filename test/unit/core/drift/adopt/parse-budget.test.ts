@@ -1,8 +1,5 @@
 import { describe, expect, test } from "vitest";
-import {
-  type EditedParts,
-  editByDocument,
-} from "../../../../../src/core/drift/adopt/document-edits.ts";
+import { editByDocument } from "../../../../../src/core/drift/adopt/document-edits.ts";
 import { PARSE_BUDGET_MAX } from "../../../../../src/core/drift/adopt/parse-budget.ts";
 import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
