@@ -1,7 +1,6 @@
-import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import type { SourceError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import type { SourceArgument } from "../../ports/source-locator.ts";
+import { type COMMANDS } from "./definitions.ts";
 
 export const DEFAULT_CONFIG = "agent.config.yaml";
 
@@ -37,17 +36,6 @@ export interface CommandOptions {
   readonly cluster?: JsonObject;
 }
 
-/** The argument of `plan` and `sync`. */
-export interface SourceArgumentOptions {
-  /** A URL or folder to use instead of a configuration file. */
-  readonly source?: SourceArgument;
-  /**
-   * Whether the argument is a plain name. Such a name means a stack if the configuration file
-   * exists, and a folder otherwise.
-   */
-  readonly mayBeStack?: boolean;
-}
-
 /** What a stack reads instead of its branch tip, as for `plan --ref` or `plan --path`. */
 export interface PreviewSource {
   /** A branch or tag of the source's repository, or a commit (40 hex digits). */
@@ -81,149 +69,13 @@ export type Command =
 
 export type CommandOf<Name extends Command["name"]> = Extract<Command, { readonly name: Name }>;
 
-/** The options that are specific to each command. */
-type SpecificOptions =
-  | { readonly name: "run" }
-  | { readonly name: "status" | "drift" }
-  | { readonly name: "history"; readonly limit: number }
-  | {
-      readonly name: "blame";
-      /** The object's id as typed. */
-      readonly id: string;
-    }
-  | {
-      readonly name: "consumers";
-      /** The id of a Secret or ConfigMap as typed. */
-      readonly id: string;
-    }
-  | {
-      readonly name: "hotfix";
-      /** The object's id as typed. */
-      readonly id: string;
-      /** `undefined` ends the hot-fix. */
-      readonly durationMs: number | undefined;
-      readonly reason: string;
-      readonly timeoutMs: number;
-    }
-  | {
-      readonly name: "disown";
-      /** The id of a Secret or ConfigMap as typed. */
-      readonly id: string;
-      readonly isDryRun: boolean;
-    }
-  | {
-      readonly name: "adopt";
-      /** Object ids as typed. Empty selects all objects. */
-      readonly ids: readonly string[];
-      /**
-       * The root of a working tree. The default is the local source, or else the current folder.
-       */
-      readonly folder: string | undefined;
-      readonly isDryRun: boolean;
-      /** `--include-rights`: also adopt changes to RBAC and admission webhooks. */
-      readonly includesRights: boolean;
-    }
-  | { readonly name: "cluster" }
-  | {
-      readonly name: "demo";
-      /** Whether to skip the pauses for reading. */
-      readonly isFast: boolean;
-    }
-  | (SourceArgumentOptions & {
-      readonly name: "init";
-      /**
-       * `--from`: the tool, Flux or Argo CD, that `source` was written for. Without `source`, the tool's
-       * objects (such as Kustomizations) are imported from the cluster or from `filename`.
-       */
-      readonly from: ToolName | undefined;
-      readonly filename: string | undefined;
-      /** The patterns for `children.folders`. */
-      readonly childFolders: readonly string[];
-      readonly isDryRun: boolean;
-    })
-  | {
-      readonly name: "check";
-      /** `--as`: the user whose permissions to test. */
-      readonly user: string | undefined;
-      /** `--self`: test the caller's own permissions. */
-      readonly isSelf: boolean;
-      /** Branches, tags or commits to test in addition to the ref that each stack follows. */
-      readonly refs: readonly string[];
-    }
-  | {
-      readonly name: "install";
-      readonly image: string | undefined;
-      readonly format: string;
-      /** `derived`: roles with only what the manifests need. `cluster`: every permission. */
-      readonly rbac: "derived" | "cluster";
-      /**
-       * Branches, tags or commits that derived roles cover in addition to the ref that each stack
-       * follows.
-       */
-      readonly refs: readonly string[];
-    }
-  | (SourceArgumentOptions & {
-      readonly name: "sync";
-      readonly isOnePass: boolean;
-      /** The commit whose deletes the user confirms, as a SHA or a prefix of it. */
-      readonly confirmedPrune: string | undefined;
-      /** The tip to apply even if the cluster records a newer commit. It may be abbreviated. */
-      readonly confirmedReset: string | undefined;
-      readonly timeoutMs: number;
-    })
-  | {
-      readonly name: "suspend";
-      readonly reason: string;
-      /** An RFC 3339 time or a duration such as `2h`. `undefined` suspends until `resume`. */
-      readonly until: string | undefined;
-    }
-  | { readonly name: "resume" }
-  | {
-      readonly name: "rollback";
-      /** A commit or a prefix of one. `undefined` selects the last good commit. */
-      readonly to: string | undefined;
-      readonly reason: string;
-      readonly isDryRun: boolean;
-      readonly timeoutMs: number;
-    }
-  | {
-      readonly name: "wait";
-      readonly commit: string;
-      readonly timeoutMs: number;
-    }
-  | {
-      readonly name: "release";
-      /** An object's id, or the name of a stack. */
-      readonly target: string;
-      readonly isDryRun: boolean;
-      readonly timeoutMs: number;
-    }
-  | (PreviewSource &
-      SourceArgumentOptions & {
-        readonly name: "plan";
-        readonly isMarkdown?: true;
-        readonly showsContent?: true;
-        /** `--from`: the tool, Flux or Argo CD, that `source` was written for. */
-        readonly from?: ToolName;
-        /** `--allow-host`: the hosts that may receive credentials from a `secretRef`. */
-        readonly allowedHosts?: readonly string[];
-      })
-  | { readonly name: "graph"; readonly format: Output | "mermaid" }
-  | {
-      readonly name: "validate";
-      /** The local file or folder to check. `undefined` checks the configured sources. */
-      readonly path: string | undefined;
-      /**
-       * Whether `path` was given without `--config` or `--stack`, so that no configuration file
-       * is needed.
-       */
-      readonly isConfigOptional: boolean;
-      /** The APIs that charts see besides Helm's built-in ones. */
-      readonly apiVersions: readonly string[];
-      /**
-       * Set with `--from`: a Flux or Argo CD repository to check, instead of `path` and a configuration
-       * file.
-       */
-      readonly repository?: { readonly tool: ToolName; readonly source: SourceArgument };
-      readonly isOffline?: true;
-    };
+type Definitions = typeof COMMANDS;
+
+/** The name of each command, with the options that are specific to it. */
+type SpecificOptions = {
+  [Name in keyof Definitions]: { readonly name: Name } & (Definitions[Name] extends {
+    read(line: never): infer Options;
+  }
+    ? Readonly<Options>
+    : unknown);
+}[keyof Definitions];

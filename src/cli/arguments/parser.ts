@@ -1,25 +1,14 @@
 import { CommanderError, type Command as Program } from "commander";
-import { parseDuration } from "../../core/config/values/duration.ts";
-import { didYouMean, type Parsed, type Problem } from "../../core/model/base/problem.ts";
+import { withoutUnset } from "../../core/config/values/settings.ts";
+import { didYouMean, type Parsed } from "../../core/model/base/problem.ts";
 import { suggestKey } from "../../core/model/base/spelling.ts";
-import { configFileRequirementOf, validateAgent } from "./agent.ts";
-import type { Command } from "./command.ts";
+import { type Command, type CommandOptions, ON_CALL_COMMANDS } from "./command.ts";
+import { CommandLine } from "./command-line.ts";
 import { completionScript, SHELLS } from "./completion.ts";
-import { validateHotfix } from "./hotfix.ts";
+import { COMMANDS, type CommandDefinition } from "./definitions.ts";
 import { invalid } from "./problems.ts";
 import { buildProgram, type CapturedOutput } from "./program.ts";
-import {
-  commandOf,
-  hasConfigOption,
-  type OptionValues,
-  refsOf,
-  repeatedOption,
-  sourceOf,
-  stackArgumentOf,
-  stringOption,
-  timeoutMsOf,
-  toolOf,
-} from "./values.ts";
+import { findProblems } from "./validation.ts";
 
 /**
  * Parses the command line.
@@ -43,7 +32,7 @@ export function parseArguments(argv: readonly string[], version: string): Parsed
   const { command } = captured;
   if (command === undefined) return noCommandError(program, argv);
   if (command.name() === "completion") return completionOf(command.args[0] ?? "", program);
-  if (command.name() !== "version") return readCommand(command);
+  if (command.name() !== "version") return readCommand(new CommandLine(command));
   const text = program.opts()["output"] === "json" ? JSON.stringify({ version }) : version;
   return { ok: true, value: { name: "version", text: `${text}\n` } };
 }
@@ -158,277 +147,50 @@ function helpCommand(state: ParseState): string {
   ].join(" ");
 }
 
-/** Validates the options and builds the command. */
-function readCommand(command: Program): Parsed<Command> {
-  const values: OptionValues = command.optsWithGlobals();
-  const name = command.name();
-  const problems = [
-    ...findEmptyOptions(values),
-    ...validateOutput(name, values),
-    ...validateLogFormat(values),
-    ...validateRbac(values),
-    ...validateTimeout(values),
-    ...validateLimit(values),
-    ...validateConfirmations(values),
-    ...(name === "wait" ? validateCommit(values) : []),
-    ...findConflicts(command, values),
-    ...validateAgent(command),
-    ...validateUntil(values),
-    ...validateHotfix(command),
-  ];
-  if (problems.length > 0) return { ok: false, problems };
-  return {
-    ok: true,
-    value: { ...commandOf(command, values), ...configFileRequirementOf(command) },
-  };
-}
-
-function findEmptyOptions(values: OptionValues): readonly Problem[] {
-  const keys = "config stack namespace context kubeconfig image as to sshKey knownHosts".split(" ");
-  return [
-    ...keys.filter((key) => stringOption(values, key) === ""),
-    ...(refsOf(values).includes("") ? ["ref"] : []),
-  ].map((key) => ({ where: flagOf(key), what: "is empty", expected: "a value after it" }));
-}
-
-function flagOf(key: string): string {
-  return `--${key.replaceAll(/[A-Z]/g, "-$&").toLowerCase()}`;
-}
-
-function validateRbac(values: OptionValues): readonly Problem[] {
-  const argument = stringOption(values, "rbac") ?? "derived";
-  if (argument === "derived") return [];
-  if (argument === "cluster") {
-    return findExcludedOptions(values, ["ref"], "--rbac cluster, which covers every commit");
-  }
-  const what = `invalid value ${JSON.stringify(argument)}`;
-  return [{ where: "--rbac", what, expected: "derived or cluster" }];
-}
-
-const OUTPUT_FORMATS_BY_COMMAND: ReadonlyMap<string, readonly string[]> = new Map([
-  ["plan", ["text", "json", "markdown"]],
-  ["graph", ["text", "mermaid", "json"]],
-  ["install", ["text", "yaml", "json", "helm-values"]],
-]);
-
-function validateOutput(name: string, values: OptionValues): readonly Problem[] {
-  const formats = OUTPUT_FORMATS_BY_COMMAND.get(name) ?? ["text", "json"];
-  const output = stringOption(values, "output") ?? "";
-  if (formats.includes(output)) return [];
-  const what = `invalid output format ${JSON.stringify(output)} for ${name}`;
-  return [{ where: "--output", what, expected: `one of ${formats.join(", ")}` }];
-}
-
-function validateLogFormat(values: OptionValues): readonly Problem[] {
-  const argument = stringOption(values, "logFormat") ?? "text";
-  if (argument === "text" || argument === "json") return [];
-  const what = `invalid log format ${JSON.stringify(argument)}`;
-  return [{ where: "--log-format", what, expected: "text or json" }];
-}
-
-function validateTimeout(values: OptionValues): readonly Problem[] {
-  const argument = stringOption(values, "timeout");
-  if (argument === undefined || timeoutMsOf(values) > 0) return [];
-  const expected = "a positive duration of up to 24 days, such as 30s, 10m or 1h30m";
-  return [{ where: "--timeout", what: `invalid duration ${JSON.stringify(argument)}`, expected }];
-}
-
-function validateLimit(values: OptionValues): readonly Problem[] {
-  const argument = stringOption(values, "limit");
-  if (argument === undefined || /^(?:[1-9]\d{0,4}|100000)$/.test(argument)) return [];
-  const what = `invalid count ${JSON.stringify(argument)}`;
-  return [{ where: "--limit", what, expected: "a whole number from 1 to 100000" }];
-}
-
-function validateConfirmations(values: OptionValues): readonly Problem[] {
-  const flags = [
-    { where: "--confirm-prune", key: "confirmPrune", purpose: "whose deletions to confirm" },
-    { where: "--confirm-reset", key: "confirmReset", purpose: "to apply" },
-  ];
-  return flags.flatMap(({ where, key, purpose }) => {
-    const argument = stringOption(values, key);
-    if (argument === undefined || /^[0-9a-f]{7,40}$/.test(argument)) return [];
-    const expected = `the SHA of the commit ${purpose} (7 to 40 hex digits), as shown by lockstep status`;
-    return [{ where, what: `invalid commit SHA ${JSON.stringify(argument)}`, expected }];
-  });
-}
-
-/** Requires a full SHA for `--commit`, because a Git server cannot look up an abbreviated one. */
-function validateCommit(values: OptionValues): readonly Problem[] {
-  const argument = stringOption(values, "commit");
-  if (/^[0-9a-f]{40}$/i.test(argument ?? "")) return [];
-  const what =
-    argument === undefined ? "is missing" : `invalid commit SHA ${JSON.stringify(argument)}`;
-  return [{ where: "--commit", what, expected: "40 hex digits, as printed by git rev-parse HEAD" }];
-}
-
-function validateUntil(values: OptionValues): readonly Problem[] {
-  const argument = stringOption(values, "until");
-  const isValid =
-    argument === undefined || (parseDuration(argument) ?? 0) > 0 || isTimestamp(argument);
-  if (isValid) return [];
-  const expected =
-    "a positive duration such as 2h or 7d (days), or a time such as 2030-01-31T12:00:00Z";
-  return [
-    { where: "--until", what: `invalid duration or time ${JSON.stringify(argument)}`, expected },
-  ];
-}
-
-function isTimestamp(text: string): boolean {
-  return /^\d{4}-\d\d-\d\dT/.test(text) && !Number.isNaN(Date.parse(text));
-}
-
 function argumentError(what: string, expected: string): Parsed<never> {
   return invalid("arguments", what, expected);
 }
 
-/** Finds options and arguments that conflict, are missing or would be ignored. */
-function findConflicts(command: Program, values: OptionValues): readonly Problem[] {
-  const stackArgument = stackArgumentOf(command, values);
-  if (stackArgument !== undefined && stackArgument !== (values["stack"] ?? stackArgument)) {
-    return findExcludedOptions(values, ["stack"], `the stack ${stackArgument}`);
-  }
-  switch (command.name()) {
-    case "plan":
-      return [
-        ...findFromOptionProblems(command, values, ["allowHost"]),
-        ...findSourceConflicts(command, values),
-      ];
-    case "sync":
-      return findSourceConflicts(command, values);
-    case "suspend":
-    case "resume":
-      return findStackOrAllConflicts(command, values);
-    case "validate":
-      return findFromOptionProblems(command, values, ["path", "ref", "tokenEnv"]);
-    case "init":
-      return findInitConflicts(command, values);
-    case "install":
-      return findExcludedOptions(
-        values,
-        ["stack", "namespace"],
-        "install, which uses every stack and agent.namespace",
-      );
-    case "check":
-      return values["self"] === true ? findExcludedOptions(values, ["as"], "--self") : [];
-    case "demo":
-    case "cluster":
-      return findExcludedOptions(
-        values,
-        ["context", "kubeconfig", "namespace"],
-        "the embedded cluster",
-      );
-    default:
-      return [];
-  }
+/** Validates the options and builds the command. */
+function readCommand(line: CommandLine): Parsed<Command> {
+  const { name } = line;
+  const definitions: Readonly<Record<string, CommandDefinition>> = COMMANDS;
+  const stack = definitions[name]?.stackOf?.(line);
+  const problems = findProblems(line, stack);
+  if (problems.length > 0) return { ok: false, problems };
+  const command = {
+    ...optionsOf(line, stack),
+    name,
+    ...definitions[name]?.read?.(line),
+    // An explicit `--config` turns off the fallback to the installed agent's configuration.
+    ...(ON_CALL_COMMANDS.includes(name) && line.has("config") && { needsConfigFile: true }),
+  };
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `Command` pairs each name with what its `read` returns
+  return { ok: true, value: command as Command };
 }
 
-/** `suspend` and `resume` need either a stack or `--all`. */
-function findStackOrAllConflicts(command: Program, values: OptionValues): readonly Problem[] {
-  const [name, stack] = [command.name(), command.args[0]];
-  if (stack !== undefined) return findExcludedOptions(values, ["all"], `the stack ${stack}`);
-  if (values["all"] === true) return findExcludedOptions(values, ["stack"], "--all");
-  const what = `${name} is missing the argument <stack>`;
-  return [{ where: "arguments", what, expected: `${name} <stack>` }];
-}
-
-function findSourceConflicts(command: Program, values: OptionValues): readonly Problem[] {
-  const { source, mayBeStack } = sourceOf(command, values);
-  if (source !== undefined && mayBeStack !== true) {
-    return findExcludedOptions(
-      values,
-      hasConfigOption(command) ? ["config"] : ["confirmPrune"],
-      "a URL or folder",
-    );
-  }
-  const urlOnlyKeys = command.name() === "sync" ? ["ref", "path", "tokenEnv"] : ["tokenEnv"];
-  const problems = findExcludedOptions(values, urlOnlyKeys, "a configured stack");
-  if (problems.length > 0 || values["ref"] === undefined || values["path"] === undefined) {
-    return problems;
-  }
-  return [
-    {
-      where: "--ref",
-      what: "cannot be combined with --path",
-      expected: "only one of the two options",
-    },
-  ];
-}
-
-/**
- * Validates `--from`, which names Flux or Argo CD as the tool that a repository was written for.
- * @param optionsNeedingFrom The options that have no meaning without `--from`.
- */
-function findFromOptionProblems(
-  command: Program,
-  values: OptionValues,
-  optionsNeedingFrom: readonly string[],
-): readonly Problem[] {
-  if (values["from"] === undefined) {
-    return [...optionsNeedingFrom, ...ROOT_OPTIONS]
-      .filter((key) => values[key] !== undefined)
-      .map((key) => ({ where: flagOf(key), what: "needs --from", expected: EXPECTED_FROM_OPTION }));
-  }
-  const expected = `${command.name()} <url or folder> --path <folder> --from <tool>`;
-  return [
-    ...findUnknownTool(values),
-    ...repeatedOption(values, "clusterLabel")
-      .filter((each) => !/^[^=]+=/.test(each))
-      .map(() => ({ where: "--cluster-label", what: "is not a label", expected: "key=value" })),
-    ...(command.args.length > 0 ? [] : [{ where: "--from", what: "needs a repository", expected }]),
-    ...(command.name() === "validate" && hasConfigOption(command)
-      ? findExcludedOptions(values, ["config"], "--from")
-      : []),
-  ];
-}
-
-/** The options that stand in for what Flux or Argo CD knows outside Git. */
-const ROOT_OPTIONS = ["values", "clusterLabel", "clusterName", "clusterServer"];
-
-const EXPECTED_FROM_OPTION = "--from flux or --from argocd";
-
-function findUnknownTool(values: OptionValues): readonly Problem[] {
-  const from = stringOption(values, "from");
-  if (from === undefined || toolOf(values) !== undefined) return [];
-  return [
-    {
-      where: "--from",
-      what: `unknown tool ${JSON.stringify(from)}`,
-      expected: EXPECTED_FROM_OPTION,
-    },
-  ];
-}
-
-function findInitConflicts(command: Program, values: OptionValues): readonly Problem[] {
-  const from = stringOption(values, "from");
-  if (command.args.length > 0) {
-    return [
-      ...findExcludedOptions(values, ["filename"], "a URL"),
-      ...findExcludedOptions(values, from === undefined ? [] : ["children"], "--from"),
-      ...findFromOptionProblems(command, values, []),
-    ];
-  }
-  if (toolOf(values) !== undefined) {
-    const keys = ["ref", "path", "tokenEnv", "sshKey", "knownHosts", "stack", "children"];
-    return findExcludedOptions(values, [...keys, ...ROOT_OPTIONS], "--from");
-  }
-  const what = from === undefined ? "init has no source" : `unknown tool ${JSON.stringify(from)}`;
-  return [
-    { where: "arguments", what, expected: "init <url>, init --from flux or init --from argocd" },
-  ];
-}
-
-/** An error for each option in `keys` that is set. `conflictsWith` names what rules them out. */
-function findExcludedOptions(
-  values: OptionValues,
-  keys: readonly string[],
-  conflictsWith: string,
-): readonly Problem[] {
-  return keys
-    .filter((key) => values[key] !== undefined)
-    .map((key) => ({
-      where: flagOf(key),
-      what: `cannot be combined with ${conflictsWith}`,
-      expected: "the command without this option",
-    }));
+function optionsOf(line: CommandLine, stackArgument: string | undefined): CommandOptions {
+  const logFormat = line.text("logFormat");
+  const valuesFiles = line.list("values");
+  const labels = line.list("clusterLabel").map((each) => {
+    const [key = "", ...value] = each.split("=");
+    return [key, value.join("=")] as const;
+  });
+  const argocd = withoutUnset({
+    name: line.text("clusterName"),
+    servers: line.list("clusterServer"),
+  });
+  const cluster = withoutUnset({ labels: Object.fromEntries(labels), argocd });
+  return {
+    ...(valuesFiles.length > 0 && { valuesFiles }),
+    ...(Object.keys(cluster).length > 0 && { cluster }),
+    ...((logFormat === "text" || logFormat === "json") && { logFormat }),
+    config: line.text("config") ?? "",
+    output: line.text("output") === "json" ? "json" : "text",
+    stack: stackArgument ?? line.text("stack"),
+    namespace: line.text("namespace"),
+    context: line.text("context"),
+    kubeconfig: line.text("kubeconfig"),
+    agent: line.text("agent"),
+  };
 }

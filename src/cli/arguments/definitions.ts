@@ -1,0 +1,379 @@
+import { parseDuration } from "../../core/config/values/duration.ts";
+import type { CommandLine } from "./command-line.ts";
+
+/** Marks an option that may be repeated. It takes the place of the default. */
+export const REPEATED = Symbol("repeated");
+
+type OptionDefinition = readonly [flags: string, help: string, fallback?: string | typeof REPEATED];
+
+export interface CommandDefinition {
+  readonly description: string;
+  readonly argument?: readonly [name: string, help: string];
+  readonly options?: readonly OptionDefinition[];
+  /** The positional argument, if it can only be a stack's name. `--stack` must then agree with it. */
+  readonly stackOf?: (line: CommandLine) => string | undefined;
+  /** Builds the options that are specific to the command, once they are validated. */
+  readonly read?: (line: CommandLine) => object;
+}
+
+/** For the commands that take a stack's name as their only, optional argument. */
+const ON_STACK = {
+  argument: ["[stack]", "limit to this stack"],
+  stackOf: ({ args }: CommandLine) => args[0],
+} as const;
+
+const ON_STACK_OR_SOURCE = {
+  argument: ["[target]", "a stack, or a Git URL or folder to use without a configuration file"],
+  stackOf: ({ args, sourceOptions }: CommandLine) => (sourceOptions.source ? undefined : args[0]),
+} as const;
+
+const SECRET_ID = [
+  "<id>",
+  "an object ID, such as Secret/shop/db or ConfigMap/shop/settings",
+] as const;
+const TOKEN_ENV: OptionDefinition = [
+  "--token-env <name>",
+  "the environment variable with the token for the URL",
+];
+const LOG_FORMAT: OptionDefinition = [
+  "--log-format <format>",
+  "format of the lines on stderr: text or json",
+];
+const FROM: OptionDefinition = [
+  "--from <tool>",
+  "read the URL or folder as a repository of flux or argocd",
+];
+const REASON: OptionDefinition = ["--reason <text>", "the reason, shown in the stack's status", ""];
+const EXTRA_REFS: OptionDefinition = [
+  "--ref <ref>",
+  "also cover this branch, tag or commit, such as a pull request's; may be repeated",
+  REPEATED,
+];
+const URL_OPTIONS: readonly OptionDefinition[] = [
+  ["--ref <ref>", "the branch, tag or commit of the URL (default: its default branch)"],
+  ["--path <folder>", "the folder in the repository at the URL"],
+  TOKEN_ENV,
+];
+/** The options that stand in for what Flux or Argo CD knows outside Git. */
+const ROOT_OPTIONS: readonly OptionDefinition[] = [
+  ["--values <file>", "with --from, values for a root chart; may be repeated", REPEATED],
+  ["--cluster-name <name>", "with --from, Argo CD's name for the cluster"],
+  ["--cluster-server <url>", "with --from, its address; may be repeated", REPEATED],
+  ["--cluster-label <key=value>", "with --from, its label; may be repeated", REPEATED],
+];
+
+/** The object's id as typed. */
+function readId({ args: [id = ""] }: CommandLine): { readonly id: string } {
+  return { id };
+}
+
+/** The commands, in the order of the help. The type `Command` is derived from what `read` returns. */
+export const COMMANDS = {
+  run: { ...ON_STACK, description: "run the agent until it is stopped", options: [LOG_FORMAT] },
+  sync: {
+    ...ON_STACK_OR_SOURCE,
+    description: "sync once and wait until every object is ready or cannot progress",
+    options: [
+      ...URL_OPTIONS,
+      LOG_FORMAT,
+      ["--one-pass", "run one reconciliation pass and do not wait"],
+      ["--timeout <duration>", "maximum time to wait", "1h"],
+      [
+        "--confirm-prune <commit>",
+        "confirm the deletions of this commit that the prune limit blocks",
+      ],
+      ["--confirm-reset <commit>", "apply this commit even if the cluster records a newer one"],
+    ],
+    read: (line) => ({
+      ...line.sourceOptions,
+      isOnePass: line.has("onePass"),
+      /** The commit whose deletes the user confirms, as a SHA or a prefix of it. */
+      confirmedPrune: line.text("confirmPrune"),
+      /** The tip to apply even if the cluster records a newer commit. It may be abbreviated. */
+      confirmedReset: line.text("confirmReset"),
+      timeoutMs: line.timeoutMs,
+    }),
+  },
+  plan: {
+    ...ON_STACK_OR_SOURCE,
+    description: "show what a sync would do, without writing anything",
+    options: [
+      ...ROOT_OPTIONS,
+      ["--ref <ref>", "plan another branch, tag or commit of the same repository"],
+      [
+        "--path <folder>",
+        "plan a local folder instead of the stack's source; with a URL, the folder in it",
+      ],
+      TOKEN_ENV,
+      FROM,
+      [
+        "--allow-host <host>",
+        "with --from, a host that a secretRef may be sent to; may be repeated",
+        REPEATED,
+      ],
+      ["--show-content", "also print the fields of new objects"],
+    ],
+    read(line) {
+      const [ref, folder] = [line.text("ref"), line.text("path")];
+      return {
+        ...(ref !== undefined && { ref }),
+        ...(folder !== undefined && { folder }),
+        ...line.sourceOptions,
+        ...(line.text("output") === "markdown" && { isMarkdown: true }),
+        ...(line.has("showContent") && { showsContent: true }),
+        ...(line.tool && {
+          /** The tool, Flux or Argo CD, that `source` was written for. */
+          from: line.tool,
+          /** The hosts that may receive credentials from a `secretRef`. */
+          allowedHosts: line.list("allowHost"),
+        }),
+      };
+    },
+  },
+  graph: {
+    ...ON_STACK,
+    description: "show the dependency graph by tier, as text, Mermaid or JSON",
+    read: (line) => ({
+      format:
+        (["json", "mermaid"] as const).find((each) => each === line.text("output")) ??
+        ("text" as const),
+    }),
+  },
+  status: { ...ON_STACK, description: "show the state of each stack" },
+  wait: {
+    ...ON_STACK,
+    description: "wait until a commit or a descendant of it is rolled out",
+    options: [
+      ["--commit <id>", "the full SHA of the commit (required)"],
+      ["--timeout <duration>", "maximum time to wait", "10m"],
+    ],
+    read: (line) => ({
+      commit: String(line.text("commit")).toLowerCase(),
+      timeoutMs: line.timeoutMs,
+    }),
+  },
+  history: {
+    ...ON_STACK,
+    description: "list the rollouts of each stack, and its last good commit",
+    options: [["--limit <count>", "how many to list; more than 20 need the report branch", "20"]],
+    read: (line) => ({ limit: Number(line.text("limit")) }),
+  },
+  drift: {
+    ...ON_STACK,
+    description: "explain each difference between the cluster and Git, without writing anything",
+  },
+  blame: {
+    description:
+      "show which field manager owns each field of an object, since when, and whether it is allowed",
+    argument: [
+      "<id>",
+      "an object ID, such as deploy/web, ConfigMap/shop/settings or Namespace/shop",
+    ],
+    read: readId,
+  },
+  consumers: {
+    description:
+      "show which workloads use a Secret or ConfigMap, and whether they restart when it changes",
+    argument: SECRET_ID,
+    read: readId,
+  },
+  adopt: {
+    description: "copy drift from the cluster into the manifests of a Git working tree",
+    argument: [
+      "[ids...]",
+      "limit to these objects, such as Deployment.apps/shop/web or ConfigMap/shop/settings",
+    ],
+    options: [
+      [
+        "--folder <folder>",
+        "the root of the working tree (default: the local source, or the current folder)",
+      ],
+      ["--include-rights", "also adopt changes to RBAC and admission webhooks"],
+      ["--dry-run", "show the diff without editing files"],
+    ],
+    read: (line) => ({
+      /** Object ids as typed. Empty selects all objects. */
+      ids: line.args,
+      folder: line.text("folder"),
+      isDryRun: line.has("dryRun"),
+      includesRights: line.has("includeRights"),
+    }),
+  },
+  validate: {
+    description: "check the configuration and the manifests; needs no cluster",
+    argument: ["[path]", "a manifest file or folder to check instead of the stacks' sources"],
+    options: [
+      ...ROOT_OPTIONS,
+      FROM,
+      ["--path <folder>", "with --from, the folder that the tool follows"],
+      ["--ref <ref>", "with --from, the branch, tag or commit to read"],
+      TOKEN_ENV,
+      ["--offline", "do not download the charts and repositories of child stacks"],
+      [
+        "--api-versions <list>",
+        "APIs that charts may assume, such as monitoring.coreos.com/v1/ServiceMonitor; comma-separated or repeated",
+        REPEATED,
+      ],
+    ],
+    read(line) {
+      const [path, tool, source] = [line.args[0], line.tool, line.sourceOptions.source];
+      return {
+        path,
+        /** With a path, the configuration file is optional unless the user names it or one of its stacks. */
+        isConfigOptional: path !== undefined && !line.has("config") && !line.has("stack"),
+        /** The APIs that charts see besides Helm's built-in ones. */
+        apiVersions: apiVersionsOf(line),
+        // With `--from`, a Flux or Argo CD repository is checked instead of `path` and a configuration file.
+        ...(tool && source && { repository: { tool, source } }),
+        ...(line.has("offline") && { isOffline: true }),
+      };
+    },
+  },
+  suspend: {
+    description: "suspend a stack: keep watching it, but apply no changes",
+    argument: ["[stack]", "the name of the stack"],
+    options: [
+      ["--all", "suspend every stack"],
+      REASON,
+      [
+        "--until <time>",
+        "resume after a duration such as 2h, or at a time such as 2030-01-31T12:00:00Z",
+      ],
+    ],
+    read: (line) => ({
+      stack: line.args[0],
+      reason: line.text("reason") ?? "",
+      /** An RFC 3339 time or a duration such as `2h`. `undefined` suspends until `resume`. */
+      until: line.text("until"),
+    }),
+  },
+  resume: {
+    description: "resume a suspended stack, or end its rollback",
+    argument: ["[stack]", "the name of the stack"],
+    options: [["--all", "resume every configured stack, but end no rollback"]],
+    read: (line) => ({ stack: line.args[0] }),
+  },
+  rollback: {
+    ...ON_STACK,
+    description: "return a stack to its last good commit, until a commit changes it",
+    argument: ["<stack>", "the name of the stack"],
+    options: [
+      ["--to <commit>", "another commit that the stack has rolled out"],
+      REASON,
+      ["--dry-run", "only show the plan"],
+      ["--timeout <duration>", "maximum time to wait for the rollback", "10m"],
+    ],
+    read: (line) => ({
+      /** A commit or a prefix of one. `undefined` selects the last good commit. */
+      to: line.text("to"),
+      reason: line.text("reason") ?? "",
+      isDryRun: line.has("dryRun"),
+      timeoutMs: line.timeoutMs,
+    }),
+  },
+  hotfix: {
+    description: "let manual edits of one object stay live for a while, and propose them to Git",
+    argument: ["<id>", "an object ID, such as deploy/web or ConfigMap/shop/settings"],
+    options: [
+      ["--for <duration>", "how long from now, up to 7d", "2h"],
+      ["--reason <text>", "the reason, shown in the status and the pull request", ""],
+      ["--end", "end the hot-fix, which reverts its edits"],
+      ["--timeout <duration>", "maximum time to wait for the agent", "1m"],
+    ],
+    read: (line) => ({
+      ...readId(line),
+      /** `undefined` ends the hot-fix. */
+      durationMs: line.has("end") ? undefined : parseDuration(line.text("for") ?? ""),
+      reason: line.text("reason") ?? "",
+      timeoutMs: line.timeoutMs,
+    }),
+  },
+  release: {
+    description: "stop managing an object or a stack, without deleting it",
+    argument: ["<id>", "an object such as Deployment.apps/shop/web, or the name of a stack"],
+    options: [
+      ["--dry-run", "only show what would be released"],
+      ["--timeout <duration>", "maximum time to wait for a running agent", "1m"],
+    ],
+    read: (line) => ({
+      target: line.args[0] ?? "",
+      isDryRun: line.has("dryRun"),
+      timeoutMs: line.timeoutMs,
+    }),
+  },
+  disown: {
+    description: "remove the owner references that Wave added to a Secret or ConfigMap",
+    argument: SECRET_ID,
+    options: [["--dry-run", "only show which owner references would be removed"]],
+    read: (line) => ({ ...readId(line), isDryRun: line.has("dryRun") }),
+  },
+  cluster: { description: "run only the embedded cluster, for kubectl, until it is stopped" },
+  demo: {
+    description: "demonstrate an upgrade, drift and a fight over a field on an embedded cluster",
+    options: [["--fast", "skip the pauses for reading"]],
+    read: (line) => ({ isFast: line.has("fast") }),
+  },
+  init: {
+    description: "write a configuration file for a repository, or from Flux or Argo CD",
+    argument: ["[url]", "a Git URL or a local repository"],
+    options: [
+      ...ROOT_OPTIONS,
+      ...URL_OPTIONS,
+      ["--ssh-key <file>", "the private key for an SSH URL"],
+      ["--known-hosts <file>", "the trusted host keys for an SSH URL"],
+      [
+        "--children <pattern>",
+        'a child stack for each matching folder, such as "/apps/*"; may be repeated',
+        REPEATED,
+      ],
+      [
+        "--from <tool>",
+        "flux or argocd: run that tool's repository; without a URL, import its objects from the cluster",
+      ],
+      ["-f, --filename <file>", "read those objects from a file instead of the cluster"],
+      ["--dry-run", "print the configuration instead of writing it"],
+    ],
+    read: (line) => ({
+      ...line.sourceOptions,
+      /**
+       * The tool, Flux or Argo CD, that `source` was written for. Without `source`, the tool's
+       * objects (such as Kustomizations) are imported from the cluster or from `filename`.
+       */
+      from: line.tool,
+      filename: line.text("filename"),
+      /** The patterns for `children.folders`. */
+      childFolders: line.list("children"),
+      isDryRun: line.has("dryRun"),
+    }),
+  },
+  check: {
+    ...ON_STACK,
+    description: "test the cluster, Git, the forge token, rendering and permissions",
+    options: [
+      ["--as <user>", "test this user (default: the installed agent, or else you)"],
+      ["--self", "test your own permissions, even if the agent is installed"],
+      EXTRA_REFS,
+    ],
+    read: (line) => ({ user: line.text("as"), isSelf: line.has("self"), refs: line.list("ref") }),
+  },
+  install: {
+    description: "print the manifests and roles that run the agent in the cluster",
+    options: [
+      ["--image <image>", "the agent's container image"],
+      ["--rbac <roles>", "derived: what the manifests need; cluster: everything, once", "derived"],
+      EXTRA_REFS,
+    ],
+    read: (line) => ({
+      image: line.text("image"),
+      format: String(line.text("output")),
+      rbac: line.text("rbac") === "cluster" ? ("cluster" as const) : ("derived" as const),
+      refs: line.list("ref"),
+    }),
+  },
+} satisfies Record<string, CommandDefinition>;
+
+/** The value of `--api-versions`. `apps/v1/Deployment` also adds `apps/v1`, because a cluster reports both. */
+function apiVersionsOf(line: CommandLine): readonly string[] {
+  const names = line.list("apiVersions").flatMap((list) => list.match(/[^\s,]+/g) ?? []);
+  return [...new Set(names.flatMap((name) => [name.replace(/\/[A-Z]\w*$/, ""), name]))];
+}

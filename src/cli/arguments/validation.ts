@@ -1,0 +1,220 @@
+import { parseDuration } from "../../core/config/values/duration.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
+import { ON_CALL_COMMANDS } from "./command.ts";
+import type { CommandLine } from "./command-line.ts";
+
+/** Finds invalid values, and options and arguments that conflict, are missing or would be ignored. */
+export function findProblems(line: CommandLine, stack: string | undefined): readonly Problem[] {
+  const namesTwoStacks = stack !== undefined && stack !== (line.text("stack") ?? stack);
+  return [
+    ...findEmptyOptions(line),
+    ...validateOutput(line),
+    ...line.check("logFormat", {
+      noun: "log format",
+      test: (value) => value === "text" || value === "json",
+      expected: "text or json",
+    }),
+    ...validateRbac(line),
+    ...line.check("timeout", {
+      noun: "duration",
+      test: () => line.timeoutMs > 0,
+      expected: "a positive duration of up to 24 days, such as 30s, 10m or 1h30m",
+    }),
+    ...line.check("limit", {
+      noun: "count",
+      test: (value) => /^(?:[1-9]\d{0,4}|100000)$/.test(value),
+      expected: "a whole number from 1 to 100000",
+    }),
+    ...validateConfirmation(line, "confirmPrune", "whose deletions to confirm"),
+    ...validateConfirmation(line, "confirmReset", "to apply"),
+    ...(line.name === "wait" ? validateCommit(line) : []),
+    ...(namesTwoStacks ? line.exclude(["stack"], `the stack ${stack}`) : findConflicts(line)),
+    ...validateAgent(line),
+    ...line.check("until", {
+      noun: "duration or time",
+      test: (value) => (parseDuration(value) ?? 0) > 0 || isTimestamp(value),
+      expected:
+        "a positive duration such as 2h or 7d (days), or a time such as 2030-01-31T12:00:00Z",
+    }),
+    ...validateHotfix(line),
+  ];
+}
+
+function findEmptyOptions(line: CommandLine): readonly Problem[] {
+  const keys = "config stack namespace context kubeconfig image as to sshKey knownHosts".split(" ");
+  const emptyKeys = [
+    ...keys.filter((key) => line.text(key) === ""),
+    ...(line.list("ref").includes("") ? ["ref"] : []),
+  ];
+  return line.reject(emptyKeys, "is empty", "a value after it");
+}
+
+const OUTPUT_FORMATS_BY_COMMAND: ReadonlyMap<string, readonly string[]> = new Map([
+  ["plan", ["text", "json", "markdown"]],
+  ["graph", ["text", "mermaid", "json"]],
+  ["install", ["text", "yaml", "json", "helm-values"]],
+]);
+
+function validateOutput(line: CommandLine): readonly Problem[] {
+  const formats = OUTPUT_FORMATS_BY_COMMAND.get(line.name) ?? ["text", "json"];
+  const output = line.text("output") ?? "";
+  if (formats.includes(output)) return [];
+  const what = `invalid output format ${JSON.stringify(output)} for ${line.name}`;
+  return [{ where: "--output", what, expected: `one of ${formats.join(", ")}` }];
+}
+
+function validateRbac(line: CommandLine): readonly Problem[] {
+  if (line.text("rbac") === "cluster") {
+    return line.exclude(["ref"], "--rbac cluster, which covers every commit");
+  }
+  const expected = "derived or cluster";
+  return line.check("rbac", { noun: "value", test: (value) => value === "derived", expected });
+}
+
+function validateConfirmation(line: CommandLine, key: string, purpose: string): readonly Problem[] {
+  return line.check(key, {
+    noun: "commit SHA",
+    test: (value) => /^[0-9a-f]{7,40}$/.test(value),
+    expected: `the SHA of the commit ${purpose} (7 to 40 hex digits), as shown by lockstep status`,
+  });
+}
+
+/** Requires a full SHA for `--commit`, because a Git server cannot look up an abbreviated one. */
+function validateCommit(line: CommandLine): readonly Problem[] {
+  const expected = "40 hex digits, as printed by git rev-parse HEAD";
+  if (!line.has("commit")) return [{ where: "--commit", what: "is missing", expected }];
+  return line.check("commit", {
+    noun: "commit SHA",
+    test: (value) => /^[0-9a-f]{40}$/i.test(value),
+    expected,
+  });
+}
+
+function isTimestamp(text: string): boolean {
+  return /^\d{4}-\d\d-\d\dT/.test(text) && !Number.isNaN(Date.parse(text));
+}
+
+/** Validates `--agent`, which selects an installed agent whose configuration replaces the local file. */
+function validateAgent(line: CommandLine): readonly Problem[] {
+  if (!ON_CALL_COMMANDS.includes(line.name)) {
+    const expected = `one of the commands ${ON_CALL_COMMANDS.join(", ")}`;
+    return line.reject(["agent"], `does not apply to ${line.name}`, expected);
+  }
+  if (line.has("config")) return line.excludeWith("config", ["agent"]);
+  return line.check("agent", {
+    noun: "value",
+    test: (value) => /^[a-z0-9][a-z0-9-]*(?:\/[a-z0-9][a-z0-9.-]*)?$/.test(value),
+    expected: "<namespace> or <namespace>/<name>",
+  });
+}
+
+const HOTFIX_MS_MAX = 7 * 86_400_000;
+
+function validateHotfix(line: CommandLine): readonly Problem[] {
+  if (line.has("end")) return line.excludeWith("end", ["for", "reason"]);
+  const durationMs = parseDuration(line.text("for") ?? "") ?? 0;
+  return line.check("for", {
+    noun: "duration",
+    test: () => durationMs > 0 && durationMs <= HOTFIX_MS_MAX,
+    expected: "a positive duration of up to 7d, such as 30m or 2h",
+  });
+}
+
+function findConflicts(line: CommandLine): readonly Problem[] {
+  switch (line.name) {
+    case "plan":
+      return [...findFromOptionProblems(line, ["allowHost"]), ...findSourceConflicts(line)];
+    case "sync":
+      return findSourceConflicts(line);
+    case "suspend":
+    case "resume":
+      return findStackOrAllConflicts(line);
+    case "validate":
+      return findFromOptionProblems(line, ["path", "ref", "tokenEnv"]);
+    case "init":
+      return findInitConflicts(line);
+    case "install":
+      return line.exclude(
+        ["stack", "namespace"],
+        "install, which uses every stack and agent.namespace",
+      );
+    case "check":
+      return line.has("self") ? line.exclude(["as"], "--self") : [];
+    case "demo":
+    case "cluster":
+      return line.exclude(["context", "kubeconfig", "namespace"], "the embedded cluster");
+    default:
+      return [];
+  }
+}
+
+/** `suspend` and `resume` need either a stack or `--all`. */
+function findStackOrAllConflicts(line: CommandLine): readonly Problem[] {
+  const [stack] = line.args;
+  if (stack !== undefined) return line.exclude(["all"], `the stack ${stack}`);
+  if (line.has("all")) return line.exclude(["stack"], "--all");
+  const what = `${line.name} is missing the argument <stack>`;
+  return [{ where: "arguments", what, expected: `${line.name} <stack>` }];
+}
+
+function findSourceConflicts(line: CommandLine): readonly Problem[] {
+  const { source, mayBeStack } = line.sourceOptions;
+  if (source !== undefined && mayBeStack !== true) {
+    return line.exclude(line.has("config") ? ["config"] : ["confirmPrune"], "a URL or folder");
+  }
+  const urlOnlyKeys = line.name === "sync" ? ["ref", "path", "tokenEnv"] : ["tokenEnv"];
+  const problems = line.exclude(urlOnlyKeys, "a configured stack");
+  return problems.length > 0 ? problems : line.excludeWith("path", ["ref"]);
+}
+
+/** The options that stand in for what Flux or Argo CD knows outside Git. */
+const ROOT_OPTIONS = ["values", "clusterLabel", "clusterName", "clusterServer"];
+const EXPECTED_FROM_OPTION = "--from flux or --from argocd";
+
+/**
+ * Validates `--from`, which names Flux or Argo CD as the tool that a repository was written for.
+ * @param optionsNeedingFrom The options that have no meaning without `--from`.
+ */
+function findFromOptionProblems(
+  line: CommandLine,
+  optionsNeedingFrom: readonly string[],
+): readonly Problem[] {
+  if (!line.has("from")) {
+    return line.reject(
+      [...optionsNeedingFrom, ...ROOT_OPTIONS],
+      "needs --from",
+      EXPECTED_FROM_OPTION,
+    );
+  }
+  const expected = `${line.name} <url or folder> --path <folder> --from <tool>`;
+  return [
+    ...(line.tool ? [] : line.reject(["from"], describeUnknownTool(line), EXPECTED_FROM_OPTION)),
+    ...line
+      .list("clusterLabel")
+      .filter((each) => !/^[^=]+=/.test(each))
+      .map(() => ({ where: "--cluster-label", what: "is not a label", expected: "key=value" })),
+    ...(line.args.length > 0 ? [] : line.reject(["from"], "needs a repository", expected)),
+    ...(line.name === "validate" ? line.exclude(["config"], "--from") : []),
+  ];
+}
+
+function describeUnknownTool(line: CommandLine): string {
+  return `unknown tool ${JSON.stringify(line.text("from"))}`;
+}
+
+function findInitConflicts(line: CommandLine): readonly Problem[] {
+  if (line.args.length > 0) {
+    return [
+      ...line.exclude(["filename"], "a URL"),
+      ...line.exclude(line.has("from") ? ["children"] : [], "--from"),
+      ...findFromOptionProblems(line, []),
+    ];
+  }
+  if (line.tool !== undefined) {
+    const keys = ["ref", "path", "tokenEnv", "sshKey", "knownHosts", "stack", "children"];
+    return line.exclude([...keys, ...ROOT_OPTIONS], "--from");
+  }
+  const what = line.has("from") ? describeUnknownTool(line) : "init has no source";
+  const expected = "init <url>, init --from flux or init --from argocd";
+  return [{ where: "arguments", what, expected }];
+}
