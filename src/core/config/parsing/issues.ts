@@ -5,6 +5,7 @@ import { cutAt } from "../../model/base/text.ts";
 import { isJsonObject, type PathSegment, textAt } from "../../model/object/json.ts";
 import { decodeIssueData } from "../schema/fields.ts";
 import type { LocatedYaml } from "./locations.ts";
+import { type Conflict } from "./raw-value.ts";
 
 const SECRET_KEY =
   /^(?:.*(?:token|passwor[dt]|passwd|passphrase|secret|credentials?|private[-_]?key|api[-_]?key))$/i;
@@ -109,30 +110,6 @@ function describeExpectedValue(issue: z.core.$ZodIssue): string {
     );
   }
   return issue.code === "invalid_value" ? issue.values.map(String).join(", ") : "another value";
-}
-
-/** An error that the schema does not catch, such as two keys that contradict each other. */
-export interface Conflict {
-  /** The error points to the line and column of this key's value. */
-  readonly path: readonly PathSegment[];
-  /** If set, the message begins with this key's name, followed by `what`. */
-  readonly subject?: readonly PathSegment[];
-  readonly what: string;
-  readonly expected: string;
-}
-
-/** A conflict with `path` as both its location and the subject of its message. */
-export function conflictAt(path: readonly PathSegment[], what: string, expected: string): Conflict {
-  return { path, subject: path, what, expected };
-}
-
-/** The conflict of a section that sets both a file and an environment variable for its secret. */
-export function fileAndEnvConflict(
-  path: readonly PathSegment[],
-  name: "token" | "secret",
-): Conflict {
-  const what = `sets both ${name}File and ${name}Env`;
-  return { ...conflictAt(path, what, "only one of them"), path: [...path, `${name}Env`] };
 }
 
 /** Converts a conflict into a validation error with its location in the file. */

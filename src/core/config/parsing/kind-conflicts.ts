@@ -1,14 +1,5 @@
-import { type Json, listAt, type PathSegment, textAt, valueAt } from "../../model/object/json.ts";
 import { workloadFamilyOfKind } from "../../model/object/kind-family.ts";
-import { type Conflict, conflictAt } from "./issues.ts";
-
-/** An entry of a list of per-kind settings. `conflicts` covers only its `kind` key. */
-interface KindEntry {
-  readonly entry: Json;
-  readonly kind: string;
-  readonly path: readonly PathSegment[];
-  readonly conflicts: readonly Conflict[];
-}
+import { type Conflicts, type RawValue } from "./raw-value.ts";
 
 /** The core kinds that are accepted without an API group. */
 const CORE_KINDS: ReadonlySet<string> = new Set([
@@ -29,73 +20,37 @@ const CORE_KINDS: ReadonlySet<string> = new Set([
   "ServiceAccount",
 ]);
 
-/** Returns the entries that have a kind, with a conflict if it is repeated or lacks its group. */
-export function checkKindEntries(
-  stack: Json,
-  index: number,
-  list: "health" | "modes" | "secrets.templates",
-): readonly KindEntry[] {
-  const steps = list.split(".");
-  const entries = listAt(stack, ...steps);
-  const kinds = entries.map((entry) => textAt(entry, "kind"));
-  return entries.flatMap((entry, position) => {
-    const kind = kinds[position];
-    if (kind === undefined) return [];
-    const path = ["stacks", index, ...steps, position];
-    const firstIndex = kinds.indexOf(kind);
-    const what = `is already used by ${list}[${firstIndex}]`;
-    const duplicate =
-      firstIndex < position ? [conflictAt([...path, "kind"], what, "one entry for each kind")] : [];
-    return [{ entry, kind, path, conflicts: [...duplicate, ...findMissingGroup(kind, path)] }];
-  });
-}
-
-function findMissingGroup(kind: string, path: readonly PathSegment[]): readonly Conflict[] {
-  if (!/^[A-Z]\w*$/.test(kind) || CORE_KINDS.has(kind)) return [];
-  return [
-    conflictAt(
-      [...path, "kind"],
-      "has no API group and is not a core kind",
-      "Kind.group, such as Deployment.apps",
-    ),
-  ];
-}
-
-/** Finds `health` entries that pass the schema but are duplicated, empty or ineffective. */
-export function findHealthConflicts(stack: Json, index: number): readonly Conflict[] {
-  return checkKindEntries(stack, index, "health").flatMap(({ kind, path, entry, conflicts }) => [
-    ...conflicts,
-    ...findHealthEntryConflicts(entry, kind, path),
-  ]);
-}
-
-function findHealthEntryConflicts(
-  entry: Json,
-  kind: string,
-  path: readonly PathSegment[],
-): readonly Conflict[] {
-  const hasCheck = [
-    "ready",
-    "cel",
-    "progressing",
-    "failed",
-    "observedGeneration",
-    "workloads",
-    "version",
-  ].some((key) => valueAt(entry, key) !== undefined);
-  if (!hasCheck) return [conflictAt(path, "defines no health check", "ready, failed or version")];
-  const hasVersion = valueAt(entry, "version") !== undefined;
-  if (hasVersion && kind.includes("*")) {
-    const what = "cannot be used with a kind pattern";
-    return [conflictAt([...path, "version"], what, "one entry for each kind")];
+/** Checks the lists of per-kind settings. A kind may not be repeated or lack its group. */
+export function* findKindConflicts(stack: RawValue): Conflicts {
+  for (const list of ["health", "modes", "secrets.templates"]) {
+    const entries = stack.at(...list.split(".")).items;
+    const kinds = entries.map((entry) => entry.text("kind"));
+    for (const [position, entry] of entries.entries()) {
+      const kind = kinds[position];
+      if (kind === undefined) continue;
+      if (kinds.indexOf(kind) < position) {
+        const what = `is already used by ${list}[${kinds.indexOf(kind)}]`;
+        yield entry.at("kind").conflict(what, "one entry for each kind");
+      }
+      if (/^[A-Z]\w*$/.test(kind) && !CORE_KINDS.has(kind)) {
+        const what = "has no API group and is not a core kind";
+        yield entry.at("kind").conflict(what, "Kind.group, such as Deployment.apps");
+      }
+      if (list === "health") yield* findHealthConflicts(entry, kind);
+    }
   }
-  const hasNoEffect = hasVersion && workloadFamilyOfKind(kind) !== undefined;
-  if (!hasNoEffect) return [];
-  return [
-    conflictAt(
-      [...path, "version"],
-      "has no effect: the version of this kind comes from its pod template",
-      "the key to be removed",
-    ),
-  ];
+}
+
+/** Rejects a `health` entry that passes the schema but is empty or ineffective. */
+function* findHealthConflicts(entry: RawValue, kind: string): Conflicts {
+  const checks = ["ready", "cel", "progressing", "failed", "observedGeneration", "workloads"];
+  if (!entry.has(...checks, "version")) {
+    yield entry.conflict("defines no health check", "ready, failed or version");
+  } else if (kind.includes("*")) {
+    const what = "cannot be used with a kind pattern";
+    yield* entry.reject(["version"], what, "one entry for each kind");
+  } else if (workloadFamilyOfKind(kind) !== undefined) {
+    const what = "has no effect: the version of this kind comes from its pod template";
+    yield* entry.reject(["version"], what, "the key to be removed");
+  }
 }

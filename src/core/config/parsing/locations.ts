@@ -2,7 +2,6 @@ import {
   type Document,
   isAlias,
   isMap,
-  isNode,
   isScalar,
   isSeq,
   Lexer,
@@ -11,8 +10,8 @@ import {
   Parser,
   parseDocument,
   visit,
-  type YAMLError,
 } from "yaml";
+import { offsetOf, type YamlIssue } from "../../manifests/yaml/document.ts";
 import { findPastedLines } from "../../manifests/yaml/pasted-text.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
 import {
@@ -39,27 +38,28 @@ interface Offsets {
   readonly value: number;
 }
 
-interface WalkState {
-  readonly locate: (offset: number) => string;
-  readonly offsetsByPath: Map<string, Offsets>;
-  readonly problems: Problem[];
-}
+const INVALID_SYNTAX: YamlIssue = {
+  what: "invalid YAML syntax",
+  expected:
+    "consistent indentation, closed quotes and brackets, and quotes around values with special characters",
+};
+const DUPLICATE_KEY: YamlIssue = { what: "duplicate key", expected: "unique keys" };
 
-const SYNTAX_ERRORS: ReadonlyMap<string, { readonly what: string; readonly expected: string }> =
-  new Map([
-    ["TAB_AS_INDENT", { what: "the line is indented with a tab", expected: "spaces" }],
-    [
-      "MULTIPLE_DOCS",
-      { what: "a second document begins here", expected: "one document in the file" },
-    ],
-    [
-      "TAG_RESOLVE_FAILED",
-      {
-        what: "the value has a YAML tag",
-        expected: "a plain value, in quotes if it begins with !",
-      },
-    ],
-  ]);
+/** By the code of a YAML syntax error. The library's own messages are not used, because they quote the text. */
+const SYNTAX_ERRORS: ReadonlyMap<string, YamlIssue> = new Map([
+  ["TAB_AS_INDENT", { what: "the line is indented with a tab", expected: "spaces" }],
+  [
+    "MULTIPLE_DOCS",
+    { what: "a second document begins here", expected: "one document in the file" },
+  ],
+  [
+    "TAG_RESOLVE_FAILED",
+    {
+      what: "the value has a YAML tag",
+      expected: "a plain value, in quotes if it begins with !",
+    },
+  ],
+]);
 
 const SIZE_MAX = 1024 * 1024;
 const DEPTH_MAX = 64;
@@ -87,153 +87,109 @@ export function parseLocatedYaml(rawText: string, file: string): Parsed<LocatedY
     schema: "core",
     uniqueKeys: false,
   });
-  const walk: WalkState = {
-    locate: (offset) => {
-      const { line, col } = lines.linePos(offset);
-      return `${file}:${Math.max(1, line)}:${Math.max(1, col)}`;
-    },
-    offsetsByPath: new Map(),
-    problems: [],
-  };
-  const syntaxErrors = [...document.errors, ...document.warnings];
-  const pasteErrors = findPastedLines(text, document).map(({ offset, what, expected }) => ({
-    where: walk.locate(offset),
-    what,
-    expected,
-  }));
-  if (pasteErrors.length > 0) return { ok: false, problems: pasteErrors };
-  const json = readNode(document.contents, { path: [], keyOffset: 0 }, walk);
-  const problems = [
-    ...walk.problems,
-    ...syntaxErrors.map((error) => describeSyntaxError(error, walk)),
-    ...findDuplicateKeys(document, walk),
-  ];
+  const reader = new YamlReader(file, lines);
+  for (const each of findPastedLines(text, document)) reader.report(each.offset, each);
+  if (reader.problems.length > 0) return { ok: false, problems: reader.problems };
+
+  const json = reader.read(document.contents, [], 0);
+  for (const { code, pos } of [...document.errors, ...document.warnings]) {
+    reader.report(pos[0], SYNTAX_ERRORS.get(code) ?? INVALID_SYNTAX);
+  }
+  reader.reportDuplicateKeys(document);
+  const { problems } = reader;
   if (problems.length > 0) {
     return { ok: false, problems: firstPerLine(problems.toSorted(compareLocations)) };
   }
   if (!isJsonObject(json)) return rejectFile("the file contains no keys", "a YAML mapping");
-  return { ok: true, value: toLocatedYaml(json, walk) };
-}
-
-/** Finds duplicate keys. The `yaml` package's own check is off, because it takes quadratic time. */
-function findDuplicateKeys(document: Document, { locate }: WalkState): readonly Problem[] {
-  const problems: Problem[] = [];
-  visit(document, {
-    Map(_, { items }) {
-      const names = new Set<unknown>();
-      for (const { key } of items) {
-        if (!isScalar(key)) continue;
-        if (names.has(key.value)) {
-          problems.push({
-            where: locate(offsetOf(key) ?? 0),
-            what: "duplicate key",
-            expected: "unique keys",
-          });
-        }
-        names.add(key.value);
-      }
-    },
-  });
-  return problems;
-}
-
-function toLocatedYaml(json: Json, walk: WalkState): LocatedYaml {
-  function offsetsOf(path: readonly PathSegment[]): Offsets {
-    for (let length = path.length; length > 0; length -= 1) {
-      const offsets = walk.offsetsByPath.get(pathKey(path.slice(0, length)));
-      if (offsets !== undefined) return offsets;
-    }
-    return { key: 0, value: 0 };
-  }
-  return {
+  const value: LocatedYaml = {
     json,
-    has: (path) => walk.offsetsByPath.has(pathKey(path)),
-    keyLocation: (path) => walk.locate(offsetsOf(path).key),
-    valueLocation: (path) => walk.locate(offsetsOf(path).value),
+    has: (path) => reader.has(path),
+    keyLocation: (path) => reader.locate(path, "key"),
+    valueLocation: (path) => reader.locate(path, "value"),
   };
+  return { ok: true, value };
 }
 
-interface Position {
-  readonly path: readonly PathSegment[];
-  /** Offset of the key, or of the list item. */
-  readonly keyOffset: number;
-}
+/** Converts YAML nodes to JSON, and collects their offsets and errors. */
+class YamlReader {
+  readonly problems: Problem[] = [];
+  readonly #offsetsByPath = new Map<string, Offsets>();
+  readonly #locationOf: (offset: number) => string;
 
-function readNode(node: unknown, position: Position, walk: WalkState): Json {
-  walk.offsetsByPath.set(pathKey(position.path), {
-    key: position.keyOffset,
-    value: offsetOf(node) ?? position.keyOffset,
-  });
-  if (isHelmValuesPath(position.path)) return readHelmValuesNode(node, position, walk);
-  if (isMap(node)) {
-    return Object.fromEntries(node.items.map((pair) => readPair(pair, position, walk)));
+  constructor(file: string, lines: LineCounter) {
+    this.#locationOf = (offset) => {
+      const { line, col } = lines.linePos(offset);
+      return `${file}:${Math.max(1, line)}:${Math.max(1, col)}`;
+    };
   }
-  if (isSeq(node)) {
-    return node.items.map((item, index) =>
-      readNode(
-        item,
-        { path: [...position.path, index], keyOffset: offsetOf(item) ?? position.keyOffset },
-        walk,
-      ),
-    );
+
+  has(path: readonly PathSegment[]): boolean {
+    return this.#offsetsByPath.has(JSON.stringify(path));
   }
-  if (isAlias(node)) {
-    return reportError(
-      offsetOf(node) ?? position.keyOffset,
-      "the value begins with *, which YAML reads as an alias",
-      "quotes around it, or the value written out",
-      walk,
-    );
+
+  locate(path: readonly PathSegment[], part: keyof Offsets): string {
+    const offset = path.length === 0 ? 0 : this.#offsetsByPath.get(JSON.stringify(path))?.[part];
+    return offset === undefined ? this.locate(path.slice(0, -1), part) : this.#locationOf(offset);
   }
-  return isScalar(node) ? readScalar(node.value, offsetOf(node) ?? position.keyOffset, walk) : null;
-}
 
-function readHelmValuesNode(node: unknown, position: Position, walk: WalkState): Json {
-  const { value, problems } = readHelmValues(node);
-  for (const { offset, what, expected } of problems) reportError(offset, what, expected, walk);
-  // Aliases can make the value deeper than the text.
-  if (!isDeeperThan(DEPTH_MAX, value)) return value;
-  const expected = `at most ${DEPTH_MAX} levels`;
-  return reportError(position.keyOffset, "the values are nested too deeply", expected, walk);
-}
-
-function readScalar(value: unknown, offset: number, walk: WalkState): Json {
-  if (value === null || typeof value === "string" || typeof value === "boolean") return value;
-  if (typeof value === "number" && Number.isFinite(value)) return value;
-  return reportError(
-    offset,
-    "the value has an unsupported type",
-    "a string, a number, true or false",
-    walk,
-  );
-}
-
-function readPair(pair: Pair, position: Position, walk: WalkState): readonly [string, Json] {
-  const offset = offsetOf(pair.key) ?? position.keyOffset;
-  const name = isScalar(pair.key) ? pair.key.value : undefined;
-  if (typeof name !== "string") {
-    reportError(offset, "the key is not a string", "a string, quoted if necessary", walk);
-    return ["", null];
+  report(offset: number, { what, expected }: YamlIssue): null {
+    this.problems.push({ where: this.#locationOf(offset), what, expected });
+    return null;
   }
-  return [name, readNode(pair.value, { path: [...position.path, name], keyOffset: offset }, walk)];
-}
 
-function reportError(offset: number, what: string, expected: string, walk: WalkState): null {
-  walk.problems.push({ where: walk.locate(offset), what, expected });
-  return null;
-}
+  /** @param keyOffset The offset of the key, or of the list item. */
+  read(node: unknown, path: readonly PathSegment[], keyOffset: number): Json {
+    const offset = offsetOf(node) ?? keyOffset;
+    this.#offsetsByPath.set(JSON.stringify(path), { key: keyOffset, value: offset });
+    if (isHelmValuesPath(path)) return this.#readHelmValues(node, keyOffset);
+    if (isMap(node)) {
+      return Object.fromEntries(node.items.map((pair) => this.#readPair(pair, path, keyOffset)));
+    }
+    if (isSeq(node)) {
+      return node.items.map((item, index) =>
+        this.read(item, [...path, index], offsetOf(item) ?? keyOffset),
+      );
+    }
+    if (isAlias(node)) {
+      const what = "the value begins with *, which YAML reads as an alias";
+      return this.report(offset, { what, expected: "quotes around it, or the value written out" });
+    }
+    const value = isScalar(node) ? node.value : null;
+    if (value === null || typeof value === "string" || typeof value === "boolean") return value;
+    if (typeof value === "number" && Number.isFinite(value)) return value;
+    const what = "the value has an unsupported type";
+    return this.report(offset, { what, expected: "a string, a number, true or false" });
+  }
 
-/**
- * Describes a YAML syntax error. The library's own messages are not used, because they quote the
- * text.
- */
-function describeSyntaxError(error: YAMLError, walk: WalkState): Problem {
-  const message = SYNTAX_ERRORS.get(error.code) ?? {
-    what: "invalid YAML syntax",
-    expected:
-      "consistent indentation, closed quotes and brackets, and quotes around values with special characters",
-  };
-  return { where: walk.locate(error.pos[0]), ...message };
+  #readHelmValues(node: unknown, keyOffset: number): Json {
+    const { value, problems } = readHelmValues(node);
+    for (const each of problems) this.report(each.offset, each);
+    // Aliases can make the value deeper than the text.
+    if (!isDeeperThan(DEPTH_MAX, value)) return value;
+    const expected = `at most ${DEPTH_MAX} levels`;
+    return this.report(keyOffset, { what: "the values are nested too deeply", expected });
+  }
+
+  #readPair(pair: Pair, path: readonly PathSegment[], parentOffset: number): [string, Json] {
+    const offset = offsetOf(pair.key) ?? parentOffset;
+    const name = isScalar(pair.key) ? pair.key.value : undefined;
+    if (typeof name === "string") return [name, this.read(pair.value, [...path, name], offset)];
+    const expected = "a string, quoted if necessary";
+    return ["", this.report(offset, { what: "the key is not a string", expected })];
+  }
+
+  /** The `yaml` package's own check is off, because it takes quadratic time. */
+  reportDuplicateKeys(document: Document): void {
+    visit(document, {
+      Map: (_, { items }) => {
+        const names = new Set<unknown>();
+        for (const key of items.map((pair) => pair.key).filter(isScalar)) {
+          if (names.has(key.value)) this.report(offsetOf(key) ?? 0, DUPLICATE_KEY);
+          names.add(key.value);
+        }
+      },
+    });
+  }
 }
 
 /** Keeps the first error of each line, because one typo often causes several. */
@@ -244,14 +200,6 @@ function firstPerLine(problems: readonly Problem[]): readonly Problem[] {
     if (!firstByLine.has(line)) firstByLine.set(line, problem);
   }
   return [...firstByLine.values()];
-}
-
-function offsetOf(node: unknown): number | undefined {
-  return isNode(node) ? node.range?.[0] : undefined;
-}
-
-function pathKey(path: readonly PathSegment[]): string {
-  return JSON.stringify(path);
 }
 
 /** Compares two errors of one file by line and column. */

@@ -1,9 +1,7 @@
 import { withoutTrailing } from "../../model/base/text.ts";
-import { type Json, textAt } from "../../model/object/json.ts";
 import { parseVersionRange } from "../../model/versions/range.ts";
 import { isRemoteUrl, isSshUrl, parseSshAddress } from "../git/address.ts";
 import { type Checked, invalid } from "./checked.ts";
-import { DEFAULTS } from "./defaults.ts";
 import { isLoopback } from "./network.ts";
 
 /**
@@ -187,44 +185,6 @@ export function repositoryKey(url: string): string | undefined {
 /** Like `repositoryKey`, but also for a folder. */
 export function repositoryOrFolderKey(url: string): string {
   return repositoryKey(url) ?? withoutTrailing(url, "/").replace(/\.git$/, "");
-}
-
-/** The source, report and pull request branches of one stack, with defaults filled in. */
-export interface StackBranches {
-  /** The position in `stacks`. */
-  readonly index: number;
-  /** The normalised repository URL, for comparing repositories. */
-  readonly repository: string;
-  readonly sourceBranch: string;
-  readonly reportBranch: string;
-  readonly pullRequestBranch: string;
-}
-
-/** Reads a stack's branches from the raw configuration. */
-export function findStackBranches(config: Json, stack: Json, index: number): StackBranches {
-  const names = {
-    cluster: textAt(config, "cluster", "name") ?? "",
-    stack: textAt(stack, "name") ?? "",
-  };
-  const url = textAt(stack, "source", "url") ?? "";
-  return {
-    index,
-    repository: repositoryOrFolderKey(url),
-    sourceBranch: textAt(stack, "source", "branch") ?? DEFAULTS.sourceBranch,
-    reportBranch: expandBranchPattern(
-      textAt(stack, "reports", "branch") ?? DEFAULTS.reportBranch,
-      names,
-    ),
-    pullRequestBranch: adoptBranchOf(names),
-  };
-}
-
-/**
- * Whether two branches cannot coexist. Git cannot have both `a` and `a/b`, because a ref is stored
- * as a file.
- */
-export function refsCollide(a: string, b: string): boolean {
-  return a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 }
 
 export function checkTag(text: string): Checked<string> {
