@@ -108,7 +108,8 @@ function compare(operator: Comparator, left: Json | undefined, right: Json | und
   if (operator === "==") return truthOf(left === right);
   if (operator === "!=") return truthOf(left !== right);
   if (typeof left !== "number" || typeof right !== "number") return "unknown";
-  return truthOf(isInOrder(operator, left, right));
+  const orders = { "<": left < right, "<=": left <= right, ">": left > right, ">=": left >= right };
+  return truthOf(orders[operator]);
 }
 
 function contains(container: Json | undefined, part: Json | undefined): Truth {
@@ -116,19 +117,6 @@ function contains(container: Json | undefined, part: Json | undefined): Truth {
   return typeof container === "string" || isJsonList(container)
     ? truthOf(container.includes(part))
     : "unknown";
-}
-
-function isInOrder(operator: "<" | "<=" | ">" | ">=", left: number, right: number): boolean {
-  switch (operator) {
-    case "<":
-      return left < right;
-    case "<=":
-      return left <= right;
-    case ">":
-      return left > right;
-    case ">=":
-      return left >= right;
-  }
 }
 
 /**

@@ -6,16 +6,7 @@ import {
   type Operand,
   pathFromKeys,
 } from "./expression.ts";
-import {
-  acceptSymbol,
-  advance,
-  type Cursor,
-  fail,
-  isSymbol,
-  openCursor,
-  peek,
-  tokenize,
-} from "./tokens.ts";
+import { ExpressionError, type Token, tokenize } from "./tokens.ts";
 
 /**
  * A parse result. `what` is an error message that follows the name of the configuration key: `is
@@ -29,12 +20,6 @@ type ParsedText<Value> =
 const LENGTH_MAX = 1000;
 const DEPTH_MAX = 16;
 
-/** Returned after a syntax error, and never evaluated. */
-const PLACEHOLDER_EXPRESSION: Expression = {
-  kind: "value",
-  operand: { kind: "literal", value: false },
-};
-
 /**
  * Parses a health expression such as `status.phase == "Ready" && status.replicas >= spec.replicas`.
  *
@@ -43,206 +28,193 @@ const PLACEHOLDER_EXPRESSION: Expression = {
  * `FUNCTIONS`. `!` negates a whole comparison. Expressions are never run as code.
  */
 export function parseExpression(text: string): ParsedText<Expression> {
-  return parseText(text, (cursor) => readOr(cursor, 0));
+  return parseText(text, (parser) => parser.readOr(0));
 }
 
 /** Parses a path on its own: `status.conditions[type=Ready].status`. */
 export function parseFieldPath(text: string): ParsedText<ExpressionPath> {
-  return parseText(text, readPath);
+  return parseText(text, (parser) => parser.readPath());
 }
 
-function parseText<Value>(text: string, read: (cursor: Cursor) => Value): ParsedText<Value> {
+function parseText<Value>(text: string, read: (parser: Parser) => Value): ParsedText<Value> {
   if (text.trim() === "") return { ok: false, what: "is empty" };
   if (text.length > LENGTH_MAX) {
     return { ok: false, what: `is longer than ${LENGTH_MAX} characters` };
   }
-  const tokenized = tokenize(text);
-  if ("invalidAt" in tokenized) {
-    return { ok: false, what: `has invalid syntax at character ${tokenized.invalidAt + 1}` };
+  try {
+    const parser = new Parser(text);
+    const value = read(parser);
+    parser.expectEnd();
+    return { ok: true, value };
+  } catch (error) {
+    if (!(error instanceof ExpressionError)) throw error;
+    return { ok: false, what: error.message };
   }
-  const cursor = openCursor(text, tokenized.tokens);
-  const value = read(cursor);
-  if (isSymbol(peek(cursor), "=")) fail(cursor, "uses = instead of ==");
-  if (peek(cursor) !== undefined) fail(cursor, "has an unexpected token");
-  return cursor.error === undefined ? { ok: true, value } : { ok: false, what: cursor.error };
-}
-
-function readOr(cursor: Cursor, depth: number): Expression {
-  return readParts(cursor, "or", () => readAnd(cursor, depth));
-}
-
-function readAnd(cursor: Cursor, depth: number): Expression {
-  return readParts(cursor, "and", () => readUnary(cursor, depth));
-}
-
-function readParts(cursor: Cursor, kind: "and" | "or", readPart: () => Expression): Expression {
-  const first = readPart();
-  const parts = [first];
-  while (acceptSymbol(cursor, kind === "and" ? "&&" : "||")) parts.push(readPart());
-  return parts.length === 1 ? first : { kind, parts };
-}
-
-function readUnary(cursor: Cursor, depth: number): Expression {
-  if (depth > DEPTH_MAX) return fail(cursor, "is nested too deeply", PLACEHOLDER_EXPRESSION);
-  if (acceptSymbol(cursor, "!")) return { kind: "not", inner: readUnary(cursor, depth + 1) };
-  if (acceptSymbol(cursor, "(")) {
-    const inner = readOr(cursor, depth + 1);
-    return acceptSymbol(cursor, ")")
-      ? inner
-      : fail(cursor, "is missing a closing parenthesis", PLACEHOLDER_EXPRESSION);
-  }
-  return isCall(cursor) ? readCall(cursor, depth) : readComparison(cursor);
-}
-
-function isCall({ tokens, index }: Cursor): boolean {
-  const [name, next] = tokens.slice(index, index + 2);
-  return name?.kind === "name" && isSymbol(next, "(");
 }
 
 const FUNCTIONS = ["all", "any", "complete", "condition", "exists"] as const;
 
-function readCall(cursor: Cursor, depth: number): Expression {
-  const name = FUNCTIONS.find((each) => each === peek(cursor)?.text);
-  if (name === undefined) {
-    return fail(
-      cursor,
-      `calls a function other than ${FUNCTIONS.join(", ")}`,
-      PLACEHOLDER_EXPRESSION,
-    );
+/** A recursive descent parser. It throws an `ExpressionError` at the first error. */
+class Parser {
+  readonly #text: string;
+  readonly #tokens: readonly Token[];
+  #index = 0;
+  /** Inside `any` or `all`, where paths start at a list item. */
+  #isInItem = false;
+
+  constructor(text: string) {
+    this.#text = text;
+    this.#tokens = tokenize(text);
   }
-  advance(cursor);
-  advance(cursor);
-  const call = readArguments(cursor, name, depth);
-  return acceptSymbol(cursor, ")")
-    ? call
-    : fail(cursor, "is missing a closing parenthesis", PLACEHOLDER_EXPRESSION);
-}
 
-function readArguments(
-  cursor: Cursor,
-  kind: (typeof FUNCTIONS)[number],
-  depth: number,
-): Expression {
-  if (kind === "condition") return readConditionType(cursor);
-  const path = readPath(cursor);
-  if (kind === "exists" || kind === "complete") return { kind, path };
-  if (!acceptSymbol(cursor, ",")) return fail(cursor, "is missing a comma", PLACEHOLDER_EXPRESSION);
-  const { isInItem } = cursor;
-  cursor.isInItem = true;
-  const inner = readOr(cursor, depth + 1);
-  cursor.isInItem = isInItem;
-  return { kind, path, inner };
-}
-
-function readConditionType(cursor: Cursor): Expression {
-  const token = peek(cursor);
-  if (token?.kind !== "name" && token?.kind !== "string") {
-    return fail(cursor, "is missing a condition type", PLACEHOLDER_EXPRESSION);
+  expectEnd(): void {
+    if (this.#isSymbol("=")) this.#fail("uses = instead of ==");
+    if (this.#peek() !== undefined) this.#fail("has an unexpected token");
   }
-  advance(cursor);
-  const type = token.text;
-  const list = pathFromKeys(cursor.isInItem ? ["conditions"] : ["status", "conditions"]);
-  const steps: ExpressionPathStep[] = [...list.steps, { kind: "item", key: "type", value: type }];
-  return { kind: "condition", type, path: { text: `${list.text}[type=${type}]`, steps } };
-}
 
-/** Parses `a in [b, c]` as `a == b || a == c`. */
-function readInList(cursor: Cursor, left: Operand): Expression {
-  advance(cursor);
-  if (!acceptSymbol(cursor, "[")) return fail(cursor, "is missing a list", PLACEHOLDER_EXPRESSION);
-  const parts: Expression[] = [];
-  do {
-    parts.push({ kind: "comparison", operator: "==", sides: { left, right: readOperand(cursor) } });
-  } while (acceptSymbol(cursor, ","));
-  return acceptSymbol(cursor, "]")
-    ? { kind: "or", parts }
-    : fail(cursor, "is missing a closing square bracket", PLACEHOLDER_EXPRESSION);
-}
+  readOr(depth: number): Expression {
+    return this.#readParts("or", () => this.#readParts("and", () => this.#readUnary(depth)));
+  }
 
-function readComparison(cursor: Cursor): Expression {
-  const left = readOperand(cursor);
-  const next = peek(cursor);
-  if (next?.kind === "name" && next.text === "in") return readInList(cursor, left);
-  const operator = COMPARATORS.find((each) => next?.kind !== "string" && each === next?.text);
-  if (operator === undefined) return { kind: "value", operand: left };
-  advance(cursor);
-  const right = readOperand(cursor);
-  return { kind: "comparison", operator, sides: { left, right } };
-}
+  #readParts(kind: "and" | "or", readPart: () => Expression): Expression {
+    const first = readPart();
+    const parts = [first];
+    while (this.#accept(kind === "and" ? "&&" : "||")) parts.push(readPart());
+    return parts.length === 1 ? first : { kind, parts };
+  }
 
-function readOperand(cursor: Cursor): Operand {
-  const token = peek(cursor);
-  switch (token?.kind) {
-    case "string":
-      advance(cursor);
-      return { kind: "literal", value: token.text };
-    case "number":
-      advance(cursor);
-      return { kind: "literal", value: Number(token.text) };
-    case "name":
-      if (token.text !== "true" && token.text !== "false") {
-        return { kind: "path", path: readPath(cursor) };
+  #readUnary(depth: number): Expression {
+    if (depth > DEPTH_MAX) this.#fail("is nested too deeply");
+    if (this.#accept("!")) return { kind: "not", inner: this.#readUnary(depth + 1) };
+    const isCall = this.#peek()?.kind === "name" && this.#isSymbol("(", 1);
+    if (!isCall && !this.#accept("(")) return this.#readComparison();
+    const inner = isCall ? this.#readCall(depth) : this.readOr(depth + 1);
+    this.#expect(")", "a closing parenthesis");
+    return inner;
+  }
+
+  /** Reads a function's name, its opening parenthesis and its arguments. */
+  #readCall(depth: number): Expression {
+    const kind = FUNCTIONS.find((each) => each === this.#peek()?.text);
+    if (kind === undefined) this.#fail(`calls a function other than ${FUNCTIONS.join(", ")}`);
+    this.#index += 2;
+    if (kind === "condition") return this.#readCondition();
+    const path = this.readPath();
+    if (kind === "exists" || kind === "complete") return { kind, path };
+    this.#expect(",", "a comma");
+    const wasInItem = this.#isInItem;
+    this.#isInItem = true;
+    const inner = this.readOr(depth + 1);
+    this.#isInItem = wasInItem;
+    return { kind, path, inner };
+  }
+
+  #readCondition(): Expression {
+    const type = this.#take(["name", "string"], "a condition type").text;
+    const list = pathFromKeys(this.#isInItem ? ["conditions"] : ["status", "conditions"]);
+    const steps: ExpressionPathStep[] = [...list.steps, { kind: "item", key: "type", value: type }];
+    return { kind: "condition", type, path: { text: `${list.text}[type=${type}]`, steps } };
+  }
+
+  #readComparison(): Expression {
+    const left = this.#readOperand();
+    const next = this.#peek();
+    const operator = [...COMPARATORS, "in" as const].find((each) => each === next?.text);
+    if (operator === undefined || next?.kind === "string") return { kind: "value", operand: left };
+    this.#index += 1;
+    if (operator === "in") return this.#readInList(left);
+    return { kind: "comparison", operator, sides: { left, right: this.#readOperand() } };
+  }
+
+  /** Parses `a in [b, c]` as `a == b || a == c`. */
+  #readInList(left: Operand): Expression {
+    this.#expect("[", "a list");
+    const parts: Expression[] = [];
+    do {
+      parts.push({
+        kind: "comparison",
+        operator: "==",
+        sides: { left, right: this.#readOperand() },
+      });
+    } while (this.#accept(","));
+    this.#expect("]", "a closing square bracket");
+    return { kind: "or", parts };
+  }
+
+  #readOperand(): Operand {
+    const next = this.#peek();
+    if (next?.kind === "name" && next.text !== "true" && next.text !== "false") {
+      return { kind: "path", path: this.readPath() };
+    }
+    const { kind, text } = this.#take(["name", "string", "number"], "a value");
+    if (kind === "name") return { kind: "literal", value: text === "true" };
+    return { kind: "literal", value: kind === "number" ? Number(text) : text };
+  }
+
+  /**
+   * Reads field names joined by dots. Square brackets hold an index (`[0]`), a quoted name
+   * (`["a.b/c"]`) or a list item selector (`[type=Ready]`, `[type="a.b/c"]`).
+   */
+  readPath(): ExpressionPath {
+    const from = this.#peek()?.from;
+    const steps: ExpressionPathStep[] = [];
+    do {
+      steps.push({ kind: "key", key: this.#take(["name"], "a field name").text });
+      while (this.#accept("[")) {
+        steps.push(this.#readBracketContent());
+        this.#expect("]", "a closing square bracket");
       }
-      advance(cursor);
-      return { kind: "literal", value: token.text === "true" };
-    case "symbol":
-    case undefined:
-      return fail(cursor, "is missing a value", { kind: "literal", value: false });
+    } while (this.#accept("."));
+    return { text: this.#text.slice(from, this.#peek(-1)?.to), steps };
+  }
+
+  #readBracketContent(): ExpressionPathStep {
+    const { kind, text = "" } = this.#peek() ?? {};
+    if (kind === "string" || (kind === "number" && /^\d{1,6}$/.test(text))) {
+      this.#index += 1;
+      return kind === "string"
+        ? { kind: "key", key: text }
+        : { kind: "index", index: Number(text) };
+    }
+    if (kind !== "name" || this.#peek(1)?.text !== "=" || this.#peek(2) === undefined) {
+      this.#fail("is missing an index, a quoted name or name=value");
+    }
+    this.#index += 2;
+    const value = this.#take(["name", "string", "number"], "a value").text;
+    return { kind: "item", key: text, value };
+  }
+
+  #peek(ahead = 0): Token | undefined {
+    return this.#tokens[this.#index + ahead];
+  }
+
+  #isSymbol(symbol: string, ahead = 0): boolean {
+    const token = this.#peek(ahead);
+    return token?.kind === "symbol" && token.text === symbol;
+  }
+
+  /** Consumes the next token if it is this symbol, and returns whether it did. */
+  #accept(symbol: string): boolean {
+    if (!this.#isSymbol(symbol)) return false;
+    this.#index += 1;
+    return true;
+  }
+
+  #expect(symbol: string, description: string): void {
+    if (!this.#accept(symbol)) this.#fail(`is missing ${description}`);
+  }
+
+  #take(kinds: readonly Token["kind"][], description: string): Token {
+    const token = this.#peek();
+    if (token === undefined || !kinds.includes(token.kind)) this.#fail(`is missing ${description}`);
+    this.#index += 1;
+    return token;
+  }
+
+  /** Throws an error at the next token. */
+  #fail(what: string): never {
+    const token = this.#peek();
+    const position = token === undefined ? "at the end" : `at character ${token.from + 1}`;
+    throw new ExpressionError(`${what} ${position}`);
   }
 }
-
-/**
- * Reads field names joined by dots. Square brackets hold an index (`[0]`), a quoted name
- * (`["a.b/c"]`) or a list item selector (`[type=Ready]`, `[type="a.b/c"]`).
- */
-function readPath(cursor: Cursor): ExpressionPath {
-  const from = peek(cursor)?.from ?? 0;
-  const steps: ExpressionPathStep[] = [readName(cursor)];
-  for (;;) {
-    if (acceptSymbol(cursor, ".")) steps.push(readName(cursor));
-    else if (acceptSymbol(cursor, "[")) steps.push(readBracket(cursor));
-    else break;
-  }
-  const to = cursor.tokens[cursor.index - 1]?.to ?? from;
-  return { text: cursor.text.slice(from, to), steps };
-}
-
-function readName(cursor: Cursor): ExpressionPathStep {
-  const token = peek(cursor);
-  if (token?.kind !== "name") return fail(cursor, "is missing a field name", PLACEHOLDER_STEP);
-  advance(cursor);
-  return { kind: "key", key: token.text };
-}
-
-function readBracket(cursor: Cursor): ExpressionPathStep {
-  const step = readBracketContent(cursor);
-  return acceptSymbol(cursor, "]")
-    ? step
-    : fail(cursor, "is missing a closing square bracket", step);
-}
-
-function readBracketContent(cursor: Cursor): ExpressionPathStep {
-  const token = peek(cursor);
-  if (token?.kind === "number" && /^\d{1,6}$/.test(token.text)) {
-    advance(cursor);
-    return { kind: "index", index: Number(token.text) };
-  }
-  if (token?.kind === "string") {
-    advance(cursor);
-    return { kind: "key", key: token.text };
-  }
-  return readItemSelector(cursor);
-}
-
-function readItemSelector(cursor: Cursor): ExpressionPathStep {
-  const [name, equals, value] = cursor.tokens.slice(cursor.index, cursor.index + 3);
-  if (name?.kind !== "name" || equals?.text !== "=" || value === undefined) {
-    return fail(cursor, "is missing an index, a quoted name or name=value", PLACEHOLDER_STEP);
-  }
-  cursor.index += 2;
-  if (value.kind === "symbol") return fail(cursor, "is missing a value", PLACEHOLDER_STEP);
-  advance(cursor);
-  return { kind: "item", key: name.text, value: value.text };
-}
-
-const PLACEHOLDER_STEP: ExpressionPathStep = { kind: "key", key: "" };
