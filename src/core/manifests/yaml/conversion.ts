@@ -20,7 +20,6 @@ import {
 import { offsetOf, type YamlIssue } from "./document.ts";
 import {
   keyText,
-  type PlainScalar,
   parseTaggedScalar,
   STANDARD_TAG,
   UNKNOWN_TAG,
@@ -59,19 +58,7 @@ interface AnchorEntry {
   readonly length: number;
 }
 
-interface WalkState {
-  readonly dialect: YamlDialect;
-  isInBrackets: boolean;
-  readonly problems: ContentProblem[];
-  readonly anchors: Map<string, AnchorEntry>;
-  valueCount: number;
-  aliasCount: number;
-  aliasedValueCount: number;
-  /** The total length of the strings and keys so far. */
-  length: number;
-  remainingAliasedLength: number;
-  hasTooManyAliases: boolean;
-}
+const UNFINISHED_ANCHOR: AnchorEntry = { value: undefined, valueCount: 0, length: 0 };
 
 /**
  * Converts a YAML document to the JSON that kubectl would send: merge keys and aliases are
@@ -88,62 +75,181 @@ export function convertYaml(
   readonly value: Json;
   readonly problems: readonly ContentProblem[];
 } {
-  const walk: WalkState = {
-    dialect,
-    isInBrackets: false,
-    problems: [],
-    anchors: new Map(),
-    valueCount: 0,
-    aliasCount: 0,
-    aliasedValueCount: 0,
-    length: 0,
-    remainingAliasedLength: aliasedLengthMax,
-    hasTooManyAliases: false,
-  };
-  return { value: valueOf(root, undefined, walk), problems: walk.problems };
+  const converter = new Converter(dialect, aliasedLengthMax);
+  return { value: converter.convert(root, undefined), problems: converter.problems };
 }
 
-function valueOf(node: unknown, path: Path | undefined, walk: WalkState): Json {
-  walk.valueCount += 1;
-  if (isAlias(node)) return aliasValue(node, path, walk);
-  if (!isMap(node) && !isSeq(node) && !isScalar(node)) return null;
-  const { valueCount: valueCountBefore, length: lengthBefore } = walk;
-  if (node.anchor !== undefined) {
-    walk.anchors.set(node.anchor, { value: undefined, valueCount: 0, length: 0 });
+class Converter {
+  readonly problems: ContentProblem[] = [];
+  readonly #dialect: YamlDialect;
+  readonly #anchors = new Map<string, AnchorEntry>();
+  #isInBrackets = false;
+  #valueCount = 0;
+  #aliasCount = 0;
+  #aliasedValueCount = 0;
+  /** The total length of the strings and keys so far. */
+  #length = 0;
+  #remainingAliasedLength: number;
+  #hasTooManyAliases = false;
+
+  constructor(dialect: YamlDialect, aliasedLengthMax: number) {
+    this.#dialect = dialect;
+    this.#remainingAliasedLength = aliasedLengthMax;
   }
-  const value = convertNode(node, path, walk);
-  if (typeof value === "string") walk.length += value.length;
-  if (node.anchor !== undefined) {
-    walk.anchors.set(node.anchor, {
-      value,
-      valueCount: walk.valueCount - valueCountBefore + 1,
-      length: walk.length - lengthBefore,
+
+  convert(node: unknown, path: Path | undefined): Json {
+    this.#valueCount += 1;
+    if (isAlias(node)) return this.#aliasValue(node, path);
+    if (!isMap(node) && !isSeq(node) && !isScalar(node)) return null;
+
+    const valueCountBefore = this.#valueCount;
+    const lengthBefore = this.#length;
+    if (node.anchor !== undefined) this.#anchors.set(node.anchor, UNFINISHED_ANCHOR);
+    const value = isScalar(node)
+      ? this.#scalarValue(node, path)
+      : this.#collectionValue(node, path);
+    if (typeof value === "string") this.#length += value.length;
+    if (node.anchor !== undefined) {
+      const valueCount = this.#valueCount - valueCountBefore + 1;
+      this.#anchors.set(node.anchor, { value, valueCount, length: this.#length - lengthBefore });
+    }
+    return value;
+  }
+
+  #scalarValue(node: Scalar, path: Path | undefined): Json {
+    // kustomize keeps the text of every annotation, even if it looks like a number or a boolean.
+    if (this.#dialect === "kustomize" && isAnnotation(path)) return String(node.value);
+    const scalar = parseTaggedScalar(node, this.#dialect, this.#isInBrackets);
+    if (scalar.kind === "null") return null;
+    if (scalar.kind !== "refused") return scalar.value;
+    if (scalar.rounded !== undefined && isSchemaBound(path)) return scalar.rounded;
+    return this.#report(node, path, { what: scalar.what, expected: scalar.expected });
+  }
+
+  #collectionValue(node: YAMLMap | YAMLSeq, path: Path | undefined): Json {
+    const kind = isMap(node) ? "map" : "seq";
+    if (node.tag !== undefined && node.tag !== "!" && node.tag !== STANDARD_TAG + kind) {
+      this.#report(node, path, UNKNOWN_TAG);
+    }
+    const wasInBrackets = this.#isInBrackets;
+    this.#isInBrackets ||= node.flow === true;
+    const value = isMap(node)
+      ? this.#mapValue(node, path)
+      : node.items.map((item, index) => this.convert(item, { parent: path, step: index }));
+    this.#isInBrackets = wasInBrackets;
+    return value;
+  }
+
+  #aliasValue(alias: Alias, path: Path | undefined): Json {
+    this.#aliasCount += 1;
+    const anchor = this.#anchors.get(alias.source);
+    const { value, valueCount, length } = anchor ?? UNFINISHED_ANCHOR;
+    this.#valueCount += valueCount;
+    this.#aliasedValueCount += valueCount;
+    this.#length += length;
+    this.#remainingAliasedLength -= length;
+    if (
+      this.#aliasCount > ALIASES_MAX ||
+      this.#aliasedValueCount > ALIASED_VALUES_MAX ||
+      this.#remainingAliasedLength < 0
+    ) {
+      // The limit is reported once for each document.
+      if (this.#hasTooManyAliases) return null;
+      this.#hasTooManyAliases = true;
+      const expected = `at most ${ALIASES_MAX} aliases in a document, for at most ${ALIASED_VALUES_MAX} values and 4 MiB of text`;
+      return this.#report(alias, undefined, { what: "too many aliases", expected });
+    }
+    if (value !== undefined) return value;
+    // The message omits the alias name, because a password that begins with `*` is read as an alias.
+    return this.#report(alias, path, {
+      what: `an alias ${anchor === undefined ? "has no anchor before it" : "refers to its own anchor"}`,
+      expected:
+        "an anchor that ends before the alias, or quotes around a value that begins with `*`",
     });
   }
-  return value;
-}
 
-function convertNode(
-  node: YAMLMap | YAMLSeq | Scalar,
-  path: Path | undefined,
-  walk: WalkState,
-): Json {
-  if (isScalar(node)) {
-    // kustomize keeps the text of every annotation, even if it looks like a number or a boolean.
-    if (walk.dialect === "kustomize" && isAnnotation(path)) return String(node.value);
-    return jsonOf(parseTaggedScalar(node, walk.dialect, walk.isInBrackets), { node, path, walk });
+  #mapValue(map: YAMLMap, path: Path | undefined): JsonObject {
+    const members = new Map<string, Json>();
+    const mergedKeys = new Set<string>();
+    for (const { key, value } of map.items) {
+      if (isMergeKey(key)) {
+        const entries = this.#mergedMaps(key, value, path).flatMap((each) => Object.entries(each));
+        if (entries.some(([name]) => mergedKeys.has(name))) {
+          const expected = "one merge key, as in `<<: [*one, *two]`";
+          this.#report(key, path, { what: "two merge keys set the same key", expected });
+        }
+        for (const [name, member] of entries) {
+          if (!members.has(name)) {
+            members.set(name, member);
+            mergedKeys.add(name);
+          } else if (!mergedKeys.has(name)) {
+            this.#report(key, path, {
+              what: `the merge key comes after ${describeKey(name, path)}, so kubectl would overwrite it`,
+              expected: "the merge key first, so that explicit keys take precedence",
+            });
+          }
+        }
+        continue;
+      }
+      const name = this.#keyOf(key, path);
+      const member = this.convert(value, { parent: path, step: name ?? "?" });
+      if (name === undefined) continue;
+      if (members.has(name) && !mergedKeys.delete(name)) {
+        const what = `${describeKey(name, path)} is written twice`;
+        const isHarmless = isJsonEqual(members.get(name), member);
+        this.#report(key, path, { what, expected: "each key once", repeatedKey: name, isHarmless });
+      }
+      members.set(name, member);
+    }
+    return Object.fromEntries(members);
   }
-  const kind = isMap(node) ? "map" : "seq";
-  if (node.tag !== undefined && node.tag !== "!" && node.tag !== STANDARD_TAG + kind) {
-    report(walk, node, withPathPrefix(path, UNKNOWN_TAG));
+
+  /** The maps that a merge key names, highest precedence first. */
+  #mergedMaps(key: Scalar, value: unknown, path: Path | undefined): readonly JsonObject[] {
+    const issueCountBefore = this.problems.length;
+    const mergeValue = this.convert(value, { parent: path, step: "<<" });
+    const candidates = isJsonList(mergeValue) && !isAlias(value) ? mergeValue : [mergeValue];
+    const maps = candidates.filter((map) => isJsonObject(map));
+    if (maps.length < candidates.length && this.problems.length === issueCountBefore) {
+      const what = "the value of the merge key is not a map";
+      this.#report(key, path, { what, expected: "a map, or a list of maps" });
+    }
+    return maps;
   }
-  const wasInBrackets = walk.isInBrackets;
-  walk.isInBrackets ||= node.flow === true;
-  const value = isMap(node)
-    ? mapValue(node, path, walk)
-    : node.items.map((item, index) => valueOf(item, { parent: path, step: index }, walk));
-  walk.isInBrackets = wasInBrackets;
-  return value;
+
+  /** Converts a key to a string. If that is impossible, reports an error and returns `undefined`. */
+  #keyOf(key: unknown, path: Path | undefined): string | undefined {
+    if (!isScalar(key)) {
+      const value = isAlias(key) ? this.#aliasValue(key, path) : null;
+      if (typeof value === "string") return value;
+      const expected = "a plain or quoted string as the key";
+      this.#report(key, path, { what: "a key is not a string", expected });
+      return undefined;
+    }
+    const scalar = parseTaggedScalar(key, this.#dialect);
+    const text = keyText(scalar);
+    const length = text?.length ?? 0;
+    this.#length += length;
+    if (key.anchor !== undefined) {
+      const value = "value" in scalar ? scalar.value : null;
+      this.#anchors.set(key.anchor, { value, valueCount: 1, length });
+    }
+    if (text !== undefined) return text;
+    const kind = scalar.kind === "null" ? "null" : "a number with no exact string form";
+    this.#report(key, path, { what: `a key that is ${kind}`, expected: "quotes around the key" });
+    return undefined;
+  }
+
+  /** Reports an issue at a node, with its path before the message. @returns the value of an invalid node. */
+  #report(node: unknown, path: Path | undefined, issue: YamlIssue): null {
+    // Warnings may use only half the limit, so that they cannot crowd out the error that rejects the
+    // document.
+    if (this.problems.length < (issue.isHarmless === true ? PROBLEMS_MAX / 2 : PROBLEMS_MAX)) {
+      const what = pathPrefix(path) + issue.what;
+      this.problems.push({ offset: offsetOf(node) ?? 0, ...issue, what });
+    }
+    return null;
+  }
 }
 
 /** Whether the path is an annotation of the document's object, or of an item of a `List`. */
@@ -154,79 +260,6 @@ function isAnnotation(path: Path | undefined): boolean {
   return metadata.parent === undefined || (list?.step === "items" && list.parent === undefined);
 }
 
-function aliasValue(alias: Alias, path: Path | undefined, walk: WalkState): Json {
-  walk.aliasCount += 1;
-  const anchor = walk.anchors.get(alias.source);
-  const { valueCount, length } = anchor ?? { valueCount: 0, length: 0 };
-  walk.valueCount += valueCount;
-  walk.aliasedValueCount += valueCount;
-  walk.length += length;
-  walk.remainingAliasedLength -= length;
-  if (
-    walk.aliasCount > ALIASES_MAX ||
-    walk.aliasedValueCount > ALIASED_VALUES_MAX ||
-    walk.remainingAliasedLength < 0
-  ) {
-    reportTooManyAliases(alias, walk);
-    return null;
-  }
-  if (anchor?.value !== undefined) return anchor.value;
-  // The message omits the alias name, because a password that begins with `*` is read as an alias.
-  report(walk, alias, {
-    what: `${pathPrefix(path)}an alias ${anchor === undefined ? "has no anchor before it" : "refers to its own anchor"}`,
-    expected: "an anchor that ends before the alias, or quotes around a value that begins with `*`",
-  });
-  return null;
-}
-
-/** Reports the alias limit once for each document. */
-function reportTooManyAliases(alias: Alias, walk: WalkState): void {
-  const expected = `at most ${String(ALIASES_MAX)} aliases in a document, for at most ${String(ALIASED_VALUES_MAX)} values and 4 MiB of text`;
-  if (walk.hasTooManyAliases) return;
-  walk.hasTooManyAliases = true;
-  report(walk, alias, { what: "too many aliases", expected });
-}
-
-function mapValue(map: YAMLMap, path: Path | undefined, walk: WalkState): JsonObject {
-  const members = new Map<string, Json>();
-  const mergedKeys = new Set<string>();
-  for (const { key, value } of map.items) {
-    if (isMergeKey(key)) {
-      const nodeContext = { node: key, path, walk };
-      const mergedMaps = readMergedMaps(value, nodeContext);
-      if (
-        mergedMaps.some((mergedMap) => Object.keys(mergedMap).some((name) => mergedKeys.has(name)))
-      ) {
-        const what = "two merge keys set the same key";
-        report(
-          walk,
-          key,
-          withPathPrefix(path, { what, expected: "one merge key, as in `<<: [*one, *two]`" }),
-        );
-      }
-      for (const mergedMap of mergedMaps) {
-        addMerged(mergedMap, { members, mergedKeys }, nodeContext);
-      }
-      continue;
-    }
-    const name = keyOf(key, path, walk);
-    const member = valueOf(value, { parent: path, step: name ?? "?" }, walk);
-    if (name === undefined) continue;
-    if (members.has(name) && !mergedKeys.delete(name)) {
-      const isHarmless = isJsonEqual(members.get(name), member);
-      report(walk, key, { ...duplicateKeyError(name, path), isHarmless });
-    }
-    members.set(name, member);
-  }
-  return Object.fromEntries(members);
-}
-
-interface NodeContext {
-  readonly node: unknown;
-  readonly path: Path | undefined;
-  readonly walk: WalkState;
-}
-
 function isMergeKey(key: unknown): key is Scalar {
   return (
     isScalar(key) &&
@@ -234,80 +267,6 @@ function isMergeKey(key: unknown): key is Scalar {
     key.type === Scalar.PLAIN &&
     (key.tag === undefined || key.tag === `${STANDARD_TAG}merge`)
   );
-}
-
-/** The maps that a merge key names, highest precedence first. */
-function readMergedMaps(value: unknown, nodeContext: NodeContext): readonly JsonObject[] {
-  const mergePath = { parent: nodeContext.path, step: "<<" };
-  const issueCountBefore = nodeContext.walk.problems.length;
-  const mergeValue = valueOf(value, mergePath, nodeContext.walk);
-  const candidates = isJsonList(mergeValue) && !isAlias(value) ? mergeValue : [mergeValue];
-  const maps = candidates.filter((map) => isJsonObject(map));
-  if (maps.length < candidates.length && nodeContext.walk.problems.length === issueCountBefore) {
-    report(nodeContext.walk, nodeContext.node, {
-      what: `${pathPrefix(nodeContext.path)}the value of the merge key is not a map`,
-      expected: "a map, or a list of maps",
-    });
-  }
-  return maps;
-}
-
-function addMerged(
-  map: JsonObject,
-  target: { readonly members: Map<string, Json>; readonly mergedKeys: Set<string> },
-  nodeContext: NodeContext,
-): void {
-  for (const [key, value] of Object.entries(map)) {
-    if (target.mergedKeys.has(key)) continue;
-    if (target.members.has(key)) {
-      report(nodeContext.walk, nodeContext.node, {
-        what: `${pathPrefix(nodeContext.path)}the merge key comes after ${describeKey(key, nodeContext.path)}, so kubectl would overwrite it`,
-        expected: "the merge key first, so that explicit keys take precedence",
-      });
-      continue;
-    }
-    target.members.set(key, value);
-    target.mergedKeys.add(key);
-  }
-}
-
-/** Converts a key to a string. If that is impossible, reports an error and returns `undefined`. */
-function keyOf(key: unknown, path: Path | undefined, walk: WalkState): string | undefined {
-  if (isScalar(key)) {
-    const scalar = parseTaggedScalar(key, walk.dialect);
-    const text = keyText(scalar);
-    const length = text?.length ?? 0;
-    walk.length += length;
-    if (key.anchor !== undefined) {
-      walk.anchors.set(key.anchor, { value: anchorValueOfKey(scalar), valueCount: 1, length });
-    }
-    if (text === undefined) report(walk, key, unusableKeyError(scalar, path));
-    return text;
-  }
-  const value = isAlias(key) ? aliasValue(key, path, walk) : null;
-  if (typeof value === "string") return value;
-  report(walk, key, {
-    what: `${pathPrefix(path)}a key is not a string`,
-    expected: "a plain or quoted string as the key",
-  });
-  return undefined;
-}
-
-function anchorValueOfKey(scalar: PlainScalar): Json {
-  return "value" in scalar ? scalar.value : null;
-}
-
-function unusableKeyError(scalar: PlainScalar, path: Path | undefined): YamlIssue {
-  const kind = scalar.kind === "null" ? "null" : "a number with no exact string form";
-  return withPathPrefix(path, { what: `a key that is ${kind}`, expected: "quotes around the key" });
-}
-
-function jsonOf(scalar: PlainScalar, nodeContext: NodeContext): Json {
-  if (scalar.kind === "null") return null;
-  if (scalar.kind !== "refused") return scalar.value;
-  if (scalar.rounded !== undefined && isSchemaBound(nodeContext.path)) return scalar.rounded;
-  report(nodeContext.walk, nodeContext.node, withPathPrefix(nodeContext.path, scalar));
-  return null;
 }
 
 /**
@@ -320,18 +279,6 @@ function isSchemaBound(path: Path | undefined): boolean {
     if (current.step === "openAPIV3Schema") return true;
   }
   return false;
-}
-
-function withPathPrefix(path: Path | undefined, { what, expected }: YamlIssue): YamlIssue {
-  return { what: pathPrefix(path) + what, expected };
-}
-
-function duplicateKeyError(key: string, path: Path | undefined): YamlIssue {
-  return {
-    what: `${pathPrefix(path)}${describeKey(key, path)} is written twice`,
-    expected: "each key once",
-    repeatedKey: key,
-  };
 }
 
 /** Names a key for a message, unless it may be part of a secret. */
@@ -357,13 +304,4 @@ function isInsideDataValue(path: Path | undefined): boolean {
     if (DATA_FIELDS.has(current.step)) return true;
   }
   return false;
-}
-
-function report(walk: WalkState, node: unknown, problem: YamlIssue): void {
-  // Warnings may use only half the limit, so that they cannot crowd out the error that rejects the
-  // document.
-  if (walk.problems.length >= (problem.isHarmless === true ? PROBLEMS_MAX / 2 : PROBLEMS_MAX)) {
-    return;
-  }
-  walk.problems.push({ offset: offsetOf(node) ?? 0, ...problem });
 }

@@ -12,7 +12,13 @@ import { utf8Size } from "../../model/base/encoding.ts";
 import type { PathSegment } from "../../model/object/json.ts";
 import { convertYaml } from "./conversion.ts";
 import { isJsonStream, isTolerated, lexAsKubectl, NEXT_JSON_OBJECT } from "./dialect.ts";
-import { locateNode, type TextPosition, type YamlDocument, type YamlProblem } from "./document.ts";
+import {
+  locateNode,
+  type TextPosition,
+  type YamlDocument,
+  type YamlIssue,
+  type YamlProblem,
+} from "./document.ts";
 import { explainPastedLine, findUnusualSpaces } from "./pasted-text.ts";
 import type { YamlDialect } from "./scalars.ts";
 
@@ -26,6 +32,23 @@ const LEXEMES_MAX = 1_000_000;
 const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
 /** The most syntax errors reported for one document. Later ones often follow from the first. */
 const ERRORS_MAX = 20;
+
+const TOO_DEEP: YamlIssue = {
+  what: "the document is nested too deeply",
+  expected: `at most ${DEPTH_MAX} levels`,
+};
+const TOO_LARGE: YamlIssue = {
+  what: "the document is larger than 4 MiB",
+  expected: "smaller documents separated by `---`, or the file listed in .lockstepignore",
+};
+const DROPPED_DOCUMENT: YamlIssue = {
+  what: "a document after `...`, which kubectl drops",
+  expected: "`---` on a line of its own before each document",
+};
+const UNSUPPORTED_DIRECTIVE: YamlIssue = {
+  what: "unsupported YAML directive",
+  expected: "no line that begins with `%` before a document",
+};
 
 /**
  * Parses YAML or JSON as kubectl does, one document at a time to bound memory. Never throws. Input
@@ -60,14 +83,16 @@ export function* parseYaml(
       return;
     }
     if (exceedsDepth(token, DEPTH_MAX)) {
-      yield brokenDocument(tooDeep(positionAt(lines, token.offset)));
+      yield brokenDocument({ ...positionAt(lines, token.offset), ...TOO_DEEP });
       return;
     }
     for (const document of composer.next(token)) {
       yield readDocument(document, { ...context, needsStartMarker: documentCount > 0 && !isJson });
       documentCount += 1;
     }
-    if (isUnsupportedDirective(token)) yield brokenDocument(unsupportedDirective(token, lines));
+    if (isUnsupportedDirective(token)) {
+      yield brokenDocument({ ...positionAt(lines, token.offset), ...UNSUPPORTED_DIRECTIVE });
+    }
   }
   for (const document of composer.end()) {
     yield readDocument(document, { ...context, needsStartMarker: documentCount > 0 && !isJson });
@@ -86,7 +111,7 @@ export function* parseYaml(
 function* tokensOf(
   text: string,
   { lines, lexemesMax }: { readonly lines: LineCounter; readonly lexemesMax: number },
-): Generator<CST.Token | YamlProblem, void> {
+): Generator<CST.Token | YamlProblem, void, undefined> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
   let documentSize = { start: 0, lexemes: 0, bytes: 0 };
@@ -102,18 +127,14 @@ function* tokensOf(
     totalLexemes += 1;
     documentSize.lexemes += 1;
     if (lexeme !== CST.SCALAR && lexeme !== CST.DOCUMENT) documentSize.bytes += utf8Size(lexeme);
-    if (documentSize.bytes > DOCUMENT_BYTES_MAX) {
-      yield tooLarge(positionAt(lines, start));
-      return;
+    let issue: YamlIssue | undefined;
+    if (documentSize.bytes > DOCUMENT_BYTES_MAX) issue = TOO_LARGE;
+    else if (parser.stack.length > STACK_MAX) issue = TOO_DEEP;
+    else if (documentSize.lexemes > LEXEMES_MAX || totalLexemes > lexemesMax) {
+      const expected = `at most ${Math.min(LEXEMES_MAX, lexemesMax)} YAML tokens`;
+      issue = { what: "the document is too long", expected };
     }
-    if (parser.stack.length > STACK_MAX) {
-      yield tooDeep(positionAt(lines, start));
-      return;
-    }
-    if (documentSize.lexemes > LEXEMES_MAX || totalLexemes > lexemesMax) {
-      yield tooManyTokens(positionAt(lines, start), Math.min(LEXEMES_MAX, lexemesMax));
-      return;
-    }
+    if (issue !== undefined) return yield { ...positionAt(lines, start), ...issue };
     yield* parser.next(lexeme);
   }
   yield* parser.end();
@@ -153,7 +174,8 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
     context.dialect,
   );
   const hasRequiredMarker = !context.needsStartMarker || document.directives.docStart === true;
-  if (!hasRequiredMarker && value !== null) return brokenDocument(droppedDocumentError(start));
+  if (!hasRequiredMarker && value !== null)
+    return brokenDocument({ ...start, ...DROPPED_DOCUMENT });
   return {
     value,
     isBroken: false,
@@ -198,54 +220,14 @@ function syntaxProblems(
 ): readonly YamlProblem[] {
   return errors.slice(0, ERRORS_MAX).map(({ code, pos }) => ({
     ...positionAt(lines, pos[0]),
-    what: syntaxText(code),
+    what: `not valid YAML: ${SYNTAX_MESSAGES.get(code) ?? "syntax error"}`,
     expected: "YAML or JSON as kubectl reads it",
   }));
-}
-
-function droppedDocumentError(start: TextPosition): YamlProblem {
-  return {
-    ...start,
-    what: "a document after `...`, which kubectl drops",
-    expected: "`---` on a line of its own before each document",
-  };
-}
-
-function tooDeep(start: TextPosition): YamlProblem {
-  return {
-    ...start,
-    what: "the document is nested too deeply",
-    expected: `at most ${String(DEPTH_MAX)} levels`,
-  };
-}
-
-function tooLarge(start: TextPosition): YamlProblem {
-  return {
-    ...start,
-    what: "the document is larger than 4 MiB",
-    expected: "smaller documents separated by `---`, or the file listed in .lockstepignore",
-  };
-}
-
-function tooManyTokens(start: TextPosition, lexemesMax: number): YamlProblem {
-  return {
-    ...start,
-    what: "the document is too long",
-    expected: `at most ${String(lexemesMax)} YAML tokens`,
-  };
 }
 
 /** Only `%YAML 1.1` and `%YAML 1.2` are supported. Neither changes how a document is read. */
 function isUnsupportedDirective(token: CST.Token): boolean {
   return token.type === "directive" && !/^%YAML[ \t]+1\.[12](?:[ \t]|$)/.test(token.source);
-}
-
-function unsupportedDirective(token: CST.Token, lines: LineCounter): YamlProblem {
-  return {
-    ...positionAt(lines, token.offset),
-    what: "unsupported YAML directive",
-    expected: "no line that begins with `%` before a document",
-  };
 }
 
 /**
@@ -292,7 +274,3 @@ const SYNTAX_MESSAGES: ReadonlyMap<string, string> = new Map([
   ["TAB_AS_INDENT", "a tab used for indentation"],
   ["UNEXPECTED_TOKEN", "unexpected token"],
 ]);
-
-function syntaxText(code: string): string {
-  return `not valid YAML: ${SYNTAX_MESSAGES.get(code) ?? "syntax error"}`;
-}
