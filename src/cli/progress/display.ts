@@ -1,14 +1,14 @@
 import type { PassStep } from "../../agent/apply/executor.ts";
+import { setOrDelete } from "../../core/model/base/collections.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainStandby } from "../../core/report/messages/stack-state.ts";
-import type { LogPort } from "../../ports/log-port.ts";
 import type { CommandContext, Screen } from "../context/command-context.ts";
 import { wrapText } from "../terminal/fit.ts";
 import { openTerminalFrame } from "../terminal/frame.ts";
-import { type Line, paintLine, paintLines } from "../terminal/line.ts";
+import { type Line, paintLines } from "../terminal/line.ts";
 import { PLAIN } from "../terminal/palette.ts";
 import { progressFrame } from "./frame.ts";
-import { describeNewDrift, type ProgressTimes, progressLines } from "./lines.ts";
+import { describeNewDrift, progressLines } from "./lines.ts";
 import { logPass } from "./log-entries.ts";
 
 /**
@@ -42,135 +42,96 @@ export function startProgress(context: CommandContext): ProgressDisplay {
   };
 }
 
+/** The part of a display that depends on where the progress goes. */
+interface ProgressOutput extends Pick<ProgressDisplay, "print"> {
+  /** Shows what this process changed since the stack's previous status. */
+  showPass(pass: Parameters<typeof logPass>[1]): void;
+  showStandby?(status: StackStatus, otherLeader: string): void;
+  remove?(stack: string): void;
+  end?(): void;
+}
+
 export function openProgress(screen: Screen, now: () => number): ProgressDisplay {
-  if (screen.log !== undefined) return openLogProgress(screen.log, now);
-  return screen.isTerminal ? openTerminalProgress(screen, now) : openLineProgress(screen, now);
-}
-
-function openLogProgress(log: LogPort, now: () => number): ProgressDisplay {
-  const history = openStatusHistory(now);
-  return {
-    show(next, otherLeader, steps = []) {
-      if (otherLeader === undefined) logPass(log, { ...history.record(next), next, steps });
-      else history.reset(next.name);
-    },
-    remove: (stack) => history.reset(stack),
-    print: (text) => log.info(text.trim()),
-    end: () => undefined,
-  };
-}
-
-function openLineProgress(screen: Screen, now: () => number): ProgressDisplay {
-  const printedLeaderByStack = new Map<string, string>();
-  const history = openStatusHistory(now);
-
-  function showStandby({ name }: StackStatus, otherLeader: string): void {
-    const line = paintLine([`${name}: ${explainStandby(otherLeader)}`], PLAIN);
-    if (printedLeaderByStack.get(name) !== otherLeader) screen.write(`${line}\n`);
-    printedLeaderByStack.set(name, otherLeader);
-    history.reset(name);
-  }
-
-  return {
-    show(status, otherLeader, steps) {
-      if (otherLeader !== undefined) {
-        showStandby(status, otherLeader);
-        return;
-      }
-      printedLeaderByStack.delete(status.name);
-      const { previous, times } = history.record(status);
-      for (const line of progressLines(previous, status, times, steps)) screen.write(`${line}\n`);
-    },
-    remove(stack) {
-      printedLeaderByStack.delete(stack);
-      history.reset(stack);
-    },
-    print(text) {
-      screen.write(text);
-    },
-    end() {
-      printedLeaderByStack.clear();
-    },
-  };
-}
-
-/**
- * The last status that was printed for each stack. It is reset while another agent leads the stack,
- * so that this process does not print that agent's work as its own.
- */
-interface StatusHistory {
-  /**
-   * Records a stack's next status. `previous` is `undefined` for the first one, and after a reset.
-   */
-  record(status: StackStatus): {
-    readonly previous: StackStatus | undefined;
-    readonly times: ProgressTimes;
-  };
-  /** Forgets the stack's last status, and sets its start time to now. */
-  reset(stack: string): void;
-}
-
-function openStatusHistory(now: () => number): StatusHistory {
+  const output = openOutput(screen, now);
   const openedAtMs = now();
   const resetAtMsByStack = new Map<string, number>();
+  // The last status that was printed for each stack. It is reset while another agent leads the stack,
+  // so that this process does not print that agent's work as its own.
   const lastPrinted = new Map<string, StackStatus>();
+
+  function reset(stack: string): void {
+    lastPrinted.delete(stack);
+    resetAtMsByStack.set(stack, now());
+  }
+
   return {
-    record(status) {
-      const { name } = status;
-      const previous = lastPrinted.get(name);
-      lastPrinted.set(name, status);
-      return {
-        previous,
-        times: { nowMs: now(), startedAtMs: resetAtMsByStack.get(name) ?? openedAtMs },
-      };
+    show(next, otherLeader, steps = []) {
+      if (otherLeader !== undefined) {
+        reset(next.name);
+        output.showStandby?.(next, otherLeader);
+        return;
+      }
+      const previous = lastPrinted.get(next.name);
+      lastPrinted.set(next.name, next);
+      const times = { nowMs: now(), startedAtMs: resetAtMsByStack.get(next.name) ?? openedAtMs };
+      output.showPass({ previous, next, times, steps });
     },
-    reset(stack) {
-      lastPrinted.delete(stack);
-      resetAtMsByStack.set(stack, now());
+    remove(stack) {
+      reset(stack);
+      output.remove?.(stack);
     },
+    print: (text) => output.print(text),
+    end: () => output.end?.(),
   };
 }
 
-function openTerminalProgress(screen: Screen, now: () => number): ProgressDisplay {
+function openOutput(screen: Screen, now: () => number): ProgressOutput {
+  const { log } = screen;
+  if (log === undefined) return screen.isTerminal ? openTerminal(screen, now) : openPipe(screen);
+  return { showPass: (pass) => logPass(log, pass), print: (text) => log.info(text.trim()) };
+}
+
+function openPipe(screen: Screen): ProgressOutput {
+  const printedLeaders = new Map<string, string>();
+  return {
+    showPass({ previous, next, times, steps }) {
+      printedLeaders.delete(next.name);
+      for (const line of progressLines(previous, next, times, steps)) screen.write(`${line}\n`);
+    },
+    showStandby({ name }, otherLeader) {
+      if (printedLeaders.get(name) === otherLeader) return;
+      printedLeaders.set(name, otherLeader);
+      screen.write(paintLines([[`${name}: ${explainStandby(otherLeader)}`]], PLAIN));
+    },
+    remove: (stack) => printedLeaders.delete(stack),
+    print: (text) => screen.write(text),
+  };
+}
+
+function openTerminal(screen: Screen, now: () => number): ProgressOutput {
   const statuses = new Map<string, StackStatus>();
   const holders = new Map<string, string>();
-  const history = openStatusHistory(now);
   const frame = openTerminalFrame(screen);
 
-  /**
-   * Prints new drift above the frame, where it stays visible. The frame shows only the current
-   * state.
-   */
-  function printNewDrift(status: StackStatus): void {
-    const { previous, times } = history.record(status);
-    const newDrift = describeNewDrift(previous, status, times);
-    const lines = newDrift.flatMap((text) => driftLines(status.name, text, screen.columns()));
-    if (lines.length > 0) frame.print(paintLines(lines, screen.palette));
-  }
-
-  function draw(): void {
+  function draw(stack: string, status?: StackStatus, holder?: string): void {
+    setOrDelete(statuses, stack, status);
+    setOrDelete(holders, stack, holder);
     const { palette } = screen;
     const size = { columns: screen.columns(), rows: screen.rows() };
     frame.draw(progressFrame([...statuses.values()], { nowMs: now(), palette, holders, ...size }));
   }
 
   return {
-    show(status, otherLeader) {
-      if (otherLeader === undefined) {
-        holders.delete(status.name);
-        printNewDrift(status);
-      } else {
-        holders.set(status.name, otherLeader);
-        history.reset(status.name);
-      }
-      statuses.set(status.name, status);
-      draw();
+    showPass({ previous, next, times }) {
+      // New drift is printed above the frame, where it stays visible. The frame shows only the
+      // current state.
+      const newDrift = describeNewDrift(previous, next, times);
+      const lines = newDrift.flatMap((text) => driftLines(next.name, text, screen.columns()));
+      if (lines.length > 0) frame.print(paintLines(lines, screen.palette));
+      draw(next.name, next);
     },
-    remove(stack) {
-      for (const map of [statuses, holders]) map.delete(stack);
-      history.reset(stack);
-      draw();
-    },
+    showStandby: (status, otherLeader) => draw(status.name, status, otherLeader),
+    remove: (stack) => draw(stack),
     print: frame.print,
     end: frame.end,
   };
