@@ -41,9 +41,7 @@ export interface ForgeRequest {
   readonly method: "GET" | "POST" | "PATCH" | "PUT";
   /** Relative to the API's base URL, with a leading slash. */
   readonly path: string;
-  readonly body?: Json;
-  /** Completes "cannot …" in error messages: `open a pull request`. */
-  readonly action: string;
+  readonly body?: object;
   /** Whether to cache the response by its ETag, and revalidate it on the next request. */
   readonly isConditional?: boolean;
 }
@@ -88,33 +86,46 @@ export class ForgeClient {
     maxSize: CACHED_LENGTH_MAX,
     sizeCalculation: ({ text }) => text.length + 1,
   });
-  readonly #access: ForgeAccess;
+  readonly access: ForgeAccess;
   readonly #client: HttpClient;
 
   constructor(access: ForgeAccess) {
-    this.#access = access;
+    this.access = access;
     this.#client = new HttpClient({ ...access, connectTimeoutMs: access.limits.connectTimeoutMs });
   }
 
-  /** Sends the request and returns the JSON of a 2xx response. Throws for any other. */
-  async requestJson(request: ForgeRequest): Promise<Json> {
-    return this.jsonOrThrow(await this.send(request), request);
+  /** Like `jsonOrThrow` for a GET request. */
+  async get(path: string, action: string, { isConditional = false } = {}): Promise<Json> {
+    return this.jsonOrThrow(await this.send({ method: "GET", path, isConditional }), action);
   }
 
-  /** Returns the JSON of a 2xx response. Throws for any other. */
-  jsonOrThrow(response: ForgeResponse, request: ForgeRequest): Json {
-    if (response.status < 200 || response.status >= 300) throw this.errorOf(response, request);
+  /** Like `jsonOrThrow` for a request with a body. */
+  async write(
+    method: ForgeRequest["method"],
+    path: string,
+    body: object,
+    action: string,
+  ): Promise<Json> {
+    return this.jsonOrThrow(await this.send({ method, path, body }), action);
+  }
+
+  /**
+   * Returns the JSON of a 2xx response. Throws for any other.
+   * @param action Completes "cannot …" in error messages: `open a pull request`.
+   */
+  jsonOrThrow(response: ForgeResponse, action: string): Json {
+    if (response.status < 200 || response.status >= 300) throw this.errorOf(response, action);
     if (response.json === undefined) {
       throw new ForgeError(
         "bad-answer",
-        `${this.#access.api}: the response (${response.status}) is not JSON: set ${this.#access.section}.api to the base URL of the forge's API`,
+        `${this.access.api}: the response (${response.status}) is not JSON: set ${this.access.section}.api to the base URL of the forge's API`,
       );
     }
     return response.json;
   }
 
-  errorOf(response: ForgeResponse, { action }: ForgeRequest): ForgeError {
-    const { api, repository, section, now } = this.#access;
+  errorOf(response: ForgeResponse, action: string): ForgeError {
+    const { api, repository, section, now } = this.access;
     return translateForgeError(response, { api, repository, section, action, nowMs: now() });
   }
 
@@ -125,13 +136,13 @@ export class ForgeClient {
    * @see https://docs.github.com/en/rest/using-the-rest-api/best-practices-for-using-the-rest-api#use-conditional-requests-if-appropriate
    */
   async send({ method, path, body, isConditional = false }: ForgeRequest): Promise<ForgeResponse> {
-    const { api, limits, headersOf } = this.#access;
+    const { api, limits, headersOf } = this.access;
     const cachedResponse = isConditional ? this.#cachedResponses.get(path) : undefined;
     const etag = cachedResponse?.headers["etag"];
     try {
       const token = await this.#readToken();
       const response = await this.#client.send({
-        url: parseUrl(`${api}${path}`, this.#access.section),
+        url: parseUrl(`${api}${path}`, this.access.section),
         method,
         headers: {
           accept: "application/json",
@@ -174,26 +185,26 @@ export class ForgeClient {
   }
 
   async #readToken(): Promise<string> {
-    const token = await this.#access.readToken();
+    const token = await this.access.readToken();
     if (VALID_TOKEN.test(token)) return token;
     throw new ForgeError(
       "unauthorized",
-      `${this.#access.api}: the token contains invalid characters: check ${this.#access.section}.tokenFile or tokenEnv`,
+      `${this.access.api}: the token contains invalid characters: check ${this.access.section}.tokenFile or tokenEnv`,
     );
   }
 
   async #readText(response: HttpResponse): Promise<string> {
-    const { responseBytesMax } = this.#access.limits;
+    const { responseBytesMax } = this.access.limits;
     const body = await response.read(responseBytesMax);
     if (body !== undefined) return body.toString("utf8");
-    const message = `${this.#access.api}: the response exceeds ${responseBytesMax} bytes`;
+    const message = `${this.access.api}: the response exceeds ${responseBytesMax} bytes`;
     // A smaller page can help only if the response is JSON. Anything else suggests a wrong URL.
     if (response.joinedHeaders()["content-type"]?.includes("json") ?? true) {
       throw new ResponseTooLargeError("bad-answer", message);
     }
     throw new ForgeError(
       "bad-answer",
-      `${message}: check that ${this.#access.section}.api is the base URL of the forge's API`,
+      `${message}: check that ${this.access.section}.api is the base URL of the forge's API`,
     );
   }
 
@@ -201,13 +212,13 @@ export class ForgeClient {
   #translateError(error: unknown): unknown {
     if (error instanceof ForgeError) return error;
     if (error instanceof CaFileError) {
-      const message = `${error.message}: check ${this.#access.section}.caFile`;
+      const message = `${error.message}: check ${this.access.section}.caFile`;
       return new ForgeError("unreachable", message, { cause: error.cause });
     }
     const networkError =
       error instanceof SourceError
         ? error
-        : translateNetworkError(error, this.#access.api, this.#access.httpsProxy);
+        : translateNetworkError(error, this.access.api, this.access.httpsProxy);
     if (networkError === undefined) return error;
     const { code, message } = networkError;
     const forgeCode = code === "timed-out" || code === "unauthorized" ? code : "unreachable";

@@ -25,11 +25,7 @@ export async function compareAtGitHub(
   { base, head }: CommitPair,
 ): Promise<CommitComparison> {
   async function read(range: string): Promise<Json> {
-    return await http.requestJson({
-      method: "GET",
-      path: `${repositoryPath}/compare/${range}`,
-      action: ACTION,
-    });
+    return http.get(`${repositoryPath}/compare/${range}`, ACTION);
   }
   const forwardComparison = await read(`${base}...${head}?per_page=${COMMITS_MAX}`).catch(
     ignoreTooLarge,
@@ -61,12 +57,7 @@ export async function compareAtGitLab(
   { base, head }: CommitPair,
 ): Promise<CommitComparison> {
   async function read(path: string): Promise<Json> {
-    const request = {
-      method: "GET",
-      path: `${repositoryPath}/repository/${path}`,
-      action: ACTION,
-    } as const;
-    return await http.requestJson(request);
+    return http.get(`${repositoryPath}/repository/${path}`, ACTION);
   }
   const mergeBase = textAt(await read(`merge_base?refs[]=${base}&refs[]=${head}`), "id");
   const listPath = `commits?ref_name=${base}..${head}&per_page=${COMMITS_MAX}`;

@@ -15,10 +15,11 @@ import { cloneSettingsOf } from "../git/source-pool.ts";
 import type { Authorship } from "../git/store/commit-writer.ts";
 import type { NetworkSettings } from "../http/connections.ts";
 import { type ForgeAccess, ForgeClient, type ForgeClientLimits } from "./client.ts";
-import { createGiteaForge, giteaHeaders } from "./gitea.ts";
-import { createGitHubForge, gitHubHeaders } from "./github.ts";
+import { createForge } from "./forge.ts";
+import { giteaDialect, giteaHeaders } from "./gitea.ts";
+import { gitHubDialect, gitHubHeaders } from "./github.ts";
 import { GitHubApp } from "./github-app.ts";
-import { createGitLabForge, gitLabHeaders } from "./gitlab.ts";
+import { gitLabDialect, gitLabHeaders } from "./gitlab.ts";
 import { PreviewApi } from "./previews.ts";
 
 /** What a forge connection needs from the process environment. */
@@ -47,9 +48,9 @@ const LIMITS: ForgeClientLimits = {
 };
 
 const FORGES = {
-  gitea: { create: createGiteaForge, headersOf: giteaHeaders },
-  github: { create: createGitHubForge, headersOf: gitHubHeaders },
-  gitlab: { create: createGitLabForge, headersOf: gitLabHeaders },
+  gitea: { dialectOf: giteaDialect, headersOf: giteaHeaders },
+  github: { dialectOf: gitHubDialect, headersOf: gitHubHeaders },
+  gitlab: { dialectOf: gitLabDialect, headersOf: gitLabHeaders },
 } as const;
 
 /** Opens the API of a stack's forge. Sends no request. */
@@ -57,12 +58,12 @@ export function openForge(
   config: PullRequestConfig,
   options: ForgeConnectionOptions,
 ): ForgePort & { readonly previews: PreviewForge } {
-  const { api, repository } = config;
-  const { create, headersOf } = FORGES[config.forge];
+  const { dialectOf, headersOf } = FORGES[config.forge];
   const readToken = tokenReader(config, options);
   const http = new ForgeClient({ ...accessOf(config, options), readToken, headersOf });
-  const forge = create(http, { api, repository });
-  return { ...forge, previews: new PreviewApi(http, config, forge) };
+  const dialect = dialectOf(http);
+  const forge = createForge(http, dialect);
+  return { ...forge, previews: new PreviewApi(http, config, { ...dialect, ...forge }) };
 }
 
 /**
@@ -117,7 +118,7 @@ function tokenReader(
   }
   const trimmed = token?.trim() ?? "";
   return async () => {
-    if (trimmed !== "") return await Promise.resolve(trimmed);
+    if (trimmed !== "") return trimmed;
     throw new ForgeError(
       "unauthorized",
       `the environment variable ${tokenEnv ?? ""} (${section}.tokenEnv) is not set: set it to the forge's token`,

@@ -43,9 +43,14 @@ function describeStatus(
   { status, headers }: ResponseSummary,
   { api, section, action, statusText }: FailedRequest & { readonly statusText: string },
 ): { readonly code: ForgeErrorCode; readonly text: string } {
-  // A 3xx gets here only if the client did not follow it.
+  // A 3xx gets here only if the client did not follow it. Only the target's origin is named, because
+  // the path and query may hold secrets.
   if (status < 400) {
-    return { code: "bad-answer", text: describeRedirect(headers, { api, section, statusText }) };
+    const origin = URL.parse(headers["location"] ?? "", api)?.origin ?? "nowhere";
+    return {
+      code: "bad-answer",
+      text: `the forge redirected outside its API, to ${origin} (${statusText}): set ${section}.api to the current base URL`,
+    };
   }
   switch (status) {
     case 401:
@@ -86,22 +91,6 @@ function describeStatus(
   }
 }
 
-/**
- * Describes a redirect by its target's origin only, because the path and query may hold secrets.
- */
-function describeRedirect(
-  headers: Readonly<Record<string, string>>,
-  {
-    api,
-    section,
-    statusText,
-  }: Pick<FailedRequest, "api" | "section"> & { readonly statusText: string },
-): string {
-  const location = headers["location"] ?? "";
-  const { origin } = URL.canParse(location, api) ? new URL(location, api) : { origin: "nowhere" };
-  return `the forge redirected outside its API, to ${origin} (${statusText}): set ${section}.api to the current base URL`;
-}
-
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 
@@ -122,7 +111,10 @@ const EPOCH_SECONDS_MIN = 1_000_000_000;
  */
 function readRetryTime(response: ResponseSummary, nowMs: number): number | undefined {
   if (!isRateLimited(response)) return undefined;
-  const waitMs = retryDelayMs(response, nowMs);
+  const { headers } = response;
+  const serverNowMs = Date.parse(headers["date"] ?? "") || nowMs;
+  const waitMs =
+    retryAfterDelayMs(headers, serverNowMs) ?? resetDelayMs(headers, serverNowMs) ?? MINUTE_MS;
   return nowMs + Math.min(Math.max(waitMs, 1_000), DAY_MS);
 }
 
@@ -136,11 +128,6 @@ function isRateLimited({ status, headers, detail }: ResponseSummary): boolean {
       headers["x-ratelimit-remaining"] === "0" ||
       /\brate limit|\babuse detection/i.test(detail))
   );
-}
-
-function retryDelayMs({ headers }: ResponseSummary, nowMs: number): number {
-  const serverNowMs = Date.parse(headers["date"] ?? "") || nowMs;
-  return retryAfterDelayMs(headers, serverNowMs) ?? resetDelayMs(headers, serverNowMs) ?? MINUTE_MS;
 }
 
 /** The delay from the `Retry-After` header, which holds seconds or a date. */

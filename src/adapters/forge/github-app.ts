@@ -96,15 +96,15 @@ export class GitHubApp {
 
   async #request(http: ForgeClient, method: ForgeRequest["method"], path: string): Promise<Json> {
     const { api, repository, appId } = this.#access;
-    const request = { method, path, action: `authenticate GitHub App ${appId}` };
-    const response = await http.send(request);
+    const action = `authenticate GitHub App ${appId}`;
+    const response = await http.send({ method, path });
     const advice = ADVICE_BY_STATUS.get(response.status);
-    if (advice === undefined || http.errorOf(response, request).code === "rate-limited") {
-      return http.jsonOrThrow(response, request);
+    if (advice === undefined || http.errorOf(response, action).code === "rate-limited") {
+      return http.jsonOrThrow(response, action);
     }
     throw new ForgeError(
       "unauthorized",
-      `${api}: ${repository}: cannot ${request.action} (${response.status}: ${response.detail}): ${advice}`,
+      `${api}: ${repository}: cannot ${action} (${response.status}: ${response.detail}): ${advice}`,
     );
   }
 

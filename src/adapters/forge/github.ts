@@ -1,9 +1,8 @@
-import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
-import type { ForgePort } from "../../ports/forge-port.ts";
 import type { ForgeClient } from "./client.ts";
-import { PULL_REQUESTS_PER_PAGE } from "./pagination.ts";
-import { searchPullRequests } from "./pull-request.ts";
-import { createGitHubStyleForge } from "./repos-api.ts";
+import { compareAtGitHub } from "./comparison.ts";
+import type { Dialect } from "./forge.ts";
+import { PULL_REQUESTS_PER_PAGE, searchPullRequests } from "./pull-request.ts";
+import { parsePullRequest, reposApi } from "./repos-api.ts";
 
 /** @see https://docs.github.com/en/rest/about-the-rest-api/api-versions */
 const API_VERSION = "2022-11-28";
@@ -17,21 +16,16 @@ export function gitHubHeaders(token: string): Readonly<Record<string, string>> {
 }
 
 /** Pull requests and commit statuses of a repository at GitHub or a GitHub Enterprise Server. */
-export function createGitHubForge(
-  http: ForgeClient,
-  target: { readonly api: string; readonly repository: string },
-): ForgePort {
-  const root = `/repos/${target.repository}`;
-  const [owner = ""] = target.repository.split("/");
-  return createGitHubStyleForge({
-    http,
-    api: target.api,
-    root,
+export function gitHubDialect(http: ForgeClient): Dialect {
+  // GitHub takes label names, and creates missing labels.
+  const api = reposApi(http, "per_page", async (names) => names);
+  const [owner = ""] = http.access.repository.split("/");
+  return {
+    ...api,
     filePathPrefix: "blob",
-    pageSizeParameter: "per_page",
-    // The longest texts, in characters. `description` is the text of a commit status.
+    openQuery: "state=open&base",
     limits: { title: 256, body: 65_536, description: 140 },
-    async find(criteria, parse) {
+    async findPullRequest(criteria) {
       const query = new URLSearchParams({
         state: "all",
         head: `${owner}:${criteria.head}`,
@@ -39,24 +33,10 @@ export function createGitHubForge(
         direction: "desc",
         per_page: String(PULL_REQUESTS_PER_PAGE),
       });
-      const listRequest = {
-        path: `${root}/pulls?${query.toString()}`,
-        action: "list pull requests",
-      };
-      // Filter again, because GitHub lists everything if it cannot resolve the `head` filter.
-      return await searchPullRequests(http, listRequest, criteria, (page) =>
-        page.filter((each) => isFromBranch(each, criteria.head)).map(parse),
-      );
+      // The search filters again, because GitHub lists everything if it cannot resolve `head`.
+      const list = { path: `${api.pullsPath}?${query.toString()}`, action: "list pull requests" };
+      return searchPullRequests(http, list, criteria, parsePullRequest);
     },
-    // GitHub takes label names, and creates missing labels.
-    resolveLabels: async (names) => await Promise.resolve(names),
-  });
-}
-
-/** Whether a pull request comes from this branch, and not from a fork's branch of the same name. */
-function isFromBranch(json: Json, head: string): boolean {
-  return (
-    textAt(json, "head", "ref") === head &&
-    numberAt(json, "base", "repo", "id") === numberAt(json, "head", "repo", "id")
-  );
+    compare: async (commits) => compareAtGitHub(http, api.repositoryPath, commits),
+  };
 }

@@ -1,8 +1,8 @@
-import { numberAt, objectAt, textAt, textsAt } from "../../core/model/object/json.ts";
+import { type Json, numberAt, objectAt, textAt, textsAt } from "../../core/model/object/json.ts";
 import type { OpenPullRequest } from "../../ports/preview-forge.ts";
 import type { ForgeClient } from "./client.ts";
 
-export interface Pipeline {
+interface Pipeline {
   readonly id: number;
   readonly commit: string;
   readonly ref: string;
@@ -22,18 +22,16 @@ export async function findHeadPipeline(
   { number, headCommit }: OpenPullRequest,
 ): Promise<Pipeline | undefined> {
   const action = `find the pipeline of merge request ${number}`;
-  const request = { method: "GET", action, isConditional: true } as const;
-  const json = objectAt(
-    await http.requestJson({ ...request, path: `${projectPath}/merge_requests/${number}` }),
-    "head_pipeline",
-  );
+  async function read(path: string): Promise<Json> {
+    return http.get(`${projectPath}/${path}`, action, { isConditional: true });
+  }
+  const json = objectAt(await read(`merge_requests/${number}`), "head_pipeline");
   const [id, commit, ref] = [numberAt(json, "id"), textAt(json, "sha"), textAt(json, "ref")];
   if (id === undefined || commit === undefined || ref === undefined) return undefined;
   if (commit === headCommit) return { id, commit, ref };
   // Only a merged results pipeline can still count. Its commit id is validated, because it goes
   // into the path of the next request.
   if (ref !== `refs/merge-requests/${number}/merge` || !/^[\w-]+$/.test(commit)) return undefined;
-  const path = `${projectPath}/repository/commits/${commit}`;
-  const parents = textsAt(await http.requestJson({ ...request, path }), "parent_ids");
+  const parents = textsAt(await read(`repository/commits/${commit}`), "parent_ids");
   return parents.includes(headCommit) ? { id, commit, ref } : undefined;
 }

@@ -1,17 +1,12 @@
 import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
-import type {
-  CommitStatus,
-  ForgePort,
-  NewPullRequest,
-  PostedStatus,
-  PullRequest,
-  PullRequestQuery,
-} from "../../ports/forge-port.ts";
-import type { ForgeClient, ForgeRequest } from "./client.ts";
+import type { CommitStatus, PostedStatus, PullRequest } from "../../ports/forge-port.ts";
+import type { ForgeClient } from "./client.ts";
 import { readCommitStatus } from "./commit-status.ts";
-import { createFileUrlFinder, PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
+import { compareAtGitLab } from "./comparison.ts";
+import type { Dialect } from "./forge.ts";
+import { readPages } from "./pagination.ts";
 import {
-  checkTextLimits,
+  PULL_REQUESTS_PER_PAGE,
   type PullRequestFields,
   readPullRequest,
   searchPullRequests,
@@ -19,16 +14,9 @@ import {
 
 interface Project {
   readonly http: ForgeClient;
-  readonly api: string;
   /** The project's path in the API: `/projects/group%2Fname`. */
   readonly root: string;
 }
-
-/** GitLab's text limits, in characters. `description` is the text of a commit status. */
-const LIMITS = { title: 255, body: 1_048_576, description: 255 };
-
-/** GitLab's HTTP status for a second open merge request between the same branches. */
-const DUPLICATE_STATUS = 409;
 
 /** Our state for each GitLab merge request state. `locked` means that a merge is in progress. */
 const MERGE_REQUEST_STATES: ReadonlyMap<string, PullRequest["state"]> = new Map([
@@ -54,147 +42,79 @@ export function gitLabHeaders(token: string): Readonly<Record<string, string>> {
 /**
  * Merge requests and commit statuses of a project at GitLab.
  * @see https://docs.gitlab.com/api/merge_requests/
+ * @see https://docs.gitlab.com/api/notes/
  */
-export function createGitLabForge(
-  http: ForgeClient,
-  target: { readonly api: string; readonly repository: string },
-): ForgePort {
-  const root = `/projects/${encodeURIComponent(target.repository)}`;
-  const project: Project = { http, api: target.api, root };
+export function gitLabDialect(http: ForgeClient): Dialect {
+  const root = `/projects/${encodeURIComponent(http.access.repository)}`;
+  const pullsPath = `${root}/merge_requests`;
   return {
-    limits: LIMITS,
-    findPullRequest: async (criteria) => await findMergeRequest(project, criteria),
-    createPullRequest: async (request) => await createMergeRequest(project, request),
-    async updatePullRequest(number, { title, body }) {
-      checkTextLimits({ title, body }, LIMITS, target.api);
-      await http.requestJson({
-        method: "PUT",
-        path: `${root}/merge_requests/${number}`,
-        body: { title, description: escapeQuickActions(body) },
-        action: `update merge request ${number}`,
-      });
-    },
-    async addLabels(number, labels) {
-      await http.requestJson({
-        method: "PUT",
-        path: `${root}/merge_requests/${number}`,
-        // GitLab creates missing labels.
-        body: { add_labels: labels.join(",") },
-        action: `label merge request ${number}`,
-      });
-    },
-    async comment(number, body) {
-      checkTextLimits({ body }, LIMITS, target.api);
-      await http.requestJson({
-        method: "POST",
-        path: `${root}/merge_requests/${number}/notes`,
-        body: { body: escapeQuickActions(body) },
-        action: `comment on merge request ${number}`,
-      });
-    },
-    closePullRequest: async (number) => await closePullRequest(project, number),
-    findFileUrl: createFileUrlFinder({
-      http,
-      root,
-      webUrlField: "web_url",
-      filePathPrefix: "-/blob",
-    }),
-    setCommitStatus: async (commit, status) => await setCommitStatus(project, commit, status),
-    findCommitStatus: async (commit, context, pipelineId) =>
-      await findStatus(project, commit, context, pipelineId),
-    close: async () => await http.close(),
-  };
-}
-
-async function createMergeRequest(
-  project: Project,
-  { head, base, title, body }: NewPullRequest,
-): Promise<PullRequest> {
-  const { http, api, root } = project;
-  checkTextLimits({ title, body }, LIMITS, api);
-  const request = {
-    method: "POST",
-    path: `${root}/merge_requests`,
-    body: {
+    limits: { title: 255, body: 1_048_576, description: 255 },
+    noun: "merge request",
+    repositoryPath: root,
+    pullsPath,
+    openQuery: "state=opened&target_branch",
+    pageSizeParameter: "per_page",
+    updateMethod: "PUT",
+    commentsPath: (number) => `${pullsPath}/${number}/notes`,
+    commentPath: (number, id) => `${pullsPath}/${number}/notes/${id}`,
+    webUrlField: "web_url",
+    filePathPrefix: "-/blob",
+    parse: parseMergeRequest,
+    toFields: ({ head, base, title, body = "" }) => ({
       source_branch: head,
       target_branch: base,
       title,
       description: escapeQuickActions(body),
+    }),
+    toComment: (text) => ({ body: escapeQuickActions(text) }),
+    async findPullRequest(criteria) {
+      const query = new URLSearchParams({
+        source_branch: criteria.head,
+        order_by: "created_at",
+        sort: "desc",
+        per_page: String(PULL_REQUESTS_PER_PAGE),
+      });
+      const list = { path: `${pullsPath}?${query.toString()}`, action: "list merge requests" };
+      return searchPullRequests(http, list, criteria, parseMergeRequest);
     },
-    action: "open a merge request",
-  } as const;
-  const response = await http.send(request);
-  const existing =
-    response.status === DUPLICATE_STATUS
-      ? await findMergeRequest(project, { head, base })
-      : undefined;
-  if (existing?.state === "open") return existing;
-  return readPullRequest(http.jsonOrThrow(response, request), parseMergeRequest, api);
-}
-
-async function closePullRequest({ http, api, root }: Project, number: number): Promise<void> {
-  const path = `${root}/merge_requests/${number}`;
-  const action = `close merge request ${number}`;
-  const current = await http.requestJson({ method: "GET", path, action });
-  // Check the state first: GitLab versions respond differently to a close after a merge.
-  if (readPullRequest(current, parseMergeRequest, api).state !== "open") return;
-  await http.requestJson({ method: "PUT", path, body: { state_event: "close" }, action });
-}
-
-async function findMergeRequest(
-  { http, api, root }: Project,
-  criteria: PullRequestQuery,
-): Promise<PullRequest | undefined> {
-  const query = new URLSearchParams({
-    source_branch: criteria.head,
-    order_by: "created_at",
-    sort: "desc",
-    per_page: String(PULL_REQUESTS_PER_PAGE),
-  });
-  const path = `${root}/merge_requests?${query.toString()}`;
-  return await searchPullRequests(http, { path, action: "list merge requests" }, criteria, (page) =>
-    page
-      .filter((each) => isFromBranch(each, criteria.head))
-      .map((each) => readPullRequest(each, parseMergeRequest, api)),
-  );
-}
-
-/**
- * Whether a merge request comes from this branch, and not from a fork's branch of the same name.
- */
-function isFromBranch(json: Json, head: string): boolean {
-  return (
-    textAt(json, "source_branch") === head &&
-    numberAt(json, "source_project_id") === numberAt(json, "target_project_id")
-  );
+    async addLabels(number, labels) {
+      // GitLab creates missing labels.
+      const body = { add_labels: labels.join(",") };
+      await http.write("PUT", `${pullsPath}/${number}`, body, `label merge request ${number}`);
+    },
+    async closePullRequest(number) {
+      const [path, action] = [`${pullsPath}/${number}`, `close merge request ${number}`];
+      // Check the state first: GitLab versions respond differently to a close after a merge.
+      const { state } = readPullRequest(http, parseMergeRequest(await http.get(path, action)));
+      if (state === "open") await http.write("PUT", path, { state_event: "close" }, action);
+    },
+    setCommitStatus: async (commit, status) => setCommitStatus({ http, root }, commit, status),
+    findCommitStatus: async (commit, context, pipelineId) =>
+      findStatus({ http, root }, commit, context, pipelineId),
+    compare: async (commits) => compareAtGitLab(http, root, commits),
+  };
 }
 
 async function setCommitStatus(
-  { http, api, root }: Project,
+  { http, root }: Project,
   commit: string,
-  status: CommitStatus,
+  { context, state, description, url, branch, pipelineId }: CommitStatus,
 ): Promise<void> {
-  const { context, state, description, url, branch, pipelineId } = status;
-  checkTextLimits({ description }, LIMITS, api);
-  const request: ForgeRequest = {
-    method: "POST",
-    path: `${root}/statuses/${encodeURIComponent(commit)}`,
-    body: {
-      name: context,
-      state: COMMIT_STATUS_STATES[state],
-      description,
-      ...(url === undefined ? {} : { target_url: url }),
-      ...(branch === undefined ? {} : { ref: branch }),
-      ...(pipelineId === undefined ? {} : { pipeline_id: pipelineId }),
-    },
-    action: `set the status of commit ${commit}`,
+  const path = `${root}/statuses/${encodeURIComponent(commit)}`;
+  const body = {
+    name: context,
+    state: COMMIT_STATUS_STATES[state],
+    description,
+    target_url: url,
+    ref: branch,
+    pipeline_id: pipelineId,
   };
-  const response = await http.send(request);
+  const response = await http.send({ method: "POST", path, body });
   if (response.status === 400 && state === "pending") {
     // GitLab rejects a transition from pending to pending, which is harmless.
-    if ((await findStatus({ http, api, root }, commit, context))?.state === "pending") return;
+    if ((await findStatus({ http, root }, commit, context))?.state === "pending") return;
   }
-  http.jsonOrThrow(response, request);
+  http.jsonOrThrow(response, `set the status of commit ${commit}`);
 }
 
 async function findStatus(
@@ -229,6 +149,10 @@ function parseMergeRequest(json: Json): PullRequestFields {
     url: textAt(json, "web_url"),
     state: MERGE_REQUEST_STATES.get(textAt(json, "state") ?? ""),
     headCommit: textAt(json, "sha"),
+    branch: textAt(json, "source_branch"),
+    headRepositoryId: numberAt(json, "source_project_id"),
+    baseRepositoryId: numberAt(json, "target_project_id"),
+    mergeBase: undefined,
     base: textAt(json, "target_branch"),
     title: textAt(json, "title"),
     body: textAt(json, "description"),

@@ -1,6 +1,4 @@
-import { withoutTrailing } from "../../core/model/base/text.ts";
-import { type Json, listAt, textAt } from "../../core/model/object/json.ts";
-import type { BranchFile } from "../../ports/forge-port.ts";
+import { type Json, listAt } from "../../core/model/object/json.ts";
 import {
   type ForgeClient,
   type ForgeRequest,
@@ -19,8 +17,6 @@ interface PagedRequest {
 /** The most pages of the preferred size that are read from a list. The rest is ignored. */
 const PAGES_MAX = 20;
 
-export const PULL_REQUESTS_PER_PAGE = 30;
-
 /** The page size in a query string: `per_page` at GitHub and GitLab, and `limit` at Gitea. */
 const PAGE_SIZE = /(?<=[?&](?:per_page|limit)=)\d+/;
 
@@ -29,20 +25,20 @@ export async function* readPages(
   http: ForgeClient,
   { path, action, field }: PagedRequest,
 ): AsyncGenerator<readonly Json[]> {
-  let preferredSize = Number(path.match(PAGE_SIZE)?.[0] ?? PULL_REQUESTS_PER_PAGE);
+  let preferredSize = Number(path.match(PAGE_SIZE)?.[0]);
   let size = preferredSize;
   let offset = 0;
   while (offset < preferredSize * PAGES_MAX) {
     const page = offset / size + 1;
     const pagePath = `${path.replace(PAGE_SIZE, String(size))}&page=${page}`;
-    const request = { method: "GET", path: pagePath, action, isConditional: true } as const;
+    const request = { method: "GET", path: pagePath, isConditional: true } as const;
     const response =
       size === 1 ? await http.send(request) : await sendUnlessTooLarge(http, request);
     if (response === undefined) {
       size = nextSmallerDivisor(size);
       continue;
     }
-    const json = http.jsonOrThrow(response, request);
+    const json = http.jsonOrThrow(response, action);
     const items = field === undefined ? listAt(json) : listAt(json, field);
     yield items;
     if (items.length === 0 || !hasMore(response, { offset, size, count: items.length })) return;
@@ -94,41 +90,4 @@ function hasMore(
     Number(headers["x-total-count"] ?? "0") > offset + count ||
     (isNotModified && count === size)
   );
-}
-
-interface FileUrlOptions {
-  readonly http: ForgeClient;
-  /** The repository's path in the API. */
-  readonly root: string;
-  /** The response field that holds the repository's web URL. */
-  readonly webUrlField: "html_url" | "web_url";
-  /** The path between that URL and the branch name: `src/branch`. */
-  readonly filePathPrefix: string;
-}
-
-/**
- * Returns a function that builds the web URL of a file on a branch. The repository's web URL is
- * requested once.
- */
-export function createFileUrlFinder({
-  http,
-  root,
-  webUrlField,
-  filePathPrefix,
-}: FileUrlOptions): (file: BranchFile) => Promise<string | undefined> {
-  let webUrl: string | undefined;
-  return async ({ branch, path }) => {
-    const request = { method: "GET", path: root, action: "read the repository" } as const;
-    webUrl ??= textAt(await http.requestJson(request), webUrlField) ?? "";
-    if (!/^https?:/i.test(webUrl) || !URL.canParse(webUrl)) return undefined;
-    const { origin, pathname } = new URL(webUrl);
-    const segments = [filePathPrefix, branch, path].flatMap((each) => each.split("/"));
-    const filePath = segments.map(encodeURIComponent).join("/");
-    return escapeParentheses(`${origin}${withoutTrailing(pathname, "/")}/${filePath}`);
-  };
-}
-
-/** Escapes parentheses, which would end a Markdown link. */
-function escapeParentheses(url: string): string {
-  return url.replaceAll("(", "%28").replaceAll(")", "%29");
 }

@@ -2,72 +2,45 @@ import type { PullRequestConfig } from "../../core/config/agent-config.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import { ForgeError } from "../../core/model/base/errors.ts";
 import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
-import type { CommitStatus, ForgePort } from "../../ports/forge-port.ts";
-import type {
-  CommitComparison,
-  CommitPair,
-  ForgeComment,
-  OpenPullRequest,
-  PreviewForge,
-} from "../../ports/preview-forge.ts";
+import type { CommitStatus } from "../../ports/forge-port.ts";
+import type { ForgeComment, OpenPullRequest, PreviewForge } from "../../ports/preview-forge.ts";
 import type { ForgeClient } from "./client.ts";
-import {
-  COMMIT_SHA_PATTERN,
-  compareAtGitHub,
-  compareAtGitLab,
-  missingMergeBaseError,
-} from "./comparison.ts";
-import { escapeQuickActions } from "./gitlab.ts";
+import { COMMIT_SHA_PATTERN } from "./comparison.ts";
+import type { Dialect } from "./forge.ts";
 import { findHeadPipeline } from "./gitlab-pipeline.ts";
 import { readPages } from "./pagination.ts";
+import type { PullRequestFields } from "./pull-request.ts";
 
 /** No further page is read once this many open pull requests are listed, including forks'. */
 const PULL_REQUESTS_MAX = 600;
 
-type StatusPort = Pick<ForgePort, "findCommitStatus" | "setCommitStatus">;
-
-/**
- * Pull requests and their comments at GitHub, Gitea or GitLab.
- * @see https://docs.github.com/en/rest/issues/comments
- * @see https://docs.gitlab.com/api/notes/
- */
+/** Pull requests and their comments at GitHub, Gitea or GitLab. */
 export class PreviewApi implements PreviewForge {
+  readonly compare: PreviewForge["compare"];
   readonly #http: ForgeClient;
-  readonly #forge: PullRequestConfig["forge"];
-  readonly #repositoryPath: string;
-  readonly #pageSizeQuery: string;
-  /** The id of the GitHub App that our token belongs to, if any. */
-  readonly #appId: number | undefined;
-  readonly #statusPort: StatusPort;
+  readonly #config: Pick<PullRequestConfig, "forge" | "githubApp">;
+  readonly #api: Dialect;
   /** Our token's user, cached after the first lookup. `id` is unset if the lookup is forbidden. */
   #tokenUser: { readonly id: number | undefined } | undefined;
 
   constructor(
     http: ForgeClient,
-    { forge, repository, githubApp }: Pick<PullRequestConfig, "forge" | "repository" | "githubApp">,
-    statusPort: StatusPort,
+    config: Pick<PullRequestConfig, "forge" | "githubApp">,
+    api: Dialect,
   ) {
-    this.#statusPort = statusPort;
+    this.compare = api.compare;
     this.#http = http;
-    this.#forge = forge;
-    this.#pageSizeQuery = forge === "gitea" ? "limit=100" : "per_page=100";
-    this.#appId = githubApp?.appId;
-    this.#repositoryPath =
-      forge === "gitlab" ? `/projects/${encodeURIComponent(repository)}` : `/repos/${repository}`;
+    this.#config = config;
+    this.#api = api;
   }
 
   async listOpen(base: string): Promise<readonly OpenPullRequest[]> {
-    const listPathPrefix = {
-      gitea: "pulls?state=open&base_branch",
-      github: "pulls?state=open&base",
-      gitlab: "merge_requests?state=opened&target_branch",
-    }[this.#forge];
-    const path = `${this.#repositoryPath}/${listPathPrefix}=${encodeURIComponent(base)}&${this.#pageSizeQuery}`;
-    const parse = this.#forge === "gitlab" ? parseMergeRequest : parsePullRequest;
+    const { pullsPath, openQuery, pageSizeParameter, parse } = this.#api;
+    const path = `${pullsPath}?${openQuery}=${encodeURIComponent(base)}&${pageSizeParameter}=100`;
     const pages: OpenPullRequest[][] = [];
     let listedCount = 0;
     for await (const page of readPages(this.#http, { path, action: "list pull requests" })) {
-      pages.push(page.flatMap((each) => parse(each, base) ?? []));
+      pages.push(page.flatMap((each) => toOpenPullRequest(parse(each), base) ?? []));
       listedCount += page.length;
       if (listedCount >= PULL_REQUESTS_MAX) break;
     }
@@ -77,13 +50,6 @@ export class PreviewApi implements PreviewForge {
       ({ headCommit, branch }) =>
         COMMIT_SHA_PATTERN.test(headCommit) && branch !== "" && !branch.startsWith("refs/"),
     );
-  }
-
-  async compare(commits: CommitPair): Promise<CommitComparison> {
-    // Gitea reports the merge base in the pull request itself, so no comparison is implemented.
-    if (this.#forge === "gitea") throw missingMergeBaseError(commits.head);
-    const compare = this.#forge === "github" ? compareAtGitHub : compareAtGitLab;
-    return await compare(this.#http, this.#repositoryPath, commits);
   }
 
   /**
@@ -102,29 +68,27 @@ export class PreviewApi implements PreviewForge {
     context: string,
     status: Pick<CommitStatus, "state" | "description">,
   ): Promise<boolean> {
-    const isGitLab = this.#forge === "gitlab";
+    const isGitLab = this.#config.forge === "gitlab";
     const isSuccess = status.state === "success";
     const pipeline = isGitLab
-      ? await findHeadPipeline(this.#http, this.#repositoryPath, pull)
+      ? await findHeadPipeline(this.#http, this.#api.repositoryPath, pull)
       : undefined;
     // Post nothing yet, and have the caller try again.
     if (isGitLab && isSuccess && pipeline === undefined) return true;
     const { id: pipelineId, commit = pull.headCommit, ref: branch = pull.branch } = pipeline ?? {};
-    const posted = await this.#statusPort.findCommitStatus(commit, context, pipelineId);
+    const posted = await this.#api.findCommitStatus(commit, context, pipelineId);
     if (posted?.state !== status.state || posted.description !== status.description) {
       const otherFields = { context, branch, pipelineId, url: pull.url };
-      await this.#statusPort.setCommitStatus(commit, { ...status, ...otherFields });
+      await this.#api.setCommitStatus(commit, { ...status, ...otherFields });
     }
     return isGitLab && !isSuccess;
   }
 
   async listComments(number: number, prefix: string): Promise<readonly ForgeComment[]> {
-    const listPath =
-      this.#forge === "gitlab"
-        ? `merge_requests/${number}/notes?sort=asc&`
-        : `issues/${number}/comments?`;
+    const { commentsPath, pageSizeParameter } = this.#api;
+    const order = this.#config.forge === "gitlab" ? "sort=asc&" : "";
     const request = {
-      path: `${this.#repositoryPath}/${listPath}${this.#pageSizeQuery}`,
+      path: `${commentsPath(number)}?${order}${pageSizeParameter}=100`,
       action: `read the comments of pull request ${number}`,
     };
     const found: ForgeComment[] = [];
@@ -141,21 +105,8 @@ export class PreviewApi implements PreviewForge {
 
   async editComment(number: number, { id, body }: ForgeComment): Promise<void> {
     const action = `edit a comment on pull request ${number}`;
-    await this.#http.requestJson(
-      this.#forge === "gitlab"
-        ? {
-            method: "PUT",
-            path: `${this.#repositoryPath}/merge_requests/${number}/notes/${id}`,
-            body: { body: escapeQuickActions(body) },
-            action,
-          }
-        : {
-            method: "PATCH",
-            path: `${this.#repositoryPath}/issues/comments/${id}`,
-            body: { body },
-            action,
-          },
-    );
+    const { updateMethod, commentPath, toComment } = this.#api;
+    await this.#http.write(updateMethod, commentPath(number, id), toComment(body), action);
   }
 
   /**
@@ -166,48 +117,29 @@ export class PreviewApi implements PreviewForge {
    */
   async #mayBeOurs(comment: Json): Promise<boolean> {
     const isFromBot = textAt(comment, "user", "type") === "Bot";
-    if (this.#appId !== undefined) {
+    const { forge, githubApp } = this.#config;
+    if (githubApp !== undefined) {
       const appId = numberAt(comment, "performed_via_github_app", "id");
-      return isFromBot && (appId === undefined || appId === this.#appId);
+      return isFromBot && (appId === undefined || appId === githubApp.appId);
     }
     try {
-      const request = { method: "GET", path: "/user", action: "read its own user" } as const;
-      this.#tokenUser ??= { id: numberAt(await this.#http.requestJson(request), "id") };
+      this.#tokenUser ??= {
+        id: numberAt(await this.#http.get("/user", "read its own user"), "id"),
+      };
     } catch (error) {
       if (!(error instanceof ForgeError) || error.code !== "forbidden") throw error;
       this.#tokenUser = { id: undefined };
     }
-    if (this.#tokenUser.id === undefined) return this.#forge !== "github" || isFromBot;
-    return (
-      this.#tokenUser.id === numberAt(comment, this.#forge === "gitlab" ? "author" : "user", "id")
-    );
+    if (this.#tokenUser.id === undefined) return forge !== "github" || isFromBot;
+    return this.#tokenUser.id === numberAt(comment, forge === "gitlab" ? "author" : "user", "id");
   }
 }
 
-function parsePullRequest(json: Json, base: string): OpenPullRequest | undefined {
-  const headRepositoryId = numberAt(json, "head", "repo", "id");
-  const isSameRepository =
-    headRepositoryId !== undefined && headRepositoryId === numberAt(json, "base", "repo", "id");
-  if (!isSameRepository || textAt(json, "base", "ref") !== base) return undefined;
-  return {
-    number: numberAt(json, "number") ?? 0,
-    url: textAt(json, "html_url") ?? "",
-    branch: textAt(json, "head", "ref") ?? "",
-    headCommit: textAt(json, "head", "sha") ?? "",
-    mergeBase: COMMIT_SHA_PATTERN.exec(textAt(json, "merge_base") ?? "")?.[0],
-  };
-}
-
-function parseMergeRequest(json: Json, base: string): OpenPullRequest | undefined {
-  const headRepositoryId = numberAt(json, "source_project_id");
-  const isSameRepository =
-    headRepositoryId !== undefined && headRepositoryId === numberAt(json, "target_project_id");
-  if (!isSameRepository || textAt(json, "target_branch") !== base) return undefined;
-  return {
-    number: numberAt(json, "iid") ?? 0,
-    url: textAt(json, "web_url") ?? "",
-    branch: textAt(json, "source_branch") ?? "",
-    headCommit: textAt(json, "sha") ?? "",
-    mergeBase: undefined,
-  };
+/** `undefined` for a pull request from a fork, or into another branch. */
+function toOpenPullRequest(fields: PullRequestFields, base: string): OpenPullRequest | undefined {
+  const { number = 0, url = "", branch = "", headCommit = "", mergeBase = "" } = fields;
+  const { headRepositoryId, baseRepositoryId } = fields;
+  const isSameRepository = headRepositoryId !== undefined && headRepositoryId === baseRepositoryId;
+  if (!isSameRepository || fields.base !== base) return undefined;
+  return { number, url, branch, headCommit, mergeBase: COMMIT_SHA_PATTERN.exec(mergeBase)?.[0] };
 }

@@ -1,24 +1,26 @@
 import { ForgeError } from "../../core/model/base/errors.ts";
 import type { Json } from "../../core/model/object/json.ts";
-import type { ForgeLimits, PullRequest, PullRequestQuery } from "../../ports/forge-port.ts";
+import type { PullRequest, PullRequestQuery } from "../../ports/forge-port.ts";
+import type { OpenPullRequest } from "../../ports/preview-forge.ts";
 import type { ForgeClient } from "./client.ts";
 import { readPages } from "./pagination.ts";
 
-/** The fields of a response before validation. */
+export const PULL_REQUESTS_PER_PAGE = 30;
+
+/** The fields of a response before validation, with the ids of the two repositories. */
 export type PullRequestFields = {
-  readonly [Key in keyof PullRequest]: PullRequest[Key] | undefined;
+  readonly [Key in keyof Fields]: Fields[Key] | undefined;
 };
+
+type Fields = PullRequest &
+  OpenPullRequest & { headRepositoryId: number; baseRepositoryId: number };
 
 /**
  * Validates a pull request in a forge's response. Throws `bad-answer` (invalid response) if
  * required fields are missing.
  */
-export function readPullRequest(
-  json: Json,
-  parse: (json: Json) => PullRequestFields,
-  api: string,
-): PullRequest {
-  const { number, url, state, headCommit, base, title, body } = parse(json);
+export function readPullRequest(http: ForgeClient, fields: PullRequestFields): PullRequest {
+  const { number, url, state, headCommit, base, title, body } = fields;
   if (
     number === undefined ||
     !Number.isSafeInteger(number) ||
@@ -29,7 +31,7 @@ export function readPullRequest(
   ) {
     throw new ForgeError(
       "bad-answer",
-      `${api}: the response is not a pull request: check reports.pullRequest.forge and reports.pullRequest.api`,
+      `${http.access.api}: the response is not a pull request: check reports.pullRequest.forge and reports.pullRequest.api`,
     );
   }
   // A deleted branch has no commit, and the body may be null.
@@ -53,35 +55,27 @@ export function choosePullRequest(
   );
 }
 
-/**
- * Reads pages of pull requests until `choosePullRequest` finds a match in one.
- *
- * @param selectFromPage Returns a page's pull requests from the head branch, newest first.
- */
+/** Reads pages of pull requests until `choosePullRequest` finds a match in one. */
 export async function searchPullRequests(
   http: ForgeClient,
-  listRequest: { readonly path: string; readonly action: string },
+  list: { readonly path: string; readonly action: string },
   criteria: PullRequestQuery,
-  selectFromPage: (page: readonly Json[]) => readonly PullRequest[],
+  parse: (json: Json) => PullRequestFields,
 ): Promise<PullRequest | undefined> {
-  for await (const page of readPages(http, listRequest)) {
-    const found = choosePullRequest(selectFromPage(page), criteria);
+  for await (const page of readPages(http, list)) {
+    const own = page.map(parse).filter((each) => isFromBranch(each, criteria.head));
+    const candidates = own.map((each) => readPullRequest(http, each));
+    // Gitea does not list the newest first.
+    const found = choosePullRequest(
+      candidates.toSorted((a, b) => b.number - a.number),
+      criteria,
+    );
     if (found !== undefined) return found;
   }
   return undefined;
 }
 
-type TextsToCheck = Partial<Readonly<Record<keyof ForgeLimits, string>>>;
-
-/** Throws `too-large` for a text over the forge's limit. */
-export function checkTextLimits(texts: TextsToCheck, limits: ForgeLimits, api: string): void {
-  for (const name of ["title", "body", "description"] as const) {
-    const { length } = texts[name] ?? "";
-    if (length > limits[name]) {
-      throw new ForgeError(
-        "too-large",
-        `${api}: a ${name} of ${length} characters was not sent: the forge's limit is ${limits[name]}`,
-      );
-    }
-  }
+/** Whether a pull request comes from this branch, and not from a fork's branch of the same name. */
+export function isFromBranch(pull: PullRequestFields, head: string): boolean {
+  return pull.branch === head && pull.headRepositoryId === pull.baseRepositoryId;
 }

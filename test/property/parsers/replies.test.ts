@@ -11,10 +11,11 @@ import {
   type ForgeResponse,
 } from "../../../src/adapters/forge/client.ts";
 import { forgeErrorText, translateForgeError } from "../../../src/adapters/forge/errors.ts";
-import { createGiteaForge } from "../../../src/adapters/forge/gitea.ts";
-import { createGitHubForge } from "../../../src/adapters/forge/github.ts";
+import { createForge } from "../../../src/adapters/forge/forge.ts";
+import { giteaDialect } from "../../../src/adapters/forge/gitea.ts";
+import { gitHubDialect } from "../../../src/adapters/forge/github.ts";
 import { GitHubApp } from "../../../src/adapters/forge/github-app.ts";
-import { createGitLabForge } from "../../../src/adapters/forge/gitlab.ts";
+import { gitLabDialect } from "../../../src/adapters/forge/gitlab.ts";
 import { PreviewApi } from "../../../src/adapters/forge/previews.ts";
 import { parseCredential } from "../../../src/adapters/kubernetes/credentials/exec-plugin.ts";
 import type { Download, DownloadResponse } from "../../../src/adapters/render/remote/downloader.ts";
@@ -101,13 +102,14 @@ describeParser("the installation token of a GitHub App", {
   worstCases: jsonSamples({ access_tokens: { token: "" }, installation: { id: 1 } }),
 });
 
-const FORGES = { github: createGitHubForge, gitea: createGiteaForge, gitlab: createGitLabForge };
+const FORGES = { github: gitHubDialect, gitea: giteaDialect, gitlab: gitLabDialect };
 
 /** Calls every method that reads a reply, even if some of them fail. */
 async function readReplies(name: keyof typeof FORGES, replies: JsonObject): Promise<unknown> {
   const http = new ScriptedClient(replies);
-  const forge = FORGES[name](http, TARGET);
-  const previews = new PreviewApi(http, { ...TARGET, forge: name, githubApp: undefined }, forge);
+  const dialect = FORGES[name](http);
+  const forge = createForge(http, dialect);
+  const previews = new PreviewApi(http, { forge: name, githubApp: undefined }, dialect);
   const branches = { head: "drift", base: "main" };
   const pull = { number: 1, url: "", branch: "drift", headCommit: OID, mergeBase: undefined };
   const results = await Promise.allSettled([
