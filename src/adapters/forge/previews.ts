@@ -3,7 +3,13 @@ import { uniqueBy } from "../../core/model/base/collections.ts";
 import { ForgeError } from "../../core/model/base/errors.ts";
 import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
 import type { CommitStatus } from "../../ports/forge-port.ts";
-import type { ForgeComment, OpenPullRequest, PreviewForge } from "../../ports/preview-forge.ts";
+import type {
+  CommitComparison,
+  CommitPair,
+  ForgeComment,
+  OpenPullRequest,
+  PreviewForge,
+} from "../../ports/preview-forge.ts";
 import type { ForgeClient } from "./client.ts";
 import { COMMIT_SHA_PATTERN } from "./comparison.ts";
 import type { Dialect } from "./forge.ts";
@@ -16,7 +22,6 @@ const PULL_REQUESTS_MAX = 600;
 
 /** Pull requests and their comments at GitHub, Gitea or GitLab. */
 export class PreviewApi implements PreviewForge {
-  readonly compare: PreviewForge["compare"];
   readonly #http: ForgeClient;
   readonly #config: Pick<PullRequestConfig, "forge" | "githubApp">;
   readonly #api: Dialect;
@@ -28,7 +33,6 @@ export class PreviewApi implements PreviewForge {
     config: Pick<PullRequestConfig, "forge" | "githubApp">,
     api: Dialect,
   ) {
-    this.compare = api.compare;
     this.#http = http;
     this.#config = config;
     this.#api = api;
@@ -50,6 +54,10 @@ export class PreviewApi implements PreviewForge {
       ({ headCommit, branch }) =>
         COMMIT_SHA_PATTERN.test(headCommit) && branch !== "" && !branch.startsWith("refs/"),
     );
+  }
+
+  async compare(commits: CommitPair): Promise<CommitComparison> {
+    return this.#api.compare(commits);
   }
 
   /**
