@@ -1,4 +1,6 @@
+import { type Parsed } from "../core/model/base/problem.ts";
 import type { Command, CommandOf } from "./arguments/command.ts";
+import { invalid } from "./arguments/problems.ts";
 import { adoptDrift } from "./commands/adopt.ts";
 import { showBlame } from "./commands/blame.ts";
 import { runCluster } from "./commands/cluster.ts";
@@ -26,7 +28,8 @@ import {
 import { loadToolRepository } from "./context/children/survey.ts";
 import type { CommandContext } from "./context/command-context.ts";
 import { type LoadedConfig, loadConfig } from "./context/config.ts";
-import { type ObjectCommand, withFullIds } from "./context/object-ids.ts";
+import { withFullIds } from "./context/object-ids.ts";
+import { Invocation, type InvocationOf } from "./invocation/invocation.ts";
 import { showValidationErrors } from "./output/errors.ts";
 import { withTextWarnings } from "./output/warnings.ts";
 
@@ -73,7 +76,68 @@ export async function runCommand(
   }
   if (isConfigCommand(command)) return runOnConfig(command, context);
   const acceptsIds = "id" in command || "ids" in command || "target" in command;
-  return acceptsIds ? runOnObjects(command, context) : runOnStacks(command, context);
+  // With an id, --namespace is the object's namespace and does not filter the stacks.
+  const hasId = acceptsIds && !("ids" in command && command.ids.length === 0);
+  const selection = hasId ? { ...command, namespace: undefined } : command;
+  return withSelectedStacks(selection, childSearchOf(command), context, async (loaded) => {
+    const checked = acceptsIds
+      ? await withFullIds(command, loaded.config, context)
+      : requireNamedStack(command, loaded);
+    if (!checked.ok) return showValidationErrors(command, checked.problems, context);
+    return handle(command.name, new Invocation(checked.value, loaded, context));
+  });
+}
+
+type StackCommandName = Exclude<
+  RunnableCommand["name"],
+  ConfigCommand["name"] | "demo" | "init" | "validate"
+>;
+
+/** The commands that run on the selected stacks. */
+const HANDLERS: {
+  [Name in StackCommandName]: (invocation: InvocationOf<Name>) => Promise<number>;
+} = {
+  adopt: adoptDrift,
+  blame: showBlame,
+  consumers: showConsumers,
+  disown: runDisown,
+  drift: showDrift,
+  graph: showGraph,
+  history: showHistory,
+  hotfix: runHotfix,
+  plan: showPlan,
+  release: releaseObjects,
+  resume: suspendOrResume,
+  rollback: async (each) => (await import("./commands/rollback/command.ts")).rollBackStack(each),
+  status: showStatus,
+  suspend: suspendOrResume,
+  sync: syncStacks,
+  wait: waitForStacks,
+};
+
+async function handle<Name extends StackCommandName>(
+  name: Name,
+  invocation: InvocationOf<Name>,
+): Promise<number> {
+  return HANDLERS[name](invocation);
+}
+
+async function suspendOrResume(invocation: InvocationOf<"suspend" | "resume">): Promise<number> {
+  const isForAll = invocation.command.stack === undefined;
+  return isForAll ? suspendOrResumeAll(invocation) : suspendOrResumeStack(invocation);
+}
+
+/** `suspend`, `resume` and `rollback` report on the named stack, so they must not change only its children. */
+function requireNamedStack<Options extends RunnableCommand>(
+  command: Options,
+  { stacks }: LoadedConfig,
+): Parsed<Options> {
+  const { name, stack, namespace = "" } = command;
+  const isSelected = stack === undefined || stacks.some((each) => each.name === stack);
+  if (isSelected || !["suspend", "resume", "rollback"].includes(name))
+    return { ok: true, value: command };
+  const what = `the stack ${stack} does not have the namespace ${namespace}`;
+  return invalid("--namespace", what, "no --namespace, or the name of a child in that namespace");
 }
 
 function isConfigCommand(command: RunnableCommand): command is ConfigCommand {
@@ -99,9 +163,7 @@ async function runOnSource(
     ? { ...command, stack: source?.location ?? command.stack }
     : command;
   async function run(loaded: LoadedConfig): Promise<number> {
-    return options.name === "plan"
-      ? showPlan(options, loaded, context)
-      : syncStacks(options, loaded, context);
+    return handle(options.name, new Invocation(options, loaded, context));
   }
   if (usesConfigFile) return withSelectedStacks(options, childSearchOf(options), context, run);
   const loaded = await loadAdHocConfig({ ...command, source }, context);
@@ -120,7 +182,7 @@ async function planToolRepository(
   const search = { git: {}, readsState: true, preview: loaded.value.preview ?? {} };
   const options = { ...command, namespace: undefined };
   return withSelectedStacksOf(loaded.value, { options, search, context }, async (selected) =>
-    showPlan(command, selected, context),
+    showPlan(new Invocation(command, selected, context)),
   );
 }
 
@@ -129,94 +191,6 @@ function childSearchOf(command: RunnableCommand): ChildSearch {
   const { ref, folder } = command;
   const preview = { ...(ref !== undefined && { ref }), ...(folder !== undefined && { folder }) };
   return { git: {}, readsState: true, preview };
-}
-
-async function runOnObjects(
-  enteredCommand: ObjectCommand,
-  context: CommandContext,
-): Promise<number> {
-  // With an id, --namespace is the object's namespace and does not filter the stacks.
-  const namespace =
-    "ids" in enteredCommand && enteredCommand.ids.length === 0
-      ? enteredCommand.namespace
-      : undefined;
-  return withSelectedStacks(
-    { ...enteredCommand, namespace },
-    childSearchOf(enteredCommand),
-    context,
-    async (loaded) => {
-      const resolved = await withFullIds(enteredCommand, loaded.config, context);
-      if (!resolved.ok) return showValidationErrors(enteredCommand, resolved.problems, context);
-      return runWithFullIds(resolved.value, loaded, context);
-    },
-  );
-}
-
-async function runWithFullIds(
-  command: ObjectCommand,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
-  switch (command.name) {
-    case "adopt":
-      return adoptDrift(command, loaded, context);
-    case "blame":
-      return showBlame(command, loaded, context);
-    case "consumers":
-      return showConsumers(command, loaded, context);
-    case "disown":
-      return runDisown(command, loaded, context);
-    case "hotfix":
-      return runHotfix(command, loaded, context);
-    case "release":
-      return releaseObjects(command, loaded, context);
-  }
-}
-
-async function runOnStacks(
-  command: CommandOf<
-    "status" | "history" | "wait" | "drift" | "graph" | "suspend" | "resume" | "rollback"
-  >,
-  context: CommandContext,
-): Promise<number> {
-  return withSelectedStacks(command, childSearchOf(command), context, async (loaded) => {
-    // These commands report on the named stack, so they must not change only its children.
-    const { name, stack, namespace = "" } = command;
-    if (
-      ["suspend", "resume", "rollback"].includes(name) &&
-      stack !== undefined &&
-      !loaded.stacks.some((each) => each.name === stack)
-    ) {
-      const what = `the stack ${stack} does not have the namespace ${namespace}`;
-      const expected = "no --namespace, or the name of a child in that namespace";
-      return showValidationErrors(command, [{ where: "--namespace", what, expected }], context);
-    }
-    switch (command.name) {
-      case "status":
-        return showStatus(command, loaded, context);
-      case "history":
-        return showHistory(command, loaded, context);
-      case "wait":
-        return waitForStacks(command, loaded, context);
-      case "drift":
-        return showDrift(command, loaded, context);
-      case "graph":
-        return showGraph(command, loaded, context);
-      case "rollback":
-        return (await import("./commands/rollback/command.ts")).rollBackStack(
-          command,
-          loaded,
-          context,
-        );
-      case "suspend":
-      case "resume":
-        return (command.stack === undefined ? suspendOrResumeAll : suspendOrResumeStack)(
-          command,
-          loaded,
-          context,
-        );
-    }
-  });
 }
 
 async function runOnConfig(command: ConfigCommand, context: CommandContext): Promise<number> {

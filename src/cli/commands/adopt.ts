@@ -18,18 +18,10 @@ import { describeAdoption } from "../../core/report/entries/adoption.ts";
 import { explainFailedRequests } from "../../core/report/messages/errors.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { topmostStacks, withoutQuietChildren } from "../context/children/selection.ts";
-import type { CommandContext } from "../context/command-context.ts";
-import type { LoadedConfig } from "../context/config.ts";
-import { withAllStacks } from "../context/stacks.ts";
-import { showDocument } from "../output/document.ts";
-import { showValidationErrors } from "../output/errors.ts";
+import type { InvocationOf } from "../invocation/invocation.ts";
 import { EXIT_CODES, hasStackError } from "../output/exit-code.ts";
 import { findingLine, listErrors } from "../status/summary.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
-import type { View } from "../terminal/palette.ts";
-
-type AdoptCommand = CommandOf<"adopt">;
 
 /**
  * `adopt`: copies drift from the cluster into the files of a working tree. It writes nothing to the
@@ -37,22 +29,18 @@ type AdoptCommand = CommandOf<"adopt">;
  *
  * @returns the exit code.
  */
-export async function adoptDrift(
-  command: AdoptCommand,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
+export async function adoptDrift(invocation: InvocationOf<"adopt">): Promise<number> {
+  const { command, loaded, context } = invocation;
   // The working tree does not have the files of a child from another repository or ref.
-  const topmost = topmostStacks(loaded.stacks);
-  const stacksInWorkTree = loaded.stacks.filter((each) =>
-    topmost.some((top) => followSameRef(top, each)),
+  const topmost = invocation.topmost.loaded.stacks;
+  const inWorkTree = invocation.select(
+    loaded.stacks.filter((each) => topmost.some((top) => followSameRef(top, each))),
   );
-  const inWorkTree = { ...loaded, stacks: stacksInWorkTree };
   const problems = findIdProblems(command.ids);
-  if (problems.length > 0) return showValidationErrors(command, problems, context);
-  const workTree = await context.openWorkTree(inWorkTree.stacks, command.folder);
-  if (!workTree.ok) return showValidationErrors(command, workTree.problems, context);
-  const stacks = await withAllStacks(inWorkTree, context, async (opened) => {
+  if (problems.length > 0) return invocation.reject(problems);
+  const workTree = await context.openWorkTree(inWorkTree.loaded.stacks, command.folder);
+  if (!workTree.ok) return invocation.reject(workTree.problems);
+  const stacks = await inWorkTree.withAllStacks(async (opened) => {
     const driftsByStack = await Promise.all(
       opened.map(async ({ stack }) => ({ stack, ...(await findAdoptableDrifts(stack)) })),
     );
@@ -67,13 +55,15 @@ export async function adoptDrift(
     folder: workTree.value.folder,
     stacks,
   };
-  const shown = withoutQuietChildren(
+  const shown = inWorkTree.withoutQuietChildren(
     stacks,
-    inWorkTree,
     (each) => each.edited.length === 0 && exitCodeOf({ ...document, stacks: [each] }) === 0,
   );
-  showDocument(command, document, context, (_, view) =>
-    renderAdoption({ ...document, stacks: shown }, view),
+  invocation.show(document, (_, { palette }) =>
+    paintSections(
+      shown.map((stack) => listAdoption(stack, document)),
+      palette,
+    ),
   );
   return exitCodeOf(document);
 }
@@ -87,7 +77,7 @@ function findIdProblems(ids: readonly string[]): readonly Problem[] {
 
 async function adoptInStack(
   { stack, status, manifests, drifts }: AdoptableDrifts & { readonly stack: Reconciler },
-  { ids, isDryRun, includesRights }: AdoptCommand,
+  { ids, isDryRun, includesRights }: CommandOf<"adopt">,
   workTree: WorkTreePort,
 ): Promise<StackAdoption> {
   const selectedDrifts = drifts.filter(({ id }) => matchesIds(id, ids));
@@ -182,11 +172,6 @@ function exitCodeOf({ stacks }: AdoptionDocument): number {
 /**
  * Lists the edit for each drift, or why there is none. With `--dry-run` it also prints the diffs.
  */
-function renderAdoption(document: AdoptionDocument, { palette }: View): string {
-  const sections = document.stacks.map((stack) => listAdoption(stack, document));
-  return paintSections(sections, palette);
-}
-
 function listAdoption(stack: StackAdoption, document: AdoptionDocument): readonly Line[] {
   const { dryRun } = document;
   return [

@@ -10,13 +10,7 @@ import type {
 } from "../../core/report/documents/blame.ts";
 import { isSetByAgent } from "../../core/report/documents/drift-entries.ts";
 import { valueText } from "../../core/report/messages/drift.ts";
-import type { CommandOf } from "../arguments/command.ts";
-import { topmostStacks } from "../context/children/selection.ts";
-import type { CommandContext } from "../context/command-context.ts";
-import type { LoadedConfig } from "../context/config.ts";
-import { withEachStack } from "../context/stacks.ts";
-import { showDocument } from "../output/document.ts";
-import { showApiError, showValidationErrors } from "../output/errors.ts";
+import type { InvocationOf } from "../invocation/invocation.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { ageText } from "../status/descriptions.ts";
 import { maxTextWidth, padText } from "../terminal/fit.ts";
@@ -29,27 +23,23 @@ const ID_FORMAT = "Kind[.group]/[namespace/]name, such as Deployment.apps/shop/w
  * `blame <id>`: shows the field manager of each field of a live object. Writes nothing.
  * @returns the exit code.
  */
-export async function showBlame(
-  command: CommandOf<"blame">,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
+export async function showBlame(invocation: InvocationOf<"blame">): Promise<number> {
+  const { command, context } = invocation;
   function showIdError(what: string, expected: string): number {
-    return showValidationErrors(command, [{ where: command.id, what, expected }], context);
+    return invocation.reject([{ where: command.id, what, expected }]);
   }
   const id = parseObjectId(command.id);
   if (id === undefined) return showIdError("invalid object ID", ID_FORMAT);
-  const results = await withEachStack(loaded, context, async ({ stack }) => blameObject(stack, id));
+  const results = await invocation.withEachStack(async ({ stack }) => blameObject(stack, id));
   const [result] = results.toSorted((a, b) => rankOf(a) - rankOf(b));
-  const expectedObject = `an object managed by ${topmostStacks(loaded.stacks)
-    .map(({ name }) => name)
-    .join(", ")}`;
+  const names = invocation.topmost.loaded.stacks.map(({ name }) => name);
+  const expectedObject = `an object managed by ${names.join(", ")}`;
   switch (result?.kind) {
     case "found":
       if (result.isGitUnreadable && command.output === "json") {
         context.log.warn("Git cannot be read, so the object may be in Git although inGit is false");
       }
-      showDocument(command, result.blame, context, (blame, view) =>
+      invocation.show(result.blame, (blame, view) =>
         renderBlame(blame, view, result.isGitUnreadable),
       );
       return EXIT_CODES.success;
@@ -66,14 +56,12 @@ export async function showBlame(
       );
     case "unreadable": {
       const error = { id: result.id, code: "unreadable", message: result.reason };
-      return showApiError(command, error, context);
+      return invocation.fail(error);
     }
     case "unknown":
       // If Git cannot be read, report that rather than "not found".
-      if (result.error !== undefined) return showApiError(command, result.error, context);
-      if (result.problems.length > 0) {
-        return showValidationErrors(command, result.problems, context);
-      }
+      if (result.error !== undefined) return invocation.fail(result.error);
+      if (result.problems.length > 0) return invocation.reject(result.problems);
       return showIdError(
         "not found in the cluster or in Git",
         `${expectedObject}, as shown by lockstep graph`,

@@ -1,65 +1,39 @@
 import { findConsumers } from "../../agent/operations/consumers.ts";
 import { countText } from "../../core/model/base/text.ts";
-import type {
-  Consumer,
-  ConsumersDocument,
-  StackConsumers,
-} from "../../core/report/documents/consumers.ts";
-import type { CommandOf } from "../arguments/command.ts";
-import {
-  findRejectedDeclarations,
-  topmostStacks,
-  withoutQuietChildren,
-} from "../context/children/selection.ts";
-import type { CommandContext } from "../context/command-context.ts";
-import type { LoadedConfig } from "../context/config.ts";
+import type { Consumer, StackConsumers } from "../../core/report/documents/consumers.ts";
+import { findRejectedDeclarations } from "../context/children/selection.ts";
 import { parseSecretOrConfigMapId } from "../context/object-ids.ts";
-import { withEachStack } from "../context/stacks.ts";
-import { showDocument } from "../output/document.ts";
-import {
-  renderApiError,
-  renderValidationErrors,
-  showApiError,
-  showValidationErrors,
-} from "../output/errors.ts";
+import type { InvocationOf } from "../invocation/invocation.ts";
+import { renderApiError, renderValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
-import type { Tone, View } from "../terminal/palette.ts";
+import type { Tone } from "../terminal/palette.ts";
 
 /** `consumers <id>`: which workloads use a Secret or ConfigMap. Writes nothing. @returns the exit code. */
-export async function showConsumers(
-  command: CommandOf<"consumers">,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
+export async function showConsumers(invocation: InvocationOf<"consumers">): Promise<number> {
+  const { command, loaded, context } = invocation;
   const parsed = parseSecretOrConfigMapId(command.id);
-  if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
+  if (!parsed.ok) return invocation.reject(parsed.problems);
   const id = parsed.value;
-  const results = await withEachStack(loaded, context, async ({ stack }) =>
-    findConsumers(stack, id),
-  );
+  const results = await invocation.withEachStack(async ({ stack }) => findConsumers(stack, id));
   // A failed stack stops the command unless its parent is selected too. In that case, the consumers
   // in the other stacks are still printed.
-  const topmost = new Set(topmostStacks(loaded.stacks));
+  const topmost = new Set(invocation.topmost.loaded.stacks);
   const [topmostFailure] = loaded.stacks.flatMap((stack, index) => {
     const result = results[index];
     return result?.kind === "unknown" && topmost.has(stack) ? [result] : [];
   });
-  if (topmostFailure?.error !== undefined) {
-    return showApiError(command, topmostFailure.error, context);
-  }
-  if (topmostFailure !== undefined) {
-    return showValidationErrors(command, topmostFailure.problems, context);
-  }
+  if (topmostFailure?.error !== undefined) return invocation.fail(topmostFailure.error);
+  if (topmostFailure !== undefined) return invocation.reject(topmostFailure.problems);
   const stacks = results.flatMap((each) => (each.kind === "known" ? [each.consumers] : []));
   const hasConsumers = !stacks.every(isUnused);
   // If any stack has consumers, omit parents that have none: their "nothing uses" line would seem to
   // cover their children too.
   const parentNames = new Set(hasConsumers ? loaded.stacks.map(({ parent }) => parent?.name) : []);
-  const shown = withoutQuietChildren(stacks, loaded, isUnused).filter(
-    (each) => !isUnused(each) || !parentNames.has(each.name),
-  );
-  showDocument(command, { stacks }, context, (_, view) => renderConsumers({ stacks: shown }, view));
+  const shown = invocation
+    .withoutQuietChildren(stacks, isUnused)
+    .filter((each) => !isUnused(each) || !parentNames.has(each.name));
+  invocation.show({ stacks }, (_, { palette }) => paintSections(shown.map(linesOf), palette));
   const failures = results.filter((each) => each.kind === "unknown");
   const errors = failures.flatMap(({ error }) => error ?? []);
   const problems = [
@@ -77,14 +51,6 @@ function isUnused({ consumers }: StackConsumers): boolean {
   return consumers.length === 0;
 }
 
-/**
- * Lists, for each stack, the workloads that use a Secret or ConfigMap, whether a change restarts
- * them, and the fields that refer to it.
- */
-function renderConsumers({ stacks }: ConsumersDocument, { palette }: View): string {
-  return paintSections(stacks.map(linesOf), palette);
-}
-
 /** The text for each `source`: whether the Secret or ConfigMap exists in the cluster. */
 const PRESENCE_SUFFIXES: Readonly<Record<StackConsumers["source"], string>> = {
   present: "",
@@ -92,6 +58,10 @@ const PRESENCE_SUFFIXES: Readonly<Record<StackConsumers["source"], string>> = {
   unreadable: ", which the agent has no permission to read",
 };
 
+/**
+ * Lists the workloads of a stack that use a Secret or ConfigMap, whether a change restarts them, and
+ * the fields that refer to it.
+ */
 function linesOf({ name, id, source, consumers }: StackConsumers): readonly Line[] {
   const usageText =
     consumers.length === 0

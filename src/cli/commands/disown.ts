@@ -1,19 +1,12 @@
 import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
 import { removeWaveOwners } from "../../agent/operations/wave-owners.ts";
-import type { DisownDocument, StackDisown } from "../../core/report/documents/disown-document.ts";
+import type { StackDisown } from "../../core/report/documents/disown-document.ts";
 import { WAVE_FINALIZER } from "../../core/rollout/restart/wave-owners.ts";
-import type { CommandOf } from "../arguments/command.ts";
-import { withoutQuietChildren } from "../context/children/selection.ts";
-import type { CommandContext } from "../context/command-context.ts";
-import type { LoadedConfig } from "../context/config.ts";
-import { printKubeContext } from "../context/kube-context.ts";
 import { parseSecretOrConfigMapId } from "../context/object-ids.ts";
-import { withAllStacks } from "../context/stacks.ts";
-import { showDocument } from "../output/document.ts";
-import { showValidationErrors } from "../output/errors.ts";
+import type { InvocationOf } from "../invocation/invocation.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
-import type { Tone, View } from "../terminal/palette.ts";
+import type { Tone } from "../terminal/palette.ts";
 
 /**
  * `disown <id>`: removes the owner references that Wave added to a Secret or ConfigMap. Wave is a
@@ -22,35 +15,28 @@ import type { Tone, View } from "../terminal/palette.ts";
  * @returns the exit code.
  * @throws {ClusterError}
  */
-export async function runDisown(
-  command: CommandOf<"disown">,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
+export async function runDisown(invocation: InvocationOf<"disown">): Promise<number> {
+  const { command } = invocation;
   const parsed = parseSecretOrConfigMapId(command.id);
-  if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
+  if (!parsed.ok) return invocation.reject(parsed.problems);
   const id = parsed.value;
   const { isDryRun } = command;
-  await printKubeContext(loaded.config, context);
-  const stacks = await withAllStacks(loaded, context, async (opened) => {
+  await invocation.printKubeContext();
+  const stacks = await invocation.withAllStacks(async (opened) => {
     await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
     return Promise.all(opened.map(async ({ stack }) => removeWaveOwners(stack, id, { isDryRun })));
   });
-  const shown = withoutQuietChildren(stacks, loaded, ({ disowned }) => disowned.length === 0);
-  showDocument(command, { stacks }, context, (_, view) => renderDisown({ stacks: shown }, view));
+  const shown = invocation.withoutQuietChildren(stacks, ({ disowned }) => disowned.length === 0);
+  invocation.show({ stacks }, (_, { palette }) => paintSections(shown.map(linesOf), palette));
   return EXIT_CODES.success;
-}
-
-/**
- * Lists, for each stack, the removed owners (`disowned`), those of them that still have Wave's
- * finalizer, and the owners added by Wave that remain (`kept`).
- */
-function renderDisown({ stacks }: DisownDocument, { palette }: View): string {
-  return paintSections(stacks.map(linesOf), palette);
 }
 
 const FINALIZER_NOTE = `has the finalizer ${WAVE_FINALIZER}, which blocks its deletion once Wave is uninstalled`;
 
+/**
+ * Lists the removed owners (`disowned`), those of them that still have Wave's finalizer, and the
+ * owners added by Wave that remain (`kept`).
+ */
 function linesOf(stack: StackDisown): readonly Line[] {
   const { disowned, finalizers, id, kept, name } = stack;
   return [

@@ -9,12 +9,7 @@ import { isTipRejected } from "../../core/report/documents/status-predicates.ts"
 import { describeStoredDifferences } from "../../core/report/messages/differences.ts";
 import { explainFailedRequests } from "../../core/report/messages/errors.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
-import type { CommandOptions } from "../arguments/command.ts";
-import { withoutQuietChildren } from "../context/children/selection.ts";
-import type { CommandContext } from "../context/command-context.ts";
-import type { LoadedConfig } from "../context/config.ts";
-import { withEachStack } from "../context/stacks.ts";
-import { showDocument } from "../output/document.ts";
+import type { Invocation } from "../invocation/invocation.ts";
 import { EXIT_CODES, hasStackError } from "../output/exit-code.ts";
 import { driftAgeSuffix } from "../status/descriptions.ts";
 import { overflowNotice } from "../status/findings.ts";
@@ -25,21 +20,17 @@ import type { View } from "../terminal/palette.ts";
 import { readStatuses } from "./status.ts";
 
 /** `drift`: describes how the cluster differs from Git. Writes nothing. @returns the exit code. */
-export async function showDrift(
-  command: CommandOptions,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
+export async function showDrift(invocation: Invocation): Promise<number> {
+  const { loaded } = invocation;
   // Git is not read if the configuration came from the installed agent, so show the differences
   // that the agent has stored.
   const { installed } = loaded.config;
   const stacks =
     installed === undefined
-      ? await withEachStack(loaded, context, async ({ stack }) => findDifferences(stack))
-      : (await readStatuses(loaded, context)).map(describeStoredDifferences);
-  const shown = withoutQuietChildren(
+      ? await invocation.withEachStack(async ({ stack }) => findDifferences(stack))
+      : (await readStatuses(invocation)).map(describeStoredDifferences);
+  const shown = invocation.withoutQuietChildren(
     stacks,
-    loaded,
     (each) => each.differences.length + (each.unapplied ?? 0) === 0 && exitCodeOf([each]) === 0,
   );
   const hiddenCount = stacks.length - shown.length;
@@ -49,10 +40,8 @@ export async function showDrift(
     installed === undefined
       ? ""
       : `this is what the agent ${installed} stored; to compare with Git now, pass --config\n`;
-  showDocument(
-    command,
+  invocation.show(
     { stacks },
-    context,
     (_, view) => renderDifferences({ stacks: shown }, view) + hiddenChildrenNote + storedResultNote,
   );
   return exitCodeOf(stacks);

@@ -9,13 +9,11 @@ import type { JoinedGraph } from "../../core/plan/stacks/graph/graph.ts";
 import { renderStackGraphs } from "../../core/rollout/graph/diagram.ts";
 import { describeGraph, type GraphDocument } from "../../core/rollout/graph/document.ts";
 import type { Cycle } from "../../core/rollout/graph/model/edge.ts";
-import type { CommandOf } from "../arguments/command.ts";
 import { checkOutAllOffline, modeInStack } from "../context/checkouts.ts";
-import { findRejectedDeclarations, topmostStacks } from "../context/children/selection.ts";
-import type { CommandContext } from "../context/command-context.ts";
-import type { LoadedConfig } from "../context/config.ts";
+import { findRejectedDeclarations } from "../context/children/selection.ts";
+import type { InvocationOf } from "../invocation/invocation.ts";
 import { renderJson } from "../output/document.ts";
-import { renderValidationErrors, showValidationErrors } from "../output/errors.ts";
+import { renderValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { readJoinedGraph } from "./validate/joined-graph.ts";
 
@@ -32,11 +30,8 @@ function findNonEnforceModes(
   );
 }
 
-export async function showGraph(
-  command: CommandOf<"graph">,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
+export async function showGraph(invocation: InvocationOf<"graph">): Promise<number> {
+  const { command, loaded, context } = invocation;
   const { config, stacks, preview } = loaded;
   const checkouts = await checkOutAllOffline(stacks, config, context, { preview });
   const problems = [
@@ -44,10 +39,10 @@ export async function showGraph(
     ...checkouts.flatMap((each) => (each.ok ? [] : each.problems)),
   ];
   // If only children of selected stacks fail to render, the other graphs are still printed.
-  const hasFailedTopmostStack = topmostStacks(stacks).some(
+  const hasFailedTopmostStack = invocation.topmost.loaded.stacks.some(
     (each) => !checkouts[stacks.indexOf(each)]?.ok,
   );
-  if (hasFailedTopmostStack) return showValidationErrors(command, problems, context);
+  if (hasFailedTopmostStack) return invocation.reject(problems);
   const joined = await readJoinedGraph(loaded, checkouts, context);
   const { graphs, cycles } = describeStacks(stacks, checkouts, joined);
   const { format } = command;

@@ -7,14 +7,8 @@ import type { Parsed } from "../../core/model/base/problem.ts";
 import { formatTime } from "../../core/model/base/time.ts";
 import { labelOf } from "../../core/model/object/live-object.ts";
 import { apiVersionOf, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
-import type { CommandOf } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
-import type { CommandContext } from "../context/command-context.ts";
-import type { LoadedConfig } from "../context/config.ts";
-import { printKubeContext } from "../context/kube-context.ts";
-import { withEachStack } from "../context/stacks.ts";
-import { renderJson } from "../output/document.ts";
-import { showApiError, showValidationErrors } from "../output/errors.ts";
+import type { InvocationOf } from "../invocation/invocation.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
 
@@ -29,39 +23,36 @@ const NAMESPACES_MAX = 10;
  * @returns the exit code.
  * @throws {ClusterError}
  */
-export async function runHotfix(
-  command: CommandOf<"hotfix">,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
-  await printKubeContext(loaded.config, context);
-  const ownerResult = await findOwningStack(command.id, loaded, context);
-  if (!ownerResult.ok) return showValidationErrors(command, ownerResult.problems, context);
+export async function runHotfix(invocation: InvocationOf<"hotfix">): Promise<number> {
+  const { command } = invocation;
+  await invocation.printKubeContext();
+  const ownerResult = await findOwningStack(invocation);
+  if (!ownerResult.ok) return invocation.reject(ownerResult.problems);
   const { id, stack: owner } = ownerResult.value;
   // `--end`, which has no duration, is always allowed.
   if (!owner.allowSkip && command.durationMs !== undefined) {
     const what = `the stack ${owner.name} allows no hot-fixes (allowSkip: false)`;
     const expected = "a commit with the fix, or lockstep rollback";
-    return showValidationErrors(command, [{ where: id, what, expected }], context);
+    return invocation.reject([{ where: id, what, expected }]);
   }
-  const [exitCode] = await withEachStack(
-    { ...loaded, stacks: [owner] },
-    context,
-    async ({ stack }) => changeHotfix({ ...command, id }, stack, context),
-  );
+  const [exitCode] = await invocation
+    .select([owner])
+    .withEachStack(async ({ stack }) => changeHotfix(id, stack, invocation));
   return exitCode ?? EXIT_CODES.internalError;
 }
 
 async function changeHotfix(
-  command: CommandOf<"hotfix">,
+  id: string,
   stack: Reconciler,
-  context: CommandContext,
+  invocation: InvocationOf<"hotfix">,
 ): Promise<number> {
-  const { id, durationMs, reason, timeoutMs } = command;
+  const { command, context } = invocation;
+  const { durationMs, reason, timeoutMs } = command;
   const { name } = stack.setup.config;
   function show(result: string, hotfix: object | null, lines: readonly string[]): number {
-    const text = lines.map((line) => `${printable(line)}\n`).join("");
-    context.stdout(command.output === "json" ? renderJson({ name, id, result, hotfix }) : text);
+    invocation.show({ name, id, result, hotfix }, () =>
+      lines.map((line) => `${printable(line)}\n`).join(""),
+    );
     return EXIT_CODES.success;
   }
   // A request without `end` ends the hot-fix now.
@@ -69,7 +60,7 @@ async function changeHotfix(
   const change = await requestHotfix(stack, { id, end, reason });
   if (change.kind === "refused") {
     const expected = "a shorter --for, or a commit with the fix";
-    return showValidationErrors(command, [{ where: id, what: change.refusal, expected }], context);
+    return invocation.reject([{ where: id, what: change.refusal, expected }]);
   }
   if (change.kind === "none") return show("none", null, [`${name}: ${id} has no hot-fix`]);
   if (change.kind === "ended") {
@@ -81,7 +72,7 @@ async function changeHotfix(
   const confirmation = await waitForHotfix(stack, record, { signal: context.signal, timeoutMs });
   if (confirmation === undefined) {
     const message = `the hot-fix is stored, but the agent has not confirmed it and may still revert an edit; check lockstep status ${name} and the agent's version, then run this again`;
-    return showApiError(command, { id, code: "timeout", message }, context);
+    return invocation.fail({ id, code: "timeout", message });
   }
   const [since, until] = [record.sinceMs, record.untilMs].map(formatTime);
   const hotfix =
@@ -104,20 +95,17 @@ async function changeHotfix(
  * @throws {ClusterError}
  */
 async function findOwningStack(
-  idText: string,
-  { config, stacks }: LoadedConfig,
-  context: CommandContext,
+  invocation: InvocationOf<"hotfix">,
 ): Promise<Parsed<{ readonly id: string; readonly stack: StackConfig }>> {
+  const { command, loaded, context } = invocation;
+  const { config, stacks } = loaded;
   const inspector = await context.inspect(config);
-  const parsedId = parseObjectId(idText);
+  const parsedId = parseObjectId(command.id);
   const kind =
     parsedId && (await inspector.cluster.findKind({ group: parsedId.group, kind: parsedId.kind }));
   if (parsedId === undefined || kind === undefined) {
-    return invalid(
-      idText,
-      "invalid object ID",
-      "an ID such as deploy/web or ConfigMap/shop/settings",
-    );
+    const expected = "an ID such as deploy/web or ConfigMap/shop/settings";
+    return invalid(command.id, "invalid object ID", expected);
   }
   const { namespace: kubeconfigNamespace } = await inspector.findServerAndContext();
   const knownNamespaces = [

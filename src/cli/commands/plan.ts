@@ -18,28 +18,22 @@ import {
   withChildren,
 } from "../../core/report/status/children.ts";
 import { withGraphFindings } from "../../core/report/status/graph-findings.ts";
-import type { CommandOf, PreviewSource } from "../arguments/command.ts";
+import type { PreviewSource } from "../arguments/command.ts";
 import { oneStackRequiredProblem } from "../arguments/problems.ts";
-import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { withEachStack } from "../context/stacks.ts";
-import { showDocument } from "../output/document.ts";
-import { showValidationErrors } from "../output/errors.ts";
+import { type Invocation, type InvocationOf } from "../invocation/invocation.ts";
 import { chooseExitCode, EXIT_CODES } from "../output/exit-code.ts";
 import { renderPlan, withoutUnchangedChildren } from "../status/plan.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 
-export async function showPlan(
-  command: CommandOf<"plan">,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
+export async function showPlan(invocation: InvocationOf<"plan">): Promise<number> {
+  const { command, loaded, context } = invocation;
   const preview = loaded.preview ?? {};
-  const problems = await findPathProblems(preview, loaded, context);
-  if (problems.length > 0) return showValidationErrors(command, problems, context);
+  const problems = await findPathProblems(invocation);
+  if (problems.length > 0) return invocation.reject(problems);
   await (await context.inspect(loaded.config)).requireSupportedVersion();
   const calendar = new WindowCalendar();
-  const results = await withEachStack(loaded, context, async ({ stack }) => {
+  const results = await invocation.withEachStack(async ({ stack }) => {
     stack.otherStacks.beginPreview();
     const plan: StackStatus = {
       ...(await previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true })),
@@ -54,7 +48,7 @@ export async function showPlan(
   const plans = results.map(({ plan }) => plan);
   const stacks = withChildSummaries(withGraphFindings(plans, findings), loaded);
   const ref = command.ref && shellQuote(command.ref);
-  showDocument(command, { stacks }, context, (document, view) => {
+  invocation.show({ stacks }, (document, view) => {
     const hasFromOption = command.from !== undefined;
     const shown = {
       stacks: document.stacks.map((each) => rewordAdHocPlan(each, preview, hasFromOption)),
@@ -141,15 +135,12 @@ function renderMarkdown(document: StatusDocument, ref: string | undefined): stri
 }
 
 /** Validates `--path`. It must name a folder, and can replace the source of only one stack. */
-async function findPathProblems(
-  { folder }: PreviewSource,
-  { stacks }: LoadedConfig,
-  { openFolder }: CommandContext,
-): Promise<readonly Problem[]> {
+async function findPathProblems({ loaded, context }: Invocation): Promise<readonly Problem[]> {
+  const folder = loaded.preview?.folder;
   if (folder === undefined) return [];
-  const count = new Set(stacks.map(rootNameOf)).size;
+  const count = new Set(loaded.stacks.map(rootNameOf)).size;
   if (count > 1) return [oneStackRequiredProblem("--path", count, "that the folder belongs to")];
-  const folderResult = await openFolder(folder);
+  const folderResult = await context.openFolder(folder);
   if (!folderResult.ok) return folderResult.problems;
   const expected = "the root folder of the repository";
   return folderResult.value.isFile ? [{ where: folder, what: "it is a file", expected }] : [];

@@ -10,12 +10,7 @@ import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withLaggingChildren } from "../../core/report/status/children.ts";
-import type { CommandOptions } from "../arguments/command.ts";
-import { topmostStacks } from "../context/children/selection.ts";
-import type { CommandContext } from "../context/command-context.ts";
-import type { LoadedConfig } from "../context/config.ts";
-import { withEachStack } from "../context/stacks.ts";
-import { showDocument } from "../output/document.ts";
+import type { Invocation } from "../invocation/invocation.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
 import { renderStatusOrOverview } from "../status/overview.ts";
 
@@ -32,47 +27,35 @@ export async function statusBeforeFirstSync(stack: Reconciler): Promise<StackSta
 }
 
 /** `status`: prints the status that the agent last stored for each stack. */
-export async function showStatus(
-  command: CommandOptions,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
-  const stacks = await readStatuses(loaded, context);
+export async function showStatus(invocation: Invocation): Promise<number> {
+  const { command } = invocation;
+  const stacks = await readStatuses(invocation);
   // `watch` (whether an agent keeps the status current) is set only if an agent has stored a
   // status.
   const hint = stacks.every(({ watch }) => watch === undefined) ? NO_STATUS_HINT : "";
-  showDocument(
-    command,
+  invocation.show(
     { stacks },
-    context,
     (document, view) => renderStatusOrOverview(document, view, command.stack) + hint,
   );
   return chooseExitCode({ stacks });
 }
 
 /** The stored statuses of the selected stacks, each after its parent. @throws {ClusterError} */
-export async function readStatuses(
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<readonly StackStatus[]> {
-  const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
+export async function readStatuses(invocation: Invocation): Promise<readonly StackStatus[]> {
+  const { loaded } = invocation;
   const calendar = new WindowCalendar();
-  const statusesPerTopmostStack = await withEachStack(
-    topmostSelection,
-    context,
-    async ({ stack }) => {
-      const status = (await readStatusWithLiveness(stack)) ?? (await statusBeforeFirstSync(stack));
-      const children = loaded.stacks.flatMap((config) => {
-        const live = loaded.childStates?.get(config.name)?.live;
-        return live !== undefined && descendsFrom(config, status.name) ? [{ config, live }] : [];
-      });
-      const windowFields = findClosedWindow(stack.setup, calendar);
-      const statuses = [
-        { ...status, ...windowFields },
-        ...(await readChildStatuses(stack, children)),
-      ];
-      return withAncestorStatuses(stack, statuses, loaded.stacks);
-    },
-  );
+  const statusesPerTopmostStack = await invocation.topmost.withEachStack(async ({ stack }) => {
+    const status = (await readStatusWithLiveness(stack)) ?? (await statusBeforeFirstSync(stack));
+    const children = loaded.stacks.flatMap((config) => {
+      const live = loaded.childStates?.get(config.name)?.live;
+      return live !== undefined && descendsFrom(config, status.name) ? [{ config, live }] : [];
+    });
+    const windowFields = findClosedWindow(stack.setup, calendar);
+    const statuses = [
+      { ...status, ...windowFields },
+      ...(await readChildStatuses(stack, children)),
+    ];
+    return withAncestorStatuses(stack, statuses, loaded.stacks);
+  });
   return withLaggingChildren(statusesPerTopmostStack.flat());
 }

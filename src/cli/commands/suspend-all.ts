@@ -9,16 +9,10 @@ import {
   type Suspension,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import type { CommandOf } from "../arguments/command.ts";
-import { topmostStacks } from "../context/children/selection.ts";
-import type { CommandContext } from "../context/command-context.ts";
-import type { LoadedConfig } from "../context/config.ts";
-import { printKubeContext } from "../context/kube-context.ts";
-import { withAllStacks } from "../context/stacks.ts";
-import { renderJson } from "../output/document.ts";
+import { type Invocation, type InvocationOf } from "../invocation/invocation.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
-import { resolveEndTime } from "./suspend.ts";
+import { suspensionOf } from "./suspend.ts";
 
 type SuspensionRequest = Pick<Suspension, "reason" | "until">;
 
@@ -38,18 +32,13 @@ interface Result {
  * @throws {ClusterError} after printing the results of the other stacks, unless the output is JSON.
  */
 export async function suspendOrResumeAll(
-  command: CommandOf<"suspend" | "resume">,
-  loaded: LoadedConfig,
-  context: CommandContext,
+  invocation: InvocationOf<"suspend" | "resume">,
 ): Promise<number> {
+  const { command, context } = invocation;
   const nowMs = context.now();
-  const request =
-    command.name === "resume"
-      ? undefined
-      : { reason: command.reason, until: resolveEndTime(command.until, nowMs) };
-  await printKubeContext(loaded.config, context);
-  const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
-  const outcomes = await withAllStacks(topmostSelection, context, async (opened) => {
+  const request = suspensionOf(command, nowMs);
+  await invocation.printKubeContext();
+  const outcomes = await invocation.topmost.withAllStacks(async (opened) => {
     await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
     return Promise.allSettled(opened.map(async ({ stack }) => suspendOrResume(stack, request)));
   });
@@ -59,15 +48,9 @@ export async function suspendOrResumeAll(
     if (command.output !== "json") context.stdout(renderLines(results));
     throw failure.reason;
   }
-  if (request === undefined) {
-    results.push(...findSuspendedOrRolledBackChildren(loaded, topmostSelection, nowMs));
-  }
-  const stacks = results.map(({ name, suspended, rolledBackTo }) => ({
-    name,
-    suspended,
-    rolledBackTo,
-  }));
-  context.stdout(command.output === "json" ? renderJson({ stacks }) : renderLines(results));
+  if (request === undefined) results.push(...findSuspendedOrRolledBackChildren(invocation, nowMs));
+  const stacks = results.map(({ text: _, ...state }) => state);
+  invocation.show({ stacks }, () => renderLines(results));
   return EXIT_CODES.success;
 }
 
@@ -80,17 +63,9 @@ async function suspendOrResume(
   await stack.state.read();
   const previousSuspension = stack.state.suspension;
   const state = stack.state.current?.content;
-  if (
-    request !== undefined &&
-    previousSuspension !== undefined &&
-    endTimeMsOf(previousSuspension) >= endTimeMsOf(request)
-  ) {
-    return resultOf(
-      name,
-      previousSuspension,
-      state,
-      `already ${describeSuspension(previousSuspension)}`,
-    );
+  if (request && previousSuspension && endTimeMsOf(previousSuspension) >= endTimeMsOf(request)) {
+    const alreadyText = `already ${describeSuspension(previousSuspension)}`;
+    return resultOf(name, previousSuspension, state, alreadyText);
   }
   if (request !== undefined || previousSuspension !== undefined) await suspendStack(stack, request);
   if (request !== undefined) {
@@ -109,22 +84,16 @@ async function suspendOrResume(
 }
 
 function findSuspendedOrRolledBackChildren(
-  { stacks, childStates }: LoadedConfig,
-  topmostSelection: LoadedConfig,
+  { loaded, topmost }: Invocation,
   nowMs: number,
 ): readonly Result[] {
-  return stacks.flatMap((stack) => {
-    const stateConfigMap = topmostSelection.stacks.includes(stack)
-      ? undefined
-      : childStates?.get(stack.name)?.live;
+  const children = loaded.stacks.filter((stack) => !topmost.loaded.stacks.includes(stack));
+  return children.flatMap(({ name }) => {
+    const stateConfigMap = loaded.childStates?.get(name)?.live;
     const state = stateConfigMap && readStoredState(stateConfigMap);
     const ownSuspension = activeSuspension(state, nowMs);
-    const result = resultOf(
-      stack.name,
-      ownSuspension,
-      state,
-      ownSuspension ? `still ${describeSuspension(ownSuspension)}` : "",
-    );
+    const text = ownSuspension ? `still ${describeSuspension(ownSuspension)}` : "";
+    const result = resultOf(name, ownSuspension, state, text);
     return result.text === "" ? [] : [result];
   });
 }

@@ -13,11 +13,7 @@ import type { RollbackStatus } from "../../core/report/documents/incident-status
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { topmostStacks } from "../context/children/selection.ts";
-import type { CommandContext } from "../context/command-context.ts";
-import type { LoadedConfig } from "../context/config.ts";
-import { printKubeContext } from "../context/kube-context.ts";
-import { withEachStack } from "../context/stacks.ts";
+import type { InvocationOf } from "../invocation/invocation.ts";
 import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
@@ -27,19 +23,14 @@ import { printable } from "../terminal/line.ts";
  * @throws {ClusterError}
  */
 export async function suspendOrResumeStack(
-  command: CommandOf<"suspend" | "resume">,
-  loaded: LoadedConfig,
-  context: CommandContext,
+  invocation: InvocationOf<"suspend" | "resume">,
 ): Promise<number> {
-  const suspension =
-    command.name === "resume"
-      ? undefined
-      : { reason: command.reason, until: resolveEndTime(command.until, context.now()) };
-  await printKubeContext(loaded.config, context);
+  const { command, context } = invocation;
+  const suspension = suspensionOf(command, context.now());
+  await invocation.printKubeContext();
   // The selection includes descendants, but they are not written to: they inherit the suspension,
   // and keep their own when the parent is resumed.
-  const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
-  const [outcome] = await withEachStack(topmostSelection, context, async ({ stack }) => {
+  const [outcome] = await invocation.topmost.withEachStack(async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
     if (suspension === undefined) return resume(stack);
     await suspendStack(stack, suspension);
@@ -87,11 +78,17 @@ async function resume(
   return { inherited, rollback: { to, from, inheritedFrom, isEnded } };
 }
 
-/** The RFC 3339 time for `--until`, or empty without it. */
-export function resolveEndTime(until: string | undefined, nowMs: number): string {
-  if (until === undefined) return "";
+/** The suspension that `suspend` asks for; `undefined` for `resume`. */
+export function suspensionOf(
+  command: CommandOf<"suspend" | "resume">,
+  nowMs: number,
+): SuspensionResult["suspension"] {
+  if (command.name === "resume") return undefined;
+  const { reason, until } = command;
+  if (until === undefined) return { reason, until: "" };
   const durationMs = parseDuration(until);
-  return new Date(durationMs === undefined ? Date.parse(until) : nowMs + durationMs).toISOString();
+  const endMs = durationMs === undefined ? Date.parse(until) : nowMs + durationMs;
+  return { reason, until: new Date(endMs).toISOString() };
 }
 
 /** The result of `suspend` or `resume`. */

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { countText, durationText, shortCommit } from "../../core/model/base/text.ts";
 import { followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -10,13 +10,7 @@ import { describeState, explainNotEnforcing } from "../../core/report/messages/s
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
 import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
-import type { CommandOf } from "../arguments/command.ts";
-import { topmostStacks } from "../context/children/selection.ts";
-import type { CommandContext } from "../context/command-context.ts";
-import type { LoadedConfig } from "../context/config.ts";
-import { withEachStack } from "../context/stacks.ts";
-import { showDocument } from "../output/document.ts";
-import { showValidationErrors } from "../output/errors.ts";
+import { type Invocation, type InvocationOf } from "../invocation/invocation.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { renderStatus, statusAgeText } from "../status/report.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
@@ -25,54 +19,51 @@ import { readDescendantStatuses } from "./sync/children.ts";
 /** The extra time allowed, after `--timeout` has expired, for reading the statuses of child stacks. */
 const CHILDREN_READ_MS = 5_000;
 
-export async function waitForStacks(
-  command: CommandOf<"wait">,
-  selection: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
+export async function waitForStacks(invocation: InvocationOf<"wait">): Promise<number> {
+  const { command, context, topmost } = invocation;
   // Waiting for the topmost selected stacks is enough, because a parent is rolled out only when its
   // children are.
-  const loaded = { ...selection, stacks: topmostStacks(selection.stacks) };
+  const { loaded } = topmost;
   const [first] = loaded.stacks;
   const mismatchedStack = first && loaded.stacks.find((each) => !followSameRef(first, each));
   if (first !== undefined && mismatchedStack !== undefined) {
     const what = `the stacks ${first.name} and ${mismatchedStack.name} follow different repositories or refs`;
     const expected = "--stack <name> to select the stack to wait for";
-    return showValidationErrors(command, [{ where: "--commit", what, expected }], context);
+    return invocation.reject([{ where: "--commit", what, expected }]);
   }
   const { commit, timeoutMs } = command;
   const abortController = new AbortController();
   const timer = setTimeout(() => abortController.abort(), command.timeoutMs);
   const signal = AbortSignal.any([context.signal, abortController.signal]);
   const aborted = once(signal, "abort");
-  const results = await withEachStack(loaded, context, async ({ stack: { setup } }) => {
-    let lastProgress: WaitProgress = {
-      status: emptyStatus(setup.config.name),
-      hasCommit: false,
-      isRolledOut: false,
-    };
-    function onProgress(progress: WaitProgress): void {
-      lastProgress = progress;
-    }
-    // Race against the abort signal, so that a request that hangs cannot outlast the timeout. Each
-    // stack gets its own signal, so that listeners do not pile up on one.
-    await Promise.race([
-      waitForCommit(setup, { commit, timeoutMs, signal: AbortSignal.any([signal]), onProgress }),
-      aborted,
-    ]);
-    return lastProgress;
-  }).finally(() => {
-    clearTimeout(timer);
-    abortController.abort();
-  });
+  const results = await topmost
+    .withEachStack(async ({ stack: { setup } }) => {
+      let lastProgress: WaitProgress = {
+        status: emptyStatus(setup.config.name),
+        hasCommit: false,
+        isRolledOut: false,
+      };
+      function onProgress(progress: WaitProgress): void {
+        lastProgress = progress;
+      }
+      // Race against the abort signal, so that a request that hangs cannot outlast the timeout. Each
+      // stack gets its own signal, so that listeners do not pile up on one.
+      await Promise.race([
+        waitForCommit(setup, { commit, timeoutMs, signal: AbortSignal.any([signal]), onProgress }),
+        aborted,
+      ]);
+      return lastProgress;
+    })
+    .finally(() => {
+      clearTimeout(timer);
+      abortController.abort();
+    });
   // Unless the command was interrupted, an unfinished stack without `isHeld` has timed out.
   const isUninterrupted = !context.signal.aborted;
   const unfinishedStacks = results
     .filter(({ isRolledOut }) => !isRolledOut)
     .map(({ status }) => status);
-  const children = isUninterrupted
-    ? await readUnfinishedChildren(unfinishedStacks, loaded, context)
-    : [];
+  const children = isUninterrupted ? await readUnfinishedChildren(unfinishedStacks, topmost) : [];
   // `isHeld`: the wait ended early, because a rollback or a window keeps the commit from rolling out.
   const stacks = [
     ...results.map(({ status, isRolledOut, isHeld }) =>
@@ -83,7 +74,7 @@ export async function waitForStacks(
   const timeoutSuffix = isUninterrupted
     ? `; timed out after ${durationText(command.timeoutMs)}`
     : "";
-  showDocument(command, { stacks }, context, (_, view) => {
+  invocation.show({ stacks }, (_, view) => {
     // `watch` (whether an agent holds the Lease) is set once the stack's status has been read.
     const stacksWithStatus = unfinishedStacks.filter(({ watch }) => watch !== undefined);
     const shown = [...stacksWithStatus, ...children.slice(0, DETAILED_STACKS_MAX)];
@@ -104,20 +95,17 @@ export async function waitForStacks(
  */
 async function readUnfinishedChildren(
   parents: readonly StackStatus[],
-  loaded: LoadedConfig,
-  context: CommandContext,
+  invocation: Invocation,
 ): Promise<readonly StackStatus[]> {
   const parentsWithUnfinishedChildren = parents.flatMap(({ name, children }) =>
     children?.notInSync.length ? [name] : [],
   );
-  const reads = loaded.stacks
+  const reads = invocation.loaded.stacks
     .filter(({ name }) => parentsWithUnfinishedChildren.includes(name))
-    .map(async (stack) => readDescendantStatuses(stack, loaded, context));
+    .map(async (stack) => readDescendantStatuses(stack, invocation));
   const timeout = once(AbortSignal.timeout(CHILDREN_READ_MS), "abort").then(() => []);
-  const statuses = await Promise.race([Promise.all(reads), timeout]).catch((error: unknown) => {
-    if (error instanceof ClusterError) return [];
-    throw error;
-  });
+  const statuses =
+    (await Promise.race([Promise.all(reads), timeout]).catch(tolerate(ClusterError))) ?? [];
   const groups = groupStacks(statuses.flat().map((status) => ({ status })));
   return STACK_GROUPS.flatMap((group) => groups[group].map(({ status }) => status)).filter(
     ({ inSync }) => !inSync,

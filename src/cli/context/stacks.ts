@@ -1,37 +1,8 @@
-import { ConfiguredStacks } from "../../agent/runtime/configured-stacks.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { PreviewSource } from "../arguments/command.ts";
-import type { CommandContext, OpenedStack, OpenStackOptions } from "./command-context.ts";
-import type { LoadedConfig } from "./config.ts";
-
-/** Opens the command's stacks concurrently, calls `use` for each, and always closes them. */
-export async function withEachStack<Result>(
-  loaded: LoadedConfig,
-  context: CommandContext,
-  use: (opened: OpenedStack) => Promise<Result>,
-): Promise<readonly Result[]> {
-  return withAllStacks(loaded, context, async (opened) => Promise.all(opened.map(use)));
-}
-
-/** Like `withEachStack`, but calls `use` once with all of them. */
-export async function withAllStacks<Result>(
-  { config, stacks, children, preview = {} }: LoadedConfig,
-  context: CommandContext,
-  use: (opened: readonly OpenedStack[]) => Promise<Result>,
-): Promise<Result> {
-  const allStacks = new ConfiguredStacks(config.stacks);
-  allStacks.pinnedChildren = children;
-  const opened = await Promise.all(
-    stacks.map(async (stack) => context.openStack(config, stack, preview, allStacks)),
-  );
-  try {
-    return await use(opened);
-  } finally {
-    await Promise.all(opened.map(async ({ stack }) => stack.close()));
-  }
-}
+import type { OpenStackOptions } from "./command-context.ts";
 
 /**
  * What another stack of the configuration reads while `stack` is previewed. A ref applies to every

@@ -15,20 +15,12 @@ import type {
   ReleasedObject,
 } from "../../../core/report/documents/release-document.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import type { CommandOf } from "../../arguments/command.ts";
-import type { CommandContext } from "../../context/command-context.ts";
-import type { LoadedConfig } from "../../context/config.ts";
-import { printKubeContext } from "../../context/kube-context.ts";
-import { showDocument } from "../../output/document.ts";
-import { showValidationErrors } from "../../output/errors.ts";
+import type { InvocationOf } from "../../invocation/invocation.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import type { Palette } from "../../terminal/palette.ts";
 import { readSuccessors } from "./successors.ts";
 import { findReleaseTarget, type ReleaseTarget } from "./targets.ts";
-
-type ReleaseCommand = CommandOf<"release">;
-type ReleaseRequest = ReleaseCommand & { readonly successors: SuccessorsByStack };
 
 /**
  * `release`: stops managing an object or a whole stack, without deleting it. The target must first
@@ -36,29 +28,26 @@ type ReleaseRequest = ReleaseCommand & { readonly successors: SuccessorsByStack 
  *
  * @throws {ClusterError} for an API error, or if a running agent does not stop managing it in time.
  */
-export async function releaseObjects(
-  command: ReleaseCommand,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
+export async function releaseObjects(invocation: InvocationOf<"release">): Promise<number> {
+  const { command, loaded, context } = invocation;
   // Any stack will do: it is opened only for its cluster connection and settings.
   const [anyStack] = loaded.stacks;
   if (anyStack === undefined) return EXIT_CODES.invalidInput;
   const opened = await context.openStack(loaded.config, anyStack, {});
   try {
-    await printKubeContext(loaded.config, context);
+    await invocation.printKubeContext();
     const targetResult = await findReleaseTarget(command.target, { loaded, opened, context });
-    if (!targetResult.ok) return showValidationErrors(command, targetResult.problems, context);
+    if (!targetResult.ok) return invocation.reject(targetResult.problems);
     const target = targetResult.value;
-    const successors = await readSuccessors(target, loaded, context);
+    const successors = await readSuccessors(target, invocation);
     const { objects, mayHaveMoreMembers } = await releaseWithChildren(
       target,
-      { ...command, successors },
-      context,
+      successors,
+      invocation,
     );
     const stack = target.kind === "nothing" ? "" : target.stack.name;
     const document = { stack, dryRun: command.isDryRun, objects };
-    showDocument(command, document, context, (_, { palette }) => renderRelease(document, palette));
+    invocation.show(document, (_, { palette }) => renderRelease(document, palette));
     if (mayHaveMoreMembers) return EXIT_CODES.requestFailed;
     // The outcome `refused` means that an API request for the object failed.
     const hasFailed = objects.some(({ outcome }) => outcome === "refused");
@@ -74,21 +63,21 @@ export async function releaseObjects(
  */
 async function releaseWithChildren(
   target: ReleaseTarget,
-  command: ReleaseRequest,
-  context: CommandContext,
+  successors: SuccessorsByStack,
+  invocation: InvocationOf<"release">,
 ): Promise<ReleaseResult> {
   if (target.kind !== "stack" || target.children.length === 0) {
-    return release(target, command, context);
+    return release(target, successors, invocation);
   }
   const objects: ReleasedObject[] = [];
   for (const stack of [...target.children, target.stack]) {
-    const result = await release({ ...target, stack }, command, context);
+    const result = await release({ ...target, stack }, successors, invocation);
     objects.push(...result.objects);
     const hasFailed = result.objects.some(({ outcome }) => outcome === "refused");
     if (hasFailed) return { ...result, objects };
   }
   const { name, ports } = target.stack;
-  for (const leaseName of command.isDryRun ? [] : groupLeaseNamesOf(name)) {
+  for (const leaseName of invocation.command.isDryRun ? [] : groupLeaseNamesOf(name)) {
     await ports.lease.remove(leaseName);
   }
   return { objects, mayHaveMoreMembers: false };
@@ -96,14 +85,15 @@ async function releaseWithChildren(
 
 async function release(
   target: ReleaseTarget,
-  { isDryRun, timeoutMs, successors }: ReleaseRequest,
-  { log, signal }: CommandContext,
+  successors: SuccessorsByStack,
+  { command, context }: InvocationOf<"release">,
 ): Promise<ReleaseResult> {
   if (target.kind === "nothing") {
     const { id, outcome, message } = target;
     return { objects: [{ id, outcome, message }], mayHaveMoreMembers: false };
   }
   const { stack, revision } = target;
+  const { isDryRun, timeoutMs } = command;
   const ref = target.kind === "object" ? target.ref : undefined;
   async function run(assertLeader?: () => void): Promise<ReleaseResult> {
     if (ref === undefined) {
@@ -125,8 +115,8 @@ async function release(
   }
   if (isDryRun) return run();
   const options = {
-    log,
-    signal,
+    log: context.log,
+    signal: context.signal,
     timeoutMs,
     isIgnoredByAgent: (status: StackStatus) =>
       isIgnoredByAgent(status, ref && objectKey(ref.id), revision),

@@ -3,8 +3,7 @@ import type { SuccessorsByStack } from "../../../agent/operations/release/stack.
 import { findSuccessors } from "../../../core/config/children/successors.ts";
 import { readRecordedChild } from "../../../core/plan/inventory/child-record.ts";
 import { listChildStates } from "../../context/children/recorded.ts";
-import type { CommandContext } from "../../context/command-context.ts";
-import type { LoadedConfig } from "../../context/config.ts";
+import type { Invocation } from "../../invocation/invocation.ts";
 import type { ReleaseTarget } from "./targets.ts";
 
 /**
@@ -13,9 +12,9 @@ import type { ReleaseTarget } from "./targets.ts";
  */
 export async function readSuccessors(
   target: ReleaseTarget,
-  { config, childStates, children = new Map() }: LoadedConfig,
-  context: CommandContext,
+  { loaded, context }: Invocation,
 ): Promise<SuccessorsByStack> {
+  const { config, childStates, children = new Map() } = loaded;
   if (target.kind === "nothing") return new Map();
   const { name, parent, ports } = target.stack;
   const hasChildren = target.kind === "stack" && target.children.length > 0;

@@ -1,5 +1,5 @@
 import type { StackSetup } from "../../../agent/runtime/setup.ts";
-import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declarations } from "../../../core/config/children/declarations.ts";
 import { sharesCommitOf } from "../../../core/config/children/record.ts";
 import { buildStackTree, declaresChildren } from "../../../core/config/children/tree.ts";
@@ -16,7 +16,7 @@ import {
   findChildrenFromState,
   listChildStates,
 } from "../../context/children/recorded.ts";
-import type { CommandContext } from "../../context/command-context.ts";
+import type { Invocation } from "../../invocation/invocation.ts";
 import { describeActiveHooks, reverseVersions } from "./output.ts";
 
 type ChildStates = ReadonlyMap<string, ChildStateConfigMap>;
@@ -24,8 +24,7 @@ type ChildStates = ReadonlyMap<string, ChildStateConfigMap>;
 /** The state ConfigMaps of a stack's descendants. A failure is only logged, because it must not stop a rollback. */
 export async function readDescendantStates(
   parent: StackConfig,
-  config: AgentConfig,
-  context: CommandContext,
+  { loaded: { config }, context }: Invocation,
 ): Promise<ChildStates | undefined> {
   if (!declaresChildren(parent)) return undefined;
   try {

@@ -26,15 +26,8 @@ import {
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
-import type { CommandOf } from "../../arguments/command.ts";
-import { topmostStacks } from "../../context/children/selection.ts";
-import type { CommandContext } from "../../context/command-context.ts";
-import type { LoadedConfig } from "../../context/config.ts";
-import { printKubeContext } from "../../context/kube-context.ts";
 import { rollbackPlanTimeoutMs } from "../../context/overrun.ts";
-import { withEachStack } from "../../context/stacks.ts";
-import { showDocument } from "../../output/document.ts";
-import { showValidationErrors } from "../../output/errors.ts";
+import type { InvocationOf } from "../../invocation/invocation.ts";
 import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
 import { startProgress } from "../../progress/display.ts";
 import {
@@ -50,33 +43,20 @@ import { readUnappliedCommit } from "./unapplied.ts";
  * Shows the plan of a rollback, stores the request, and follows it to its end.
  * @throws {AgentError}
  */
-export async function rollBackStack(
-  command: CommandOf<"rollback">,
-  loaded: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
-  await printKubeContext(loaded.config, context);
-  const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
-  const [exitCode = EXIT_CODES.success] = await withEachStack(
-    topmostSelection,
-    context,
-    async ({ stack }) => rollBack(stack, command, loaded, context),
+export async function rollBackStack(invocation: InvocationOf<"rollback">): Promise<number> {
+  await invocation.printKubeContext();
+  const [exitCode = EXIT_CODES.success] = await invocation.topmost.withEachStack(
+    async ({ stack }) => rollBack(stack, invocation),
   );
   return exitCode;
 }
 
-async function rollBack(
-  stack: Reconciler,
-  command: CommandOf<"rollback">,
-  { config }: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
+async function rollBack(stack: Reconciler, invocation: InvocationOf<"rollback">): Promise<number> {
+  const { command, loaded, context } = invocation;
   await requireStackInCluster([identityOfStack(stack.setup)]);
   const storedStatus = await stack.state.readStatus();
   const rollbackProblem = findRollbackProblem(stack, storedStatus);
-  if (rollbackProblem !== undefined) {
-    return showValidationErrors(command, [rollbackProblem], context);
-  }
+  if (rollbackProblem !== undefined) return invocation.reject([rollbackProblem]);
   const { content } = await stack.state.read();
   const { name } = stack.setup.config;
   const request = {
@@ -85,76 +65,58 @@ async function rollBack(
     current: parseRollback(content.rollback),
     to: command.to,
     reason: command.reason,
-    requestedBy: command.isDryRun ? undefined : await (await context.inspect(config)).findUser(),
+    requestedBy: command.isDryRun
+      ? undefined
+      : await (await context.inspect(loaded.config)).findUser(),
     nowMs: context.now(),
     comparesContent: !declaresChildren(stack.setup.config),
   };
   const choice = chooseRollback(request);
   if (choice.kind === "refused") {
     const where = command.to === undefined ? "" : "--to";
-    return showValidationErrors(command, [{ where, what: choice.message, expected: "" }], context);
+    return invocation.reject([{ where, what: choice.message, expected: "" }]);
   }
   const targetProblem =
     choice.kind === "chosen" ? findTargetProblem(stack, choice, storedStatus) : undefined;
-  if (targetProblem !== undefined) return showValidationErrors(command, [targetProblem], context);
+  if (targetProblem !== undefined) return invocation.reject([targetProblem]);
   const { rollback } = choice;
   async function readChildren(): Promise<Pick<RollbackDocument, "children">> {
-    const states = await readDescendantStates(stack.setup.config, config, context);
+    const states = await readDescendantStates(stack.setup.config, invocation);
     return findChildrenToRollBack(stack.setup.config, plannedDocument, states);
   }
-  const plannedDocument = await describeRollback(
-    stack,
-    { choice, storedStatus },
-    { command, config, context },
-  );
+  const plannedDocument = await describeRollback(stack, choice, storedStatus, invocation);
   const preview = {
     ...plannedDocument,
     ...describeActiveHooks(plannedDocument.plan ?? storedStatus),
   };
-  if (command.isDryRun || command.output === "text") {
-    showDocument(command, preview, context, renderPreview);
-  }
+  if (command.isDryRun || command.output === "text") invocation.show(preview, renderPreview);
   if (command.isDryRun) return EXIT_CODES.success;
   if (context.signal.aborted) return EXIT_CODES.notInSync;
   if (choice.kind === "chosen") await requestRollback(stack, request, rollback);
   const { outcome, status, descendantStatuses } = await waitForRollback(
     stack,
     rollback,
-    command,
-    context,
+    invocation,
   );
   const result = { ...plannedDocument, outcome, stacks: [status, ...descendantStatuses] };
   const activeHooks = await rereadActiveHooks(result, readChildren);
-  showDocument(command, { ...result, ...activeHooks }, context, renderOutcome);
+  invocation.show({ ...result, ...activeHooks }, renderOutcome);
   return chooseExitCode(outcome, status, rollback);
 }
 
 async function describeRollback(
   stack: Reconciler,
-  {
-    choice,
-    storedStatus,
-  }: {
-    readonly choice: Exclude<RollbackChoice, { kind: "refused" }>;
-    readonly storedStatus: StackStatus | undefined;
-  },
-  {
-    command,
-    config,
-    context,
-  }: {
-    readonly command: CommandOf<"rollback">;
-    readonly config: LoadedConfig["config"];
-    readonly context: CommandContext;
-  },
+  choice: Exclude<RollbackChoice, { kind: "refused" }>,
+  storedStatus: StackStatus | undefined,
+  invocation: InvocationOf<"rollback">,
 ): Promise<RollbackDocument> {
   const { setup, source } = stack;
   const document = describeChoice(setup.config.name, choice);
-  const states = await readDescendantStates(setup.config, config, context);
+  const states = await readDescendantStates(setup.config, invocation);
   const statuses = storedStatus === undefined ? [] : [storedStatus, ...listStatuses(states)];
   // Planning needs Git, which is not read if the configuration came from the installed agent.
-  const needsPlan = choice.kind === "chosen" && config.installed === undefined;
-  const planned = needsPlan ? await planRollback(stack, choice.rollback, command, context) : {};
+  const needsPlan = choice.kind === "chosen" && invocation.loaded.config.installed === undefined;
+  const planned = needsPlan ? await planRollback(stack, choice.rollback, invocation) : {};
   return {
     ...document,
     ...(await readUnappliedCommit(setup, document, statuses)),
@@ -232,11 +194,10 @@ function findTargetProblem(
 async function planRollback(
   stack: Reconciler,
   rollback: StoredRollback,
-  { timeoutMs }: CommandOf<"rollback">,
-  { signal }: CommandContext,
+  { command, context }: InvocationOf<"rollback">,
 ): Promise<Pick<RollbackDocument, "plan" | "planError">> {
   stack.source.pins.setPreviewRollback(rollback);
-  const limit = { timeoutMs: rollbackPlanTimeoutMs(timeoutMs), signal };
+  const limit = { timeoutMs: rollbackPlanTimeoutMs(command.timeoutMs), signal: context.signal };
   const plan = await withDeadline(stack.setup.ports.clock, limit, async () =>
     previewStack(stack, { hasDiffs: true }),
   );
@@ -249,8 +210,7 @@ async function planRollback(
 async function waitForRollback(
   stack: Reconciler,
   rollback: StoredRollback,
-  { timeoutMs }: CommandOf<"rollback">,
-  context: CommandContext,
+  { command, context }: InvocationOf<"rollback">,
 ): Promise<RollbackProgress> {
   const progress = startProgress(context);
   let status = emptyStatus(stack.setup.config.name);
@@ -258,7 +218,7 @@ async function waitForRollback(
     status = next;
     progress.show(next);
   }
-  const limit = { timeoutMs, signal: context.signal };
+  const limit = { timeoutMs: command.timeoutMs, signal: context.signal };
   const result = await withDeadline(stack.setup.ports.clock, limit, async (signal) =>
     followRollback(stack, rollback, { signal, onStatus }),
   ).finally(() => progress.end());

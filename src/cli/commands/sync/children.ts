@@ -7,11 +7,9 @@ import { ClusterError } from "../../../core/model/base/errors.ts";
 import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import type { CommandOf } from "../../arguments/command.ts";
 import { findChildrenFromState, listChildStates } from "../../context/children/recorded.ts";
-import { topmostStacks } from "../../context/children/selection.ts";
-import type { CommandContext } from "../../context/command-context.ts";
 import { type LoadedConfig } from "../../context/config.ts";
+import { type Invocation, type InvocationOf } from "../../invocation/invocation.ts";
 import type { ProgressDisplay } from "../../progress/display.ts";
 
 /**
@@ -19,8 +17,9 @@ import type { ProgressDisplay } from "../../progress/display.ts";
  * from its tip. If the user selected a child without its parent, only that child's descendants are
  * removed from its family. The rest of the family stays, pinned to the commits already read.
  */
-export function withoutChildrenStartedByParents(loaded: LoadedConfig): LoadedConfig {
-  const topmost = topmostStacks(loaded.stacks);
+export function withoutChildrenStartedByParents(invocation: Invocation): LoadedConfig {
+  const { loaded } = invocation;
+  const topmost = invocation.topmost.loaded.stacks;
   const selectedDescendants = new Set(loaded.stacks.filter((each) => !topmost.includes(each)));
   const rootsOfSelectedChildren = new Set(
     topmost.filter(({ parent }) => parent !== undefined).map(rootNameOf),
@@ -43,18 +42,17 @@ export function withoutChildrenStartedByParents(loaded: LoadedConfig): LoadedCon
 }
 
 export async function openManagedSync(
-  { isOnePass, timeoutMs }: CommandOf<"sync">,
-  { config, preview = {} }: LoadedConfig,
-  context: CommandContext,
+  { command, loaded, context }: InvocationOf<"sync">,
   progress: ProgressDisplay,
 ): Promise<SyncWithChildren> {
+  const { config, preview = {} } = loaded;
   return new SyncWithChildren({
     ...(await context.openManagerPorts(config)),
     agentNamespace: config.agent.namespace,
     stacks: config.stacks,
     signal: context.signal,
-    isOnePass,
-    deadlineMs: context.now() + timeoutMs,
+    isOnePass: command.isOnePass,
+    deadlineMs: context.now() + command.timeoutMs,
     open: async (stack, stacks) => context.openStack(config, stack, preview, stacks),
     onStatus: ({ elector }, status, outcome) =>
       progress.show(status, elector.otherHolder, outcome?.steps),
@@ -69,15 +67,14 @@ export async function openManagedSync(
  */
 export async function requireNoNewerRevision(
   { setup, state }: Reconciler,
-  { config }: LoadedConfig,
-  context: CommandContext,
+  { loaded, context }: Invocation,
 ): Promise<void> {
   if (setup.config.parent === undefined) return;
   state.invalidate();
   const { revision } = (await state.read()).content;
   const declaringCommit = await setup.ports.source.findTip();
   if (revision === "" || revision === declaringCommit) return;
-  const source = context.openSource(config, setup.config);
+  const source = context.openSource(loaded.config, setup.config);
   try {
     if ((await source.findTip()) === declaringCommit) return;
     if ((await source.relate(revision, declaringCommit)) === "ancestor") return;
@@ -91,8 +88,7 @@ export async function requireNoNewerRevision(
 /** The stored statuses of the stack's descendants. @throws {ClusterError} */
 export async function readDescendantStatuses(
   stack: StackConfig,
-  { config }: LoadedConfig,
-  context: CommandContext,
+  { loaded: { config }, context }: Invocation,
 ): Promise<readonly StackStatus[]> {
   if (!declaresChildren(stack)) return [];
   const states = await listChildStates(config, context);
@@ -114,12 +110,12 @@ const STATUS_POLL_MS = 250;
 export async function readFinalDescendantStatuses(
   { setup: { config, ports } }: Reconciler,
   { inSync: isParentInSync }: StackStatus,
-  loaded: LoadedConfig,
-  context: CommandContext,
+  invocation: Invocation,
 ): Promise<readonly StackStatus[]> {
+  const { context } = invocation;
   const deadlineMs = ports.clock.now() + STATUS_LAG_MS;
   for (;;) {
-    const statuses = await readDescendantStatuses(config, loaded, context);
+    const statuses = await readDescendantStatuses(config, invocation);
     const isLagging = isParentInSync && statuses.some((each) => !each.inSync);
     if (!isLagging || ports.clock.now() >= deadlineMs || context.signal.aborted) return statuses;
     await pause(ports.clock, STATUS_POLL_MS, context.signal);

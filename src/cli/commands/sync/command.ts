@@ -18,12 +18,8 @@ import type { StackStatus } from "../../../core/report/documents/status-document
 import { withVerdict } from "../../../core/report/verdict/assessment.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import { oneStackRequiredProblem } from "../../arguments/problems.ts";
-import type { CommandContext, OpenedStack } from "../../context/command-context.ts";
-import type { LoadedConfig } from "../../context/config.ts";
-import { printKubeContext } from "../../context/kube-context.ts";
-import { withAllStacks } from "../../context/stacks.ts";
-import { showDocument } from "../../output/document.ts";
-import { showValidationErrors } from "../../output/errors.ts";
+import type { OpenedStack } from "../../context/command-context.ts";
+import { Invocation, type InvocationOf } from "../../invocation/invocation.ts";
 import { chooseExitCode } from "../../output/exit-code.ts";
 import { type ProgressDisplay, startProgress } from "../../progress/display.ts";
 import { renderStatusOrOverview } from "../../status/overview.ts";
@@ -35,35 +31,36 @@ import {
   withoutChildrenStartedByParents,
 } from "./children.ts";
 
-export async function syncStacks(
-  command: CommandOf<"sync">,
-  selection: LoadedConfig,
-  context: CommandContext,
-): Promise<number> {
+export async function syncStacks(selection: InvocationOf<"sync">): Promise<number> {
+  const { command, context } = selection;
   const loaded = withoutChildrenStartedByParents(selection);
-  const problems = findConfirmProblems(command, loaded);
-  if (problems.length > 0) return showValidationErrors(command, problems, context);
+  const invocation = new Invocation(command, loaded, context);
+  const problems = findConfirmProblems(invocation);
+  if (problems.length > 0) return invocation.reject(problems);
   const progress = startProgress(context);
-  const stacks = await withAllStacks(loaded, context, async (opened) => {
-    const setups = opened.map(({ stack }) => stack.setup);
-    // `loadAdHocConfig` has already printed the context for a source on the command line.
-    if (setups[0] !== undefined && loaded.preview?.adHoc === undefined) {
-      await withTimeout(printKubeContext(loaded.config, context), command.timeoutMs, setups[0]);
-    }
-    await (await context.inspect(loaded.config)).requireSupportedVersion();
-    const isConfirming = (command.confirmedPrune ?? command.confirmedReset) !== undefined;
-    if (isConfirming) await requireStackInCluster(setups.map(identityOfStack));
-    const run = { command, context, progress };
-    if (loaded.config.stacks.some(declaresChildren)) return syncWithChildren(opened, loaded, run);
-    return Promise.all(
-      opened.map(
-        async (each) =>
-          (await recordRequests(each.stack, command)) ??
-          syncStack(each.stack, syncOptionsOf(each, run)),
-      ),
-    );
-  }).finally(() => progress.end());
-  showDocument(command, { stacks }, context, (document, view) => {
+  const stacks = await invocation
+    .withAllStacks(async (opened) => {
+      const setups = opened.map(({ stack }) => stack.setup);
+      // `loadAdHocConfig` has already printed the context for a source on the command line.
+      if (setups[0] !== undefined && loaded.preview?.adHoc === undefined) {
+        await withTimeout(invocation.printKubeContext(), command.timeoutMs, setups[0]);
+      }
+      await (await context.inspect(loaded.config)).requireSupportedVersion();
+      const isConfirming = (command.confirmedPrune ?? command.confirmedReset) !== undefined;
+      if (isConfirming) await requireStackInCluster(setups.map(identityOfStack));
+      if (loaded.config.stacks.some(declaresChildren)) {
+        return syncWithChildren(opened, invocation, progress);
+      }
+      return Promise.all(
+        opened.map(
+          async (each) =>
+            (await recordRequests(each.stack, command)) ??
+            syncStack(each.stack, syncOptionsOf(each, invocation, progress)),
+        ),
+      );
+    })
+    .finally(() => progress.end());
+  invocation.show({ stacks }, (document, view) => {
     const timeouts = stacks
       .filter(({ timedOut }) => timedOut === true)
       .map(({ name }) => `${name}: timed out after ${durationText(command.timeoutMs)}\n`);
@@ -75,33 +72,27 @@ export async function syncStacks(
   return chooseExitCode({ stacks });
 }
 
-interface SyncRun {
-  readonly command: CommandOf<"sync">;
-  readonly context: CommandContext;
-  readonly progress: ProgressDisplay;
-}
-
 /** Runs the stacks as an agent does, because only a running parent starts and removes children. */
 async function syncWithChildren(
   opened: readonly OpenedStack[],
-  loaded: LoadedConfig,
-  run: SyncRun,
+  invocation: InvocationOf<"sync">,
+  progress: ProgressDisplay,
 ): Promise<readonly StackStatus[]> {
-  const { command, context, progress } = run;
-  const sync = await openManagedSync(command, loaded, context, progress);
+  const sync = await openManagedSync(invocation, progress);
   /**
    * Starts the stack in this process, unless it cannot be synced or a running agent syncs it.
    * @returns the final statuses in those two cases, and otherwise an empty list.
    */
   async function start(openedStack: OpenedStack): Promise<readonly StackStatus[]> {
     const { stack, lease } = openedStack;
-    const failure = await recordRequests(stack, command);
+    const failure = await recordRequests(stack, invocation.command);
     if (failure !== undefined) return [failure];
-    const status = await acquireLeaseOrWaitForAgent(stack, syncOptionsOf(openedStack, run));
+    const options = syncOptionsOf(openedStack, invocation, progress);
+    const status = await acquireLeaseOrWaitForAgent(stack, options);
     if (status !== undefined) {
-      return [status, ...(await readFinalDescendantStatuses(stack, status, loaded, context))];
+      return [status, ...(await readFinalDescendantStatuses(stack, status, invocation))];
     }
-    await requireNoNewerRevision(stack, loaded, context).catch(async (error: unknown) => {
+    await requireNoNewerRevision(stack, invocation).catch(async (error: unknown) => {
       await stack.elector.release(lease);
       throw error;
     });
@@ -140,7 +131,8 @@ async function recordRequests(
 
 function syncOptionsOf(
   { lease }: OpenedStack,
-  { command, context, progress }: SyncRun,
+  { command, context }: InvocationOf<"sync">,
+  progress: ProgressDisplay,
 ): SyncOptions {
   return {
     signal: context.signal,
@@ -174,11 +166,9 @@ async function isNewAndUnreachable(
  * With several top-level stacks, `--confirm-prune` requires `--stack`. A commit can be the tip of
  * several stacks, but the user has reviewed the deletions of only one.
  */
-function findConfirmProblems(
-  { confirmedPrune, stack }: CommandOf<"sync">,
-  { config }: LoadedConfig,
-): readonly Problem[] {
-  const count = config.stacks.filter(({ parent }) => parent === undefined).length;
+function findConfirmProblems({ command, loaded }: InvocationOf<"sync">): readonly Problem[] {
+  const { confirmedPrune, stack } = command;
+  const count = loaded.config.stacks.filter(({ parent }) => parent === undefined).length;
   if (confirmedPrune === undefined || stack !== undefined || count === 1) return [];
   return [oneStackRequiredProblem("--confirm-prune", count, "whose deletions to confirm")];
 }

@@ -163,22 +163,3 @@ export function selectStacksOrParentErrors(
 export function findRejectedDeclarations({ stacks, children }: LoadedConfig): readonly Problem[] {
   return stacks.flatMap(({ name }) => children?.get(name)?.rejected ?? []);
 }
-
-/** The stacks that have no parent, or whose parent is not in `stacks`. */
-export function topmostStacks(stacks: readonly StackConfig[]): readonly StackConfig[] {
-  const names = new Set(stacks.map(({ name }) => name));
-  return stacks.filter(({ parent }) => parent === undefined || !names.has(parent.name));
-}
-
-/**
- * Omits children with nothing to report, because a parent may have thousands. A child that is
- * selected without its parent is kept.
- */
-export function withoutQuietChildren<Result extends { readonly name: string }>(
-  results: readonly Result[],
-  { stacks }: LoadedConfig,
-  isQuiet: (result: Result) => boolean,
-): readonly Result[] {
-  const topmostNames = new Set(topmostStacks(stacks).map(({ name }) => name));
-  return results.filter((each) => topmostNames.has(each.name) || !isQuiet(each));
-}

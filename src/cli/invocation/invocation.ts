@@ -1,0 +1,107 @@
+import { ConfiguredStacks } from "../../agent/runtime/configured-stacks.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { Problem } from "../../core/model/base/problem.ts";
+import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
+import type { Command, CommandOf, CommandOptions } from "../arguments/command.ts";
+import type { CommandContext, OpenedStack } from "../context/command-context.ts";
+import type { LoadedConfig } from "../context/config.ts";
+import { showDocument } from "../output/document.ts";
+import { showApiError, showValidationErrors } from "../output/errors.ts";
+import { paintLines } from "../terminal/line.ts";
+import type { View } from "../terminal/palette.ts";
+
+export type InvocationOf<Name extends Command["name"]> = Invocation<
+  CommandOf<Name> & CommandOptions
+>;
+
+/** A command that runs on the stacks that it selects. */
+export class Invocation<Options extends CommandOptions = CommandOptions> {
+  readonly command: Options;
+  readonly loaded: LoadedConfig;
+  readonly context: CommandContext;
+
+  constructor(command: Options, loaded: LoadedConfig, context: CommandContext) {
+    this.command = command;
+    this.loaded = loaded;
+    this.context = context;
+  }
+
+  /** The same command on other stacks of the configuration. */
+  select(stacks: readonly StackConfig[]): Invocation<Options> {
+    return new Invocation(this.command, { ...this.loaded, stacks }, this.context);
+  }
+
+  /** The same command on the stacks that have no parent, or whose parent is not selected. */
+  get topmost(): Invocation<Options> {
+    const { stacks } = this.loaded;
+    const names = new Set(stacks.map(({ name }) => name));
+    return this.select(
+      stacks.filter(({ parent }) => parent === undefined || !names.has(parent.name)),
+    );
+  }
+
+  /** Opens the stacks concurrently, calls `use` for each, and always closes them. */
+  async withEachStack<Result>(
+    use: (opened: OpenedStack) => Promise<Result>,
+  ): Promise<readonly Result[]> {
+    return this.withAllStacks(async (opened) => Promise.all(opened.map(use)));
+  }
+
+  /** Like `withEachStack`, but calls `use` once with all of them. */
+  async withAllStacks<Result>(
+    use: (opened: readonly OpenedStack[]) => Promise<Result>,
+  ): Promise<Result> {
+    const { config, stacks, children, preview = {} } = this.loaded;
+    const allStacks = new ConfiguredStacks(config.stacks);
+    allStacks.pinnedChildren = children;
+    const opened = await Promise.all(
+      stacks.map(async (stack) => this.context.openStack(config, stack, preview, allStacks)),
+    );
+    try {
+      return await use(opened);
+    } finally {
+      await Promise.all(opened.map(async ({ stack }) => stack.close()));
+    }
+  }
+
+  /**
+   * Omits children with nothing to report, because a parent may have thousands. A child that is
+   * selected without its parent is kept.
+   */
+  withoutQuietChildren<Result extends { readonly name: string }>(
+    results: readonly Result[],
+    isQuiet: (result: Result) => boolean,
+  ): readonly Result[] {
+    const topmostNames = new Set(this.topmost.loaded.stacks.map(({ name }) => name));
+    return results.filter((each) => topmostNames.has(each.name) || !isQuiet(each));
+  }
+
+  /** Prints on stderr which kubeconfig context a command is about to write to. @throws {ClusterError} */
+  async printKubeContext(): Promise<void> {
+    const { config } = this.loaded;
+    const { inspect, stderr } = this.context;
+    if (config.cluster.connect !== "kubeconfig") return;
+    const { server, context = "" } = await (await inspect(config)).findServerAndContext();
+    const agent = config.installed === undefined ? "" : ` and the agent ${config.installed}`;
+    const text = `using context ${context} (${server})${agent}`;
+    if (stderr.log === undefined) stderr.write(paintLines([[text]], stderr.palette));
+    else stderr.log.info(text);
+  }
+
+  show<Document extends object>(
+    document: Document,
+    render: (document: Document, view: View) => string,
+  ): void {
+    showDocument(this.command, document, this.context, render);
+  }
+
+  /** Prints the validation errors that stop the command. @returns the exit code. */
+  reject(problems: readonly Problem[]): number {
+    return showValidationErrors(this.command, problems, this.context);
+  }
+
+  /** Prints the API, Git or forge error that stops the command. @returns the exit code. */
+  fail(error: ErrorStatus): number {
+    return showApiError(this.command, error, this.context);
+  }
+}
