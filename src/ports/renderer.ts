@@ -60,6 +60,8 @@ export interface RenderContext {
    * decrypts.
    */
   readonly secrets?: readonly string[] | undefined;
+  /** Set for a periodic check or a preview. The builds of changed stacks then go first. */
+  readonly isDeferrable?: boolean | undefined;
   /** The cluster's version and APIs. `undefined` without a cluster. */
   readonly capabilities: () => Promise<Capabilities | undefined>;
   /** Without a cluster: the APIs to assume besides Helm's built-in ones. */

@@ -43,6 +43,7 @@ export class AgentProcess {
     const probe = `${pathToFileURL(join(import.meta.dirname, "probe.js")).href}${options.profilePrefix ? "?profile" : ""}`;
     this.#child = spawn(process.execPath, ["--import", probe, options.main, "run"], {
       cwd: options.folder,
+      // oxlint-disable-next-line node/no-process-env -- a user may tune Node through the environment
       env: { ...process.env, PATH: pathWith("helm") },
       stdio: ["ignore", log, log, "ipc"],
     });

@@ -88,7 +88,7 @@ export async function measureBusyReverts(run: ActiveRun): Promise<Figure> {
     const arrivals = range(size.files).map(async (file) => once(events, `app-${file}-0 all`));
     const start = performance.now();
     const rollout = { elapsedMs: 0 };
-    const end = Promise.all(arrivals).then(() => {
+    const end = Promise.all(arrivals).finally(() => {
       rollout.elapsedMs = performance.now() - start;
     });
     await moveBranch();

@@ -134,6 +134,16 @@ test.runIf(process.platform === "linux").each<[string, Files, string]>([
 });
 
 test.runIf(process.platform === "linux")(
+  "a small chart that exceeds the budget with less garbage collection runs again with Go's default",
+  async () => {
+    const variables = { LOCKSTEP_RENDER_MEMORY_MIB: "20" };
+    const script = `[ -z "$GOGC" ] || ${HOLD_MEMORY} sleep 100`;
+    const { render, starts } = await openScriptedStack(script, 60_000, variables);
+    expect([(await render(chart("app", "words"))).errors, await starts()]).toEqual([[], 2]);
+  },
+);
+
+test.runIf(process.platform === "linux")(
   "renders that fit the memory budget only one at a time all succeed",
   async () => {
     const variables = { LOCKSTEP_RENDER_MEMORY_MIB: "60" };

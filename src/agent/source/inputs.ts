@@ -37,6 +37,7 @@ export type InputOptions = Pick<
   | "secrets"
   | "onSecrets"
   | "onUnpinned"
+  | "isDeferrable"
   | "release"
   | "suffixCommit"
 >;

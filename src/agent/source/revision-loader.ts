@@ -72,8 +72,9 @@ export class RevisionLoader {
     const isRollback = rolledBackAt !== undefined;
     // A force-push may have removed the commit that the parent was rolled back to.
     const followsParent = history !== undefined && this.#setup.config.parent?.sharesCommit === true;
+    const isRecheck = newest?.commit === commit && newest.inputs === inputs;
     return orElse(
-      this.#reuseOrRender(commit, inputs, { isRollback, known: newest?.stored }),
+      this.#reuseOrRender(isRecheck, commit, inputs, { isRollback, known: newest?.stored }),
       async () => {
         const rollout = followsParent
           ? findRolloutBefore(history, this.history.rollouts)
@@ -185,11 +186,14 @@ export class RevisionLoader {
     return stored?.inputs.release ? undefined : stored?.checkout;
   }
 
-  /** @param lookups Whether Helm's `lookup` reads the cluster again, or repeats what was applied. */
+  /**
+   * @param lookups Whether Helm's `lookup` reads the cluster again, or repeats what was applied. A
+   * `recheck` reads it for an unchanged commit, and lets the builds of changed stacks go first.
+   */
   async render(
     commit: string,
     given: InputOptions,
-    lookups: "fresh" | "applied",
+    lookups: "fresh" | "recheck" | "applied",
   ): Promise<LoadResult> {
     const { config, ports } = this.#setup;
     const { renderer } = this.#deps;
@@ -202,9 +206,10 @@ export class RevisionLoader {
     function onUnpinned(input: ResolvedInput): void {
       unpinned.set(unpinnedKeyOf(input), input);
     }
-    const { result, release } = await (lookups === "fresh"
-      ? renderer.checkOutTip(commit, { ...given, onSecrets, onUnpinned })
-      : renderer.checkOutApplied(commit, { ...given, onSecrets, onUnpinned }));
+    const options = { ...given, onSecrets, onUnpinned, isDeferrable: lookups === "recheck" };
+    const { result, release } = await (lookups === "applied"
+      ? renderer.checkOutApplied(commit, options)
+      : renderer.checkOutTip(commit, options));
     if (!result.ok) return result;
     const inputs = withUnpinned(given, unpinned);
     // A removed child is at its parent's commit, which its own repository may not have.
@@ -216,6 +221,7 @@ export class RevisionLoader {
   }
 
   async #reuseOrRender(
+    isRecheck: boolean,
     ...[commit, inputs, options]: Parameters<RevisionRestorer["findUnchanged"]>
   ): Promise<LoadResult> {
     if (!this.hasRenderedTip || options.isRollback) {
@@ -229,7 +235,7 @@ export class RevisionLoader {
       if (value !== undefined) return { ok: true, value };
     }
     this.hasRenderedTip = true;
-    return this.render(commit, inputs, "fresh");
+    return this.render(commit, inputs, isRecheck ? "recheck" : "fresh");
   }
 
   async #findLastGood(): Promise<RevisionEntry | undefined> {

@@ -115,6 +115,7 @@ function optionsOf(
     helm: config.helm,
     secrets: config.parent?.secrets,
     health: config.health,
+    isDeferrable: purpose.kind !== "live",
     declarationProblems: config.parent?.invalid?.problems,
     capabilities: async () => cluster?.readCapabilities(false),
     ownObjects: new Set(stateId && [objectKey(stateId)]),

@@ -4,8 +4,8 @@ import pLimit from "p-limit";
 import { findUnencryptedSecrets } from "../../../core/manifests/inputs/secret-fields.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
-import { Slots } from "../../../core/model/base/slots.ts";
-import { createSystemClock } from "../../clock/system-clock.ts";
+import { readProgramVersion } from "../process/identity.ts";
+import { BUDGET_VARIABLE, memoryBudgetFor } from "../process/memory-budget.ts";
 import {
   type EnvironmentVariables,
   findProgram,
@@ -24,13 +24,8 @@ import { mayCallRandom } from "./random-calls.ts";
 
 /** The limit for one stack. */
 const CONCURRENT_BUILDS_MAX = 2;
-/**
- * Limits the concurrent builds of all stacks together, because helm and kustomize share the pod's
- * memory. A slow build gives up its slot, so that it does not delay other stacks.
- */
-const PROCESS_SLOTS = new Slots({ count: 3, slowMs: 5_000, slowMax: 5 }, (...timer) =>
-  createSystemClock().after(...timer),
-);
+/** Charts up to this size are small. See `Invocation.isSmall`. */
+const SMALL_CHART_BYTES_MAX = 2 * 2 ** 20;
 const MESSAGE_LENGTH_MAX = 2_000;
 /**
  * A proxy that blocks a program's HTTP requests: port 0 accepts no connection. Remote inputs are
@@ -80,6 +75,8 @@ export interface ClusterConnection {
    * own, less specific error.
    */
   readonly error: Error | undefined;
+  /** Whether a pinned copy has called a stand-in for a random function. */
+  readonly hasSeenStandIn: boolean;
   /** From now on, only repeats earlier responses. Any other lookup finds nothing. */
   freeze(): void;
   close(): Promise<void>;
@@ -97,7 +94,6 @@ interface LoadedBuild extends Build {
 export class Builder {
   readonly #host: Host;
   readonly #sops: Pick<Sops, "decrypt">;
-  readonly #versionByProgram = new Map<string, string>();
   readonly #limitBuilds = pLimit(CONCURRENT_BUILDS_MAX);
 
   constructor(host: Host, sops: Pick<Sops, "decrypt">) {
@@ -109,20 +105,8 @@ export class Builder {
     return findProgram(program, this.#host.variables, where);
   }
 
-  /** The cached output of `<program> version --short`, or an empty string if the command fails. */
   async readVersion(path: string, where: string): Promise<string> {
-    const cachedVersion = this.#versionByProgram.get(path);
-    if (cachedVersion !== undefined) return cachedVersion;
-    const { timeoutMs } = this.#host;
-    const args = ["version", "--short"];
-    const result = await runProgram(
-      { path, args, cwd: "/", env: {}, timeoutMs, where, purpose: "build" },
-      this.#host,
-    );
-    if (!result.ok) return "";
-    const version = String(result.output).trim();
-    this.#versionByProgram.set(path, version);
-    return version;
+    return readProgramVersion(path, this.#host, where);
   }
 
   async build(build: Build): Promise<RenderedFile> {
@@ -192,14 +176,15 @@ export class Builder {
     hidesSecrets: boolean,
   ): Promise<Pick<LoadedBuild, "connection"> & { readonly results: readonly ProgramResult[] }> {
     const files = new Map([...build.files, ...build.decrypted]);
-    return PROCESS_SLOTS.run(async () => {
+    const { buildSlots } = memoryBudgetFor(this.#host.variables[BUDGET_VARIABLE]);
+    return buildSlots.run(async () => {
       const connection = await build.connect?.(files, hidesSecrets);
       try {
         return { results: await this.#runInScratchFolder({ ...build, connection }), connection };
       } finally {
         await connection?.close();
       }
-    });
+    }, build.inputs.isDeferrable);
   }
 
   async #runInScratchFolder(build: LoadedBuild): Promise<readonly ProgramResult[]> {
@@ -214,7 +199,8 @@ export class Builder {
         const result = await this.#run(build, folder);
         const needsPinning =
           result.ok && build.hasTemplates && (build.args.some(mayCallRandom) || mayBeRandom(files));
-        return needsPinning ? [result, ...(await this.#runPinned(build, folder, files))] : [result];
+        if (!needsPinning) return [result];
+        return [result, ...(await this.#runPinned(build, folder, files, result.output))];
       },
     );
   }
@@ -229,6 +215,7 @@ export class Builder {
     build: LoadedBuild,
     folder: string,
     files: Files,
+    firstOutput: Buffer,
   ): Promise<readonly ProgramResult[]> {
     build.connection?.freeze();
     const results: ProgramResult[] = [];
@@ -242,6 +229,8 @@ export class Builder {
         return [await this.#run(build, folder)];
       }
       results.push(result);
+      // The copies differ only in the stand-ins, so the second would do exactly the same.
+      if (build.connection?.hasSeenStandIn === false && result.output.equals(firstOutput)) break;
     }
     return results;
   }
@@ -249,6 +238,7 @@ export class Builder {
   async #run(build: LoadedBuild, cwd: string): Promise<ProgramResult> {
     const { program, args, where, connection } = build;
     const home = join(cwd, "home");
+    const bytes = [...build.files.values()].reduce((sum, { length }) => sum + length, 0);
     const env = {
       PATH: home,
       HOME: home,
@@ -267,6 +257,7 @@ export class Builder {
         where,
         timeoutMs: this.#host.timeoutMs,
         purpose: "build",
+        isSmall: build.hasTemplates && bytes <= SMALL_CHART_BYTES_MAX,
       },
       this.#host,
     );

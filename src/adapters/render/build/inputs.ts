@@ -56,6 +56,8 @@ interface LoadedInputs {
  * downloaded until `load`.
  */
 export class BuildInputs {
+  /** See `RenderContext.isDeferrable`. */
+  readonly isDeferrable: boolean;
   readonly #where: string;
   readonly #files = new Map<
     string,
@@ -70,7 +72,8 @@ export class BuildInputs {
    * @param secrets Secret values in the stack's settings, which may occur in generated files and
    * arguments.
    */
-  constructor(where: string, secrets: readonly string[] = []) {
+  constructor(where: string, secrets: readonly string[] = [], isDeferrable = false) {
+    this.isDeferrable = isDeferrable;
     this.#where = where;
     this.#settingsSecrets = secrets;
   }

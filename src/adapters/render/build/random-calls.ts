@@ -8,6 +8,12 @@ import { PIN_SETS, type PinSet, pinnedGroupsOf } from "./pinned-functions.ts";
 const PARENTHESES_MAX = 12;
 const CALLS_PER_ACTION_MAX = 200;
 
+/**
+ * Each stand-in looks up this made-up kind, which tells the API on loopback that it was called. A named
+ * template has no other way to leave a trace outside its result.
+ */
+export const STAND_IN_KIND = { apiVersion: "pinned.lockstep.dev/v1", kind: "Call" };
+
 const STRING = String.raw`"(?:[^"\\]|\\[\s\S])*"|'(?:[^'\\]|\\[\s\S])*'|\x60[^\x60]*\x60`;
 /** Besides quotes, these cannot occur in an action outside a string. Stopping there keeps a search linear. */
 const STOPS = String.raw`"'\x60{}/\\`;
@@ -95,8 +101,11 @@ function renderTplHelpers(): Readonly<Record<string, string>> {
 
 /** The template file that defines what `pinCalls` refers to. */
 export function renderPinnedHelpers(set: PinSet): string {
-  return [...pinnedGroupsOf(set).map(({ templates }) => templates), renderTplHelpers()]
-    .flatMap((templates) => Object.entries(templates))
+  const report = `{{ $_ := lookup "${STAND_IN_KIND.apiVersion}" "${STAND_IN_KIND.kind}" "" "any" }}`;
+  const standIns = pinnedGroupsOf(set)
+    .flatMap(({ templates }) => Object.entries(templates))
+    .map(([name, template]) => [name, report + template]);
+  return [...standIns, ...Object.entries(renderTplHelpers())]
     .map(([name, template]) => `{{ define "lockstep.${name}" }}${template}{{ end }}\n`)
     .join("");
 }

@@ -10,9 +10,16 @@ import { isSecret } from "../../../core/model/object/kind-family.ts";
 import { groupOf, versionOfApiVersion } from "../../../core/model/object/object-id.ts";
 import type { LookupPort } from "../../../ports/renderer.ts";
 import type { ClusterConnection } from "../build/builder.ts";
+import { STAND_IN_KIND } from "../build/random-calls.ts";
 
 /** How many base64 characters of a Secret's value are used to recognize it in the output. */
 const SECRET_LENGTH_MAX = 8 * 1024;
+
+/**
+ * The media type of aggregated discovery, with which Helm needs two requests, not one for each API
+ * version. Helm 3.13 asks for `v2beta1`, which has the same fields as `v2`.
+ */
+const AGGREGATED = /application\/json;g=apidiscovery\.k8s\.io;v=\w+;as=APIGroupDiscoveryList/;
 
 const PLACEHOLDER = Buffer.from("placeholder").toString("base64");
 
@@ -43,6 +50,7 @@ export class HelmApiServer implements ClusterConnection {
   readonly secrets = new Set<string>();
   /** Whether Helm has read a Secret that does not belong to the chart's own release. */
   hasForeignSecrets = false;
+  hasSeenStandIn = false;
   env: ClusterConnection["env"] = {};
   error: Error | undefined;
   readonly #options: Options;
@@ -54,11 +62,12 @@ export class HelmApiServer implements ClusterConnection {
    * because Helm does not send one over plain HTTP.
    */
   readonly #randomPathPrefix = `/${randomUUID()}`;
-  readonly #server = createServer(({ method, url = "" }, response) => {
+  readonly #server = createServer(({ method, url = "", headers }, response) => {
     const [path = ""] = url.split("?");
     const isAllowed = method === "GET" && path.startsWith(`${this.#randomPathPrefix}/`);
     function send(status: number, body?: JsonObject): void {
-      response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
+      const [type = "application/json"] = AGGREGATED.exec(headers.accept ?? "") ?? [];
+      response.writeHead(status, { "content-type": type }).end(JSON.stringify(body));
     }
     if (!isAllowed) return send(403);
     this.#respond(path.slice(this.#randomPathPrefix.length)).then(
@@ -77,7 +86,9 @@ export class HelmApiServer implements ClusterConnection {
     const port = typeof address === "object" ? address?.port : undefined;
     api.env = {
       HELM_KUBEAPISERVER: `http://127.0.0.1:${port}${api.#randomPathPrefix}`,
-      // Helm sends one discovery request for each API version, and would throttle them.
+      // Helm would write and sync a file for each API version. It ignores a cache that fails.
+      KUBECACHEDIR: devNull,
+      // Helm would throttle its requests.
       HELM_BURST_LIMIT: "10000",
       HELM_QPS: "10000",
       // With this driver Helm reads no release records, and does not compare its output with the
@@ -107,11 +118,14 @@ export class HelmApiServer implements ClusterConnection {
   /** The body of the response to a GET, or `undefined` for "not found". */
   async #respond(path: string): Promise<JsonObject | undefined> {
     if (path === "/version") return versionResponse(this.#options.capabilities.kubeVersion);
-    if (path === "/api") return { kind: "APIVersions", versions: ["v1"] };
-    if (path === "/apis") return groupListResponse([...this.#kindsByVersion.keys()]);
+    if (path === "/api" || path === "/apis") {
+      return groupListResponse(this.#kindsByVersion, path === "/api");
+    }
     const [, coreVersion, apiVersion = coreVersion ?? "", namespace = "", resource, name = ""] =
       API_PATH.exec(path) ?? [];
-    const kinds = this.#kindsByVersion.get(apiVersion);
+    const isStandIn = this.#isFrozen && apiVersion === STAND_IN_KIND.apiVersion;
+    this.hasSeenStandIn ||= isStandIn;
+    const kinds = isStandIn ? [STAND_IN_KIND.kind] : this.#kindsByVersion.get(apiVersion);
     if (resource === undefined) return kinds && resourceListResponse(apiVersion, kinds);
     const kind = kinds?.find((each) => each.toLowerCase() === resource);
     if (kind === undefined) return undefined;
@@ -164,19 +178,25 @@ function versionResponse(gitVersion: string): JsonObject {
   return { gitVersion, major, minor };
 }
 
-function groupListResponse(apiVersions: readonly string[]): JsonObject {
-  const byGroup = groupBy(
-    apiVersions.filter((each) => groupOf(each) !== ""),
-    groupOf,
-  );
-  const groups = [...byGroup].map(([name, groupVersions]) => ({
-    name,
-    versions: groupVersions.map((each) => ({
-      groupVersion: each,
-      version: versionOfApiVersion(each),
-    })),
-  }));
-  return { kind: "APIGroupList", apiVersion: "v1", groups };
+/** Aggregated discovery, of either the core group or all others. */
+function groupListResponse(
+  kindsByVersion: ReadonlyMap<string, readonly string[]>,
+  isCore: boolean,
+): JsonObject {
+  const items = [...groupBy([...kindsByVersion], ([apiVersion]) => groupOf(apiVersion))]
+    .filter(([name]) => (name === "") === isCore)
+    .map(([name, versions]) => ({
+      metadata: { name },
+      versions: versions.map(([apiVersion, kinds]) => ({
+        version: versionOfApiVersion(apiVersion),
+        resources: kinds.map((kind) => ({
+          resource: kind.toLowerCase(),
+          responseKind: { kind },
+          scope: "Namespaced",
+        })),
+      })),
+    }));
+  return { kind: "APIGroupDiscoveryList", items };
 }
 
 /**

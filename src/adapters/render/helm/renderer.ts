@@ -69,7 +69,7 @@ async function prepare(
     });
   }
   const tree = new CommitFileSystem(await context.entries(), context.source);
-  const inputs = new BuildInputs(where, context.secrets);
+  const inputs = new BuildInputs(where, context.secrets, context.isDeferrable);
   const folder = folderOf(chartPath);
   const chartBuildPath = posix.join(REPOSITORY_FOLDER, folder);
   const chartTools = { ...tools, tree, inputs, remotes: new RemoteInputs(tools, context) };

@@ -29,7 +29,7 @@ async function prepare(
 ): Promise<RenderJob> {
   const { builder } = tools;
   const tree = new CommitFileSystem(await context.entries(), context.source);
-  const inputs = new BuildInputs(where, context.secrets);
+  const inputs = new BuildInputs(where, context.secrets, context.isDeferrable);
   const root = { tree, mount: REPOSITORY_FOLDER, path: folderOf(where) };
   const collector = new Collector(inputs, new RemoteInputs(tools, context));
   const { hasCharts, hasRemotes, includedPaths } = await collector.collect(root, where, overlay);

@@ -1,4 +1,7 @@
+import { availableParallelism } from "node:os";
 import pLimit from "p-limit";
+import { Slots } from "../../../core/model/base/slots.ts";
+import { createSystemClock } from "../../clock/system-clock.ts";
 import { readContainerLimitBytes, readTreeBytes } from "./memory-use.ts";
 
 export const BUDGET_VARIABLE = "LOCKSTEP_RENDER_MEMORY_MIB";
@@ -13,6 +16,8 @@ const TOTAL_SHARE = 0.9;
 /** Enough for one small chart, so that an agent near its limit can still render a fix. */
 const ROOM_BYTES_MIN = 64 * MIB;
 const SAMPLE_INTERVAL_MS = 40;
+/** What a large chart needs. The budget must have this much for each concurrent build. */
+const BUILD_BYTES = 128 * MIB;
 
 /** Why a program was stopped. */
 export type Shortage =
@@ -44,12 +49,18 @@ export class MemoryBudget {
   readonly bytes: number;
   /** Runs displaced programs one at a time. Each waits for at most the time limits of those before it. */
   readonly inTurn = pLimit(1);
+  /** Limits the concurrent builds. A slow one gives up its slot, so that it does not delay other stacks. */
+  readonly buildSlots: Slots;
   readonly #readRoomBytes: Limits["readRoomBytes"];
   readonly #programs = new Set<RunningProgram>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor({ budgetBytes, readRoomBytes }: Limits) {
     this.bytes = budgetBytes;
+    const count = countBuildSlots(budgetBytes, availableParallelism());
+    this.buildSlots = new Slots({ count, slowMs: 5_000, slowMax: 5 }, (...timer) =>
+      createSystemClock().after(...timer),
+    );
     this.#readRoomBytes = readRoomBytes;
   }
 
@@ -99,6 +110,11 @@ export function memoryBudgetFor(setting: string | undefined): MemoryBudget {
     budgetsBySetting.get(setting) ?? new MemoryBudget(limitsOf(setting, readContainerLimitBytes()));
   budgetsBySetting.set(setting, budget);
   return budget;
+}
+
+/** One build runs for each core, as far as the budget allows. With two, a wait for `lookup` leaves no core idle. */
+export function countBuildSlots(budgetBytes: number, cores: number): number {
+  return Math.max(2, Math.min(cores, Math.floor(budgetBytes / BUILD_BYTES)));
 }
 
 export function limitsOf(setting: string | undefined, containerBytes: number | undefined): Limits {

@@ -14,6 +14,11 @@ import { readTreeBytes } from "./memory-use.ts";
 const OUTPUT_MIB_MAX = 64;
 const STDERR_LENGTH_MAX = 64 * 1024;
 /**
+ * By default, Go collects garbage several times while Helm starts, on all cores. These settings save a
+ * quarter of the CPU time of a small build, for a few MiB.
+ */
+const SMALL_BUILD_VARIABLES = { GOGC: "400", GOMAXPROCS: "1" };
+/**
  * Limits the downloads and decryptions of all stacks together, so that memory does not grow with
  * the number of stacks. One that waits for a slow server gives up its slot.
  */
@@ -44,6 +49,8 @@ interface Invocation {
    * may a `login`, but it takes no slot, because fetches that hold one wait for it.
    */
   readonly purpose: "build" | "fetch" | "login";
+  /** Whether the program's input is so small that its start counts more than its memory. */
+  readonly isSmall?: boolean;
 }
 
 export type ProgramResult =
@@ -71,7 +78,8 @@ export async function findProgram(
 
 /**
  * Runs a program without a shell. If it exceeds the limit on time, memory or output, it is killed
- * with its children. It may be started twice, if other programs need its memory.
+ * with its children. It may be started twice, if other programs need its memory, or if it was
+ * taken for small and is not.
  */
 export async function runProgram(
   invocation: Invocation,
@@ -98,7 +106,9 @@ async function runOnce(
 ): Promise<ProgramResult> {
   const { path, args, cwd, env, timeoutMs, where } = invocation;
   const name = basename(path);
-  const child = spawn(path, args, { cwd, env, detached: true });
+  const isTuned = invocation.isSmall === true && !hasTurn;
+  const variables = { ...env, ...(isTuned && SMALL_BUILD_VARIABLES) };
+  const child = spawn(path, args, { cwd, env: variables, detached: true });
   // A program may exit without reading its input.
   child.stdin.on("error", () => undefined).end(invocation.input);
   const output: Buffer[] = [];
@@ -131,7 +141,9 @@ async function runOnce(
     readBytes: () => (child.pid === undefined ? 0 : readTreeBytes(child.pid)),
     stop: (shortage) =>
       stop(
-        shortage.kind === "displaced" ? new DisplacedError() : memoryError(invocation, shortage),
+        isTuned || shortage.kind === "displaced"
+          ? new DisplacedError()
+          : memoryError(invocation, shortage),
       ),
   });
   child.stdout.on("data", (chunk: Buffer) => {

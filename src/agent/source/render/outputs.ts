@@ -18,7 +18,7 @@ const FILE_ERROR_CODES: ReadonlySet<string> = new Set(["too-large", "unsupported
 export interface RenderOptions
   extends Pick<
     RenderContext,
-    "helm" | "capabilities" | "assumedApiVersions" | "secrets" | "onUnpinned"
+    "helm" | "capabilities" | "assumedApiVersions" | "secrets" | "onUnpinned" | "isDeferrable"
   > {
   readonly source: Pick<SourcePort, "readRepositoryTree" | "readBytes">;
   readonly cache: SourceCache;
@@ -73,6 +73,7 @@ async function prepareJobs(
     assumedApiVersions: options.assumedApiVersions,
     secrets: options.secrets,
     onUnpinned: options.onUnpinned,
+    isDeferrable: options.isDeferrable,
   };
   return mapAll(selectedFiles, async (file) => ({
     path: file.path,

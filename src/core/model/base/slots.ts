@@ -10,11 +10,16 @@ interface SlotLimits {
 /** Calls `callback` after a delay. @returns a function that cancels the call. */
 type StartTimer = (delayMs: number, callback: () => void) => () => void;
 
+/** At most this many other tasks start ahead of the first deferrable one. */
+const OVERTAKES_MAX = 10;
+
 /** Limits concurrent tasks, in order of arrival. Up to `slowMax` slow tasks do not count. */
 export class Slots {
   readonly #limits: SlotLimits;
   readonly #startTimer: StartTimer;
   readonly #waiting: (() => void)[] = [];
+  readonly #deferred: (() => void)[] = [];
+  #overtakeCount = 0;
   #runningCount = 0;
   #slowCount = 0;
 
@@ -23,9 +28,10 @@ export class Slots {
     this.#startTimer = startTimer;
   }
 
-  async run<Result>(work: () => Promise<Result>): Promise<Result> {
+  /** @param isDeferrable Whether tasks that arrive later may start first. */
+  async run<Result>(work: () => Promise<Result>, isDeferrable = false): Promise<Result> {
     await new Promise<void>((resolve) => {
-      this.#waiting.push(resolve);
+      (isDeferrable ? this.#deferred : this.#waiting).push(resolve);
       this.#startWaitingTasks();
     });
     let isSlow = false;
@@ -47,7 +53,9 @@ export class Slots {
   #startWaitingTasks(): void {
     const { count, slowMax } = this.#limits;
     while (this.#runningCount < count + Math.min(this.#slowCount, slowMax)) {
-      const start = this.#waiting.shift();
+      const overtaker = this.#overtakeCount < OVERTAKES_MAX ? this.#waiting.shift() : undefined;
+      this.#overtakeCount = overtaker && this.#deferred.length > 0 ? this.#overtakeCount + 1 : 0;
+      const start = overtaker ?? this.#deferred.shift();
       if (start === undefined) return;
       this.#runningCount += 1;
       start();

@@ -1,6 +1,8 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { lockstep } from "../../../support/cli/run-lockstep.ts";
-import { pathWith } from "../../../support/real/programs.ts";
+import { pathWith, programPath } from "../../../support/real/programs.ts";
 import {
   chart,
   configMap,
@@ -87,6 +89,24 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     });
     expect(values).toEqual(["s3cret-value 2 map[]"]);
     expect(files[0]?.secrets).toEqual(["s3cret-value"]);
+  });
+
+  test.each([
+    ["db", 2],
+    ["missing", 3],
+  ])("with a lookup of %s before a random call, Helm renders %i times", async (name, count) => {
+    const script = `#!/bin/sh\necho "$1" >> "$0.log"\nexec ${programPath(helm)} "$@"\n`;
+    const bin = await folderWith({ helm: script });
+    const stack = await openRenderStack({
+      variables: { PATH: bin },
+      release: async () => ({ revision: 1, lookups: LOOKUPS }),
+    });
+    // The first pinned copy takes the lowest number, so its output is that of the unchanged chart.
+    const expression = `or (lookup "v1" "Secret" "store" "${name}").kind (randInt 0 1)`;
+    const files = { ...chart("app", "words"), ...chartPrinting(expression) };
+    expect((await stack.render(files, CLUSTER)).errors).toEqual([]);
+    const log = await readFile(join(bin, "helm.log"), "utf8");
+    expect(log).toBe(`version\n${"template\n".repeat(count)}`);
   });
 
   test("the capabilities are exactly those of the cluster", async () => {

@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { limitsOf, MemoryBudget } from "../../../../src/adapters/render/process/memory-budget.ts";
+import {
+  countBuildSlots,
+  limitsOf,
+  MemoryBudget,
+} from "../../../../src/adapters/render/process/memory-budget.ts";
 
 const MIB = 2 ** 20;
 
@@ -43,4 +47,13 @@ test.each([
   ["much", 500, 300],
 ])("the setting %s in a container of %s MiB gives a budget of %s MiB", (setting, limit, mib) => {
   expect(Math.floor(limitsOf(setting, limit && limit * MIB).budgetBytes / MIB)).toBe(mib);
+});
+
+test.each([
+  [614, 1, 2],
+  [614, 3, 3],
+  [614, 64, 4],
+  [100, 64, 2],
+])("a budget of %i MiB and %i cores run %i builds at once", (mib, cores, count) => {
+  expect(countBuildSlots(mib * 2 ** 20, cores)).toBe(count);
 });

@@ -36,3 +36,16 @@ test("a slow task frees its slot for the next one, but at most slowMax tasks run
   await clock.advance(10_000);
   expect(started).toHaveLength(3);
 });
+
+test("a deferrable task lets ten later tasks go first, and no more", async () => {
+  const clock = new FakeClock();
+  const slots = new Slots({ count: 1, slowMs: 1_000, slowMax: 0 }, (...timer) =>
+    clock.after(...timer),
+  );
+  const started: number[] = [];
+  const indexes = Array.from({ length: 14 }, (_, index) => index);
+  await Promise.all(
+    indexes.map(async (index) => slots.run(async () => started.push(index), index === 1)),
+  );
+  expect(started).toEqual([0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 1, 12, 13]);
+});
