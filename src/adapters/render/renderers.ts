@@ -4,6 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { PROFILES, profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
+import { findDependencySecret } from "../../core/config/secret-refs.ts";
 import type {
   PublishedChart,
   RemoteSettings,
@@ -69,7 +70,7 @@ export function openRenderers(
   const cache = new DownloadCache(join(workDir, "downloads"));
   function openRemotes(
     remotes: RemoteSettings,
-    chart?: PublishedChart,
+    chart?: SecretRefs & Pick<PublishedChart, "repository" | "insecure">,
   ): { access: RemoteAccess; downloads: Downloads } {
     const server = chart && serverSettingsOf("helm.chart", chart.repository, chart, options);
     const access = new RemoteAccess(
@@ -85,18 +86,28 @@ export function openRenderers(
     return { access, downloads: new Downloads(access, downloader, fileCache, puller) };
   }
   const { access, downloads } = openRemotes(stack.remotes);
+  function dependenciesFrom(repository: string): Downloads {
+    const use = findDependencySecret(stack, repository);
+    if (use === undefined) return downloads;
+    return openRemotes(stack.remotes, { repository: use.url, secretRef: use.ref }).downloads;
+  }
   const { chart } = stack.helm;
   const trustOptions = { ...options, remotes: stack.remotes, variables };
   const tools = {
     sops,
     builder: new Builder(host, sops),
     downloads,
+    dependenciesFrom,
     postRender,
     profile: profileOf(stack),
     allowsUnpinned: stack.remotes.allowUnpinned === true,
     onUnpinned: options.onUnpinned,
     resolveRange: async (dependency: PublishedChart, where: string) =>
-      resolveRange({ ...dependency, where }, downloads, PROFILES.Lockstep),
+      resolveRange(
+        { ...dependency, where },
+        dependenciesFrom(dependency.repository),
+        PROFILES.Lockstep,
+      ),
     verifier: chart && openVerifier("helm.chart", chart.repository, chart.verify, trustOptions),
     // A top-level stack's chart host is allowed implicitly. Any user who can commit may choose a
     // child's chart, so its host must be in `source.allowHosts`.

@@ -128,21 +128,24 @@ function withCopies(
   function contentOf(id: DataObjectId): JsonObject {
     const live = stateOf(id);
     if (live.state === "unreadable") return { fault: `cannot be read: ${live.reason}` };
-    if (live.state !== "present") {
-      const inGit = parent?.dataObjects?.find((each) => isSameDataObject(each, id));
+    const inGit = parent?.dataObjects?.find((each) => isSameDataObject(each, id));
+    // An ancestor is about to create a Secret that it has in Git.
+    const planned = live.state === "absent" ? inGit?.stored : undefined;
+    const object = live.state === "present" ? (live.object ?? {}) : planned;
+    if (object === undefined) {
       if (id.kind === "ConfigMap" && inGit && !inGit.secrets) return { data: inGit.data };
       return live.state === "absent" ? { fault: "does not exist" } : {};
     }
     const isSecret = isSecretSource({ id, isInGit: false }, preview);
     const [data, binaryData] = ["data", "binaryData"].map((field) => {
-      const entries = Object.entries(objectAt(live.object, field) ?? {}).map(([key, value]) => {
+      const entries = Object.entries(objectAt(object, field) ?? {}).map(([key, value]) => {
         const shown = isSecret && preview !== undefined ? placeholderForSecret("") : value;
         if (isSecret && typeof shown === "string") secrets.add(shown);
         return [key, shown] as const;
       });
       return Object.fromEntries(entries);
     });
-    return withoutUnset({ type: live.object?.["type"], data, binaryData });
+    return withoutUnset({ type: object["type"], data, binaryData });
   }
   if (resourceSet === undefined) return helm;
   const copies = resourceSet.copyFrom.map(

@@ -23,6 +23,7 @@ import type { RestartSettings } from "../rollout/restart/rules.ts";
 import type { SourceRef } from "./git/ref.ts";
 import type { ConfigFile, ConfigFileStack } from "./schema/schema.ts";
 import type { ClusterMetadata } from "./surroundings/cluster.ts";
+import type { ChartSecrets } from "./surroundings/credentials.ts";
 import type { ArgoContext, FamilyAge } from "./surroundings/model.ts";
 import type { DeploymentWindow } from "./windows/window.ts";
 
@@ -274,6 +275,7 @@ export interface ToolOrigin {
   /** The name of the cluster that an ApplicationSet generated the Application for, if it had one. */
   readonly generatedFor?: string | undefined;
   readonly family?: FamilyAge;
+  readonly chartSecrets?: ChartSecrets | undefined;
   /** The child still runs if the registry needs no login. */
   readonly missingLogin?: MissingLogin | undefined;
 }

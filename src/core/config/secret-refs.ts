@@ -1,5 +1,7 @@
 import type { SecretRef, SecretRefs, TrustedSigners } from "../manifests/render/settings.ts";
 import type { StackConfig } from "./agent-config.ts";
+import { findRepositorySecret } from "./surroundings/credentials.ts";
+import type { ArgoObject } from "./surroundings/objects.ts";
 
 /** A stack's reference to a Secret with credentials, certificates or decryption keys. */
 export interface SecretUse {
@@ -13,7 +15,8 @@ export interface SecretUse {
 /** The Secrets of a repository or a registry, with the one that holds the trusted signers. */
 type ServerRefs = SecretRefs & { readonly verify?: TrustedSigners | undefined };
 
-export function listSecretUses({ source, helm, decryption }: StackConfig): readonly SecretUse[] {
+export function listSecretUses(stack: StackConfig): readonly SecretUse[] {
+  const { source, helm, decryption, parent } = stack;
   const keysSecret = decryption?.secretRef;
   return [
     ...secretUsesOf("source", source.url, source),
@@ -22,7 +25,22 @@ export function listSecretUses({ source, helm, decryption }: StackConfig): reado
       : []),
     ...(helm.chart ? registryUsesOf("helm.chart", helm.chart.repository, helm.chart) : []),
     ...(keysSecret ? [{ key: "decryption.secretRef", ref: keysSecret }] : []),
+    ...(parent?.tool?.chartSecrets?.secrets ?? []).map(toDependencyUse),
   ];
+}
+
+/** Argo CD's Secret for the repository of a chart's dependency, if it has one. */
+export function findDependencySecret(
+  { parent }: StackConfig,
+  repository: string,
+): Required<SecretUse> | undefined {
+  const { secrets = [], project = "" } = parent?.tool?.chartSecrets ?? {};
+  const secret = findRepositorySecret(secrets, repository, project);
+  return secret && toDependencyUse(secret);
+}
+
+function toDependencyUse({ id: { name, namespace }, data }: ArgoObject): Required<SecretUse> {
+  return { key: "helm.chart.secretRef", ref: { name, namespace }, url: data["url"] ?? "" };
 }
 
 function registryUsesOf(section: string, url: string, refs: ServerRefs): readonly SecretUse[] {

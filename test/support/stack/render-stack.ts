@@ -30,6 +30,8 @@ import { SYSTEM_CLOCK } from "../time/system-ports.ts";
 export type Files = Readonly<Record<string, FakeEntry>>;
 
 interface Options {
+  /** Further keys of `parent.tool`. */
+  readonly tool?: object;
   /**
    * Overrides for the stack's configuration. By default the stack is `shop`, in namespace `store`,
    * at path `app`.
@@ -100,7 +102,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     clock: SYSTEM_CLOCK,
   };
   const variables = { PATH: searchPath, HOME: workDir, ...options.variables };
-  const tool = options.declaredBy && { id: { kind: options.declaredBy } };
+  const tool = options.declaredBy && { id: { kind: options.declaredBy }, ...options.tool };
   const parent = { name: "prod", lineage: ["prod"], file: "shop.yaml", sharesCommit: true, tool };
   const settings = options.isChild === true ? { ...stack, parent } : stack;
   const renderers = openRenderers(settings, environment, variables, options.timeoutMs);

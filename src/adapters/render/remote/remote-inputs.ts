@@ -11,6 +11,7 @@ import type { Repositories } from "./repositories.ts";
 
 export interface RemoteTools {
   readonly downloads: Downloads;
+  readonly dependenciesFrom: (repository: string) => Downloads;
   readonly repositories: Repositories;
   readonly allowsUnpinned: boolean;
   /** Called before an unpinned input is resolved. */
@@ -60,7 +61,7 @@ export class RemoteInputs {
     const input = { kind: "chart", repository, name, range: chart.version || "*" } as const;
     return this.#open(input, where, async (version = chart.version) => ({
       version,
-      file: this.#tools.downloads.chart({ ...chart, version }, where),
+      file: this.#tools.dependenciesFrom(repository).chart({ ...chart, version }, where),
     }));
   }
 

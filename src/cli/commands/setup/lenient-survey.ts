@@ -1,7 +1,9 @@
+import { CLOUDS } from "../../../core/config/tools/flux/cloud-login.ts";
 import { needsTrustedRoot, VERIFY_FIELDS } from "../../../core/config/tools/flux/verification.ts";
+import type { ToolObject } from "../../../core/config/tools/tool.ts";
 import { withoutUnset } from "../../../core/config/values/settings.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
-import { objectAt } from "../../../core/model/object/json.ts";
+import { type Json, listAt, objectAt, textAt } from "../../../core/model/object/json.ts";
 import type { AdHocStack } from "../../context/ad-hoc-stack.ts";
 import {
   type Survey,
@@ -44,10 +46,31 @@ export async function surveyLeniently(
     source: withoutUnset({ ...objectAt(found, "source"), allowUnpinned }),
     children: withoutUnset({ ...objectAt(found, "children"), accept: undefined }),
   };
-  const hasIdentity = declarations.some(({ toolObjects }) => toolObjects?.some(needsTrustedRoot));
+  const objects = declarations.flatMap(({ toolObjects = [] }) => toolObjects);
   const notes = [
     ...(allowUnpinned ? [UNPINNED_NOTE] : []),
-    ...(hasIdentity ? [IDENTITY_NOTE] : []),
+    ...(objects.some(needsTrustedRoot) ? [IDENTITY_NOTE] : []),
+    ...describeUnknownFields(objects),
+    ...listAt(settings, "source", "credentials").flatMap(describeForeignHost),
   ];
   return { ok: true, value: { ...survey.value, settings, notes } };
+}
+
+function describeUnknownFields(objects: readonly ToolObject[]): readonly string[] {
+  const findings = objects.flatMap((each) => each.findings);
+  const fields = new Set(findings.flatMap((each) => (each.status === "unknown" ? each.field : [])));
+  if (fields.size === 0) return [];
+  return [
+    `an unknown field holds its application; if the tool ignores it too, set children.accept: [${[...fields].join(", ")}]`,
+  ];
+}
+
+/** Flux would refuse to log in there, so nobody has yet trusted that host with the identity. */
+function describeForeignHost(entry: Json): readonly string[] {
+  const host = textAt(entry, "host") ?? "";
+  const cloud = CLOUDS.find(({ helper }) => helper === textAt(entry, "helper"));
+  if (cloud === undefined || cloud.hosts.test(host)) return [];
+  return [
+    `${host} is not a known registry of ${cloud.provider}, but would get the pod's cloud identity; unless you trust it, remove it from source.credentials`,
+  ];
 }

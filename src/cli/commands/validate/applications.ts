@@ -102,13 +102,18 @@ export function countApplications(
 }
 
 function assess(result: StackResult): Assessment {
-  const { checkout, skippedBecause } = result;
+  const { checkout, skippedBecause, stack } = result;
   const problems = [...result.problems, ...generatorProblemsOf(result)];
   const isUnreachable = !checkout.ok && checkout.isUnreachable === true;
   const error = isUnreachable ? undefined : problems.find(({ needsCluster }) => !needsCluster);
   if (error !== undefined) return cannotRun(error);
   if (isUnreachable) return { state: "not-checked", reason: "a download failed" };
-  const reason = problems.length > 0 ? "only the cluster knows a variable" : skippedBecause;
+  const hasUnreadKeys = [stack.helm.chart, stack.source.artifact].some(
+    (each) => each?.verify?.secretRef,
+  );
+  const unchecked = hasUnreadKeys ? "its signature needs a Secret of the cluster" : undefined;
+  const reason =
+    problems.length > 0 ? "only the cluster knows a variable" : (skippedBecause ?? unchecked);
   return reason === undefined ? { state: "can-run", reason: "" } : { state: "not-checked", reason };
 }
 

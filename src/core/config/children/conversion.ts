@@ -234,12 +234,13 @@ function buildConversion(
 
 function toolOriginOf({ id, tool: name }: ToolObject, mapping: Mapping): ToolOrigin {
   if (mapping.type !== "stack") return { name, id, prunesOnRemoval: false };
-  const { isOnHub, keptBecause, prunesOnRemoval, sourceOrder, suspendedBy } = mapping;
+  const { chartSecrets, isOnHub, keptBecause, prunesOnRemoval, sourceOrder, suspendedBy } = mapping;
   return {
     name,
     id,
     prunesOnRemoval,
     ...(keptBecause && { keptBecause }),
+    ...(chartSecrets && { chartSecrets }),
     ...(isOnHub && { isOnHub }),
     ...(sourceOrder && { sourceOrder }),
     ...(suspendedBy && { suspension: `${describeToolObject(id)} is suspended by ${suspendedBy}` }),

@@ -15,7 +15,7 @@ import { parseSshAddress } from "../git/address.ts";
 import { describeRef, withTagRules } from "../git/ref.ts";
 import { withAccount, withSecretAccount } from "../secret-refs.ts";
 import { repositoryOrFolderKey } from "../values/git.ts";
-import { checkHostAndPort } from "../values/network.ts";
+import { checkHostAndPort, findCredentials } from "../values/network.ts";
 import type { Declaration } from "./declarations.ts";
 import { withDefaultBranch } from "./default-branch.ts";
 import { ownAndInheritedTools } from "./tools.ts";
@@ -203,9 +203,7 @@ function withInheritedAccess({ source, remotes }: StackConfig, own: SourceConfig
   }
   const server = serverOf(url);
   if (server === undefined) return { ...location, ...verification };
-  const hostCredentials = remotes.credentials.find(
-    ({ host }) => host.host === server.host && (host.port ?? server.port) === server.port,
-  );
+  const hostCredentials = findCredentials(remotes.credentials, server);
   // A helper is for the registry of a host that also serves Git.
   const isInherited =
     dequal(server, serverOf(source.url)) &&

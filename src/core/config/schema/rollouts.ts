@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { checkDuration, checkWindowDuration } from "../values/duration.ts";
 import { parseWindowSchedule } from "../values/schedule.ts";
+import { STRING_CHECKS } from "../values/text.ts";
 import { checkTimeZone } from "../values/time-zone.ts";
 import { boundedList, section, text } from "./fields.ts";
 
@@ -45,6 +46,9 @@ export const windowsConfig = boundedList(
       .describe(
         "Let a commit with the trailer `Lockstep-Override-Window` begin anyway. Off if not set.",
       ),
+    group: text(STRING_CHECKS.plain)
+      .optional()
+      .describe("A name. Each group of allow windows must have an active one."),
   }),
   50,
   "at most fifty windows",

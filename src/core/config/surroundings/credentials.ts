@@ -3,6 +3,12 @@
 import { splitAddress } from "../values/git.ts";
 import type { ArgoObject } from "./objects.ts";
 
+/** The Secrets that the chart dependencies of an Application in `project` may log in with. */
+export interface ChartSecrets {
+  readonly project: string;
+  readonly secrets: readonly ArgoObject[];
+}
+
 /**
  * The Secret with the credentials for a repository: that of the project, else one without a project,
  * else the template with the longest prefix.

@@ -66,7 +66,7 @@ export function readArgoObject(
   const type = kindKey(id) === "Secret" ? labelOf(body, SECRET_TYPE_LABEL) : undefined;
   if (type !== "cluster" && type !== "repository" && type !== "repo-creds") return undefined;
   const allData = dataOf(body, id.kind);
-  const data = pick(allData, /^(?:name|server|url|project)$/);
+  const data = pick(allData, /^(?:name|server|url|project|type)$/);
   // Git does not say what such a Secret is for, so the one in the cluster counts.
   if (!(data["server"] ?? data["url"]) || Object.values(data).some(isPlaceholder)) return undefined;
   if (type !== "cluster") {

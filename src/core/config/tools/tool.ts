@@ -5,6 +5,7 @@ import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { SourceOrder, StackConfig } from "../agent-config.ts";
+import type { ChartSecrets } from "../surroundings/credentials.ts";
 import type { Surroundings } from "../surroundings/model.ts";
 import type { FieldFinding, FieldTable } from "./fields.ts";
 
@@ -99,6 +100,7 @@ interface MappedStack {
   /** The setting that suspends the object. */
   readonly suspendedBy?: string | undefined;
   readonly sourceOrder?: SourceOrder | undefined;
+  readonly chartSecrets?: ChartSecrets | undefined;
   readonly isOnHub?: boolean;
   readonly warnings?: readonly Warning[];
 }

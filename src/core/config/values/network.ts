@@ -1,4 +1,5 @@
-import type { RemoteHost } from "../../manifests/render/settings.ts";
+import type { HostCredentials, RemoteHost } from "../../manifests/render/settings.ts";
+import { matchesGlob } from "../../model/base/glob.ts";
 import { type Checked, invalid } from "./checked.ts";
 
 export interface ListenAddress {
@@ -66,6 +67,20 @@ export function checkHostPattern(text: string): Checked<RemoteHost> {
   }
   const { host, port } = checked.value;
   return { ok: true, value: { host: isWildcard ? `*${host.slice(1)}` : host, port } };
+}
+
+/** Whether an entry of `source.allowHosts` or `source.credentials` covers a server, by default on port 443. */
+export function coversServer(entry: RemoteHost, { host, port = 443 }: RemoteHost): boolean {
+  return matchesGlob(entry.host, host) && (entry.port ?? port) === port;
+}
+
+/** A server's entry in `source.credentials`. One with its port wins. */
+export function findCredentials(
+  credentials: readonly HostCredentials[],
+  server: RemoteHost,
+): HostCredentials | undefined {
+  const entries = credentials.filter(({ host }) => coversServer(host, server));
+  return entries.find(({ host }) => host.port !== undefined) ?? entries[0];
 }
 
 /** Returns a valid host name or IPv4 address unchanged, and otherwise the empty string. */

@@ -66,8 +66,8 @@ export class WindowCalendar {
 
   /**
    * Whether a rollout may begin. No deny window may be active. If the stack or an ancestor sets
-   * allow windows, one from each such set must be active. `WINDOW_TRAILER` may name the stack or an
-   * ancestor.
+   * allow windows, one from each of its groups must be active. `WINDOW_TRAILER` may name the stack
+   * or an ancestor.
    */
   assess(
     { name, windows = [], parent }: WindowedStack,
@@ -119,14 +119,14 @@ export class WindowCalendar {
 /** A time before which no rollout may begin, or `undefined` if one may begin now. */
 function closedUntil(states: readonly EvaluatedWindow[], hasOverride: boolean): number | undefined {
   const denials = states.filter(({ window, isActive }) => window.kind === "deny" && isActive);
-  const allowsByStack = groupBy(
+  const allowGroups = groupBy(
     states.filter(({ window }) => window.kind === "allow"),
-    ({ window }) => window.inheritedFrom ?? "",
+    ({ window }) => `${window.inheritedFrom ?? ""}/${window.group ?? ""}`,
   );
-  // An obstacle is one active deny window, or all of one stack's allow windows if none is active.
+  // An obstacle is one active deny window, or one group of a stack's allow windows if none is active.
   const obstacles = [
     ...denials.map((each) => [each]),
-    ...[...allowsByStack.values()].filter((group) => !group.some(({ isActive }) => isActive)),
+    ...[...allowGroups.values()].filter((group) => !group.some(({ isActive }) => isActive)),
   ].filter((group) => !hasOverride || group.some(({ window }) => window.allowOverride !== true));
   if (obstacles.length === 0) return undefined;
   return Math.max(...obstacles.map((group) => Math.min(...group.map(({ untilMs }) => untilMs))));

@@ -12,6 +12,7 @@ export interface DeploymentWindow {
   /** UTC if not set. */
   readonly timeZone?: string | undefined;
   readonly allowOverride?: boolean | undefined;
+  readonly group?: string | undefined;
   /** The ancestor that sets it. Not set for a stack's own window. */
   readonly inheritedFrom?: string;
 }

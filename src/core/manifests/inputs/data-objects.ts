@@ -1,4 +1,4 @@
-import { decodeBase64Utf8 } from "../../model/base/encoding.ts";
+import { base64Of, decodeBase64Utf8 } from "../../model/base/encoding.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import type { ParsedManifest } from "../manifest.ts";
@@ -21,6 +21,8 @@ export interface DataObject extends DataObjectId {
    * Git, or `replaces` them all.
    */
   readonly live?: "adds" | "replaces";
+  /** For a Secret: its `type` and encoded `data`, as the API server will store them. */
+  readonly stored?: JsonObject;
 }
 
 /**
@@ -69,9 +71,18 @@ export function readDataObject(
     namespace,
     name: id.name,
     data,
+    ...(id.kind === "Secret" && { stored: toStoredSecret(body) }),
     ...(secrets.length > 0 && { secrets }),
     ...(policy !== "override" && { live: policy === "merge" ? "adds" : "replaces" }),
   };
+}
+
+function toStoredSecret(body: JsonObject): JsonObject {
+  const added = textEntriesOf(body, "stringData").map(
+    ([key, value]) => [key, isPlaceholder(value) ? value : base64Of(value)] as const,
+  );
+  const data = { ...objectAt(body, "data"), ...Object.fromEntries(added) };
+  return { type: body["type"] ?? "Opaque", data };
 }
 
 function isDataObject({ id }: ParsedManifest): boolean {

@@ -1,5 +1,6 @@
 import { type Controller, RESOURCE_SET } from "../../catalogue/delivery/agents.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
+import { isMarked } from "../../config/tools/flux/resource-set-objects.ts";
 import { isWithin, normalizeFolder } from "../../manifests/files/source-tree.ts";
 import { weakerOf } from "../../model/base/mode.ts";
 import { type JsonObject, listAt, numberAt, textAt, valueAt } from "../../model/object/json.ts";
@@ -42,9 +43,7 @@ export function readToolObject(live: JsonObject): LiveToolObject {
   const isSkipped = /^(?:1|t|T|true|True|TRUE)$/.test(
     annotationOf(live, "argocd.argoproj.io/skip-reconcile") ?? "",
   );
-  const isDisabled =
-    id.kind === "ResourceSet" &&
-    annotationOf(live, "fluxcd.controlplane.io/reconcile")?.toLowerCase() === "disabled";
+  const isDisabled = id.kind === "ResourceSet" && isMarked(live, "reconcile", "disabled");
   return {
     id,
     isSuspended: isSkipped || isDisabled || valueAt(live, "spec", "suspend") === true,

@@ -125,6 +125,23 @@ test("with allowUnpinned, resolves a range that has no lock", async () => {
   expect(await renderOnce(files, { ...options, source })).toMatchObject(BOTH_CHARTS_RENDERED);
 });
 
+test("a dependency logs in with the repository Secret of Argo CD", async () => {
+  const { host } = await serveRepository();
+  const url = `http://${host}/stable`;
+  const id = { name: "login", namespace: "argocd" };
+  const secrets = [{ type: "repository", id, data: { url }, hasCredentials: true }];
+  const login = new Map(Object.entries({ username: "robot", password: "open-sesame" }));
+  expect(
+    await renderOnce(chartDependingOn(url), {
+      source: { allowHosts: [host] },
+      isChild: true,
+      declaredBy: "Application",
+      tool: { chartSecrets: { project: "default", secrets } },
+      network: { readSecret: async () => login },
+    }),
+  ).toMatchObject(BOTH_CHARTS_RENDERED);
+});
+
 test("follows a redirect only to an allowed host, and without the credentials", async () => {
   let content: Buffer | undefined;
   const storage = await serve((_, response) => response.end(content));

@@ -93,6 +93,17 @@ test("copyFrom follows the source, keeps binary data, and shows no value", async
   expect([data.b, "second-password"].filter((each) => shown.includes(each))).toEqual([]);
 });
 
+test("copyFrom takes a Secret from Git while the parent has yet to create it", async () => {
+  const fields = { type: "example/login", data: { a: "/+8=" }, stringData: { b: "password" } };
+  const source = object("Secret", "login", fields, { "lockstep.dev/mode": "observe" });
+  const agent = await run([source, set({ resources: [copy("Secret", "shop/login")] })]);
+  expect(agent.has("Secret/shop/login")).toBe(false);
+  expect(agent.get("Secret/shop/copy")).toMatchObject({
+    type: "example/login",
+    data: { a: "/+8=", b: btoa("password") },
+  });
+});
+
 test("copyFrom may not read outside the stack's allow", async () => {
   const settings = { allow: { namespaces: ["shop"] } };
   const agent = await run([set({ resources: [copy("Secret", "bank/login")] })], { settings });

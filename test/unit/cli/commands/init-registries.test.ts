@@ -42,3 +42,19 @@ test("init names a helper once for each registry that has a cloud provider and n
   ]);
   expect(stdout).toContain("credentials: # these hosts get the pod's cloud identity");
 });
+
+test("init warns of a host that would get a cloud identity, and is not that cloud's", async () => {
+  const { stderr } = await init(
+    { url: "oci://123456789012.dkr.ecr.eu-west-1.amazonaws.com/a", provider: "aws" },
+    { url: "oci://team.azurecr.io/a", provider: "azure" },
+    { url: "oci://europe-docker.pkg.dev/a", provider: "gcp" },
+    { url: "oci://gcr.io.example/a", provider: "gcp" },
+  );
+  expect(stderr.match(/[\w.-]+(?= is not a known registry)/g)).toEqual(["gcr.io.example"]);
+});
+
+test("init advises children.accept for an unknown field, and does not set it", async () => {
+  const { stack, stderr } = await init({ url: "oci://a.example/one", prune: true });
+  expect(stderr).toContain("set children.accept: [OCIRepository.spec.prune]");
+  expect(stack.children).toEqual({ from: ["flux"] });
+});

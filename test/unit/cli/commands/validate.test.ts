@@ -72,7 +72,7 @@ async function readConfig() {
   const value = `cluster: { name: demo, connect: kubeconfig }
 stacks:
   - name: prod
-    source: { url: https://git.example/team/stack, path: cluster }
+    source: { url: https://git.example/team/stack, path: cluster, allowHosts: [keys.example] }
     children: { from: [flux], allow: { repositories: [https://git.example/*/*] } }`;
   return { ok: true, value };
 }
@@ -224,4 +224,18 @@ test("warnings that differ only in the object that they name are one warning", a
   expect(stdout.match(/^warning: .*/gm)).toEqual([
     expect.stringContaining("(2 times; also in b/a.yaml"),
   ]);
+});
+
+test.each([
+  [undefined, "1 of 1 application can run\n"],
+  [{ secretRef: { name: "keys" } }, "0 of 1 application can run; 1 not checked\n"],
+])("an artifact with the signature check %j gives: %s", async (verify, summary) => {
+  const { stdout } = await validateFlux({
+    "cluster/all.yaml": documents(
+      fluxObject("OCIRepository", "web", { url: "oci://keys.example/web", verify }),
+      kustomization("web", { sourceRef: { kind: "OCIRepository", name: "web" } }),
+    ),
+    "web/a.yaml": configMapText("web", "1"),
+  });
+  expect(stdout).toContain(summary);
 });

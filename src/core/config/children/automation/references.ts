@@ -16,9 +16,8 @@ import { type StackConfig, toolChildDefaultsOf } from "../../agent-config.ts";
 import { GROUPS } from "../../tools/flux/names.ts";
 import { isSameRepository } from "../../tools/repositories.ts";
 import { describeToolObject } from "../../tools/tool.ts";
-import { checkHostAndPort } from "../../values/network.ts";
+import { checkHostAndPort, coversServer } from "../../values/network.ts";
 import type { AutomationServer } from "../declarations.ts";
-import { globToRegexSource } from "../folders.ts";
 import { isListedRepository } from "../permissions.ts";
 
 /** Why the stack may not use an object, if it may not. */
@@ -98,11 +97,5 @@ export function isAllowedServer(server: AutomationServer, stack: StackConfig): b
     );
   }
   const wanted = checkHostAndPort(server.host);
-  if (!wanted.ok) return false;
-  const { host, port = 443 } = wanted.value;
-  return remotes.allowHosts.some(
-    (each) =>
-      new RegExp(`^${globToRegexSource(each.host, ".")}$`).test(host) &&
-      (each.port ?? port) === port,
-  );
+  return wanted.ok && remotes.allowHosts.some((each) => coversServer(each, wanted.value));
 }

@@ -1,5 +1,6 @@
+import { dequal } from "dequal";
 import { uniqueBy } from "../../../model/base/collections.ts";
-import { canonicalText, type JsonObject, listAt } from "../../../model/object/json.ts";
+import { type JsonObject, listAt } from "../../../model/object/json.ts";
 import { isInAllow, toolChildDefaultsOf } from "../../agent-config.ts";
 import {
   type ArgoCluster,
@@ -25,7 +26,7 @@ import {
   projectNameOf,
   resolveProjectLimits,
 } from "./project.ts";
-import { credentialsFor } from "./repository-access.ts";
+import { credentialsFor, findChartSecrets } from "./repository-access.ts";
 import { isNamespaceManagedBySibling } from "./shared-namespace.ts";
 import { mapSources } from "./source-settings.ts";
 import { findSourceOrder, splitIntoStacks } from "./sources.ts";
@@ -104,6 +105,7 @@ export function mapApplication(
     suspendedBy: findSuspendingSetting(body),
     sourceOrder: findSourceOrder(stack, stacks, body),
     isOnHub,
+    chartSecrets: findChartSecrets(projectNameOf(application), context),
     warnings,
   };
 }
@@ -150,12 +152,16 @@ function applyProject(
     (each) =>
       resolveProjectLimits(application, each, { ...context.argo, namespace }, diagnostics) ?? [],
   );
-  const windows = projects.flatMap((each) => mapSyncWindows(application, each, diagnostics));
+  const [windows = [], inCluster = windows] = projects.map((each) =>
+    mapSyncWindows(application, each, diagnostics),
+  );
+  // In one group, the allow windows of Git and the cluster would add up.
+  const others = dequal(windows, inCluster) ? [] : inCluster;
   const isElsewhere = !["", namespace].includes(namespaceIn(body));
   return {
     instanceName: isElsewhere ? `${id.namespace}_${id.name}` : id.name,
     limits: uniqueBy(limits, (each) => JSON.stringify(each)),
-    windows: projects.length > 1 ? uniqueBy(windows, canonicalText) : windows,
+    windows: [...windows, ...others.map((each) => ({ ...each, group: "cluster" }))],
   };
 }
 

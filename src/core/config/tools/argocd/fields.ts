@@ -87,7 +87,7 @@ export const APPLICATION_FIELDS: FieldTable = {
     honoured("ignore"),
   ),
   "spec.ignoreDifferences.jqPathExpressions": honoured(
-    "ignore; only paths, with [] and select(.name == …)",
+    "ignore; only paths, with [] and select on .name: ==, startswith, endswith or contains",
   ),
   "spec.info": NO_EFFECT,
   "spec.project": honoured("allow.projects"),

@@ -4,9 +4,9 @@ import { withoutUnset } from "../../values/settings.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import { nonEmptyAt } from "./values.ts";
 
-/** One step of a jq path: a key, an index, all items, or the item with a name. */
+/** One step of a jq path: a key, an index, all items, or the items with a name or a part of one. */
 const JQ_STEP =
-  /\s*(?:\|\s*)?(?:\.(?<key>[A-Za-z_]\w*)|\.?(?:\[\s*"(?<bracketed>[^"\\*]+)"\s*\]|"(?<quoted>[^"\\*]+)"|\[(?<index>\d+)\]|\[\]\??(?:\s*\|\s*select\(\s*\.name\s*==\s*"(?<name>[\w.-]+)"\s*\))?))\??/gy;
+  /\s*(?:\|\s*)?(?:\.(?<key>[A-Za-z_]\w*)|\.?(?:\[\s*"(?<bracketed>[^"\\*]+)"\s*\]|"(?<quoted>[^"\\*]+)"|\[(?<index>\d+)\]|\[\]\??(?:\s*\|\s*select\(\s*\.name\s*(?:==\s*"(?<name>[\w.-]+)"|\|\s*(?<test>startswith|endswith|contains)\(\s*"(?<part>[\w.-]+)"\s*\))\s*\))?))\??/gy;
 
 /** Fields that Lockstep never compares. */
 const UNCOMPARED_FIELDS =
@@ -85,9 +85,12 @@ function convertJqPath(expression: string): JsonObject | undefined {
   if (!expression.startsWith(".") || steps.map(([text]) => text).join("") !== expression) {
     return undefined;
   }
-  const segments = steps.map(({ groups: { key, bracketed, quoted, index, name } = {} }) => {
+  const segments = steps.map(({ groups = {} }) => {
+    const { key, bracketed, quoted, index, name, test, part } = groups;
     const literal = key ?? bracketed ?? quoted ?? index;
     if (literal !== undefined) return literal.replaceAll("~", "~0").replaceAll("/", "~1");
+    const [before, after] = [test === "startswith" ? "" : "*", test === "endswith" ? "" : "*"];
+    if (part !== undefined) return `[name=${before}${part}${after}]`;
     return name === undefined ? "*" : `[name=${name}]`;
   });
   const path = `/${segments.join("/")}`;

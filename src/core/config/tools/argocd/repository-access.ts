@@ -1,8 +1,14 @@
 import { gitUrlOf } from "../../../manifests/render/published-chart.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import { isInAllow, type StackConfig, toolChildDefaultsOf } from "../../agent-config.ts";
-import { authorityOf, findRepositorySecret } from "../../surroundings/credentials.ts";
-import { UNREADABLE_ADVICE } from "../../surroundings/objects.ts";
+import { isSshUrl } from "../../git/address.ts";
+import {
+  authorityOf,
+  type ChartSecrets,
+  findRepositorySecret,
+} from "../../surroundings/credentials.ts";
+import { type ArgoObject, UNREADABLE_ADVICE } from "../../surroundings/objects.ts";
+import { checkHostAndPort, findCredentials } from "../../values/network.ts";
 import type { MappingContext } from "../tool.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 
@@ -34,16 +40,32 @@ export function credentialsFor(
   };
 }
 
+/**
+ * Only a render shows which of these Secrets are used. So a parent with a service account gets none: it
+ * would need the right to all of them.
+ */
+export function findChartSecrets(
+  project: string,
+  { parent, argo }: MappingContext,
+): ChartSecrets | undefined {
+  const mayRead = isInAllow(toolChildDefaultsOf(parent).allow, "Secret", argo.namespace);
+  if (!mayRead || parent.serviceAccount !== undefined) return undefined;
+  const secrets = argo.repositories.flatMap((each): ArgoObject | [] => {
+    const { url = "", type = "git", project: owner = "" } = each.data;
+    const isForOthers = type === "git" || !["", project].includes(owner);
+    if (isForOthers || !each.hasCredentials || hasConfiguredLogin(parent, url)) return [];
+    if (/^https?:/.test(url)) return each;
+    // As in `getHelmRepos` of Argo CD's repo server, a registry's Secret covers the paths below it.
+    const data = { ...each.data, url: url.replace(/^(?:oci:\/\/)?/, "oci://") };
+    return { ...each, type: "repo-creds", data };
+  });
+  return secrets.length === 0 ? undefined : { project, secrets };
+}
+
 /** Whether `source.credentials` has a login for the address's host. It has none for SSH. */
 function hasConfiguredLogin({ remotes }: StackConfig, address: string): boolean {
-  const [name, port = "443"] = authorityOf(address).split(/:(?=\d+$)/);
-  return (
-    /^(?:https?|oci):/.test(address) &&
-    remotes.credentials.some(
-      ({ host, tokenFile, tokenEnv, helper }) =>
-        host.host === name &&
-        String(host.port ?? port) === port &&
-        (tokenFile ?? tokenEnv ?? helper),
-    )
-  );
+  const server = checkHostAndPort(authorityOf(address));
+  if (!server.ok || isSshUrl(address)) return false;
+  const { tokenFile, tokenEnv, helper } = findCredentials(remotes.credentials, server.value) ?? {};
+  return (tokenFile ?? tokenEnv ?? helper) !== undefined;
 }

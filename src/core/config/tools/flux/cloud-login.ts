@@ -1,15 +1,22 @@
 import type { Problem } from "../../../model/base/problem.ts";
 import { textAt, valueAt } from "../../../model/object/json.ts";
 import type { MissingLogin, StackConfig } from "../../agent-config.ts";
-import { checkHostAndPort } from "../../values/network.ts";
+import { checkHostAndPort, findCredentials } from "../../values/network.ts";
 import type { ToolObject } from "../tool.ts";
 
-/** The image's Docker credential helper for each `spec.provider` of a registry. */
-export const CLOUD_HELPERS: ReadonlyMap<string, string> = new Map([
-  ["aws", "ecr-login"],
-  ["azure", "acr-env"],
-  ["gcp", "gcr"],
-]);
+/**
+ * For each `spec.provider` of a registry, the image's Docker credential helper and the cloud's own hosts.
+ * Source: `registryPattern` in auth/{aws,azure,gcp}/provider.go of github.com/fluxcd/pkg.
+ */
+export const CLOUDS = [
+  {
+    provider: "aws",
+    helper: "ecr-login",
+    hosts: /^\d+\.dkr[.-]ecr(?:-fips)?\.[\w-]+\.(?:amazonaws\.(?:com|com\.cn|eu)|on\.aws)$/,
+  },
+  { provider: "azure", helper: "acr-env", hosts: /\.azurecr\.(?:io|cn|de|us)$/ },
+  { provider: "gcp", helper: "gcr", hosts: /(?:^|\.)gcr\.io$|-docker\.pkg\.dev$/ },
+] as const;
 
 /**
  * Set if Flux logs in to a source's registry with the pod's cloud identity, and `source.credentials` has
@@ -19,16 +26,13 @@ export function findMissingLogin(
   { tool, body }: ToolObject,
   { remotes }: StackConfig,
 ): MissingLogin | undefined {
-  const helper = CLOUD_HELPERS.get(textAt(body, "spec", "provider") ?? "");
+  const { helper } =
+    CLOUDS.find((each) => each.provider === textAt(body, "spec", "provider")) ?? {};
   const [, host = ""] = /^oci:\/\/([^/]+)/.exec(textAt(body, "spec", "url") ?? "") ?? [];
   const server = checkHostAndPort(host);
   const hasSecret = valueAt(body, "spec", "secretRef", "name") !== undefined;
   if (tool !== "flux" || helper === undefined || !server.ok || hasSecret) return undefined;
-  const { port = 443 } = server.value;
-  const isListed = remotes.credentials.some(
-    (each) => each.host.host === server.value.host && (each.host.port ?? port) === port,
-  );
-  return isListed ? undefined : { host, helper };
+  return findCredentials(remotes.credentials, server.value) ? undefined : { host, helper };
 }
 
 export function describeMissingLogin({ host, helper }: MissingLogin): Omit<Problem, "where"> {

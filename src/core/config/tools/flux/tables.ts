@@ -1,6 +1,6 @@
 import { type JsonObject, valueAt } from "../../../model/object/json.ts";
 import { type FieldRule, type FieldTable, honoured, unsupported } from "../fields.ts";
-import { CLOUD_HELPERS } from "./cloud-login.ts";
+import { CLOUDS } from "./cloud-login.ts";
 import { GROUPS } from "./names.ts";
 import { cosignRule } from "./verification.ts";
 
@@ -188,7 +188,7 @@ const SOURCE: FieldTable = {
   "spec.provider": {
     status: "warns",
     note: "a cloud's registry needs a `helper` in `source.credentials`",
-    values: ["generic", ...CLOUD_HELPERS.keys()],
+    values: ["generic", ...CLOUDS.map(({ provider }) => provider)],
   },
   ...sameRuleFor("spec", "secretRef.name url"),
   "spec.suspend": honoured("`mode: observe`"),

@@ -216,6 +216,14 @@ describe("ignoreDifferences", () => {
       { jqPathExpressions: ['.spec.containers[] | select(.name == "a") | .image'] },
       { path: "/spec/containers/[name=a]/image" },
     ],
+    [
+      { jqPathExpressions: ['.imagePullSecrets[] | select(.name | startswith("a-"))'] },
+      { path: "/imagePullSecrets/[name=a-*]" },
+    ],
+    [
+      { jqPathExpressions: ['.spec.volumes[]|select(.name|endswith("-a"))'] },
+      { path: "/spec/volumes/[name=*-a]" },
+    ],
     [{ managedFieldsManagers: ["scaler"] }, { path: "/*", manager: "scaler" }],
     [
       { jsonPointers: ["/a"], name: "a", namespace: "b" },
@@ -280,6 +288,23 @@ describe("ignoreDifferences", () => {
     agent.cluster.put(editObject(live(agent, "ConfigMap/shop/a") ?? {}, "tuner", { data }));
     await agent.push(configMapFiles("2"));
     expect(live(agent, "ConfigMap/shop/a")?.["data"]).toEqual({ ...data, x: "2" });
+  });
+
+  test.each([
+    ["added-1", ["own", "added-1"]],
+    ["other", ["own"]],
+  ])("with a jq prefix, adding the item %s to an atomic list leaves %j", async (name, names) => {
+    const jqPathExpressions = ['.imagePullSecrets[] | select(.name | startswith("added-"))'];
+    const account = { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "a" } };
+    const agent = await runApplication(
+      { ignoreDifferences: [{ kind: "ServiceAccount", jqPathExpressions }] },
+      { "web/a.yaml": JSON.stringify({ ...account, imagePullSecrets: [{ name: "own" }] }) },
+    );
+    const imagePullSecrets = [{ name: "own" }, { name }];
+    const id = "ServiceAccount/shop/a";
+    agent.cluster.put(editObject(live(agent, id) ?? {}, "tuner", { imagePullSecrets }));
+    await agent.clock.advance(60_000);
+    expect(live(agent, id)?.["imagePullSecrets"]).toEqual(names.map((each) => ({ name: each })));
   });
 
   test("an entry for Argo CD's own kinds is dropped", async () => {

@@ -318,6 +318,19 @@ describe("a project", () => {
     expect((await run([WEB, ...objects], world)).values()).toEqual(isApplied ? { web: "1" } : {});
   });
 
+  test.each([
+    ["both", "* * * * *", "*/5 * * * *", true],
+    ["only Git's", "* * * * *", "0 0 29 2 *", false],
+    ["only the cluster's", "0 0 29 2 *", "* * * * *", false],
+  ])("in Git and the cluster, with %s allow windows open", async (_, git, live, isOpen) => {
+    const [inGit = "", inCluster = ""] = [git, live].map((schedule) => {
+      const syncWindows = [{ kind: "allow", schedule, duration: "1h", applications: ["*"] }];
+      return argoObject("AppProject", "team", { ...OPEN_PROJECT, syncWindows });
+    });
+    const agent = await run([WEB, inGit], { live: [inCluster] });
+    expect(agent.values()).toEqual(isOpen ? { web: "1" } : {});
+  });
+
   test("that only the cluster has is copied by init, without its roles", async () => {
     const live = ["team", "both", "unused"].map((name) =>
       argoObject("AppProject", name, { ...OPEN_PROJECT, roles: [] }),
