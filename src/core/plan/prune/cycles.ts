@@ -1,9 +1,8 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { makeEdge } from "../../rollout/graph/model/edge.ts";
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
-import { describeCycles } from "../../rollout/graph/order/cycles.ts";
+import { findTiersAndCycles } from "../../rollout/graph/order/tiers.ts";
 import type { OtherStack } from "../model/snapshot.ts";
 import type { Dependents } from "./dependents.ts";
 
@@ -35,23 +34,14 @@ export function findOrphanCycles(
         makeEdge({ dependent: id, target, gate: { kind: "exists" }, origin }),
       ),
   );
-  const edgesFrom = groupBy(
+  const { cyclicComponents } = findTiersAndCycles(
+    [...prunable.keys()],
     edges.toSorted((a, b) => compareText(objectKey(a.target), objectKey(b.target))),
-    ({ dependent }) => objectKey(dependent),
   );
-  const successors = new Map(
-    [...prunable.keys()].map((key) => {
-      const targets = (edgesFrom.get(key) ?? []).map(({ target }) => objectKey(target));
-      return [key, targets] as const;
-    }),
-  );
-  const cycles = findStronglyConnectedComponents(successors).filter(({ length }) => length > 1);
   return new Map(
-    cycles.flatMap((cycleKeys) => {
-      const keys = cycleKeys.toSorted(compareText);
-      const [cycle] = describeCycles(keys, (key) => edgesFrom.get(key) ?? []);
-      return keys.map((key) => [key, { keys, text: cycle?.text ?? "" }] as const);
-    }),
+    cyclicComponents.flatMap(({ members: keys, cycles }) =>
+      keys.map((key) => [key, { keys, text: cycles[0]?.text ?? "" }] as const),
+    ),
   );
 }
 
@@ -70,13 +60,7 @@ export function findCycleBreakers(
   otherStacks: readonly OtherStack[],
 ): ReadonlySet<ObjectKey> {
   const pruneBlockersByOrphan = new Map([...otherStacks.flatMap(findOtherStackWaits), ...ownWaits]);
-  const successors = new Map(
-    [...pruneBlockersByOrphan].map(
-      ([key, awaitedKeys]) =>
-        [key, awaitedKeys.filter((each) => pruneBlockersByOrphan.has(each))] as const,
-    ),
-  );
-  const cycles = findStronglyConnectedComponents(successors).filter((cycleKeys) => {
+  const cycles = findStronglyConnectedComponents(pruneBlockersByOrphan).filter((cycleKeys) => {
     const keySet = new Set(cycleKeys);
     return cycleKeys.every(
       (key) => pruneBlockersByOrphan.get(key)?.every((each) => keySet.has(each)) === true,

@@ -51,10 +51,8 @@ export function indexUsers(objects: readonly JsonObject[]): ReadonlyMap<ObjectKe
 
 /** What a pod, or the pod template of a workload, refers to. */
 export function findUsedKeys(workload: JsonObject): readonly ObjectKey[] {
-  const { namespace } = idOf(workload);
-  return findPodReferences(objectAt(podTemplateOrPodOf(workload), "spec") ?? {}).map((each) =>
-    objectKey({ ...each, namespace: each.isNamespaced ? namespace : "" }),
-  );
+  const spec = objectAt(podTemplateOrPodOf(workload), "spec") ?? {};
+  return findPodReferences(spec, idOf(workload).namespace).map(objectKey);
 }
 
 /**

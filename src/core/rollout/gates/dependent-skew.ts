@@ -1,4 +1,6 @@
+import type { JsonObject } from "../../model/object/json.ts";
 import { declaredVersion, type VersionPaths } from "../graph/declared-version.ts";
+import { waiting } from "../verdict.ts";
 import type { VersionOptions } from "../versions/running.ts";
 import {
   compareVersions,
@@ -10,14 +12,16 @@ import {
   type Version,
 } from "../versions/version.ts";
 import type { ResolvedEdge, SkewWrite } from "./resolved-edge.ts";
-import { closedGate, type GateResult, gateOfVerdict, OPEN, unknownVersionGate } from "./result.ts";
-import { assessPresence } from "./rolled-out.ts";
 import {
-  desiredVersionOf,
-  knownVersions,
-  maxVersionOf,
-  type VersionBound,
-} from "./version-bounds.ts";
+  closedGate,
+  type GateResult,
+  gateOfVerdict,
+  OPEN,
+  unboundedGate,
+  unknownVersionGate,
+} from "./result.ts";
+import { assessPresence } from "./rolled-out.ts";
+import { knownVersions, maxVersionOf, type VersionBound } from "./version-bounds.ts";
 
 type VersionWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isRecreate">;
 
@@ -41,54 +45,50 @@ export function checkDowngradeRule(
     return OPEN;
   }
   if (endpoint.observation === "unreadable") {
-    return gateOfVerdict(edge, endpoint, assessPresence(endpoint), versionString);
+    return gateOfVerdict(resolvedEdge, assessPresence(endpoint), versionString);
   }
-  const dependentVersion = highestOf(knownVersions(endpoint, dependentOptions(paths)));
-  return newVersion === undefined
-    ? invalidTargetVersionGate(resolvedEdge, versionString, dependentVersion)
-    : checkDowngrade({ write, resolvedEdge, paths, newVersion }, maxVersion, dependentVersion);
-}
-
-interface Downgrade {
-  readonly write: VersionWrite;
-  readonly resolvedEdge: ResolvedEdge;
-  readonly paths: VersionPaths;
-  readonly newVersion: Version;
+  if (newVersion !== undefined) {
+    return checkDowngrade(write, resolvedEdge, paths, { newVersion, maxVersion });
+  }
+  // The write leaves the target without a valid version to compare with the dependent's.
+  const running = highestOf(knownVersions(endpoint, dependentOptions(paths)));
+  if (running === undefined) return OPEN;
+  const value =
+    versionString === undefined
+      ? "this object's value in Git"
+      : `${versionString}, this object's value in Git,`;
+  const detail = `it runs ${running.text}, but ${value} is not a valid version to compare with`;
+  return unknownVersionGate(resolvedEdge, undefined, { detail });
 }
 
 function checkDowngrade(
-  downgrade: Downgrade,
-  maxVersion: VersionBound,
-  dependentVersion: Version | undefined,
+  write: VersionWrite,
+  resolvedEdge: ResolvedEdge,
+  paths: VersionPaths,
+  { newVersion, maxVersion }: { readonly newVersion: Version; readonly maxVersion: VersionBound },
 ): GateResult {
-  const { resolvedEdge, paths, newVersion } = downgrade;
   const { edge, endpoint } = resolvedEdge;
   const want = newVersion.text;
-  if (isDependentAheadInGit(downgrade)) {
-    const have = desiredVersionOf(endpoint, paths) ?? "";
-    return closedGate(edge, endpoint, { reason: "VersionUnsatisfiable", want, have });
+  function versionIn(body: JsonObject | undefined): Version | undefined {
+    return parseVersion(body && declaredVersion(body, paths));
   }
-  if (
-    dependentVersion !== undefined &&
-    compareVersions(dependentVersion, newVersion, edge.compare) > 0
-  ) {
-    return closedGate(edge, endpoint, {
-      reason: "VersionAhead",
-      want,
-      have: dependentVersion.text,
-    });
+  const inGit = write.kind === "change" ? versionIn(endpoint.desired) : undefined;
+  if (inGit !== undefined && compareVersions(inGit, newVersion, edge.compare) > 0) {
+    return closedGate(resolvedEdge, "VersionUnsatisfiable", want, inGit.text);
   }
-  const result = checkUnknownMaxVersion(downgrade, maxVersion);
-  if (
-    result !== OPEN ||
-    dependentVersion === undefined ||
-    !mayExceed(dependentVersion, newVersion, edge.compare)
-  ) {
-    return result;
+  const running = highestOf(knownVersions(endpoint, dependentOptions(paths)));
+  if (running !== undefined && compareVersions(running, newVersion, edge.compare) > 0) {
+    return closedGate(resolvedEdge, "VersionAhead", want, running.text);
   }
-  return unknownVersionGate(edge, endpoint, want, {
-    detail: explainMajorOnly(dependentVersion, newVersion),
-  });
+  if (maxVersion.kind === "unbounded") return unboundedGate(resolvedEdge, want);
+  // A dependent that declares no valid version does not limit its target's version.
+  if (maxVersion.kind === "unknown" && versionIn(endpoint.rollout?.object ?? endpoint.desired)) {
+    const { detail, facts } = maxVersion;
+    return gateOfVerdict(resolvedEdge, waiting("VersionUnknown", detail, facts), want);
+  }
+  return running !== undefined && mayExceed(running, newVersion, edge.compare)
+    ? unknownVersionGate(resolvedEdge, want, { detail: explainMajorOnly(running, newVersion) })
+    : OPEN;
 }
 
 /**
@@ -139,69 +139,4 @@ function mayGoBelowLowestVersion(
   if (newVersion === undefined) return lowestKnownVersion !== undefined;
   if (lowestKnownVersion === undefined || write.isRecreate === true) return true;
   return mayExceed(lowestKnownVersion, newVersion, edge.compare);
-}
-
-/**
- * The result for a write that leaves the target without a valid version to compare with the
- * dependent's.
- */
-function invalidTargetVersionGate(
-  { edge, endpoint }: ResolvedEdge,
-  versionString: string | undefined,
-  dependentVersion: Version | undefined,
-): GateResult {
-  if (dependentVersion === undefined) return OPEN;
-  const detail = `it runs ${dependentVersion.text}, but ${describeInvalidVersion(versionString)} is not a valid version to compare with`;
-  return unknownVersionGate(edge, endpoint, undefined, { detail });
-}
-
-function describeInvalidVersion(versionString: string | undefined): string {
-  return versionString === undefined
-    ? "this object's value in Git"
-    : `${versionString}, this object's value in Git,`;
-}
-
-function isDependentAheadInGit({ write, resolvedEdge, paths, newVersion }: Downgrade): boolean {
-  const { edge, endpoint } = resolvedEdge;
-  if (write.kind !== "change" || endpoint.desired === undefined) return false;
-  const desiredVersion = parseVersion(declaredVersion(endpoint.desired, paths));
-  return (
-    desiredVersion !== undefined && compareVersions(desiredVersion, newVersion, edge.compare) > 0
-  );
-}
-
-/**
- * Whether the dependent declares a valid version. If not, it does not limit its target's version.
- */
-function declaresVersion({ endpoint }: ResolvedEdge, paths: VersionPaths): boolean {
-  const body = endpoint.rollout?.object ?? endpoint.desired;
-  return body !== undefined && parseVersion(declaredVersion(body, paths)) !== undefined;
-}
-
-function checkUnknownMaxVersion(
-  { resolvedEdge, paths, newVersion }: Downgrade,
-  maxVersion: VersionBound,
-): GateResult {
-  const { edge, endpoint } = resolvedEdge;
-  const want = newVersion.text;
-  switch (maxVersion.kind) {
-    case "absent":
-    case "version":
-      return OPEN;
-    case "unbounded":
-      return closedGate(edge, endpoint, {
-        reason: "RollingOut",
-        want,
-        have: "not rolled out, so its highest version is not known",
-      });
-    case "unknown":
-      return declaresVersion(resolvedEdge, paths)
-        ? closedGate(edge, endpoint, {
-            reason: "VersionUnknown",
-            want,
-            have: maxVersion.detail,
-            facts: maxVersion.facts,
-          })
-        : OPEN;
-  }
 }

@@ -21,28 +21,26 @@ export function checkExternal(
   resolvedEdge: ResolvedEdge,
   requirement: ExternalRequirement,
 ): GateResult {
-  const { edge, endpoint, external = { kind: "unpolled" } } = resolvedEdge;
+  const { endpoint, external = { kind: "unpolled" } } = resolvedEdge;
   const want = requirement.want ?? "reachable";
   if (endpoint.change !== "none") {
     // The last poll used the Secret's previous content.
-    const have = "its Secret is being changed";
-    return closedGate(edge, endpoint, { reason: "TargetNotApplied", want, have });
+    return closedGate(resolvedEdge, "TargetNotApplied", want, "its Secret is being changed");
   }
   if (external.kind !== "version") {
     const presence = assessPresence(endpoint);
-    if (presence.kind !== "ok") return gateOfVerdict(edge, endpoint, presence, want);
+    if (presence.kind !== "ok") return gateOfVerdict(resolvedEdge, presence, want);
     const have =
       external.kind === "unreachable" ? EXTERNAL_ERRORS[external.error] : "not queried yet";
-    return closedGate(edge, endpoint, { reason: "ExternalUnreachable", want, have });
+    return closedGate(resolvedEdge, "ExternalUnreachable", want, have);
   }
   if (requirement.want === undefined) return OPEN;
   const reported = parseVersion(external.version);
   if (reported === undefined) {
-    return unknownVersionGate(edge, endpoint, want, {
-      detail: `${external.version} is not a valid version`,
-    });
+    const detail = `${external.version} is not a valid version`;
+    return unknownVersionGate(resolvedEdge, want, { detail });
   }
   return requirement.failsRequirement(reported)
-    ? closedGate(edge, endpoint, { reason: requirement.reason, want, have: reported.text })
+    ? closedGate(resolvedEdge, requirement.reason, want, reported.text)
     : OPEN;
 }

@@ -1,6 +1,6 @@
 import type { EdgeEndpoint } from "../edge-endpoint.ts";
 import type { VersionPaths } from "../graph/declared-version.ts";
-import type { Edge, Gate } from "../graph/model/edge.ts";
+import type { Gate } from "../graph/model/edge.ts";
 import { describeUnobservedGeneration } from "../observed-generation.ts";
 import { type Verdict, waiting } from "../verdict.ts";
 import { readVersions } from "../versions/running.ts";
@@ -8,7 +8,7 @@ import {
   hasNoUpperBound,
   isInRange,
   isOutOfRange,
-  parseVersion,
+  lowestOf,
   parseVersions,
 } from "../versions/version.ts";
 import { checkExternal } from "./external.ts";
@@ -21,10 +21,11 @@ import {
   OPEN,
   rejectedGate,
   type UnknownVersion,
+  unboundedGate,
   unknownVersionGate,
 } from "./result.ts";
-import { assessPresence, assessReady, assessRolledOut } from "./rolled-out.ts";
-import { desiredVersionOf, maxVersionOf, plannedVersionOf } from "./version-bounds.ts";
+import { assessPresence, assessReady, assessRolledOut, NOT_OBSERVED_YET } from "./rolled-out.ts";
+import { boundOf, desiredVersionOf, maxVersionOf, versionStringsOf } from "./version-bounds.ts";
 
 /**
  * Checks the gates of one edge before a change of its dependent, and reports the first closed one.
@@ -48,16 +49,16 @@ function evaluateOwnGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): GateR
   const { edge, endpoint: target } = resolvedEdge;
   const { gate } = edge;
   if (edge.informational || gate.kind === "lockstep") return OPEN;
-  if (target.error !== undefined) return rejectedGate(edge, target, target.error);
+  if (target.error !== undefined) return rejectedGate(resolvedEdge, target.error);
   if (canSkipWaiting(resolvedEdge)) return OPEN;
   if (edge.externalKind !== "") return externalGate(resolvedEdge, gate);
   switch (gate.kind) {
     case "exists":
-      return gateOfVerdict(edge, target, assessExists(target), "exists");
+      return gateOfVerdict(resolvedEdge, assessExists(target), "exists");
     case "ready":
-      return gateOfVerdict(edge, target, assessReady(target), "ready");
+      return gateOfVerdict(resolvedEdge, assessReady(target), "ready");
     case "rolled-out":
-      return rolledOutGate(edge, target, paths);
+      return rolledOutGate(resolvedEdge, paths);
     case "range":
       return rangeGate(resolvedEdge, gate.range, paths);
   }
@@ -84,16 +85,13 @@ function externalGate(resolvedEdge: ResolvedEdge, gate: Gate): GateResult {
 }
 
 /** Checks the gate `rolled-out`. For a target without a declared version it equals `ready`. */
-export function rolledOutGate(edge: Edge, target: EdgeEndpoint, paths: VersionPaths): GateResult {
+export function rolledOutGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): GateResult {
+  const { edge, endpoint: target } = resolvedEdge;
   const want = desiredVersionOf(target, paths) ?? "ready";
   const verdict = assessRolledOut(target, { paths, trust: edge.trust });
-  if (verdict.kind === "waiting" && verdict.reason === "VersionUnknown") {
-    return unknownVersionGate(edge, target, want, {
-      detail: verdict.message,
-      facts: verdict.facts,
-    });
-  }
-  return gateOfVerdict(edge, target, verdict, want);
+  return verdict.kind === "waiting" && verdict.reason === "VersionUnknown"
+    ? unknownVersionGate(resolvedEdge, want, { detail: verdict.message, facts: verdict.facts })
+    : gateOfVerdict(resolvedEdge, verdict, want);
 }
 
 function assessExists(target: EdgeEndpoint): Verdict {
@@ -106,57 +104,36 @@ function assessExists(target: EdgeEndpoint): Verdict {
  * Checks a semver range gate. Every running version, the live spec's version and any version
  * written in this pass must be in the range.
  */
-function rangeGate(
-  { edge, endpoint: target }: ResolvedEdge,
-  range: string,
-  paths: VersionPaths,
-): GateResult {
-  const want = range;
+function rangeGate(resolvedEdge: ResolvedEdge, range: string, paths: VersionPaths): GateResult {
+  const { edge, endpoint: target } = resolvedEdge;
   const presence = assessPresence(target);
-  if (presence.kind !== "ok") return gateOfVerdict(edge, target, presence, want);
-  if (target.rollout === undefined) {
-    const verdict = waiting("RollingOut", "applied just now; not observed yet");
-    return gateOfVerdict(edge, target, verdict, want);
-  }
-  const versions = readVersions(target.rollout, { paths, trust: edge.trust }, target.memos);
-  const plannedVersion = plannedVersionOf(target, paths);
-  const versionStrings =
-    plannedVersion === undefined ? versions.all : [...versions.all, plannedVersion];
-  const outOfRange = versionStrings.filter((versionString) =>
-    isVersionOutOfRange(versionString, range),
-  );
+  if (presence.kind !== "ok") return gateOfVerdict(resolvedEdge, presence, range);
+  if (target.rollout === undefined) return gateOfVerdict(resolvedEdge, NOT_OBSERVED_YET, range);
+  const options = { paths, trust: edge.trust };
+  const versions = readVersions(target.rollout, options, target.memos);
+  const versionStrings = versionStringsOf(target, options);
+  const outOfRange = parseVersions(versionStrings).filter((each) => isOutOfRange(each, range));
   if (outOfRange.length > 0) {
-    return closedGate(edge, target, {
-      reason: "VersionOutOfRange",
-      want,
-      have: outOfRange.join(", "),
-    });
+    const have = outOfRange.map(({ text }) => text).join(", ");
+    return closedGate(resolvedEdge, "VersionOutOfRange", range, have);
   }
   if (versions.isOutdated) {
     const have = describeUnobservedGeneration(target.rollout.object);
-    return closedGate(edge, target, { reason: "NotObserved", want, have });
+    return closedGate(resolvedEdge, "NotObserved", range, have);
   }
   // A custom resource's status reports only the lowest version among its pods, so higher ones are
   // unknown until the rollout ends.
-  if (
-    !hasNoUpperBound(range) &&
-    maxVersionOf(target, { paths, trust: edge.trust }).kind === "unbounded"
-  ) {
-    const have = "not rolled out, so its highest version is not known";
-    return closedGate(edge, target, { reason: "RollingOut", want, have });
+  if (!hasNoUpperBound(range) && maxVersionOf(target, options).kind === "unbounded") {
+    return unboundedGate(resolvedEdge, range);
   }
+  const bound = boundOf(versionStrings, lowestOf);
   const unknownVersion =
-    findUnusableVersion(versionStrings) ??
-    findUnreportedVersion(versions) ??
-    findPartlyInRange(versionStrings, range);
+    bound.kind === "unknown"
+      ? bound
+      : (findUnreportedVersion(versions) ?? findPartlyInRange(versionStrings, range));
   return unknownVersion === undefined
     ? OPEN
-    : unknownVersionGate(edge, target, want, unknownVersion);
-}
-
-function isVersionOutOfRange(versionString: string, range: string): boolean {
-  const version = parseVersion(versionString);
-  return version !== undefined && isOutOfRange(version, range);
+    : unknownVersionGate(resolvedEdge, range, unknownVersion);
 }
 
 function findPartlyInRange(
@@ -171,10 +148,4 @@ function findPartlyInRange(
       detail: `only some versions of ${majorOnly.text} are in the range; use a more specific version`,
     }
   );
-}
-
-function findUnusableVersion(versionStrings: readonly string[]): UnknownVersion | undefined {
-  const invalid = versionStrings.find((versionString) => parseVersion(versionString) === undefined);
-  if (invalid !== undefined) return { detail: `${invalid} is not a valid version` };
-  return versionStrings.length === 0 ? { detail: "it declares no version" } : undefined;
 }

@@ -1,6 +1,5 @@
 import type { ObjectId } from "../../model/object/object-id.ts";
-import type { EdgeEndpoint } from "../edge-endpoint.ts";
-import { type Edge, formatGate } from "../graph/model/edge.ts";
+import { formatGate } from "../graph/model/edge.ts";
 import { reasonInfo } from "../reasons.ts";
 import {
   type Blocker,
@@ -8,8 +7,10 @@ import {
   type ReasonCode,
   requirementOf,
   type Verdict,
+  waiting,
 } from "../verdict.ts";
-import { type VersionStatus } from "../versions/running.ts";
+import type { VersionStatus } from "../versions/running.ts";
+import type { ResolvedEdge } from "./resolved-edge.ts";
 
 /**
  * The result of checking gates: those that are closed, and those that are open only by an override.
@@ -31,62 +32,42 @@ export interface GateOverride {
 
 export const OPEN: GateResult = { blockers: [], overrides: [] };
 
-export interface ClosedGate {
-  readonly reason: ReasonCode;
-  /** What the gate requires; `undefined` if any known version will do. */
-  readonly want: string | undefined;
-  /** What was observed instead. */
-  readonly have: string;
-  readonly facts?: ObservedFacts | undefined;
-}
-
 /** Why a version is unknown. */
 export interface UnknownVersion {
   readonly detail: string;
   readonly facts?: ObservedFacts | undefined;
 }
 
-/**
- * A result with one closed gate to `endpoint`. If that object is stalled, a reason that is marked
- * `becomesStalled` in `REASONS` is replaced by `Stalled`.
- */
-export function closedGate(edge: Edge, endpoint: EdgeEndpoint, gate: ClosedGate): GateResult {
-  const { stall } = endpoint;
-  const common = {
-    to: endpoint.id,
-    gate: formatGate(edge.gate),
-    origin: edge.origin,
-    ...requirementOf(gate.want),
-  };
-  const blocker: Blocker =
-    stall !== undefined && reasonInfo(gate.reason).becomesStalled
-      ? { ...common, reason: "Stalled", have: `${gate.have}; ${stall}` }
-      : { ...common, reason: gate.reason, have: gate.have, ...gate.facts };
-  return { blockers: [blocker], overrides: [] };
+/** A result with one closed gate. `want` is `undefined` if any known version will do. */
+export function closedGate(
+  resolvedEdge: ResolvedEdge,
+  reason: ReasonCode,
+  want: string | undefined,
+  have: string,
+): GateResult {
+  return gateOfVerdict(resolvedEdge, waiting(reason, have), want);
 }
 
-/** Converts a verdict to a gate result. Only `ok` is open. */
+/**
+ * Converts a verdict on the edge's endpoint to a gate result. Only `ok` is open. If that object is
+ * stalled, a reason that is marked `becomesStalled` in `REASONS` is replaced by `Stalled`.
+ */
 export function gateOfVerdict(
-  edge: Edge,
-  endpoint: EdgeEndpoint,
+  { edge, endpoint }: ResolvedEdge,
   verdict: Verdict,
   want: string | undefined,
 ): GateResult {
-  switch (verdict.kind) {
-    case "ok":
-      return OPEN;
-    case "waiting":
-      return closedGate(edge, endpoint, {
-        reason: verdict.reason,
-        want,
-        have: verdict.message,
-        facts: verdict.facts,
-      });
-    case "failed": {
-      const reason = endpoint.mayRecover === true ? "NotReady" : "Stalled";
-      return closedGate(edge, endpoint, { reason, want, have: verdict.message });
-    }
-  }
+  if (verdict.kind === "ok") return OPEN;
+  const { id: to, stall, mayRecover } = endpoint;
+  const failureReason = mayRecover === true ? "NotReady" : "Stalled";
+  const reason = verdict.kind === "waiting" ? verdict.reason : failureReason;
+  const facts = verdict.kind === "waiting" ? verdict.facts : undefined;
+  const common = { to, gate: formatGate(edge.gate), origin: edge.origin, ...requirementOf(want) };
+  const blocker: Blocker =
+    stall !== undefined && reasonInfo(reason).becomesStalled
+      ? { ...common, reason: "Stalled", have: `${verdict.message}; ${stall}` }
+      : { ...common, reason, have: verdict.message, ...facts };
+  return { blockers: [blocker], overrides: [] };
 }
 
 /** Describes the first pod, or the status, that reports no version. */
@@ -105,22 +86,28 @@ export function findUnreportedVersion({
 
 /** The result for an unknown version: closed, unless the edge has `unknownVersion: allow`. */
 export function unknownVersionGate(
-  edge: Edge,
-  endpoint: EdgeEndpoint,
+  resolvedEdge: ResolvedEdge,
   want: string | undefined,
   { detail, facts }: UnknownVersion,
 ): GateResult {
+  const { edge, endpoint } = resolvedEdge;
   if (edge.unknownVersion === "hold") {
-    return closedGate(edge, endpoint, { reason: "VersionUnknown", want, have: detail, facts });
+    return gateOfVerdict(resolvedEdge, waiting("VersionUnknown", detail, facts), want);
   }
-  const override = { to: endpoint.id, gate: formatGate(edge.gate), origin: edge.origin };
-  return { blockers: [], overrides: [{ ...override, detail }] };
+  const override = { to: endpoint.id, gate: formatGate(edge.gate), origin: edge.origin, detail };
+  return { blockers: [], overrides: [override] };
 }
 
 /**
  * The closed gate to a target with an error: its write was rejected, or validation failed for the
  * target or an object connected to it.
  */
-export function rejectedGate(edge: Edge, target: EdgeEndpoint, error: string): GateResult {
-  return closedGate(edge, target, { reason: "Refused", want: "applied", have: error });
+export function rejectedGate(resolvedEdge: ResolvedEdge, error: string): GateResult {
+  return closedGate(resolvedEdge, "Refused", "applied", error);
+}
+
+/** The closed gate to an object whose highest version is `unbounded`. */
+export function unboundedGate(resolvedEdge: ResolvedEdge, want: string): GateResult {
+  const have = "not rolled out, so its highest version is not known";
+  return closedGate(resolvedEdge, "RollingOut", want, have);
 }

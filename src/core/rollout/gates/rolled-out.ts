@@ -6,8 +6,8 @@ import type { EdgeEndpoint } from "../edge-endpoint.ts";
 import { versionRuleOf } from "../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
-import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
-import { readVersions, type VersionOptions, type VersionStatus } from "../versions/running.ts";
+import { failed, OK, type Verdict, waiting } from "../verdict.ts";
+import { readVersions, type VersionOptions } from "../versions/running.ts";
 import {
   compareVersions,
   isSameVersion,
@@ -30,27 +30,21 @@ export function assessPresence(endpoint: EdgeEndpoint): Verdict {
     case "not-served":
       return waiting("NotServed", "the cluster does not serve this kind yet");
     case "absent":
-      return assessAbsence(endpoint);
+      if (endpoint.change === "sent" || endpoint.hasNothingToRun === true) return OK;
+      return endpoint.desired === undefined
+        ? waiting("TargetNotFound", "it is neither in the cluster nor in Git")
+        : waiting("TargetNotApplied", "it is in Git and not in the cluster yet");
     case "present":
-      return assessTermination(endpoint);
+      if (endpoint.isBeingRecreated === true) {
+        return waiting("TargetTerminating", "it is about to be recreated");
+      }
+      return endpoint.rollout !== undefined && isTerminating(endpoint.rollout.object)
+        ? waiting("TargetTerminating", "it is being deleted")
+        : OK;
   }
 }
 
-function assessTermination({ isBeingRecreated, rollout }: EdgeEndpoint): Verdict {
-  if (isBeingRecreated === true) {
-    return waiting("TargetTerminating", "it is about to be recreated");
-  }
-  return rollout !== undefined && isTerminating(rollout.object)
-    ? waiting("TargetTerminating", "it is being deleted")
-    : OK;
-}
-
-function assessAbsence(endpoint: EdgeEndpoint): Verdict {
-  if (endpoint.change === "sent" || endpoint.hasNothingToRun === true) return OK;
-  return endpoint.desired === undefined
-    ? waiting("TargetNotFound", "it is neither in the cluster nor in Git")
-    : waiting("TargetNotApplied", "it is in Git and not in the cluster yet");
-}
+export const NOT_OBSERVED_YET = waiting("RollingOut", "applied just now; not observed yet");
 
 /**
  * Whether a target exists, matches Git and is ready, according to a read made after our last write.
@@ -64,9 +58,7 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
   if (endpoint.change === "pending") {
     return waiting("TargetNotApplied", "its own change is not applied yet");
   }
-  if (endpoint.change === "sent" || endpoint.rollout === undefined) {
-    return waiting("RollingOut", "applied just now; not observed yet");
-  }
+  if (endpoint.change === "sent" || endpoint.rollout === undefined) return NOT_OBSERVED_YET;
   if (endpoint.isDrifted) {
     return waiting("TargetNotApplied", "its live spec differs from what was applied");
   }
@@ -107,12 +99,12 @@ function assessVersions(rollout: RolloutStatus, options: VersionOptions, memos: 
   if (specVersion === undefined && otherVersions.length > 0) {
     return waiting("RollingOut", `it runs ${otherVersions.join(", ")}`);
   }
-  return firstNotOk([
-    specVersion === undefined ? OK : assessVersionGap(otherVersions, specVersion),
-    versions.hasVisiblePods || expectsStatusVersion(rollout, options)
-      ? assessMissingVersions(versions)
-      : OK,
-  ]);
+  const gap = specVersion === undefined ? OK : assessVersionGap(otherVersions, specVersion);
+  const unreported = findUnreportedVersion(versions);
+  if (gap.kind !== "ok" || unreported === undefined) return gap;
+  return versions.hasVisiblePods || expectsStatusVersion(rollout, options)
+    ? waiting("VersionUnknown", unreported.detail, unreported.facts)
+    : OK;
 }
 
 /**
@@ -149,13 +141,6 @@ function expectsStatusVersion(
   const statusField = versionRuleOf(object, paths).running?.steps[1];
   if (isBuiltInKind(object) || statusField?.kind !== "key") return false;
   return facts.statusSchema?.fields.includes(statusField.key) ?? true;
-}
-
-function assessMissingVersions(versions: VersionStatus): Verdict {
-  const unreported = findUnreportedVersion(versions);
-  return unreported === undefined
-    ? OK
-    : waiting("VersionUnknown", unreported.detail, unreported.facts);
 }
 
 function withRecreationNote(endpoint: EdgeEndpoint, verdict: Verdict): Verdict {

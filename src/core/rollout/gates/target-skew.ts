@@ -31,9 +31,8 @@ import {
   minVersionOf,
 } from "./version-bounds.ts";
 
-interface TargetCheck {
+interface TargetCheck extends ResolvedEdge {
   readonly write: SkewWrite;
-  readonly resolvedEdge: ResolvedEdge;
   readonly paths: VersionPaths;
   readonly newVersion: Version;
   readonly direction: Direction;
@@ -57,12 +56,12 @@ export function checkUpgradeAndRolloutRules(
   const newVersion = parseVersion(declaredVersion(write.body, paths));
   const direction = findDirection(write, newVersion, edge.compare, paths);
   const error = isChange ? findBlockingError(resolvedEdge, direction, paths) : undefined;
-  if (error !== undefined) return rejectedGate(edge, endpoint, error);
+  if (error !== undefined) return rejectedGate(resolvedEdge, error);
   if (endpoint.hasNothingToRun === true) return OPEN;
   if (direction !== "raises" && !isChange) return OPEN;
   if (edge.externalKind !== "") return checkExternalTarget(resolvedEdge, newVersion, direction);
-  if (newVersion === undefined) return rolledOutGate(edge, endpoint, paths);
-  const check = { write, resolvedEdge, paths, newVersion, direction };
+  if (newVersion === undefined) return rolledOutGate(resolvedEdge, paths);
+  const check = { edge, endpoint, write, paths, newVersion, direction };
   return isChange ? checkChange(check) : checkUpgrade(check);
 }
 
@@ -105,123 +104,69 @@ function checkExternalTarget(
 }
 
 function checkChange(check: TargetCheck): GateResult {
-  const { write, resolvedEdge, paths, newVersion, direction } = check;
-  const { edge, endpoint } = resolvedEdge;
-  const desiredVersion = parseVersion(desiredVersionOf(endpoint, paths));
-  const isManaged = endpoint.desired !== undefined;
-  if (
-    isManaged &&
-    desiredVersion !== undefined &&
-    compareVersions(newVersion, desiredVersion, edge.compare) > 0
-  ) {
-    return closedGate(edge, endpoint, {
-      reason: "VersionUnsatisfiable",
-      want: newVersion.text,
-      have: desiredVersion.text,
-    });
+  const { edge, endpoint, paths, newVersion, direction } = check;
+  const inGit = endpoint.desired && parseVersion(desiredVersionOf(endpoint, paths));
+  if (inGit !== undefined && compareVersions(newVersion, inGit, edge.compare) > 0) {
+    return closedGate(check, "VersionUnsatisfiable", newVersion.text, inGit.text);
   }
   if (direction === "lowers") return OPEN;
-  const upgradeResult = checkUpgrade(check);
-  if (upgradeResult.blockers.length > 0 || isTargetHeldByDependents(write, resolvedEdge, paths)) {
-    return upgradeResult;
-  }
-  return chooseResult(upgradeResult, checkRollout(check));
+  const upgrade = checkUpgrade(check);
+  if (upgrade.blockers.length > 0 || isTargetHeldByDependents(check)) return upgrade;
+  const rollout = checkRollout(check);
+  return rollout.blockers.length === 0 && upgrade.overrides.length > 0 ? upgrade : rollout;
 }
 
 /** The upgrade rule, for a write that raises the dependent's highest version. */
 function checkUpgrade(check: TargetCheck): GateResult {
-  const { resolvedEdge, paths, newVersion, direction } = check;
-  const { edge, endpoint } = resolvedEdge;
+  const { edge, endpoint, paths, newVersion, direction } = check;
   const want = newVersion.text;
   if (direction !== "raises") return OPEN;
   const presence = assessPresence(endpoint);
-  if (presence.kind !== "ok") return gateOfVerdict(edge, endpoint, presence, want);
-  const minVersion = minVersionOf(endpoint, { paths, trust: edge.trust });
-  switch (minVersion.kind) {
-    case "version":
-      if (!mayExceed(newVersion, minVersion.version, edge.compare)) {
-        return checkStatusIsCurrent(check);
-      }
-      return compareVersions(newVersion, minVersion.version, edge.compare) > 0
-        ? versionBehindGate(check, minVersion.version)
-        : unknownMinVersionGate(check, {
-            detail: explainMajorOnly(newVersion, minVersion.version),
-          });
-    case "absent":
-    case "unbounded":
-      return closedGate(edge, endpoint, { reason: "RollingOut", want, have: "applied just now" });
-    case "unknown":
-      return unknownMinVersionGate(check, minVersion);
-  }
-}
-
-/**
- * Closes the gate if the target's version comes from the status of an older generation. The target
- * may have been downgraded since.
- */
-function checkStatusIsCurrent({ resolvedEdge, newVersion, paths }: TargetCheck): GateResult {
-  const { edge, endpoint } = resolvedEdge;
-  const { rollout, memos } = endpoint;
+  if (presence.kind !== "ok") return gateOfVerdict(check, presence, want);
   const options = { paths, trust: edge.trust };
-  if (rollout === undefined || !readVersions(rollout, options, memos).isOutdated) return OPEN;
-  return closedGate(edge, endpoint, {
-    reason: "NotObserved",
-    want: newVersion.text,
-    have: describeUnobservedGeneration(rollout.object),
-  });
+  const min = minVersionOf(endpoint, options);
+  if (min.kind === "unknown") return unknownMinVersionGate(check, min);
+  const { rollout, memos } = endpoint;
+  if (min.kind !== "version" || rollout === undefined) {
+    return closedGate(check, "RollingOut", want, "applied just now");
+  }
+  const versions = readVersions(rollout, options, memos);
+  if (!mayExceed(newVersion, min.version, edge.compare)) {
+    // If the version comes from the status of an older generation, the target may have been downgraded since.
+    if (!versions.isOutdated) return OPEN;
+    return closedGate(check, "NotObserved", want, describeUnobservedGeneration(rollout.object));
+  }
+  if (compareVersions(newVersion, min.version, edge.compare) <= 0) {
+    return unknownMinVersionGate(check, { detail: explainMajorOnly(newVersion, min.version) });
+  }
+  const { text } = min.version;
+  if (versions.statusBehindPods && !versions.hasVisiblePods && versions.running.includes(text)) {
+    const have = `status reports ${text}, but its pods run a newer version`;
+    return closedGate(check, "StatusBehindPods", want, have);
+  }
+  return closedGate(check, "VersionBehind", want, text);
 }
 
 /**
  * The result when the target's lowest version is unknown. A version known to be too low is reported
  * first, because only unknown versions can be overridden.
  */
-function unknownMinVersionGate(
-  { resolvedEdge, newVersion, paths }: TargetCheck,
-  unknown: UnknownVersion,
-): GateResult {
-  const { edge, endpoint } = resolvedEdge;
-  const want = newVersion.text;
+function unknownMinVersionGate(check: TargetCheck, unknown: UnknownVersion): GateResult {
+  const { edge, endpoint, newVersion, paths } = check;
   const versions = knownVersions(endpoint, { paths, trust: edge.trust });
   const tooLow = versions.find((each) => compareVersions(each, newVersion, edge.compare) < 0);
   return tooLow === undefined
-    ? unknownVersionGate(edge, endpoint, want, unknown)
-    : closedGate(edge, endpoint, { reason: "VersionBehind", want, have: tooLow.text });
-}
-
-function versionBehindGate(
-  { resolvedEdge, newVersion, paths }: TargetCheck,
-  minVersion: Version,
-): GateResult {
-  const { edge, endpoint } = resolvedEdge;
-  const want = newVersion.text;
-  const versions =
-    endpoint.rollout &&
-    readVersions(endpoint.rollout, { paths, trust: edge.trust }, endpoint.memos);
-  const isOnlyStatusBehind =
-    versions?.statusBehindPods === true &&
-    !versions.hasVisiblePods &&
-    versions.running.includes(minVersion.text);
-  return isOnlyStatusBehind
-    ? closedGate(edge, endpoint, {
-        reason: "StatusBehindPods",
-        want,
-        have: `status reports ${minVersion.text}, but its pods run a newer version`,
-      })
-    : closedGate(edge, endpoint, { reason: "VersionBehind", want, have: minVersion.text });
+    ? unknownVersionGate(check, newVersion.text, unknown)
+    : closedGate(check, "VersionBehind", newVersion.text, tooLow.text);
 }
 
 /** The rollout rule: the target must be rolled out, and must declare a valid version. */
-function checkRollout({ resolvedEdge, paths }: TargetCheck): GateResult {
-  const { edge, endpoint } = resolvedEdge;
-  const rolloutResult = rolledOutGate(edge, endpoint, paths);
-  if (rolloutResult.blockers.length > 0) return rolloutResult;
-  const versionString = desiredVersionOf(endpoint, paths);
-  if (parseVersion(versionString) !== undefined) return rolloutResult;
-  const detail =
-    versionString === undefined
-      ? "it declares no version"
-      : `${versionString} is not a valid version`;
-  return unknownVersionGate(edge, endpoint, undefined, { detail });
+function checkRollout(check: TargetCheck): GateResult {
+  const result = rolledOutGate(check, check.paths);
+  const text = desiredVersionOf(check.endpoint, check.paths);
+  if (result.blockers.length > 0 || parseVersion(text) !== undefined) return result;
+  const detail = text === undefined ? "it declares no version" : `${text} is not a valid version`;
+  return unknownVersionGate(check, undefined, { detail });
 }
 
 /**
@@ -229,22 +174,13 @@ function checkRollout({ resolvedEdge, paths }: TargetCheck): GateResult {
  * rule then does not apply, because it could deadlock. The target's write may be a change from Git
  * or a revert.
  */
-function isTargetHeldByDependents(
-  write: SkewWrite,
-  { edge, endpoint }: ResolvedEdge,
-  paths: VersionPaths,
-): boolean {
+function isTargetHeldByDependents({ edge, endpoint, write, paths }: TargetCheck): boolean {
   if (endpoint.isDowngradeHeld === true) return true;
   const needsWrite =
     endpoint.change === "pending" || (endpoint.change === "none" && endpoint.isDrifted);
   if (!needsWrite || endpoint.desired === undefined || endpoint.rollout === undefined) return false;
   const targetWrite = { kind: "revert", self: endpoint, body: endpoint.desired } as const;
   return checkDowngradeRule(targetWrite, { edge, endpoint: write.self }, paths).blockers.length > 0;
-}
-
-function chooseResult(upgradeResult: GateResult, rolloutResult: GateResult): GateResult {
-  if (rolloutResult.blockers.length > 0) return rolloutResult;
-  return upgradeResult.overrides.length > 0 ? upgradeResult : rolloutResult;
 }
 
 /** What a write does to the highest version of its object. */

@@ -86,7 +86,10 @@ export function highestCertainVersion(
 }
 
 /** The running versions, the live spec's version, and the version of a planned write. */
-function versionStringsOf(endpoint: EdgeEndpoint, options: VersionOptions): readonly string[] {
+export function versionStringsOf(
+  endpoint: EdgeEndpoint,
+  options: VersionOptions,
+): readonly string[] {
   const observedVersions =
     endpoint.rollout === undefined
       ? []
@@ -117,7 +120,7 @@ function findUnknownBound(versions: VersionStatus): VersionBound | undefined {
   return unreported && { kind: "unknown", ...unreported };
 }
 
-function boundOf(
+export function boundOf(
   versionStrings: readonly string[],
   choose: (versions: readonly Version[]) => Version | undefined,
 ): VersionBound {
@@ -138,7 +141,7 @@ export function desiredVersionOf(endpoint: EdgeEndpoint, paths: VersionPaths): s
 }
 
 /** The version of a write that this pass has already planned, if there is one. */
-export function plannedVersionOf(endpoint: EdgeEndpoint, paths: VersionPaths): string | undefined {
+function plannedVersionOf(endpoint: EdgeEndpoint, paths: VersionPaths): string | undefined {
   const body = endpoint.planned ?? (endpoint.change === "sent" ? endpoint.desired : undefined);
   return body === undefined ? undefined : declaredVersion(body, paths);
 }

@@ -4,9 +4,10 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { findAfterEdges } from "./annotations/after.ts";
 import {
+  contradictsWaves,
   filterBuiltInEdges,
-  filterThirdPartyEdges,
   findUserEdges,
+  reverse,
   type UserEdges,
 } from "./annotations/user-edges.ts";
 import {
@@ -17,44 +18,35 @@ import {
 import { findAssociationEdges } from "./associations/edges.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
 import { type Edge, edgeKey, type Graph, mergeEdges } from "./model/edge.ts";
-import {
-  type GraphObject,
-  indexObjects,
-  type ObjectSet,
-  type ObjectSetEdges,
-} from "./model/object-set.ts";
+import { Findings } from "./model/findings.ts";
+import { type GraphObject, indexObjects, type ObjectSet } from "./model/object-set.ts";
 import { findPodSetupEdges, findStructureEdges } from "./structure/edges.ts";
 
 /** Collects built-in and user-declared edges, merged to one for each dependent and target. */
 export function findEdges(
   set: ObjectSet,
   associationIndex: AssociationIndex,
-): Pick<Graph, "waves"> & ObjectSetEdges {
-  const associationResults = set.objects.map((object) => ({
-    object,
-    ...findAssociationEdges(object, associationIndex, set),
-  }));
-  const builtIn = [
-    ...associationResults.flatMap(({ edges }) => edges),
-    ...findStructureEdges(set),
-    ...findPodSetupEdges(set),
-  ];
-  const userEdges = findUserEdges(set);
-  const overridden = new Set([...userEdges.after, ...userEdges.disabled].map(edgeKey));
+): Pick<Graph, "edges" | "waves" | "warnings"> & Pick<Findings, "problems"> {
+  const findings = new Findings();
+  const associationEdges = set.objects.flatMap((object) => {
+    const { edges, problems } = findAssociationEdges(object, associationIndex, set);
+    for (const problem of problems) findings.problems.push({ object, problem });
+    return edges;
+  });
+  const builtIn = [...associationEdges, ...findStructureEdges(set), ...findPodSetupEdges(set)];
+  const userEdges = findUserEdges(set, findings);
+  const { after, disabled, thirdParty, waves } = userEdges;
+  // `lockstep.dev/after` replaces or disables the edges from other tools' annotations.
+  const overridden = new Set([...after, ...disabled].map(edgeKey));
   return {
-    ...(userEdges.waves.size === 0 ? {} : { waves: { byObject: userEdges.waves, overridden } }),
+    ...(waves.size === 0 ? {} : { waves: { byObject: waves, overridden } }),
     edges: mergeEdges([
       ...filterBuiltInEdges(builtIn, userEdges),
-      ...filterThirdPartyEdges(userEdges),
-      ...userEdges.after,
+      ...thirdParty.filter((edge) => !overridden.has(edgeKey(edge))),
+      ...after,
     ]),
-    problems: [
-      ...associationResults.flatMap(({ object, problems }) =>
-        problems.map((problem) => ({ object, problem })),
-      ),
-      ...userEdges.problems,
-    ],
-    warnings: [...warnOfUnusedNoneGates(set, userEdges, builtIn), ...userEdges.warnings],
+    problems: findings.problems,
+    warnings: [...warnOfUnusedNoneGates(set, userEdges, builtIn), ...findings.warnings],
   };
 }
 
@@ -70,12 +62,9 @@ function warnOfUnusedNoneGates(
   if (disabled.length === 0) return [];
   const existingEdgeKeys = new Set([...builtIn, ...thirdParty].map(edgeKey));
   return disabled
-    .filter((edgeIds) => !existingEdgeKeys.has(edgeKey(edgeIds)))
-    .filter(({ dependent, target }) => {
-      const dependentWave = waves.get(objectKey(dependent)) ?? -Infinity;
-      const isInEarlierWave = (waves.get(objectKey(target)) ?? Infinity) < dependentWave;
-      return !isInEarlierWave;
-    })
+    .filter(
+      (each) => !existingEdgeKeys.has(edgeKey(each)) && !contradictsWaves(waves, reverse(each)),
+    )
     .map(({ dependent, target }) => ({
       where: set.byKey.get(objectKey(dependent))?.where ?? objectKey(dependent),
       what: `${objectKey(dependent)}: ${CONTROL_KEYS.after} disables a dependency on ${objectKey(target)}, but there is no such dependency`,

@@ -2,12 +2,13 @@ import { findHookEdges, orderHooks } from "../../manifests/hooks/order.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { findInvalidControlValues } from "./annotations/control-values.ts";
+import { checkControlValues } from "./annotations/control-values.ts";
 import { indexAssociations } from "./associations/association-index.ts";
 import { findEdges } from "./edges.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
-import { type Cycle, type Edge, type Graph, mergeEdges } from "./model/edge.ts";
-import type { ObjectProblem, ObjectSet } from "./model/object-set.ts";
+import { type Edge, type Graph, mergeEdges } from "./model/edge.ts";
+import { Findings, type ObjectProblem } from "./model/findings.ts";
+import type { ObjectSet } from "./model/object-set.ts";
 import { type CyclicComponent, findTiersAndCycles } from "./order/tiers.ts";
 import { isFoundByLabels } from "./structure/edges.ts";
 import { findUnversioned } from "./unversioned.ts";
@@ -22,16 +23,18 @@ export function buildGraph(input: GraphInput): Graph {
   const { edges, problems, ...otherFields } = findAllEdges(set, input);
   const order = orderOf([...set.byKey.keys()], edges);
   const { tiers, cyclicComponents } = order;
+  const findings = new Findings();
+  checkControlValues(set, findings);
+  for (const { key, problem } of cyclicComponents.flatMap(cycleProblemsOf)) {
+    const object = set.byKey.get(key);
+    if (object) findings.problems.push({ object, problem: { where: object.where, ...problem } });
+  }
   return {
     edges: order.edges,
     tiers,
     cycles: cyclicComponents.flatMap(({ cycles }) => cycles),
     unversioned: findUnversioned(set, order.edges, input.versionPaths),
-    refused: collectRejected(set, [
-      ...problems,
-      ...findInvalidControlValues(set),
-      ...cyclicComponents.flatMap((component) => problemsOf(component, set)),
-    ]),
+    refused: collectRejected(set, [...problems, ...findings.problems]),
     ...otherFields,
   };
 }
@@ -93,13 +96,6 @@ function orderOf(
     : { edges: keptEdges, ...findTiersAndCycles(keys, keptEdges) };
 }
 
-function problemsOf(component: CyclicComponent, set: ObjectSet): readonly ObjectProblem[] {
-  return cycleProblemsOf(component).flatMap(({ key, problem }) => {
-    const object = set.byKey.get(key);
-    return object === undefined ? [] : { object, problem: { where: object.where, ...problem } };
-  });
-}
-
 /**
  * Gives each member of the component one error for each reported cycle that contains it. Only some
  * cycles are reported, so a member that is in none of them gets the first.
@@ -112,16 +108,13 @@ export function cycleProblemsOf(
   return component.members.flatMap((key) => {
     const cycles =
       membershipsByKey.get(key)?.map(({ cycle }) => cycle) ?? component.cycles.slice(0, 1);
-    return cycles.map((cycle) => ({ key, problem: cycleProblem(key, cycle) }));
+    const expected =
+      "one of these references to be removed, or disabled with lockstep.dev/after: <id>@none";
+    return cycles.map(({ text }) => ({
+      key,
+      problem: { what: `${key} is in a dependency cycle: ${text}`, expected },
+    }));
   });
-}
-
-function cycleProblem(key: ObjectKey, cycle: Cycle): Omit<Problem, "where"> {
-  return {
-    what: `${key} is in a dependency cycle: ${cycle.text}`,
-    expected:
-      "one of these references to be removed, or disabled with lockstep.dev/after: <id>@none",
-  };
 }
 
 function collectRejected(

@@ -33,7 +33,8 @@ export function findConfigReferences(spec: JsonObject): readonly ConfigReference
     ),
     ...listAt(spec, "volumes").flatMap(volumeReferences),
     ...listAt(spec, "imagePullSecrets").map((item) => ({
-      ...fromName("Secret", textAt(item, "name"), "imagePullSecrets"),
+      ...fromReference("Secret", item, "imagePullSecrets"),
+      isOptional: false,
       isImagePullSecret: true,
     })),
   ].filter(({ name }) => name !== "");
@@ -74,10 +75,7 @@ function volumeReferences(volume: Json): readonly ConfigReference[] {
     // `secret` and `azureFile` volumes use `secretName`, storage drivers use `secretRef`, and CSI
     // uses `nodePublishSecretRef`.
     ...volumeSources.flatMap((volumeSource) => [
-      {
-        ...fromName("Secret", textAt(volumeSource, "secretName"), location),
-        isOptional: isOptional(volumeSource),
-      },
+      fromReference("Secret", volumeSource, location, "secretName"),
       fromReference("Secret", valueAt(volumeSource, "secretRef"), location),
       fromReference("Secret", valueAt(volumeSource, "nodePublishSecretRef"), location),
     ]),
@@ -88,17 +86,9 @@ function fromReference(
   kind: ConfigReference["kind"],
   reference: Json | undefined,
   location: string,
+  nameKey = "name",
 ): ConfigReference {
-  return {
-    ...fromName(kind, textAt(reference, "name"), location),
-    isOptional: isOptional(reference),
-  };
-}
-
-function fromName(kind: ConfigReference["kind"], name = "", location = ""): ConfigReference {
-  return { kind, name, isOptional: false, isImagePullSecret: false, location };
-}
-
-function isOptional(reference: Json | undefined): boolean {
-  return valueAt(reference, "optional") === true;
+  const name = textAt(reference, nameKey) ?? "";
+  const isOptional = valueAt(reference, "optional") === true;
+  return { kind, name, isOptional, isImagePullSecret: false, location };
 }

@@ -6,8 +6,9 @@ import {
   listAt,
   objectAt,
   textAt,
+  valueAt,
 } from "../../model/object/json.ts";
-import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectId, parseKind } from "../../model/object/object-id.ts";
 import { findConfigReferences } from "./config-references.ts";
 
 /** The configured pod template paths of custom kinds, by `Kind.group`. */
@@ -46,50 +47,36 @@ const TEMPLATE_PATHS = [
   ["podTemplate"],
 ] as const;
 
-/** An object that a pod spec references, in the pod's namespace or cluster-wide. */
-export interface PodReference {
-  readonly group: string;
-  readonly kind: string;
-  readonly name: string;
-  readonly isNamespaced: boolean;
-}
-
 /**
  * Every object that a pod spec references, possibly with duplicates. Optional references count too,
  * so that their targets are applied first.
  * @see https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/
  */
-export function findPodReferences(spec: JsonObject): readonly PodReference[] {
+export function findPodReferences(spec: JsonObject, namespace: string): readonly ObjectId[] {
+  // A pod that names no account runs as its namespace's `default`; `serviceAccount` is the deprecated spelling.
+  const account = textAt(spec, "serviceAccountName") ?? textAt(spec, "serviceAccount") ?? "default";
   return [
-    ...findConfigReferences(spec).map(({ kind, name }) => namespaced(kind, name)),
-    ...listAt(spec, "volumes").flatMap(volumeReferences),
-    // A pod that names no account runs as its namespace's `default`; `serviceAccount` is the deprecated spelling.
-    namespaced(
-      "ServiceAccount",
-      textAt(spec, "serviceAccountName") ?? textAt(spec, "serviceAccount") ?? "default",
-    ),
-    clusterWide("scheduling.k8s.io", "PriorityClass", textAt(spec, "priorityClassName")),
+    ...findConfigReferences(spec).map(({ kind, name }) => referenceTo(kind, namespace, name)),
+    ...listAt(spec, "volumes").flatMap((volume) => [
+      referenceTo(
+        "PersistentVolumeClaim",
+        namespace,
+        textAt(volume, "persistentVolumeClaim", "claimName"),
+      ),
+      storageClassOf(valueAt(volume, "ephemeral", "volumeClaimTemplate")),
+    ]),
+    referenceTo("ServiceAccount", namespace, account),
+    referenceTo("PriorityClass.scheduling.k8s.io", "", textAt(spec, "priorityClassName")),
   ].filter(({ name }) => name !== "");
 }
 
-function volumeReferences(volume: Json): readonly PodReference[] {
-  return [
-    namespaced("PersistentVolumeClaim", textAt(volume, "persistentVolumeClaim", "claimName")),
-    storageClassReference(
-      textAt(volume, "ephemeral", "volumeClaimTemplate", "spec", "storageClassName"),
-    ),
-  ];
-}
-
 /** The StorageClass that a claim names. */
-export function storageClassReference(name: string | undefined): PodReference {
-  return clusterWide("storage.k8s.io", "StorageClass", name);
+export function storageClassOf(claim: Json | undefined): ObjectId {
+  return referenceTo("StorageClass.storage.k8s.io", "", textAt(claim, "spec", "storageClassName"));
 }
 
-function namespaced(kind: string, name = ""): PodReference {
-  return { group: "", kind, name, isNamespaced: true };
-}
-
-function clusterWide(group: string, kind: string, name = ""): PodReference {
-  return { group, kind, name, isNamespaced: false };
+/** The id of a referenced object, from its `Kind.group`. An unset reference has an empty name. */
+export function referenceTo(kindAndGroup: string, namespace: string, name = ""): ObjectId {
+  const { group, kind } = parseKind(kindAndGroup);
+  return { group, kind, namespace, name };
 }

@@ -1,3 +1,4 @@
+import { setOrDelete } from "../../model/base/collections.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import type { ConfigReference } from "../references/config-references.ts";
@@ -68,101 +69,56 @@ export interface MarkInputs {
  * with the same content is not a change.
  */
 export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs): MarkDecision {
-  const liveMarksBySlot = inputs.liveMarks?.bySlot ?? new Map<string, RestartMark>();
-  const decisions = new Map(
-    sources.map(
-      (source) =>
-        [
-          source.slot,
-          { source, ...decideMark(source, liveMarksBySlot.get(source.slot), inputs) },
-        ] as const,
-    ),
-  );
+  const { liveMarks, keys, labelOnly = [] } = inputs;
+  const kept = new Map<string, RestartMark>();
+  const restarted = new Map<string, RestartMark>();
+  for (const source of sources) {
+    const { slot, state } = source;
+    const mark = liveMarks?.bySlot.get(slot);
+    if (state.kind !== "present" || keys === undefined) {
+      setOrDelete(kept, slot, decideWithoutDigest(source, mark));
+      continue;
+    }
+    const baseline = keys.digest(state.object);
+    if (mark !== undefined && isChanged(state.object, mark, keys)) {
+      kept.set(slot, mark);
+      restarted.set(slot, { baseline, content: baseline });
+    } else {
+      kept.set(slot, { baseline, content: liveMarks === undefined ? baseline : mark?.content });
+    }
+  }
   // A source that Git no longer references keeps its annotation on the pod template until Git changes the
   // template, because removing it would restart the pods.
-  const unreferencedDecisions = [...liveMarksBySlot]
-    .filter(([slot]) => !decisions.has(slot) && !inputs.isTemplateChanging)
-    .map(([slot, mark]) => [slot, decideNoRestart(withoutBaseline(mark))] as const);
-  const allDecisions = [...decisions, ...unreferencedDecisions];
-  const uids = findUids(
-    [...sources, ...(inputs.labelOnly ?? [])],
-    inputs.liveMarks?.uids ?? new Set(),
-  );
+  const slots = new Set(sources.map(({ slot }) => slot));
+  for (const [slot, mark] of liveMarks?.bySlot ?? []) {
+    if (!slots.has(slot) && !inputs.isTemplateChanging) {
+      setOrDelete(kept, slot, withoutBaseline(mark));
+    }
+  }
+  const uids = findUids([...sources, ...labelOnly], liveMarks?.uids ?? new Set());
   return {
-    ifNotRestarted: {
-      bySlot: definedMarksBySlot(
-        allDecisions.map(([slot, { ifNotRestarted }]) => [slot, ifNotRestarted]),
-      ),
-      uids,
-    },
-    ifRestarted: {
-      bySlot: definedMarksBySlot(
-        allDecisions.map(([slot, { ifRestarted }]) => [slot, ifRestarted]),
-      ),
-      uids,
-    },
-    changed: [...decisions.values()].flatMap(({ source, isChanged }) =>
-      isChanged ? [source] : [],
-    ),
+    ifNotRestarted: { bySlot: kept, uids },
+    ifRestarted: { bySlot: new Map([...kept, ...restarted]), uids },
+    changed: sources.filter(({ slot }) => restarted.has(slot)),
   };
 }
 
-function definedMarksBySlot(
-  marks: readonly (readonly [string, RestartMark | undefined])[],
-): ReadonlyMap<string, RestartMark> {
-  return new Map(
-    marks.flatMap(([slot, mark]) => (mark === undefined ? [] : [[slot, mark] as const])),
-  );
-}
-
-interface SourceDecision {
-  readonly ifNotRestarted: RestartMark | undefined;
-  readonly ifRestarted: RestartMark | undefined;
-  readonly isChanged: boolean;
-}
-
-function decideMark(
+function decideWithoutDigest(
   { state, isOptional }: ConfigSource,
   mark: RestartMark | undefined,
-  inputs: MarkInputs,
-): SourceDecision {
-  switch (state.kind) {
-    case "unknown":
-      return decideNoRestart(mark);
-    case "unwatched":
-      return decideNoRestart(mark === undefined ? undefined : withoutBaseline(mark));
-    case "absent":
-      // Pods start without an optional source, so creating it later is a change. They cannot start
-      // without a required one, so its creation needs no restart.
-      return decideNoRestart(
-        mark ?? (isOptional ? { baseline: ABSENT, content: undefined } : undefined),
-      );
-    case "present":
-      return decidePresent(state.object, mark, inputs);
-  }
+): RestartMark | undefined {
+  if (state.kind === "unwatched") return mark && withoutBaseline(mark);
+  // Pods start without an optional source, so creating it later is a change. They cannot start
+  // without a required one, so its creation needs no restart.
+  const isMissed = state.kind === "absent" && isOptional;
+  return mark ?? (isMissed ? { baseline: ABSENT, content: undefined } : undefined);
 }
 
-function decideNoRestart(mark: RestartMark | undefined): SourceDecision {
-  return { ifNotRestarted: mark, ifRestarted: mark, isChanged: false };
-}
-
-function decidePresent(
-  object: JsonObject,
-  mark: RestartMark | undefined,
-  { keys, liveMarks }: MarkInputs,
-): SourceDecision {
-  if (keys === undefined) return decideNoRestart(mark);
-  const baseline = keys.digest(object);
-  const currentMark = { baseline, content: baseline };
-  if (liveMarks === undefined) return decideNoRestart(currentMark);
-  if (mark === undefined || mark.baseline === NOT_WATCHED) {
-    return decideNoRestart({ baseline, content: mark?.content });
-  }
-  const isSame = mark.baseline !== ABSENT && keys.isSame(object, mark.baseline);
+function isChanged(object: JsonObject, { baseline }: RestartMark, keys: ContentDigester): boolean {
+  if (baseline === NOT_WATCHED) return false;
   // `isSame` is `undefined` if the baseline's key no longer exists, which is not a change. The
   // baseline is recorded again under the newest key.
-  if (isSame !== false) return decideNoRestart({ baseline, content: mark.content });
-  return { ifNotRestarted: mark, ifRestarted: currentMark, isChanged: true };
+  return baseline === ABSENT || keys.isSame(object, baseline) === false;
 }
 
 /**

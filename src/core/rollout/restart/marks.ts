@@ -1,8 +1,8 @@
 import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
-import { type FieldPath, fieldPath } from "../../drift/ownership/fields/path.ts";
+import { fieldPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
-import { type Json, type JsonObject, objectAt } from "../../model/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
 import { findFieldOwners } from "../../plan/inventory/membership.ts";
 import type { ConfigReference } from "../references/config-references.ts";
 
@@ -86,60 +86,24 @@ export function readMarks(
     templatePath,
   }: { readonly managers: readonly string[]; readonly templatePath: readonly string[] },
 ): RestartMarks {
+  /** Lockstep's labels or annotations whose keys start with `prefix`, with the prefix removed. */
+  function entriesAt(mapPath: readonly string[], prefix: string): (readonly [string, string])[] {
+    return Object.entries(objectAt(live, ...mapPath) ?? {}).flatMap(([key, value]) => {
+      if (!key.startsWith(prefix)) return [];
+      const owners = findFieldOwners(live, fieldPath([...mapPath, key]));
+      const isOurs = owners.some((owner) => managers.some((name) => isOwnEntry(owner, name)));
+      return isOurs || owners.length === 0 ? [[key.slice(prefix.length), textAt(value) ?? ""]] : [];
+    });
+  }
+  const onTemplate = entriesAt(templateAnnotationsPath(templatePath), CONTROL_PREFIXES.content);
   // The digest on the template is used as both the baseline and the content.
-  const templateMarks = readLockstepEntries(
-    live,
-    managers,
-    templateAnnotationsPath(templatePath),
-    CONTROL_PREFIXES.content,
-  ).map(
-    ([slot, value]) =>
-      [slot, parseMark(`${stringOrEmpty(value)} ${stringOrEmpty(value)}`)] as const,
-  );
+  const bySlot = new Map(onTemplate.map(([slot, text]) => [slot, parseMark(`${text} ${text}`)]));
   // The workload's `lockstep.dev/seen-<slot>` annotation overrides the mark from the template.
-  const baselineMarks = readLockstepEntries(
-    live,
-    managers,
-    ANNOTATIONS_PATH,
-    CONTROL_PREFIXES.seen,
-  ).map(([slot, value]) => [slot, parseMark(stringOrEmpty(value))] as const);
-  return {
-    bySlot: new Map([...templateMarks, ...baselineMarks]),
-    uids: new Set(
-      readLockstepEntries(live, managers, LABELS_PATH, CONTROL_PREFIXES.source).map(([uid]) => uid),
-    ),
-  };
-}
-
-/** Lockstep's labels or annotations whose keys start with `prefix`, with the prefix removed. */
-function readLockstepEntries(
-  live: JsonObject,
-  managers: readonly string[],
-  mapPath: readonly string[],
-  prefix: string,
-): readonly (readonly [string, Json])[] {
-  return Object.entries(objectAt(live, ...mapPath) ?? {})
-    .filter(
-      ([key]) =>
-        key.startsWith(prefix) &&
-        isUnownedOrLockstepOwned(live, fieldPath([...mapPath, key]), managers),
-    )
-    .map(([key, value]) => [key.slice(prefix.length), value] as const);
-}
-
-function isUnownedOrLockstepOwned(
-  live: JsonObject,
-  path: FieldPath,
-  managers: readonly string[],
-): boolean {
-  const owners = findFieldOwners(live, path);
-  return (
-    owners.length === 0 || owners.some((owner) => managers.some((name) => isOwnEntry(owner, name)))
-  );
-}
-
-function stringOrEmpty(value: Json): string {
-  return typeof value === "string" ? value : "";
+  for (const [slot, text] of entriesAt(ANNOTATIONS_PATH, CONTROL_PREFIXES.seen)) {
+    bySlot.set(slot, parseMark(text));
+  }
+  const uids = entriesAt(LABELS_PATH, CONTROL_PREFIXES.source).map(([uid]) => uid);
+  return { bySlot, uids: new Set(uids) };
 }
 
 /** Parses `<baseline>` or `<baseline> <template digest>`, such as `k1.ab12 k1.00ff`. */

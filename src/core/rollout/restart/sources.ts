@@ -1,6 +1,5 @@
 import type { Manifest } from "../../manifests/manifest.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { Association, AssociationIndex } from "../graph/associations/association-index.ts";
@@ -13,8 +12,6 @@ export interface UsedConfigSource {
   readonly name: string;
   /** All references to it are optional. */
   readonly isOptional: boolean;
-  /** Where it is referenced, such as `volume config`. */
-  readonly places: readonly string[];
   /**
    * Lockstep only labels the custom resource with this object's uid, and leaves restarts to the
    * operator.
@@ -23,15 +20,7 @@ export interface UsedConfigSource {
 }
 
 /** The maximum number of Secrets and ConfigMaps tracked for one workload. Each needs an annotation. */
-const SOURCES_MAX = 200;
-
-interface FoundSources {
-  readonly used: readonly UsedConfigSource[];
-  /** The number of sources beyond the limit. */
-  readonly unwatchedCount: number;
-}
-
-const NO_SOURCES: FoundSources = { used: [], unwatchedCount: 0 };
+export const SOURCES_MAX = 200;
 
 interface FindOptions {
   /** Whether image pull secrets count. */
@@ -44,38 +33,23 @@ export function findConfigSources(
   templatePath: readonly string[],
   options: FindOptions,
 ): readonly UsedConfigSource[] {
-  return findConfigSourcesWithOverflow(body, templatePath, options).used;
+  return findAllConfigSources(body, templatePath, options).slice(0, SOURCES_MAX);
 }
 
-/** Like `findConfigSources`, but also counts the sources beyond the limit. */
-export function findConfigSourcesWithOverflow(
+/** Like `findConfigSources`, without the limit. */
+export function findAllConfigSources(
   body: JsonObject,
   templatePath: readonly string[],
   { imagePullSecrets }: FindOptions,
-): FoundSources {
-  const spec = objectAt(body, ...templatePath, "spec");
-  if (spec === undefined) return NO_SOURCES;
-  const references = findConfigReferences(spec).filter(
-    ({ isImagePullSecret }) => imagePullSecrets || !isImagePullSecret,
-  );
-  const allSources = [
-    ...groupBy(references, ({ kind, name }) => `${kind}/${name}`).values(),
-  ].flatMap((group) => mergeReferences(group));
-  const used = allSources.slice(0, SOURCES_MAX);
-  return { used, unwatchedCount: allSources.length - used.length };
-}
-
-function mergeReferences(group: readonly ConfigReference[]): readonly UsedConfigSource[] {
-  const [first] = group;
-  if (first === undefined) return [];
-  return [
-    {
-      kind: first.kind,
-      name: first.name,
-      isOptional: group.every(({ isOptional }) => isOptional),
-      places: [...new Set(group.map(({ location }) => location))],
-    },
-  ];
+): readonly UsedConfigSource[] {
+  const sources = new Map<string, UsedConfigSource>();
+  for (const reference of findConfigReferences(objectAt(body, ...templatePath, "spec") ?? {})) {
+    if (reference.isImagePullSecret && !imagePullSecrets) continue;
+    const { kind, name } = reference;
+    const isOptional = reference.isOptional && sources.get(`${kind}/${name}`)?.isOptional !== false;
+    sources.set(`${kind}/${name}`, { kind, name, isOptional });
+  }
+  return [...sources.values()];
 }
 
 /**
@@ -106,5 +80,5 @@ export function findOperatorSources(
     objectKey,
   )
     .slice(0, SOURCES_MAX)
-    .map(({ kind, name }) => ({ kind, name, isOptional: false, places: [], isLabelOnly: true }));
+    .map(({ kind, name }) => ({ kind, name, isOptional: false, isLabelOnly: true }));
 }

@@ -2,10 +2,10 @@ import { formatLocation, type Manifest, type Warning } from "../../manifests/man
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { labelOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { type ReadFailure } from "../../model/object/observation.ts";
+import type { ReadFailure } from "../../model/object/observation.ts";
 import { podTemplatePathOf, type RestartRules, restartAnnotationOf } from "./rules.ts";
 import type { ConfigSourceView } from "./source-view.ts";
-import { findConfigSourcesWithOverflow } from "./sources.ts";
+import { findAllConfigSources, SOURCES_MAX } from "./sources.ts";
 
 /**
  * Warns that restarts will be missed because of a failed list, an unreadable Secret or ConfigMap (a
@@ -74,8 +74,8 @@ export function warnOfSourceLimit(
   return manifests.flatMap(({ id, body, location }): readonly Warning[] => {
     const templatePath = podTemplatePathOf(id, restarts);
     if (templatePath === undefined || restartAnnotationOf(body) === "off") return [];
-    const { unwatchedCount } = findConfigSourcesWithOverflow(body, templatePath, restarts);
-    if (unwatchedCount === 0) return [];
+    const unwatchedCount = findAllConfigSources(body, templatePath, restarts).length - SOURCES_MAX;
+    if (unwatchedCount <= 0) return [];
     const what = `${objectKey(id)} exceeds the limit of watched Secrets and ConfigMaps per workload: changes to the last ${unwatchedCount} that it references do not restart pods`;
     return [{ where: formatLocation(location), what }];
   });

@@ -5,6 +5,7 @@ import { isBuiltInKind } from "../../../model/object/kind-family.ts";
 import { kindKey, type ObjectId, objectKey } from "../../../model/object/object-id.ts";
 import { checkTargetKind } from "../../../rollout/graph/annotations/after.ts";
 import type { Edge } from "../../../rollout/graph/model/edge.ts";
+import { Findings } from "../../../rollout/graph/model/findings.ts";
 import type { ObjectSet } from "../../../rollout/graph/model/object-set.ts";
 import { mayBeSecret } from "./definition.ts";
 import type { GraphFinding } from "./finding.ts";
@@ -24,9 +25,11 @@ export function findMisspelledTarget(
   if ([target.namespace, target.name].some((each) => mayBeSecret(each, manifest))) return [];
   const key = objectKey(manifest.id);
   const where = formatLocation(manifest.location);
-  const { problems = [], warnings = [] } = origin.includes(CONTROL_KEYS.after)
-    ? checkTargetKind({ ...manifest, where }, target, all)
-    : {};
+  const findings = new Findings();
+  if (origin.includes(CONTROL_KEYS.after)) {
+    checkTargetKind({ ...manifest, where }, target, all, findings);
+  }
+  const { problems, warnings } = findings;
   const similar = findSimilarObject(edge, all);
   const field = origin.replaceAll(/\b(?:annotation|association):/g, "");
   const texts =
@@ -36,7 +39,7 @@ export function findMisspelledTarget(
           `${key}: ${field} refers to ${objectKey(target)}, which is not in Git; did you mean ${objectKey(similar)}?`,
         ];
   return [
-    ...problems.map((problem) => ({ severity: "error", problem }) as const),
+    ...problems.map(({ problem }) => ({ severity: "error", problem }) as const),
     ...texts.map(
       (what) => ({ severity: "warning", problem: { where, what, expected: "" } }) as const,
     ),

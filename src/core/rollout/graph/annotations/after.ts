@@ -1,23 +1,22 @@
-import type { ScopeOf, Warning } from "../../../manifests/manifest.ts";
+import { dequal } from "dequal";
+import type { ScopeOf } from "../../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
 import { suggestionText, suggestKey } from "../../../model/base/spelling.ts";
 import {
   kindKey,
   type ObjectId,
+  type ObjectKey,
   objectKey,
   parseKind,
   parseObjectId,
 } from "../../../model/object/object-id.ts";
-import { type EdgeIds, type Gate, makeEdge, parseGate } from "../model/edge.ts";
-import {
-  type AnnotatedEdges,
-  type GraphObject,
-  type ObjectSet,
-  selfReferenceWarning,
-} from "../model/object-set.ts";
-import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
+import { type Edge, type EdgeIds, type Gate, makeEdge, parseGate } from "../model/edge.ts";
+import { type AnnotationError, Findings } from "../model/findings.ts";
+import type { GraphObject, ObjectSet } from "../model/object-set.ts";
+import { readAnnotation, SELF_REFERENCE } from "./annotation.ts";
 
-interface AfterEdges extends AnnotatedEdges {
+interface AfterEdges {
+  readonly edges: readonly Edge[];
   /** One pair for each `@none` item. Edges from that dependent to that target are disabled. */
   readonly disabled: readonly EdgeIds[];
 }
@@ -26,36 +25,33 @@ interface AfterEdges extends AnnotatedEdges {
  * Reads the edges of an object's `lockstep.dev/after`. A reference to the object itself is dropped
  * with a warning.
  */
-export function findAfterEdges(object: GraphObject, set: ObjectSet): AfterEdges {
-  const { text, problems } = readAnnotation(object, CONTROL_KEYS.after);
-  if (text === undefined) return { edges: [], disabled: [], problems, warnings: [] };
+export function findAfterEdges(
+  object: GraphObject,
+  set: ObjectSet,
+  findings = new Findings(),
+): AfterEdges {
+  const value = readAnnotation(object, CONTROL_KEYS.after, findings);
+  if (value === undefined) return { edges: [], disabled: [] };
+  const dependent = object.id;
   const { items, errors } = parseAfter({
-    object: object.id,
-    value: text,
+    object: dependent,
+    value,
     scopeOf: set.scopeOf,
     suggestId: (input) => suggestId(input, set),
   });
-  const ownKey = objectKey(object.id);
-  const dependent = object.id;
-  const itemsWithoutSelf = items.filter(({ target }) => objectKey(target) !== ownKey);
-  const kindChecks = itemsWithoutSelf.map(({ target }) => checkTargetKind(object, target, set));
+  for (const error of errors) findings.reject(object, CONTROL_KEYS.after, error);
+  const others = items.filter(({ target }) => objectKey(target) !== objectKey(dependent));
+  if (others.length < items.length) {
+    findings.warn(object, `${CONTROL_KEYS.after} ${SELF_REFERENCE}`);
+  }
+  for (const { target } of others) checkTargetKind(object, target, set, findings);
   return {
-    edges: itemsWithoutSelf.flatMap(({ target, gate }) =>
+    edges: others.flatMap(({ target, gate }) =>
       gate.kind === "none" ? [] : [makeEdge({ dependent, target, gate, origin: ORIGIN })],
     ),
-    disabled: itemsWithoutSelf
-      .filter(({ gate }) => gate.kind === "none")
-      .map(({ target }) => ({ dependent, target })),
-    problems: [
-      ...errors.map((error) => annotationProblem(object, CONTROL_KEYS.after, error)),
-      ...kindChecks.flatMap((each) => each.problems),
-    ],
-    warnings: [
-      ...(itemsWithoutSelf.length < items.length
-        ? [selfReferenceWarning(object, CONTROL_KEYS.after)]
-        : []),
-      ...kindChecks.flatMap((each) => each.warnings),
-    ],
+    disabled: others.flatMap(({ target, gate }) =>
+      gate.kind === "none" ? { dependent, target } : [],
+    ),
   };
 }
 
@@ -64,13 +60,35 @@ export function checkTargetKind(
   object: GraphObject,
   target: ObjectId,
   set: ObjectSet,
-): Omit<AnnotatedEdges, "edges"> {
-  return {
-    problems: [...findMissingGroup(target, set), ...findWrongCase(target, set)].map((error) =>
-      annotationProblem(object, CONTROL_KEYS.after, error),
-    ),
-    warnings: findMistypedKind(object, target, set),
-  };
+  findings: Findings,
+): void {
+  const [key, kind] = [objectKey(target), kindKey(target)];
+  const withGroup = findKeyWithGroup(target, set);
+  if (withGroup !== undefined) {
+    const what = `refers to ${key} without its API group`;
+    findings.reject(object, CONTROL_KEYS.after, { what, expected: withGroup });
+  }
+  if (set.byKind.has(kind)) return;
+  const kinds = [...set.byKind.keys()];
+  // kubectl accepts a lower-case kind such as `kibana` for `Kibana`, but an object id does not.
+  const expected = kinds.find((each) => each.toLowerCase() === kind.toLowerCase());
+  if (expected !== undefined && !/^[A-Z]/.test(kind)) {
+    const what = `refers to the unknown kind ${kind}`;
+    findings.reject(object, CONTROL_KEYS.after, { what, expected });
+  }
+  // Git may have the same name under a similar kind. With such a typo the dependent would wait forever.
+  const suggestion = suggestKey(
+    kind,
+    kinds.filter((each) => set.byKey.has(keyWithKind(target, each))),
+  );
+  if (suggestion !== undefined && !set.isPartial) {
+    const hint = `did you mean ${keyWithKind(target, suggestion)}?`;
+    findings.warn(object, `${CONTROL_KEYS.after} refers to ${key}, which is not in Git; ${hint}`);
+  }
+}
+
+function keyWithKind(id: ObjectId, kind: string): ObjectKey {
+  return objectKey({ ...id, ...parseKind(kind) });
 }
 
 /** Suggests the closest id in Git, with or without its namespace. */
@@ -79,55 +97,18 @@ function suggestId(input: string, { byKey, objects }: ObjectSet): string | undef
   return suggestKey(input, [...byKey.keys(), ...idsWithoutNamespace]);
 }
 
-/**
- * Warns if Git has no object of the target's kind, but has the same name under a similar kind. With
- * such a typo the dependent would wait forever.
- */
-function findMistypedKind(
-  { id, where }: GraphObject,
-  target: ObjectId,
-  set: ObjectSet,
-): readonly Warning[] {
-  if (set.isPartial || set.byKind.has(kindKey(target))) return [];
-  const kinds = [...set.byKind.keys()].filter((kind) =>
-    set.byKey.has(objectKey({ ...target, ...parseKind(kind) })),
-  );
-  const suggestion = suggestKey(kindKey(target), kinds);
-  if (suggestion === undefined) return [];
-  const idString = objectKey({ ...target, ...parseKind(suggestion) });
-  const what = `${objectKey(id)}: ${CONTROL_KEYS.after} refers to ${objectKey(target)}, which is not in Git; did you mean ${idString}?`;
-  return [{ where, what }];
-}
-
 const ORIGIN = `annotation:${CONTROL_KEYS.after}`;
-
-/**
- * Detects a lower-case kind such as `kibana`. kubectl accepts that for `Kibana`, but an object id
- * does not.
- */
-function findWrongCase(target: ObjectId, set: ObjectSet): readonly AnnotationError[] {
-  const targetKind = kindKey(target);
-  if (/^[A-Z]/.test(targetKind) || set.byKind.has(targetKind)) return [];
-  const suggestion = [...set.byKind.keys()].find(
-    (kind) => kind.toLowerCase() === targetKind.toLowerCase(),
-  );
-  return suggestion === undefined
-    ? []
-    : [{ what: `refers to the unknown kind ${targetKind}`, expected: suggestion }];
-}
 
 /**
  * Detects `Deployment/shop/db`, which names the core group, when Git has that object in another
  * group.
  */
-function findMissingGroup(target: ObjectId, set: ObjectSet): readonly AnnotationError[] {
-  if (set.isPartial || target.group !== "" || set.byKey.has(objectKey(target))) return [];
-  const suggestion = [...set.byKind.keys()]
+function findKeyWithGroup(target: ObjectId, set: ObjectSet): ObjectKey | undefined {
+  if (set.isPartial || target.group !== "" || set.byKey.has(objectKey(target))) return undefined;
+  return [...set.byKind.keys()]
     .filter((kind) => kind.startsWith(`${target.kind}.`))
-    .map((kind) => objectKey({ ...target, group: kind.slice(target.kind.length + 1) }))
+    .map((kind) => keyWithKind(target, kind))
     .find((key) => set.byKey.has(key));
-  if (suggestion === undefined) return [];
-  return [{ what: `refers to ${objectKey(target)} without its API group`, expected: suggestion }];
 }
 
 /** One item of `lockstep.dev/after`. The gate `none` disables other edges to the target. */
@@ -172,7 +153,7 @@ export function parseAfter(input: AfterAnnotation): {
     const key = objectKey(item.target);
     const earlierItem = items.get(key);
     if (earlierItem === undefined) items.set(key, item);
-    else if (!isSameGate(earlierItem, item)) {
+    else if (!dequal(earlierItem.gate, item.gate)) {
       errors.push({ what: `lists ${key} with two gates`, expected: "one gate for each target" });
     }
   }
@@ -191,21 +172,15 @@ function parseItem(text: string, input: AfterAnnotation): AfterItem | Annotation
       expected: EXPECTED_SYNTAX,
     };
   }
-  const gate =
-    separatorIndex < 0
-      ? ({ kind: "rolled-out" } as const)
-      : parseSuffix(text.slice(separatorIndex + 1));
+  const suffix = separatorIndex < 0 ? "rolled-out" : text.slice(separatorIndex + 1).trim();
+  const gate = suffix === "none" ? ({ kind: "none" } as const) : parseGate(suffix);
   if (gate === undefined) {
-    const suggestion = suggestionText(suggestKey(text.slice(separatorIndex + 1).trim(), GATES));
+    const suggestion = suggestionText(suggestKey(suffix, GATES));
     const what = `has the item "${text}", whose suffix is neither a gate nor a semver range${suggestion}`;
     return { what, expected: EXPECTED_SYNTAX };
   }
   const target = resolveNamespace(id, input);
   return "expected" in target ? target : { target, gate };
-}
-
-function parseSuffix(text: string): AfterItem["gate"] | undefined {
-  return text.trim() === "none" ? { kind: "none" } : parseGate(text);
 }
 
 /**
@@ -244,9 +219,4 @@ function resolveNamespace(
     };
   }
   return { ...id, namespace: object.namespace };
-}
-
-function isSameGate(a: AfterItem, b: AfterItem): boolean {
-  if (a.gate.kind !== "range" || b.gate.kind !== "range") return a.gate.kind === b.gate.kind;
-  return a.gate.range === b.gate.range;
 }

@@ -1,33 +1,37 @@
-import type { Problem } from "../../../model/base/problem.ts";
 import { valueAt } from "../../../model/object/json.ts";
-import { objectKey } from "../../../model/object/object-id.ts";
+import type { ObjectId } from "../../../model/object/object-id.ts";
+import { type Edge, makeEdge } from "../model/edge.ts";
+import type { AnnotationError, Findings } from "../model/findings.ts";
 import type { GraphObject } from "../model/object-set.ts";
 
 /**
- * An error in an annotation. `what` continues a sentence that starts with the annotation's name.
+ * The maximum number of edges that sync waves may create, and likewise change rules. Each object
+ * waits for a whole wave or group, so the number can be quadratic.
  */
-export interface AnnotationError {
-  readonly what: string;
-  readonly expected: string;
+export const EDGES_MAX = 100_000;
+
+export function tooManyEdges(sets: "waves" | "groups"): AnnotationError {
+  return {
+    what: `creates more than ${EDGES_MAX} dependencies in this stack`,
+    expected: `smaller ${sets}, or lockstep.dev/after on the objects that must wait`,
+  };
 }
+
+export const SELF_REFERENCE = "refers to the object itself, which has no effect";
 
 /** Reads an annotation. Null counts as absent, and any other non-string value is an error. */
 export function readAnnotation(
   object: GraphObject,
   key: string,
-): { readonly text: string | undefined; readonly problems: readonly Problem[] } {
-  const value = valueAt(object.body, "metadata", "annotations", key);
-  if (value === undefined || value === null) return { text: undefined, problems: [] };
-  if (typeof value === "string") return { text: value, problems: [] };
-  const error = { what: "is not a string", expected: "a string" };
-  return { text: undefined, problems: [annotationProblem(object, key, error)] };
+  findings: Findings,
+): string | undefined {
+  const value = valueAt(object.body, "metadata", "annotations", key) ?? undefined;
+  if (value === undefined || typeof value === "string") return value;
+  findings.reject(object, key, { what: "is not a string", expected: "a string" });
+  return undefined;
 }
 
-export function annotationProblem(
-  object: GraphObject,
-  key: string,
-  { what, expected }: AnnotationError,
-): Problem {
-  const prefix = `${objectKey(object.id)}: metadata.annotations["${key}"]`;
-  return { where: object.where, what: `${prefix} ${what}`, expected };
+/** The edge for an order that another tool's annotation declares. */
+export function annotationEdge(dependent: ObjectId, target: ObjectId, key: string): Edge {
+  return makeEdge({ dependent, target, gate: { kind: "rolled-out" }, origin: `annotation:${key}` });
 }

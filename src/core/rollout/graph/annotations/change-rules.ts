@@ -1,19 +1,13 @@
-import type { Warning } from "../../../manifests/manifest.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import { objectAt, textAt } from "../../../model/object/json.ts";
 import { objectKey } from "../../../model/object/object-id.ts";
-import { type Edge, makeEdge } from "../model/edge.ts";
-import type { GraphObject, ObjectProblem, ObjectSet, ObjectSetEdges } from "../model/object-set.ts";
-import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
+import type { Edge } from "../model/edge.ts";
+import type { Findings } from "../model/findings.ts";
+import type { GraphObject, ObjectSet } from "../model/object-set.ts";
+import { annotationEdge, EDGES_MAX, readAnnotation, tooManyEdges } from "./annotation.ts";
 
 const GROUP_KEY = "kapp.k14s.io/change-group";
 const RULE_KEY = "kapp.k14s.io/change-rule";
-
-/**
- * The maximum number of edges that change rules may create. A rule adds one for each member of its
- * group, so the number can be quadratic.
- */
-const EDGES_MAX = 100_000;
 
 /**
  * Reads the edges of `kapp.k14s.io/change-group` and `change-rule`. Both keys may have a
@@ -22,35 +16,41 @@ const EDGES_MAX = 100_000;
  *
  * @see https://carvel.dev/kapp/docs/latest/apply-ordering/
  */
-export function findChangeRuleEdges(set: ObjectSet): ObjectSetEdges {
-  const groups = findAnnotations(set, GROUP_KEY);
-  const rules = findAnnotations(set, RULE_KEY);
-  const membersByGroup = groupBy(groups.annotations, ({ object, text }) =>
-    expandPlaceholders(text, object),
-  );
+export function findChangeRuleEdges(set: ObjectSet, findings: Findings): readonly Edge[] {
+  const groups = findAnnotations(set, GROUP_KEY, findings);
+  for (const { object, key, text } of groups) {
+    if (GROUP_NAME.test(expandPlaceholders(text, object))) continue;
+    const expected = "letters, digits, `.`, `_`, `-` and `/`";
+    findings.reject(object, key, { what: `has the value "${text}"`, expected });
+  }
+  const membersByGroup = groupBy(groups, ({ object, text }) => expandPlaceholders(text, object));
   const edges: Edge[] = [];
-  const warnings: Warning[] = [];
-  const problems = [
-    ...groups.problems,
-    ...groups.annotations.flatMap(checkGroup),
-    ...rules.problems,
-  ];
-  for (const annotation of rules.annotations) {
-    const rule = parseRule(annotation);
-    if ("expected" in rule) problems.push(problemOf(annotation, rule));
-    else if (rule.order !== "none") {
-      const members = (membersByGroup.get(rule.group) ?? []).filter((each) =>
-        isOtherObject(each, annotation),
-      );
-      if (members.length === 0) warnings.push(emptyGroupWarning(annotation, rule.group));
-      if (edges.length + members.length > EDGES_MAX) {
-        problems.push(problemOf(annotation, TOO_MANY_EDGES));
-      } else {
-        edges.push(...members.map((member) => edgeBetween(annotation, rule.order, member.object)));
+  for (const { object, key, text } of findAnnotations(set, RULE_KEY, findings)) {
+    const [, action, order, memberAction, rawGroup = ""] = RULE.exec(text) ?? [];
+    const group = expandPlaceholders(rawGroup, object);
+    if (!GROUP_NAME.test(group)) {
+      const expected = "<upsert|delete> <before|after> <upserting|deleting> <group>";
+      findings.reject(object, key, { what: `has the value "${text}"`, expected });
+    } else if (action === "upsert" && memberAction === "upserting") {
+      const newEdges = (membersByGroup.get(group) ?? [])
+        .map((member) => member.object.id)
+        .filter((id) => objectKey(id) !== objectKey(object.id))
+        .map((id) =>
+          order === "after"
+            ? annotationEdge(object.id, id, key)
+            : annotationEdge(id, object.id, key),
+        );
+      if (newEdges.length === 0) {
+        findings.warn(
+          object,
+          `${key} refers to the group ${group}, which contains no other object`,
+        );
       }
+      if (edges.length + newEdges.length <= EDGES_MAX) edges.push(...newEdges);
+      else findings.reject(object, key, tooManyEdges("groups"));
     }
   }
-  return { edges, problems, warnings };
+  return edges;
 }
 
 interface Annotation {
@@ -59,55 +59,22 @@ interface Annotation {
   readonly text: string;
 }
 
-interface Annotations {
-  readonly annotations: readonly Annotation[];
-  readonly problems: readonly ObjectProblem[];
-}
-
 /** Finds the annotations with this name, with or without a suffix, sorted by object and key. */
-function findAnnotations(set: ObjectSet, name: string): Annotations {
-  const annotations = set.objects.flatMap((object) =>
+function findAnnotations(set: ObjectSet, name: string, findings: Findings): readonly Annotation[] {
+  return set.objects.flatMap((object) =>
     Object.keys(objectAt(object.body, "metadata", "annotations") ?? {})
       .filter((key) => key === name || key.startsWith(`${name}.`))
       .toSorted()
-      .map((key) => ({ object, key, ...readAnnotation(object, key) })),
+      .flatMap((key) => {
+        const text = readAnnotation(object, key, findings);
+        return text === undefined ? [] : { object, key, text };
+      }),
   );
-  return {
-    annotations: annotations.flatMap(({ object, key, text }) =>
-      text === undefined ? [] : [{ object, key, text }],
-    ),
-    problems: annotations.flatMap(({ object, problems }) =>
-      problems.map((problem) => ({ object, problem })),
-    ),
-  };
 }
 
 const GROUP_NAME = /^[A-Za-z0-9]([A-Za-z0-9._/-]*[A-Za-z0-9])?$/;
 
-function checkGroup(annotation: Annotation): readonly ObjectProblem[] {
-  if (GROUP_NAME.test(expandPlaceholders(annotation.text, annotation.object))) return [];
-  const expected = "letters, digits, `.`, `_`, `-` and `/`";
-  return [problemOf(annotation, { what: `has the value "${annotation.text}"`, expected })];
-}
-
-interface Rule {
-  /** `none` for a rule that involves deleting, which adds no edge. */
-  readonly order: "before" | "after" | "none";
-  readonly group: string;
-}
-
 const RULE = /^(upsert|delete) (before|after) (upserting|deleting) (\S+)$/;
-
-function parseRule({ text, object }: Annotation): Rule | AnnotationError {
-  const [, action, order, memberAction, rawGroup = ""] = RULE.exec(text) ?? [];
-  const group = expandPlaceholders(rawGroup, object);
-  if (!GROUP_NAME.test(group)) {
-    const expected = "<upsert|delete> <before|after> <upserting|deleting> <group>";
-    return { what: `has the value "${text}"`, expected };
-  }
-  if (action !== "upsert" || memberAction !== "upserting") return { order: "none", group };
-  return { order: order === "before" ? "before" : "after", group };
-}
 
 /** Replaces kapp's placeholders, such as `{name}`, with the object's values. */
 function expandPlaceholders(text: string, { id, body }: GraphObject): string {
@@ -118,28 +85,4 @@ function expandPlaceholders(text: string, { id, body }: GraphObject): string {
     .replaceAll("{namespace}", id.namespace)
     .replaceAll("{crd-kind}", textAt(body, "spec", "names", "kind") ?? "")
     .replaceAll("{crd-group}", textAt(body, "spec", "group") ?? "");
-}
-
-function edgeBetween({ object, key }: Annotation, order: Rule["order"], member: GraphObject): Edge {
-  const [dependent, target] = order === "after" ? [object.id, member.id] : [member.id, object.id];
-  const origin = `annotation:${key}`;
-  return makeEdge({ dependent, target, gate: { kind: "rolled-out" }, origin });
-}
-
-function isOtherObject(member: Annotation, { object }: Annotation): boolean {
-  return objectKey(member.object.id) !== objectKey(object.id);
-}
-
-const TOO_MANY_EDGES: AnnotationError = {
-  what: `creates more than ${EDGES_MAX} dependencies in this stack`,
-  expected: "smaller groups, or lockstep.dev/after on the objects that must wait",
-};
-
-function problemOf({ object, key }: Annotation, error: AnnotationError): ObjectProblem {
-  return { object, problem: annotationProblem(object, key, error) };
-}
-
-function emptyGroupWarning({ object, key }: Annotation, group: string): Warning {
-  const what = `${objectKey(object.id)}: ${key} refers to the group ${group}, which contains no other object`;
-  return { where: object.where, what };
 }

@@ -1,17 +1,11 @@
-import type { Warning } from "../../../manifests/manifest.ts";
 import { objectAt } from "../../../model/object/json.ts";
 import { podTemplateOf } from "../../../model/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
-import { type Edge, type EdgeIds, edgeKey, makeEdge } from "../model/edge.ts";
-import {
-  type AnnotatedEdges,
-  type GraphObject,
-  type ObjectProblem,
-  type ObjectSet,
-  selfReferenceWarning,
-} from "../model/object-set.ts";
+import { type Edge, type EdgeIds, edgeKey } from "../model/edge.ts";
+import { Findings } from "../model/findings.ts";
+import type { GraphObject, ObjectSet } from "../model/object-set.ts";
 import { findAfterEdges } from "./after.ts";
-import { type AnnotationError, annotationProblem, readAnnotation } from "./annotation.ts";
+import { annotationEdge, readAnnotation, SELF_REFERENCE } from "./annotation.ts";
 import { findChangeRuleEdges } from "./change-rules.ts";
 import { findWaveEdges, type Waves } from "./waves.ts";
 
@@ -24,43 +18,22 @@ export interface UserEdges {
   /** Edges from other tools' annotations: depends-on, sync waves and change rules. */
   readonly thirdParty: readonly Edge[];
   readonly waves: Waves;
-  readonly problems: readonly ObjectProblem[];
-  readonly warnings: readonly Warning[];
 }
 
-export function findUserEdges(set: ObjectSet): UserEdges {
+export function findUserEdges(set: ObjectSet, findings = new Findings()): UserEdges {
   const perObject = set.objects.map((object) => {
-    const after = findAfterEdges(object, set);
-    const dependsOn = findDependsOnEdges(object);
-    const problems = [...after.problems, ...dependsOn.problems];
-    return {
-      after,
-      dependsOn,
-      problems: problems.map((problem) => ({ object, problem })),
-      warnings: [...after.warnings, ...dependsOn.warnings, ...warnOfTemplateAnnotations(object)],
-    };
+    const after = findAfterEdges(object, set, findings);
+    const dependsOn = findDependsOnEdges(object, findings);
+    warnOfTemplateAnnotations(object, findings);
+    return { after, dependsOn };
   });
-  const rules = findChangeRuleEdges(set);
-  const waves = findWaveEdges(set);
+  const ruleEdges = findChangeRuleEdges(set, findings);
+  const { edges, waves } = findWaveEdges(set, findings);
   return {
     after: perObject.flatMap(({ after }) => after.edges),
     disabled: perObject.flatMap(({ after }) => after.disabled),
-    thirdParty: [
-      ...perObject.flatMap(({ dependsOn }) => dependsOn.edges),
-      ...rules.edges,
-      ...waves.edges,
-    ],
-    waves: waves.waves,
-    problems: [
-      ...perObject.flatMap(({ problems }) => problems),
-      ...rules.problems,
-      ...waves.problems,
-    ],
-    warnings: [
-      ...perObject.flatMap(({ warnings }) => warnings),
-      ...rules.warnings,
-      ...waves.warnings,
-    ],
+    thirdParty: [...perObject.flatMap(({ dependsOn }) => dependsOn), ...ruleEdges, ...edges],
+    waves,
   };
 }
 
@@ -76,15 +49,12 @@ export function isOrderAnnotation(key: string): boolean {
  * Warns about ordering annotations on a pod template. They have no effect, because those pods are
  * not in Git.
  */
-function warnOfTemplateAnnotations({ id, body, where }: GraphObject): readonly Warning[] {
-  const annotations = objectAt(podTemplateOf(body), "metadata", "annotations") ?? {};
-  return Object.keys(annotations)
-    .filter(isOrderAnnotation)
-    .toSorted()
-    .map((key) => {
-      const what = `${objectKey(id)}: ${key} on the pod template has no effect; it belongs on the object itself`;
-      return { where, what };
-    });
+function warnOfTemplateAnnotations(object: GraphObject, findings: Findings): void {
+  const annotations = objectAt(podTemplateOf(object.body), "metadata", "annotations") ?? {};
+  for (const key of Object.keys(annotations).filter(isOrderAnnotation).toSorted()) {
+    const what = `${key} on the pod template has no effect; it belongs on the object itself`;
+    findings.warn(object, what);
+  }
 }
 
 /**
@@ -95,31 +65,14 @@ function warnOfTemplateAnnotations({ id, body, where }: GraphObject): readonly W
  */
 export function filterBuiltInEdges(
   builtIn: readonly Edge[],
-  userEdges: UserEdges,
+  { after, disabled, thirdParty, waves }: UserEdges,
 ): readonly Edge[] {
-  const { after, disabled, thirdParty } = userEdges;
-  const overridden = edgeKeysOf([
-    ...after,
-    ...after.map(reverse),
-    ...disabled,
-    ...thirdParty.map(reverse),
-  ]);
-  return builtIn.filter(
-    (edge) => !overridden.has(edgeKey(edge)) && !contradictsWaves(userEdges.waves, edge),
-  );
+  const reversed = [...after, ...thirdParty].map(reverse);
+  const overridden = new Set([...after, ...disabled, ...reversed].map(edgeKey));
+  return builtIn.filter((edge) => !overridden.has(edgeKey(edge)) && !contradictsWaves(waves, edge));
 }
 
-/** Drops the edges from other tools' annotations that `lockstep.dev/after` replaces or disables. */
-export function filterThirdPartyEdges({ after, disabled, thirdParty }: UserEdges): readonly Edge[] {
-  const overridden = edgeKeysOf([...after, ...disabled]);
-  return thirdParty.filter((edge) => !overridden.has(edgeKey(edge)));
-}
-
-function edgeKeysOf(edges: readonly EdgeIds[]): ReadonlySet<string> {
-  return new Set(edges.map(edgeKey));
-}
-
-function reverse({ dependent, target }: EdgeIds): EdgeIds {
+export function reverse({ dependent, target }: EdgeIds): EdgeIds {
   return { dependent: target, target: dependent };
 }
 
@@ -127,7 +80,7 @@ function reverse({ dependent, target }: EdgeIds): EdgeIds {
  * Whether the target is in a later sync wave than the dependent. It compares wave numbers, because
  * wave edges connect only neighbouring waves.
  */
-function contradictsWaves(waves: Waves, { dependent, target }: Edge): boolean {
+export function contradictsWaves(waves: Waves, { dependent, target }: EdgeIds): boolean {
   const dependentWave = waves.get(objectKey(dependent));
   const targetWave = waves.get(objectKey(target));
   return dependentWave !== undefined && targetWave !== undefined && targetWave > dependentWave;
@@ -143,48 +96,27 @@ const DEPENDS_ON_SYNTAX =
  *
  * @see https://github.com/kubernetes-sigs/cli-utils for the annotation
  */
-function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
-  const { text, problems } = readAnnotation(object, DEPENDS_ON_KEY);
-  if (text === undefined) return { edges: [], problems, warnings: [] };
+function findDependsOnEdges(object: GraphObject, findings: Findings): readonly Edge[] {
+  const text = readAnnotation(object, DEPENDS_ON_KEY, findings);
+  if (text === undefined) return [];
   const targets = new Map<ObjectKey, ObjectId>();
-  const errors: AnnotationError[] = [];
+  function reject(what: string): void {
+    findings.reject(object, DEPENDS_ON_KEY, { what, expected: DEPENDS_ON_SYNTAX });
+  }
   for (const item of text.split(",").map((part) => part.trim())) {
     const target = parseTarget(item);
-    if (target === undefined) {
-      errors.push({
-        what: `has the item "${item}", which is not a valid reference`,
-        expected: DEPENDS_ON_SYNTAX,
-      });
-    } else if (targets.has(objectKey(target))) {
-      errors.push({ what: `lists ${objectKey(target)} twice`, expected: DEPENDS_ON_SYNTAX });
-    } else targets.set(objectKey(target), target);
+    if (target === undefined) reject(`has the item "${item}", which is not a valid reference`);
+    else if (targets.has(objectKey(target))) reject(`lists ${objectKey(target)} twice`);
+    else targets.set(objectKey(target), target);
   }
-  const hasSelfReference = targets.delete(objectKey(object.id));
-  return {
-    edges: [...targets.values()].map((target) =>
-      makeEdge({
-        dependent: object.id,
-        target,
-        gate: { kind: "rolled-out" },
-        origin: `annotation:${DEPENDS_ON_KEY}`,
-      }),
-    ),
-    problems: errors.map((error) => annotationProblem(object, DEPENDS_ON_KEY, error)),
-    warnings: hasSelfReference ? [selfReferenceWarning(object, DEPENDS_ON_KEY)] : [],
-  };
+  if (targets.delete(objectKey(object.id))) {
+    findings.warn(object, `${DEPENDS_ON_KEY} ${SELF_REFERENCE}`);
+  }
+  return [...targets.values()].map((target) => annotationEdge(object.id, target, DEPENDS_ON_KEY));
 }
 
-const NAMESPACED = /^([^/]*)\/namespaces\/([^/]+)\/([^/]+)\/([^/]+)$/;
-const CLUSTER_SCOPED = /^([^/]*)\/([^/]+)\/([^/]+)$/;
-
 function parseTarget(item: string): ObjectId | undefined {
-  const namespaced = NAMESPACED.exec(item);
-  if (namespaced !== null) {
-    const [, group = "", namespace = "", kind = "", name = ""] = namespaced;
-    return { group, kind, namespace, name };
-  }
-  const clusterScoped = CLUSTER_SCOPED.exec(item);
-  if (clusterScoped === null) return undefined;
-  const [, group = "", kind = "", name = ""] = clusterScoped;
-  return { group, kind, namespace: "", name };
+  const [, group, namespace = "", kind = "", name = ""] =
+    /^([^/]*)\/(?:namespaces\/([^/]+)\/)?([^/]+)\/([^/]+)$/.exec(item) ?? [];
+  return group === undefined ? undefined : { group, kind, namespace, name };
 }

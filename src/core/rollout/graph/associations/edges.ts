@@ -13,14 +13,16 @@ import {
 } from "../../../model/object/object-id.ts";
 import { findFieldReferences, hasRequiredAnnotation } from "../../references/field-references.ts";
 import { type Edge, makeEdge, parseGate } from "../model/edge.ts";
-import type { FoundEdges, GraphObject, ObjectSet } from "../model/object-set.ts";
+import { type GraphObject, namespaceId, type ObjectSet } from "../model/object-set.ts";
+import { structureEdge } from "../structure/edges.ts";
 import { toPlainReference } from "./argo-references.ts";
-import type {
-  AssociationIndex,
-  ReferenceFormatName,
-  ResolvedAssociation,
-} from "./association-index.ts";
-import { type Reference, type ReferenceFieldError, readReference } from "./reference.ts";
+import type { AssociationIndex, ResolvedAssociation } from "./association-index.ts";
+import {
+  type Reference,
+  type ReferenceFieldError,
+  type ReferenceFormat,
+  readReference,
+} from "./reference.ts";
 
 /**
  * Reads the edges of an object's reference fields, and the errors of invalid references.
@@ -35,27 +37,26 @@ export function findAssociationEdges(
   object: GraphObject,
   associationIndex: AssociationIndex,
   set: ObjectSet,
-): FoundEdges {
+): { readonly edges: readonly Edge[]; readonly problems: readonly Problem[] } {
   const associations = associationIndex.get(kindKey(object.id));
-  const results = associations.map((association): EdgesAndErrors => {
-    const result = readAssociation({ object, association, associations, set });
-    if (association.optional !== true) return result;
-    const edges = result.edges.filter(
-      ({ target, externalKind }) => externalKind === "" && set.byKey.has(objectKey(target)),
-    );
-    return { edges: edges.map((edge) => ({ ...edge, isOptional: true })), errors: [] };
+  const errors: ReferenceFieldError[] = [];
+  const edges = associations.flatMap((association) => {
+    const context = { object, association, associations, set, errors };
+    if (association.optional !== true) return readAssociation(context);
+    return readAssociation({ ...context, errors: [] })
+      .filter(({ target, externalKind }) => externalKind === "" && set.byKey.has(objectKey(target)))
+      .map((edge) => ({ ...edge, isOptional: true }));
   });
   const ownKey = objectKey(object.id);
-  // Two associations may report the same malformed field.
-  const errors = uniqueBy(
-    results.flatMap((each) => each.errors),
-    ({ path, what }) => `${path} ${what}`,
-  );
+  const problems = errors.map(({ path, what, expected }) => ({
+    where: object.where,
+    what: `${ownKey}: ${path} ${what}`,
+    expected,
+  }));
   return {
-    edges: results
-      .flatMap(({ edges }) => edges)
-      .filter(({ target }) => objectKey(target) !== ownKey),
-    problems: errors.map((error) => problemOf(object, error)),
+    edges: edges.filter(({ target }) => objectKey(target) !== ownKey),
+    // Two associations may report the same malformed field.
+    problems: uniqueBy(problems, ({ what }) => what),
   };
 }
 
@@ -67,71 +68,51 @@ interface ReferenceField {
   readonly associations: readonly ResolvedAssociation[];
   readonly value: FieldValue;
   readonly set: ObjectSet;
+  /** Receives the errors of invalid references. */
+  readonly errors: ReferenceFieldError[];
 }
 
-interface EdgesAndErrors {
-  readonly edges: readonly Edge[];
-  readonly errors: readonly ReferenceFieldError[];
-}
-
-function readAssociation(context: Omit<ReferenceField, "value">): EdgesAndErrors {
-  const { object, association, set } = context;
+function readAssociation(context: Omit<ReferenceField, "value">): readonly Edge[] {
+  const { object, association, set, errors } = context;
   const { selector: format } = association;
   // `source` is a reference to a Secret or ConfigMap, from `secrets.references`.
   if (format === "source") {
-    const edges = findFieldReferences(object, association)
+    return findFieldReferences(object, association)
       .filter(({ id }) => hasRequiredAnnotation(association, set.byKey.get(objectKey(id))?.body))
-      .map(({ id }) =>
-        makeEdge({
-          dependent: object.id,
-          target: id,
-          gate: { kind: "exists" },
-          origin: `structure:${id.kind}`,
-        }),
-      );
-    return { edges, errors: [] };
+      .map(({ id }) => structureEdge(object.id, id));
   }
   const { values, typeMismatches } = findFieldValues(object.body, association.field);
-  const typeErrors = typeMismatches.map(({ path, expected }) => ({
-    path,
-    what: `is not ${expected}`,
-    expected,
-  }));
-  const results = values.map((value) => readField({ ...context, value }, format));
-  return {
-    edges: results.flatMap(({ edges }) => edges),
-    errors: [...typeErrors, ...results.flatMap(({ errors }) => errors)],
-  };
+  for (const { path, expected } of typeMismatches) {
+    errors.push({ path, what: `is not ${expected}`, expected });
+  }
+  return values.flatMap((value) => {
+    if (format === "labels" || format === "labelsInAllNamespaces") {
+      return readLabels({ ...context, value });
+    }
+    if (format !== "AnalysisTemplateRef" && format !== "IstioVirtualService") {
+      return edgesOf({ ...context, value }, format);
+    }
+    const plain = { ...value, value: toPlainReference(value.value, format) };
+    const plainAssociation = { ...association, selector: "any" } as const;
+    return edgesOf({ ...context, value: plain, association: plainAssociation }, "any");
+  });
 }
 
-function readField(
-  field: ReferenceField,
-  format: Exclude<ReferenceFormatName, "source">,
-): EdgesAndErrors {
-  if (format === "labels" || format === "labelsInAllNamespaces") return readLabels(field);
-  if (format === "AnalysisTemplateRef" || format === "IstioVirtualService") {
-    const value = { ...field.value, value: toPlainReference(field.value.value, format) };
-    return readField(
-      { ...field, value, association: { ...field.association, selector: "any" } },
-      "any",
-    );
+function edgesOf(field: ReferenceField, format: ReferenceFormat): readonly Edge[] {
+  const reference = readReference(field.value, format, field.errors);
+  if (reference === undefined) return [];
+  if (reference.name === "") {
+    if (reference.secretName === "") return [];
+    const secret = secretOf(field, reference.secretName);
+    return [{ ...edgeTo(field, secret), externalKind: field.association.target }];
   }
-  const result = readReference(field.value, format);
-  return result.ok
-    ? { edges: edgesOf(field, result.reference), errors: [] }
-    : { edges: [], errors: result.errors };
-}
-
-function edgesOf(field: ReferenceField, reference: Reference): readonly Edge[] {
-  if (reference.name !== "") {
-    const target = targetOf(field, reference);
-    return hasOtherAssociation(field, kindKey(target))
-      ? []
-      : [edgeTo(field, target), ...certificateEdges(field, reference)];
-  }
-  if (reference.secretName === "") return [];
-  const secret = secretOf(field, reference.secretName);
-  return [{ ...edgeTo(field, secret), externalKind: field.association.target }];
+  const target = targetOf(field, reference);
+  if (hasOtherAssociation(field, kindKey(target))) return [];
+  // The Secret with the client certificate is in the dependent's namespace, and counts if it is in Git.
+  const certificate = secretOf(field, reference.clientCertificateSecretName);
+  return field.set.byKey.has(objectKey(certificate))
+    ? [edgeTo(field, target), structureEdge(field.object.id, certificate)]
+    : [edgeTo(field, target)];
 }
 
 /**
@@ -175,23 +156,12 @@ function secretOf({ object }: ReferenceField, name: string): ObjectId {
   return { group: "", kind: "Secret", namespace: object.id.namespace, name };
 }
 
-/**
- * The edge to the Secret with the reference's client certificate, if it is in Git. The Secret is in
- * the dependent's namespace.
- */
-function certificateEdges(field: ReferenceField, reference: Reference): readonly Edge[] {
-  const target = secretOf(field, reference.clientCertificateSecretName);
-  if (!field.set.byKey.has(objectKey(target))) return [];
-  const dependent = field.object.id;
-  return [makeEdge({ dependent, target, gate: { kind: "exists" }, origin: "structure:Secret" })];
-}
-
 /** Resolves a label selector, or a plain map of labels, against the objects in Git. */
-function readLabels(field: ReferenceField): EdgesAndErrors {
+function readLabels(field: ReferenceField): readonly Edge[] {
   const { association, object, set, value } = field;
   if (!isJsonObject(value.value)) {
-    const error = { path: value.path, what: "is not a label selector", expected: "an object" };
-    return { edges: [], errors: [error] };
+    field.errors.push({ path: value.path, what: "is not a label selector", expected: "an object" });
+    return [];
   }
   const [namespaceSelector] = findFieldValues(object.body, "spec.namespaceSelector").values;
   const isPlainLabelMap = Object.values(value.value).every((each) => typeof each === "string");
@@ -202,13 +172,13 @@ function readLabels(field: ReferenceField): EdgesAndErrors {
       ? !isSameNamespaceOnly || id.namespace === "" || id.namespace === object.id.namespace
       : matchesLabelSelector(namespaceLabels(id.namespace, set), namespaceSelector.value),
   );
-  return { edges: targets.map(({ id }) => edgeTo(field, id)), errors: [] };
+  return targets.map(({ id }) => edgeTo(field, id));
 }
 
 /** A Namespace's labels in Git, plus the name label that the API server adds to every Namespace. */
 function namespaceLabels(name: string, set: ObjectSet): JsonObject {
-  const id = { group: "", kind: "Namespace", namespace: "", name };
-  const labelsInGit = objectAt(set.byKey.get(objectKey(id))?.body, "metadata", "labels");
+  const namespace = set.byKey.get(objectKey(namespaceId(name)));
+  const labelsInGit = objectAt(namespace?.body, "metadata", "labels");
   return { ...labelsInGit, "kubernetes.io/metadata.name": name };
 }
 
@@ -223,12 +193,4 @@ function edgeTo({ object, association }: ReferenceField, target: ObjectId): Edge
     { dependent: object.id, target, gate, origin: `association:${association.field}` },
     { informational, compare, unknownVersion, trust },
   );
-}
-
-function problemOf(object: GraphObject, error: ReferenceFieldError): Problem {
-  return {
-    where: object.where,
-    what: `${objectKey(object.id)}: ${error.path} ${error.what}`,
-    expected: error.expected,
-  };
 }

@@ -1,5 +1,5 @@
 import type { FieldValue } from "../../../model/object/field-values.ts";
-import { isJsonObject, type JsonObject, textAt, valueAt } from "../../../model/object/json.ts";
+import { isJsonObject, type JsonObject, textAt } from "../../../model/object/json.ts";
 import type { ArgoReferenceFormat } from "./argo-references.ts";
 import type { ReferenceFormatName } from "./association-index.ts";
 
@@ -8,6 +8,7 @@ export interface Reference {
   readonly name: string;
   /** The target's namespace. Empty means the dependent's. */
   readonly namespace: string;
+  readonly serviceName: string;
   /**
    * A Secret that describes a target outside the cluster. It cannot be set together with `name`.
    */
@@ -23,19 +24,11 @@ export interface ReferenceFieldError {
   readonly expected: string;
 }
 
-type ReferenceResult =
-  | { readonly ok: true; readonly reference: Reference }
-  | { readonly ok: false; readonly errors: readonly ReferenceFieldError[] };
-
 /** The formats that name one target. `any` is a plain name, or an object with any of `FIELDS`. */
-type ReferenceFormat = Exclude<
+export type ReferenceFormat = Exclude<
   ReferenceFormatName,
   "labels" | "labelsInAllNamespaces" | "source" | ArgoReferenceFormat
 >;
-
-interface Fields extends Reference {
-  readonly serviceName: string;
-}
 
 const FIELDS = [
   "name",
@@ -43,7 +36,7 @@ const FIELDS = [
   "serviceName",
   "secretName",
   "clientCertificateSecretName",
-] as const satisfies readonly (keyof Fields)[];
+] as const satisfies readonly (keyof Reference)[];
 
 /**
  * How many of the leading `FIELDS` each reference format allows. The capitalized names are Go
@@ -61,25 +54,39 @@ const ALLOWED_FIELD_COUNTS: Readonly<Record<ReferenceFormat, number>> = {
 /**
  * Parses and validates one reference. The rules are those of the Elastic operator's admission
  * webhook.
+ * @param errors Receives the errors. If there are any, the result is `undefined`.
  */
-export function readReference(fieldValue: FieldValue, format: ReferenceFormat): ReferenceResult {
-  if (format === "any" && typeof fieldValue.value === "string") {
-    return { ok: true, reference: fieldsOf({ name: fieldValue.value }) };
-  }
-  if (!isJsonObject(fieldValue.value)) {
+export function readReference(
+  { path, value }: FieldValue,
+  format: ReferenceFormat,
+  errors: ReferenceFieldError[],
+): Reference | undefined {
+  if (format === "any" && typeof value === "string") return fieldsOf({ name: value });
+  if (!isJsonObject(value)) {
     const expected = format === "any" ? "a name or an object with a name" : "an object with a name";
-    return { ok: false, errors: [{ path: fieldValue.path, what: "is not a reference", expected }] };
+    errors.push({ path, what: "is not a reference", expected });
+    return undefined;
   }
-  const reference = fieldsOf(fieldValue.value);
-  const errors = [
-    ...findWrongTypes(fieldValue),
-    ...findDisallowedFields(fieldValue, reference, format),
-    ...findContradictions(fieldValue, reference),
-  ];
-  return errors.length > 0 ? { ok: false, errors } : { ok: true, reference };
+  const reference = fieldsOf(value);
+  const earlierCount = errors.length;
+  function reject(field: string, what: string, expected: string): void {
+    errors.push({ path: `${path}.${field}`, what, expected });
+  }
+  for (const field of FIELDS) {
+    if (typeof (value[field] ?? "") !== "string") reject(field, "is not a string", "a string");
+  }
+  const allowed = FIELDS.slice(0, ALLOWED_FIELD_COUNTS[format]);
+  for (const field of FIELDS.slice(allowed.length)) {
+    if (reference[field] === "") continue;
+    reject(field, "is not a field of this reference", `one of ${allowed.join(", ")}`);
+  }
+  for (const [field, what, expected] of listContradictions(reference)) {
+    if (reference[field] !== "") reject(field, what, expected);
+  }
+  return errors.length > earlierCount ? undefined : reference;
 }
 
-function fieldsOf(value: JsonObject): Fields {
+function fieldsOf(value: JsonObject): Reference {
   return {
     name: textAt(value, "name") ?? "",
     namespace: textAt(value, "namespace") ?? "",
@@ -89,82 +96,25 @@ function fieldsOf(value: JsonObject): Fields {
   };
 }
 
-function findWrongTypes({ path, value }: FieldValue): readonly ReferenceFieldError[] {
-  return FIELDS.filter((field) => typeof (valueAt(value, field) ?? "") !== "string").map(
-    (field) => ({ path: `${path}.${field}`, what: "is not a string", expected: "a string" }),
-  );
-}
+/** A field that must be unset, with its error if it is not. */
+type Contradiction = readonly [field: keyof Reference, what: string, expected: string];
 
-function findDisallowedFields(
-  { path }: FieldValue,
-  reference: Fields,
-  format: ReferenceFormat,
-): readonly ReferenceFieldError[] {
-  const expected = `one of ${FIELDS.slice(0, ALLOWED_FIELD_COUNTS[format]).join(", ")}`;
-  return FIELDS.slice(ALLOWED_FIELD_COUNTS[format])
-    .filter((field) => reference[field] !== "")
-    .map((field) => ({
-      path: `${path}.${field}`,
-      what: "is not a field of this reference",
-      expected,
-    }));
-}
-
-interface Contradiction {
-  readonly field: keyof Fields;
-  readonly isViolated: (reference: Fields) => boolean;
-  readonly what: string;
-  readonly expected: string;
-}
-
-const CONTRADICTIONS: readonly Contradiction[] = [
-  {
-    field: "secretName",
-    isViolated: ({ name, secretName }) => name !== "" && secretName !== "",
-    what: "is set together with name",
-    expected: "either name (a target in this cluster) or secretName (one outside it)",
-  },
-  {
-    field: "namespace",
-    isViolated: ({ namespace, secretName }) => namespace !== "" && secretName !== "",
-    what: "is set together with secretName",
-    expected: "secretName alone: the Secret is in the namespace of the object itself",
-  },
-  {
-    field: "serviceName",
-    isViolated: ({ serviceName, secretName }) => serviceName !== "" && secretName !== "",
-    what: "is set together with secretName",
-    expected: "secretName alone: the Secret holds the address",
-  },
-  {
-    field: "serviceName",
-    isViolated: (fields) => fields.serviceName !== "" && hasNoTarget(fields),
-    what: "is set without name",
-    expected: "the name of the target, in whose namespace the Service is",
-  },
-  {
-    field: "namespace",
-    isViolated: (fields) => fields.namespace !== "" && hasNoTarget(fields),
-    what: "is set without name",
-    expected: "the name of the target, or no namespace",
-  },
-  {
-    field: "clientCertificateSecretName",
-    isViolated: (fields) => fields.clientCertificateSecretName !== "" && fields.name === "",
-    what: "is set without name",
-    expected: "the name of the target that asks for the certificate",
-  },
-];
-
-function findContradictions(
-  { path }: FieldValue,
-  reference: Fields,
-): readonly ReferenceFieldError[] {
-  return CONTRADICTIONS.filter(({ isViolated }) => isViolated(reference)).map(
-    ({ field, what, expected }) => ({ path: `${path}.${field}`, what, expected }),
-  );
-}
-
-function hasNoTarget({ name, secretName }: Fields): boolean {
-  return name === "" && secretName === "";
+function* listContradictions({ name, secretName }: Reference): Generator<Contradiction> {
+  const [withSecret, withoutName] = ["is set together with secretName", "is set without name"];
+  if (name !== "") {
+    const expected = "either name (a target in this cluster) or secretName (one outside it)";
+    yield ["secretName", "is set together with name", expected];
+  }
+  if (secretName !== "") {
+    const expected = "secretName alone: the Secret is in the namespace of the object itself";
+    yield ["namespace", withSecret, expected];
+    yield ["serviceName", withSecret, "secretName alone: the Secret holds the address"];
+  } else if (name === "") {
+    yield ["serviceName", withoutName, "the name of the target, in whose namespace the Service is"];
+    yield ["namespace", withoutName, "the name of the target, or no namespace"];
+  }
+  if (name === "") {
+    const expected = "the name of the target that asks for the certificate";
+    yield ["clientCertificateSecretName", withoutName, expected];
+  }
 }

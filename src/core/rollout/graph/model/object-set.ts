@@ -1,7 +1,7 @@
 import { PROFILES, type Profile } from "../../../catalogue/profiles/profiles.ts";
-import type { ScopeOf, Warning } from "../../../manifests/manifest.ts";
+import type { ScopeOf } from "../../../manifests/manifest.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
-import type { Problem } from "../../../model/base/problem.ts";
+import { memoize } from "../../../model/base/memoize.ts";
 import { type JsonObject, objectAt, textAt } from "../../../model/object/json.ts";
 import { indexLabels, type LabelIndex } from "../../../model/object/label-index.ts";
 import {
@@ -11,7 +11,6 @@ import {
   objectKey,
 } from "../../../model/object/object-id.ts";
 import type { PodTemplatePaths } from "../../references/pod-references.ts";
-import type { Edge } from "./edge.ts";
 
 /** An object whose references are read: a manifest, or a live object. */
 export interface GraphObject {
@@ -19,35 +18,6 @@ export interface GraphObject {
   readonly body: JsonObject;
   /** The location for errors: `shop/web.yaml:12:5`, or the id of a live object. */
   readonly where: string;
-}
-
-/** A validation error, and the object that it prevents from being written. */
-export interface ObjectProblem {
-  readonly object: GraphObject;
-  readonly problem: Problem;
-}
-
-/** The edges and errors found in one object. */
-export interface FoundEdges {
-  readonly edges: readonly Edge[];
-  readonly problems: readonly Problem[];
-}
-
-/** The result of reading one annotation. Warnings are about entries that have no effect. */
-export interface AnnotatedEdges extends FoundEdges {
-  readonly warnings: readonly Warning[];
-}
-
-/** The edges, errors and warnings found in a whole set. */
-export interface ObjectSetEdges {
-  readonly edges: readonly Edge[];
-  readonly problems: readonly ObjectProblem[];
-  readonly warnings: readonly Warning[];
-}
-
-export function selfReferenceWarning({ id, where }: GraphObject, key: string): Warning {
-  const what = `${objectKey(id)}: ${key} refers to the object itself, which has no effect`;
-  return { where, what };
 }
 
 /** The objects in Git, indexed by id, kind and label so that finding edges is not quadratic. */
@@ -91,27 +61,17 @@ export function indexObjects(
   const sorted = keyed.map(({ object }) => object);
   const byKind = groupBy(sorted, ({ id }) => kindKey(id));
   const scopes = inferScopes(byKind, isPartial);
+  // Each kind's label index is built on first use, because most kinds are never selected.
+  const labelIndexes = memoize((ofKind: readonly GraphObject[]) => indexLabels(ofKind, labelsOf));
   return {
     objects: sorted,
     byKey: new Map(keyed.map(({ key, object }) => [key, object])),
     byKind,
-    labelIndexOf: lazyLabelIndexes(byKind),
+    labelIndexOf: (kind) => labelIndexes(byKind.get(kind) ?? []),
     scopeOf: (kind) => scopeOf(kind) ?? scopes.get(kindKey(kind)),
     isPartial,
     templates,
     waveKeys: profile.waveKeys,
-  };
-}
-
-/** Builds each kind's label index on first use, because most kinds are never selected. */
-function lazyLabelIndexes(
-  byKind: ReadonlyMap<string, readonly GraphObject[]>,
-): (kind: string) => LabelIndex<GraphObject> {
-  const indexes = new Map<string, LabelIndex<GraphObject>>();
-  return (kind) => {
-    const index = indexes.get(kind) ?? indexLabels(byKind.get(kind) ?? [], labelsOf);
-    indexes.set(kind, index);
-    return index;
   };
 }
 
@@ -149,4 +109,8 @@ export function crdsByKind({ byKind }: ObjectSet): ReadonlyMap<string, ObjectId>
 export function definedKind(crd: JsonObject): string {
   const group = textAt(crd, "spec", "group") ?? "";
   return kindKey({ group, kind: textAt(crd, "spec", "names", "kind") ?? "" });
+}
+
+export function namespaceId(name: string): ObjectId {
+  return { group: "", kind: "Namespace", namespace: "", name };
 }

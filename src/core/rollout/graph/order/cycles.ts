@@ -1,5 +1,5 @@
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
-import type { Cycle, Edge, EdgeIds } from "../model/edge.ts";
+import type { EdgeIds } from "../model/edge.ts";
 
 /** The maximum number of cycles reported for one strongly connected component. */
 const CYCLES_MAX = 10;
@@ -42,25 +42,17 @@ function shortestCycle<AnyEdge extends EdgeIds>(
       const target = objectKey(edge.target);
       if (incomingEdges.has(target)) continue;
       incomingEdges.set(target, edge);
-      if (target === start) return pathBack(start, incomingEdges);
-      queue.push(target);
+      if (target !== start) queue.push(target);
     }
+    if (incomingEdges.has(start)) break;
   }
-  return [];
-}
-
-function pathBack<AnyEdge extends EdgeIds>(
-  start: ObjectKey,
-  incomingEdges: ReadonlyMap<ObjectKey, AnyEdge>,
-): readonly AnyEdge[] {
-  const reversedEdges: AnyEdge[] = [];
-  let edge = incomingEdges.get(start);
-  while (edge !== undefined) {
-    reversedEdges.push(edge);
+  const cycle: AnyEdge[] = [];
+  for (let edge = incomingEdges.get(start); edge !== undefined; ) {
+    cycle.push(edge);
     const from = objectKey(edge.dependent);
     edge = from === start ? undefined : incomingEdges.get(from);
   }
-  return reversedEdges.toReversed();
+  return cycle.toReversed();
 }
 
 function rotateToSmallestKey<AnyEdge extends EdgeIds>(
@@ -72,22 +64,6 @@ function rotateToSmallestKey<AnyEdge extends EdgeIds>(
     0,
   );
   return [...edges.slice(startIndex), ...edges.slice(0, startIndex)];
-}
-
-/**
- * Like `findCycles`, with a description that gives each edge's origin.
- *
- * @param members The component's keys, sorted.
- * @param edgesOf The gated edges of a member, sorted by target.
- */
-export function describeCycles(
-  members: readonly ObjectKey[],
-  edgesOf: (member: ObjectKey) => readonly Edge[],
-): readonly Cycle[] {
-  return findCycles(members, edgesOf).map((edges) => ({
-    ids: edges.map(({ dependent }) => dependent),
-    text: formatCycle(edges, ({ origin }) => origin),
-  }));
 }
 
 /** The maximum number of objects shown in a cycle's description. */

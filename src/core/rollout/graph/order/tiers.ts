@@ -1,7 +1,8 @@
+import { groupBy } from "../../../model/base/group-by.ts";
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 import type { Cycle, Edge } from "../model/edge.ts";
 import { findStronglyConnectedComponents } from "./components.ts";
-import { describeCycles } from "./cycles.ts";
+import { findCycles, formatCycle } from "./cycles.ts";
 
 /** A strongly connected component of more than one object. */
 export interface CyclicComponent {
@@ -26,12 +27,16 @@ export function findTiersAndCycles(
   readonly tiers: ReadonlyMap<ObjectKey, number>;
   readonly cyclicComponents: readonly CyclicComponent[];
 } {
-  const edgesByDependent = groupByDependent(keys, edges);
+  // The targets need not be in Git.
+  const edgesByDependent = groupBy(
+    edges.filter(({ informational }) => !informational),
+    ({ dependent }) => objectKey(dependent),
+  );
+  function edgesOf(key: ObjectKey): readonly Edge[] {
+    return edgesByDependent.get(key) ?? [];
+  }
   const successors = new Map(
-    [...edgesByDependent].map(([key, gatedEdges]) => [
-      key,
-      gatedEdges.map(({ target }) => objectKey(target)),
-    ]),
+    keys.map((key) => [key, edgesOf(key).map(({ target }) => objectKey(target))]),
   );
   const tiers = new Map<ObjectKey, number>();
   const cyclicComponents: CyclicComponent[] = [];
@@ -45,10 +50,11 @@ export function findTiersAndCycles(
     for (const member of component) tiers.set(member, tier);
     if (component.length === 1) continue;
     const members = component.toSorted();
-    cyclicComponents.push({
-      members,
-      cycles: describeCycles(members, (member) => edgesByDependent.get(member) ?? []),
-    });
+    const cycles = findCycles(members, edgesOf).map((cycle) => ({
+      ids: cycle.map(({ dependent }) => dependent),
+      text: formatCycle(cycle, ({ origin }) => origin),
+    }));
+    cyclicComponents.push({ members, cycles });
   }
   return {
     tiers: new Map(keys.map((key) => [key, tiers.get(key) ?? 0])),
@@ -56,19 +62,4 @@ export function findTiersAndCycles(
       (a.members[0] ?? "") < (b.members[0] ?? "") ? -1 : 1,
     ),
   };
-}
-
-/**
- * The edges that are waited for, by dependent. Every key has a list. The targets need not be in
- * Git.
- */
-function groupByDependent(
-  keys: readonly ObjectKey[],
-  edges: readonly Edge[],
-): ReadonlyMap<ObjectKey, readonly Edge[]> {
-  const edgesByDependent = new Map<ObjectKey, Edge[]>(keys.map((key) => [key, []]));
-  for (const edge of edges) {
-    if (!edge.informational) edgesByDependent.get(objectKey(edge.dependent))?.push(edge);
-  }
-  return edgesByDependent;
 }

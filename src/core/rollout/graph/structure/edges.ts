@@ -3,9 +3,9 @@ import { type JsonObject, objectAt, valueAt } from "../../../model/object/json.t
 import { workloadFamilyOfKind } from "../../../model/object/kind-family.ts";
 import { indexLabels, type LabelIndex, selectByLabels } from "../../../model/object/label-index.ts";
 import { podTemplateOf } from "../../../model/object/live-object.ts";
-import { kindKey, objectKey } from "../../../model/object/object-id.ts";
+import { kindKey, type ObjectId, objectKey } from "../../../model/object/object-id.ts";
 import { type Edge, makeEdge } from "../model/edge.ts";
-import { crdsByKind, type GraphObject, type ObjectSet } from "../model/object-set.ts";
+import { crdsByKind, type GraphObject, namespaceId, type ObjectSet } from "../model/object-set.ts";
 import { findPrerequisites, type Prerequisite } from "./prerequisites.ts";
 
 /**
@@ -21,30 +21,28 @@ export function findStructureEdges(set: ObjectSet): readonly Edge[] {
     const ownKey = objectKey(object.id);
     const prerequisites = findPrerequisites(object, set.templates);
     const crd = crds.get(kindKey(object.id));
-    const crdPrerequisites: readonly Prerequisite[] =
-      crd === undefined ? [] : [{ id: crd, gate: "ready" }];
-    return [
-      ...namespaceOf(object),
-      ...crdPrerequisites,
+    const all: readonly Prerequisite[] = [
+      ...(object.id.namespace === "" ? [] : [{ id: namespaceId(object.id.namespace) }]),
+      ...(crd === undefined ? [] : [{ id: crd, gate: "ready" } as const]),
       ...prerequisites,
       ...prerequisites.flatMap((each) => findBackends(each, set, workloadIndex)),
       ...findPdbWorkloads(object, workloadIndex),
-    ]
+    ];
+    return all
       .filter(
         ({ id, isRequiredOutsideGit = false }) =>
           objectKey(id) !== ownKey && (isRequiredOutsideGit || set.byKey.has(objectKey(id))),
       )
-      .map(({ id, gate }) => {
-        const origin = `structure:${id.kind}`;
-        return makeEdge({ dependent: object.id, target: id, gate: { kind: gate }, origin });
-      });
+      .map(({ id, gate }) => structureEdge(object.id, id, gate));
   });
 }
 
-function namespaceOf({ id }: GraphObject): readonly Prerequisite[] {
-  if (id.namespace === "") return [];
-  const namespace = { group: "", kind: "Namespace", namespace: "", name: id.namespace };
-  return [{ id: namespace, gate: "exists" }];
+export function structureEdge(
+  dependent: ObjectId,
+  target: ObjectId,
+  kind: Prerequisite["gate"] = "exists",
+): Edge {
+  return makeEdge({ dependent, target, gate: { kind }, origin: `structure:${target.kind}` });
 }
 
 type WorkloadIndex = ReadonlyMap<string, LabelIndex<GraphObject>>;
@@ -113,7 +111,7 @@ function findBackends(
   if (workloads === undefined || Object.keys(matchLabels).length === 0) return [];
   return selectByLabels(workloads, { matchLabels })
     .filter((workload) => LONG_RUNNING_GROUPS.has(workload.id.group))
-    .map((workload) => ({ id: workload.id, gate }));
+    .map((workload) => ({ id: workload.id, gate: "ready" }));
 }
 
 /**
@@ -128,10 +126,7 @@ function findPdbWorkloads(
   const workloads = workloadIndex.get(id.namespace);
   if (kindKey(id) !== PDB_KIND || selector === undefined || selector === null) return [];
   if (workloads === undefined) return [];
-  return selectByLabels(workloads, selector).map((workload) => ({
-    id: workload.id,
-    gate: "exists",
-  }));
+  return selectByLabels(workloads, selector).map((workload) => ({ id: workload.id }));
 }
 
 const POD_SETUP_KINDS: readonly string[] = [

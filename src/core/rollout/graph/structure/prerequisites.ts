@@ -3,9 +3,9 @@ import { groupOf, kindKey, type ObjectId } from "../../../model/object/object-id
 import {
   findPodReferences,
   findPodSpecs,
-  type PodReference,
   type PodTemplatePaths,
-  storageClassReference,
+  referenceTo,
+  storageClassOf,
 } from "../../references/pod-references.ts";
 import type { Gate } from "../model/edge.ts";
 import type { GraphObject } from "../model/object-set.ts";
@@ -13,7 +13,8 @@ import type { GraphObject } from "../model/object-set.ts";
 /** An object that must exist, or be ready, before another one works. */
 export interface Prerequisite {
   readonly id: ObjectId;
-  readonly gate: Extract<Gate["kind"], "exists" | "ready">;
+  /** By default, `exists`. */
+  readonly gate?: Extract<Gate["kind"], "exists" | "ready">;
   /** The dependent waits for this object even if it is not in Git. */
   readonly isRequiredOutsideGit?: boolean;
 }
@@ -23,13 +24,11 @@ export function findPrerequisites(
   object: GraphObject,
   templates: PodTemplatePaths,
 ): readonly Prerequisite[] {
-  const findForKind = FINDERS_BY_KIND.get(kindKey(object.id));
-  return [
-    ...findPodSpecs(object, templates)
-      .flatMap(findPodReferences)
-      .flatMap((each) => resolvePodReference(object, each)),
-    ...(findForKind === undefined ? [] : findForKind(object)),
-  ];
+  const fromPods = findPodSpecs(object, templates).flatMap((spec) =>
+    findPodReferences(spec, object.id.namespace),
+  );
+  const fromFields = FINDERS_BY_KIND.get(kindKey(object.id))?.(object) ?? [];
+  return [...fromPods.map((id) => ({ id })), ...fromFields.filter(({ id }) => id.name !== "")];
 }
 
 const RBAC = "rbac.authorization.k8s.io";
@@ -52,31 +51,26 @@ const FINDERS_BY_KIND: ReadonlyMap<string, (object: GraphObject) => readonly Pre
   ]);
 
 function roleBindingPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
-  const roleKind = textAt(body, "roleRef", "kind") ?? "";
-  const roleNamespace = roleKind === "Role" ? id.namespace : "";
-  const accounts = listAt(body, "subjects").filter(
-    (subject) => textAt(subject, "kind") === "ServiceAccount",
-  );
-  return [
-    prerequisite(
-      { group: RBAC, kind: roleKind, namespace: roleNamespace },
-      textAt(body, "roleRef", "name"),
-    ),
-    ...accounts.map((subject) => {
-      const namespace = textAt(subject, "namespace") ?? id.namespace;
-      return prerequisite(
-        { group: "", kind: "ServiceAccount", namespace },
+  const kind = textAt(body, "roleRef", "kind") ?? "";
+  const name = textAt(body, "roleRef", "name") ?? "";
+  const accounts = listAt(body, "subjects")
+    .filter((subject) => textAt(subject, "kind") === "ServiceAccount")
+    .map((subject) => ({
+      id: referenceTo(
+        "ServiceAccount",
+        textAt(subject, "namespace") ?? id.namespace,
         textAt(subject, "name"),
-      );
-    }),
-  ].flat();
+      ),
+    }));
+  const namespace = kind === "Role" ? id.namespace : "";
+  return [{ id: { group: RBAC, kind, namespace, name } }, ...accounts];
 }
 
 function autoscalerPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
   const target = objectAt(body, "spec", "scaleTargetRef");
   const group = groupOf(textAt(target, "apiVersion") ?? "");
   const kind = textAt(target, "kind") ?? "";
-  return prerequisite({ group, kind, namespace: id.namespace }, textAt(target, "name"));
+  return [{ id: { group, kind, namespace: id.namespace, name: textAt(target, "name") ?? "" } }];
 }
 
 function ingressPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
@@ -86,12 +80,12 @@ function ingressPrerequisites({ id, body }: GraphObject): readonly Prerequisite[
       .flatMap((rule) => listAt(rule, "http", "paths"))
       .map((path) => objectAt(path, "backend")),
   ];
-  const ingressClass = { group: "networking.k8s.io", kind: "IngressClass", namespace: "" };
-  const service = { group: "", kind: "Service", namespace: id.namespace };
   return [
-    ...prerequisite(ingressClass, textAt(body, "spec", "ingressClassName")),
-    ...backends.flatMap((backend) => prerequisite(service, textAt(backend, "service", "name"))),
-  ];
+    referenceTo("IngressClass.networking.k8s.io", "", textAt(body, "spec", "ingressClassName")),
+    ...backends.map((each) =>
+      referenceTo("Service", id.namespace, textAt(each, "service", "name")),
+    ),
+  ].map((target) => ({ id: target }));
 }
 
 /**
@@ -104,28 +98,20 @@ function ingressPrerequisites({ id, body }: GraphObject): readonly Prerequisite[
 function tokenSecretPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
   if (textAt(body, "type") !== "kubernetes.io/service-account-token") return [];
   const name = textAt(body, "metadata", "annotations", "kubernetes.io/service-account.name");
-  return prerequisite({ ...id, kind: "ServiceAccount" }, name).map((each) => ({
-    ...each,
-    isRequiredOutsideGit: true,
-  }));
+  return [{ id: referenceTo("ServiceAccount", id.namespace, name), isRequiredOutsideGit: true }];
 }
 
 /** The Service with the same name. The endpoints controller deletes Endpoints that have none. */
 function endpointsPrerequisites({ id }: GraphObject): readonly Prerequisite[] {
-  return prerequisite({ ...id, kind: "Service" }, id.name);
+  return [{ id: { ...id, kind: "Service" } }];
 }
 
-function claimPrerequisites(object: GraphObject): readonly Prerequisite[] {
-  return resolvePodReference(
-    object,
-    storageClassReference(textAt(object.body, "spec", "storageClassName")),
-  );
+function claimPrerequisites({ body }: GraphObject): readonly Prerequisite[] {
+  return [{ id: storageClassOf(body) }];
 }
 
-function statefulSetPrerequisites(object: GraphObject): readonly Prerequisite[] {
-  return listAt(object.body, "spec", "volumeClaimTemplates").flatMap((claim) =>
-    resolvePodReference(object, storageClassReference(textAt(claim, "spec", "storageClassName"))),
-  );
+function statefulSetPrerequisites({ body }: GraphObject): readonly Prerequisite[] {
+  return listAt(body, "spec", "volumeClaimTemplates").map((each) => ({ id: storageClassOf(each) }));
 }
 
 /**
@@ -144,10 +130,8 @@ function webhookPrerequisites({ body }: GraphObject): readonly Prerequisite[] {
  */
 function policyBindingPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
   if (objectAt(body, "spec", "paramRef") === undefined) return [];
-  return prerequisite(
-    { ...id, kind: id.kind.replace(/Binding$/, "") },
-    textAt(body, "spec", "policyName"),
-  );
+  const name = textAt(body, "spec", "policyName") ?? "";
+  return [{ id: { ...id, kind: id.kind.replace(/Binding$/, ""), name } }];
 }
 
 function apiServicePrerequisites({ body }: GraphObject): readonly Prerequisite[] {
@@ -156,24 +140,5 @@ function apiServicePrerequisites({ body }: GraphObject): readonly Prerequisite[]
 
 function readyService(reference: Json | undefined): readonly Prerequisite[] {
   const namespace = textAt(reference, "namespace") ?? "";
-  const service = { group: "", kind: "Service", namespace };
-  return prerequisite(service, textAt(reference, "name")).map(({ id }) => ({ id, gate: "ready" }));
-}
-
-function resolvePodReference(
-  { id }: GraphObject,
-  reference: PodReference,
-): readonly Prerequisite[] {
-  const { group, kind, name, isNamespaced } = reference;
-  return prerequisite({ group, kind, namespace: isNamespaced ? id.namespace : "" }, name);
-}
-
-/** The object of this kind and name as an `exists` prerequisite, or none if the name is unset. */
-function prerequisite(
-  kindAndNamespace: Omit<ObjectId, "name">,
-  name: string | undefined,
-): readonly Prerequisite[] {
-  return name === undefined || name === ""
-    ? []
-    : [{ id: { ...kindAndNamespace, name }, gate: "exists" }];
+  return [{ id: referenceTo("Service", namespace, textAt(reference, "name")), gate: "ready" }];
 }
