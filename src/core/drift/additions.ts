@@ -10,6 +10,7 @@ import {
 } from "../model/object/json.ts";
 import { isCrd } from "../model/object/kind-family.ts";
 import {
+  asFoundDrift,
   type DriftAnalysis,
   type FoundDrift,
   isAllowedOwner,
@@ -17,6 +18,7 @@ import {
   otherOwnersOf,
 } from "./analysis.ts";
 import { attributeValue } from "./attribution.ts";
+import type { Drift } from "./drift.ts";
 import {
   differenceSets,
   EMPTY_SET,
@@ -25,14 +27,15 @@ import {
   filterSet,
   isEmptySet,
   isLeaf,
+  mapNodes,
   nodeAt,
   sortedNodes,
   unionAll,
 } from "./ownership/fields/field-set.ts";
 import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
-import { type FieldPath, formatPath, type PathElement } from "./ownership/fields/path.ts";
+import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import { matchesPattern } from "./ownership/fields/pattern.ts";
-import { resolvePath, setsPath, valueIn } from "./ownership/fields/resolution.ts";
+import { setsPath, valueIn } from "./ownership/fields/resolution.ts";
 import { managerRoleOf } from "./ownership/rules/allow-rules.ts";
 import { type FieldTransfer, filterPathsValidAtVersion } from "./ownership/transfer.ts";
 
@@ -45,22 +48,18 @@ import { type FieldTransfer, filterPathsValidAtVersion } from "./ownership/trans
  * as an overwritten field. It is then reported as `changed`, with nothing to transfer.
  */
 export function findAdditions(analysis: DriftAnalysis): readonly FoundDrift[] {
-  const added = additionsByEntry(analysis);
-  const allPaths = unionAll(added.map(({ paths }) => paths));
-  return chooseReportedPaths(analysis, allPaths).map((path) =>
-    describeAddition(analysis, path, added),
-  );
-}
-
-function additionsByEntry(analysis: DriftAnalysis): readonly FieldTransfer[] {
   const allowedPaths = findAllowedPaths(analysis);
-  return analysis.entries
+  const added = analysis.entries
     .filter((entry) => canHoldAdditions(analysis, entry))
     .map((entry) => ({
       entry,
       paths: filterAdditions({ analysis, entry, allowedPaths }, entry.fields, []),
     }))
     .filter(({ paths }) => !isEmptySet(paths));
+  const allPaths = unionAll(added.map(({ paths }) => paths));
+  return chooseReportedPaths(analysis, allPaths).map((path) =>
+    describeAddition(analysis, path, added),
+  );
 }
 
 /**
@@ -108,12 +107,7 @@ interface AdditionSearch {
  * owns in it is an addition too.
  */
 function filterAdditions(search: AdditionSearch, set: FieldSet, prefix: FieldPath): FieldSet {
-  const nodes = new Map<string, FieldNode>();
-  for (const [key, node] of set.nodes) {
-    const added = filterAddedNode(search, node, [...prefix, node.element]);
-    if (added.isMember || !isEmptySet(added.children)) nodes.set(key, added);
-  }
-  return { nodes };
+  return mapNodes(set, (node) => filterAddedNode(search, node, [...prefix, node.element]));
 }
 
 /**
@@ -127,26 +121,14 @@ function filterAddedNode(search: AdditionSearch, node: FieldNode, path: FieldPat
   const isAdded = node.isMember && isAddition(search, node, path);
   if (isAdded && node.element.kind === "key") return node;
   const children = filterAdditions(search, node.children, path);
-  const isMember = isAdded && isSameSet(children, node.children);
-  return { element: node.element, isMember, children: withoutMergeKeys(children, node.element) };
-}
-
-/** Drops the merge keys from a list item's fields, because an item that remains needs them. */
-function withoutMergeKeys(set: FieldSet, element: PathElement): FieldSet {
-  if (element.kind !== "key") return set;
-  const names = new Set([...element.keys.keys()].map((name) => `f:${name}`));
-  return { nodes: new Map([...set.nodes].filter(([key]) => !names.has(key))) };
-}
-
-/** Set equality, given that `part` is a subset of `whole`. */
-function isSameSet(part: FieldSet, whole: FieldSet): boolean {
-  return (
-    part.nodes.size === whole.nodes.size &&
-    [...whole.nodes].every(([key, node]) => {
-      const partNode = part.nodes.get(key);
-      return partNode?.isMember === node.isMember && isSameSet(partNode.children, node.children);
-    })
+  const isMember = isAdded && isEmptySet(differenceSets(node.children, children));
+  const { element } = node;
+  if (element.kind !== "key") return { element, isMember, children };
+  // A list item that remains needs its merge keys.
+  const withoutMergeKeys = mapNodes(children, (child) =>
+    child.element.kind === "field" && element.keys.has(child.element.name) ? undefined : child,
   );
+  return { element, isMember, children: withoutMergeKeys };
 }
 
 function isAddition(search: AdditionSearch, node: FieldNode, path: FieldPath): boolean {
@@ -157,8 +139,12 @@ function isAddition(search: AdditionSearch, node: FieldNode, path: FieldPath): b
   if (isExemptPath(analysis, formatPath(path)) || isAllowedOwner(analysis, entry, path)) {
     return false;
   }
-  const live = resolvePath(analysis.input.live, path);
-  return live.kind === "found" && !isDefault(analysis, path, node, live.value);
+  const live = valueIn(analysis.input.live, path);
+  // A value is a server default if a dry-run create of the desired object produces it too. For a
+  // map or list that the dry run produces, only the contents can be additions.
+  const created = valueIn(analysis.input.dryRunCreated ?? {}, path);
+  const isDefault = created !== undefined && (!isLeaf(node) || isJsonEqual(created, live));
+  return live !== undefined && !isDefault;
 }
 
 /**
@@ -170,23 +156,6 @@ function overlapsAllowedPaths(allowedPaths: FieldSet, path: FieldPath, node: Fie
   const isPartlyOwned =
     (isLeaf(node) || node.element.kind === "field") && allowedNode !== undefined;
   return (allowedNode?.isMember ?? false) || isPartlyOwned;
-}
-
-/**
- * Whether the value is a server default: a dry-run create of the desired object produces it too.
- * For a map or list that the dry run produces, only the contents can be additions.
- */
-function isDefault(
-  analysis: DriftAnalysis,
-  path: FieldPath,
-  node: FieldNode,
-  value: Json,
-): boolean {
-  const { dryRunCreated } = analysis.input;
-  if (dryRunCreated === undefined) return false;
-  const resolved = resolvePath(dryRunCreated, path);
-  if (resolved.kind === "missing") return false;
-  return !isLeaf(node) || isJsonEqual(resolved.value, value);
 }
 
 function describeAddition(
@@ -203,21 +172,15 @@ function describeAddition(
   const transfers = isGitKnown
     ? parts.flatMap((part) => transferablePart(analysis, part, formatPath(path)))
     : [];
-  return {
-    drift: {
-      id: analysis.input.id,
-      class: isGitKnown ? "added" : "changed",
-      path: formatPath(path),
-      desired: undefined,
-      live: valueIn(analysis.input.live, path),
-      ...attributeValue(owners, contributors),
-    },
-    parsedPath: path,
-    category: "value",
-    isRevertible: transfers.length > 0,
-    transfers,
-    unownedPaths: EMPTY_SET,
+  const drift: Drift = {
+    id: analysis.input.id,
+    class: isGitKnown ? "added" : "changed",
+    path: formatPath(path),
+    desired: undefined,
+    live: valueIn(analysis.input.live, path),
+    ...attributeValue(owners, contributors),
   };
+  return { ...asFoundDrift(drift, path), isRevertible: transfers.length > 0, transfers };
 }
 
 /**
@@ -282,8 +245,7 @@ function isReportedWhole(analysis: DriftAnalysis, node: FieldNode, path: FieldPa
   const isAddedItem = node.isMember && node.element.kind === "key";
   if (isLeaf(node) || isAddedItem) return true;
   if (isReportedPerKey(node) || hasOtherContent(analysis, node, path)) return false;
-  const live = resolvePath(analysis.input.live, path);
-  return node.isMember || (live.kind === "found" && isFullyAdded(live.value, node));
+  return node.isMember || isFullyAdded(valueIn(analysis.input.live, path), node);
 }
 
 /**
@@ -293,12 +255,8 @@ function isReportedWhole(analysis: DriftAnalysis, node: FieldNode, path: FieldPa
 function hasOtherContent(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boolean {
   const ownedChildPaths = nodeAt(analysis.allOwnedPaths, path)?.children ?? EMPTY_SET;
   const areAllAdditions = isEmptySet(differenceSets(ownedChildPaths, node.children));
-  return !areAllAdditions || setsPath(analysis.git ?? {}, path) || isInDryRunCreate(analysis, path);
-}
-
-function isInDryRunCreate(analysis: DriftAnalysis, path: FieldPath): boolean {
-  const { dryRunCreated } = analysis.input;
-  return dryRunCreated !== undefined && resolvePath(dryRunCreated, path).kind === "found";
+  const isDefault = valueIn(analysis.input.dryRunCreated ?? {}, path) !== undefined;
+  return !areAllAdditions || setsPath(analysis.git ?? {}, path) || isDefault;
 }
 
 function isReportedPerKey(node: FieldNode): boolean {
@@ -309,7 +267,7 @@ function isReportedPerKey(node: FieldNode): boolean {
 }
 
 /** Whether every value below the node was added, so that it holds no unowned default. */
-function isFullyAdded(value: Json, node: FieldNode): boolean {
+function isFullyAdded(value: Json | undefined, node: FieldNode): boolean {
   if (isLeaf(node)) return true;
   if (!isJsonObject(value)) return false;
   return Object.keys(value).every((name) => {

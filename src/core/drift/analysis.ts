@@ -2,7 +2,7 @@ import type { JsonObject } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 import type { AtomicEdit } from "./atomic-edits.ts";
 import type { Drift } from "./drift.ts";
-import { type FieldSet, ownsPath, unionAll } from "./ownership/fields/field-set.ts";
+import { EMPTY_SET, type FieldSet, ownsPath, unionAll } from "./ownership/fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "./ownership/fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import {
@@ -86,6 +86,13 @@ export interface FoundDrift {
    * makes Lockstep their owner, so that the next apply removes them.
    */
   readonly unownedPaths: FieldSet;
+}
+
+/** A drift that a plain apply reverts. Without a path, only its ownership differs. */
+export function asFoundDrift(drift: Drift, path?: FieldPath): FoundDrift {
+  const category = path === undefined ? "ownership" : "value";
+  const revert = { isRevertible: true, transfers: [], unownedPaths: EMPTY_SET };
+  return { drift, parsedPath: path ?? [], category, ...revert };
 }
 
 /** The input with its parsed `managedFields`, shared by all drift detectors. */

@@ -5,7 +5,7 @@ import type { FieldDifference } from "./ownership/fields/diff.ts";
 import { hasPath } from "./ownership/fields/field-set.ts";
 import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
-import { resolvePath } from "./ownership/fields/resolution.ts";
+import { valueIn } from "./ownership/fields/resolution.ts";
 
 /**
  * The fields and items (`members`) that one manager wrote inside an atomic list or map.
@@ -42,7 +42,7 @@ export function recordAtomicEdits(
     .reduce((edits, difference) => recordDifference(edits, difference, write), earlierEdits)
     .map((edit) => ({
       ...edit,
-      members: edit.members.filter((member) => resolvePath(write.after, member).kind === "found"),
+      members: edit.members.filter((member) => valueIn(write.after, member) !== undefined),
     }))
     .filter(({ members }) => members.length > 0)
     .slice(-EDITS_MAX);

@@ -10,12 +10,18 @@ import {
   findChangeAllowance,
   findEarlierForeignWriters,
 } from "./allowed-changes.ts";
-import { type DriftAnalysis, type FoundDrift, isUnmanaged, otherOwnersOf } from "./analysis.ts";
+import {
+  asFoundDrift,
+  type DriftAnalysis,
+  type FoundDrift,
+  isUnmanaged,
+  otherOwnersOf,
+} from "./analysis.ts";
 import { attributeValue, UNATTRIBUTED } from "./attribution.ts";
 import type { Drift } from "./drift.ts";
 import type { Mismatch } from "./ownership/fields/atomic-values.ts";
 import { diffJson, type FieldDifference, itemsByKey } from "./ownership/fields/diff.ts";
-import { EMPTY_SET, leavesOf, ownsPath } from "./ownership/fields/field-set.ts";
+import { leavesOf, ownsPath } from "./ownership/fields/field-set.ts";
 import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
 import { type MergeShape, shapeAt, shapeOf } from "./ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
@@ -45,20 +51,17 @@ export interface AllowedChange {
  */
 export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
   const shape = shapeOf(analysis.entries.map((entry) => entry.fields));
-  const rawChanges = changesByOwnership(analysis, shape);
+  const { desired } = analysis.input;
+  const rawChanges =
+    desired === "unknown"
+      ? changesWithoutLastApplied(analysis)
+      : findRemovedOrOverwritten(analysis, desired, shape);
   const changes = changesByDryRun(analysis, shape) ?? rawChanges;
   return {
     drifts: keepManaged(analysis, changes)
       .filter((change) => !isOnlyNormalized(analysis, change))
       .filter((change) => findAllowance(analysis, change) === undefined)
-      .map((change) => ({
-        drift: describeChange(analysis, change),
-        parsedPath: change.path,
-        category: "value",
-        isRevertible: true,
-        transfers: [],
-        unownedPaths: EMPTY_SET,
-      })),
+      .map((change) => asFoundDrift(describeChange(analysis, change), change.path)),
     allowed: keepManaged(analysis, rawChanges).flatMap((change) => {
       const allowance = findAllowance(analysis, change);
       if (allowance === undefined) return [];
@@ -83,13 +86,6 @@ function keepManaged(analysis: DriftAnalysis, changes: readonly Change[]): reado
   return changes.filter(({ path }) => !isUnmanaged(analysis, formatPath(path)));
 }
 
-function changesByOwnership(analysis: DriftAnalysis, shape: MergeShape): readonly Change[] {
-  const { desired } = analysis.input;
-  return desired === "unknown"
-    ? changesWithoutLastApplied(analysis)
-    : findRemovedOrOverwritten(analysis, { desired, shape });
-}
-
 interface Change extends Mismatch {
   readonly class: "changed" | "removed" | "added";
 }
@@ -104,7 +100,7 @@ function changesByDryRun(
   const { dryRunApplied, desired } = analysis.input;
   if (desired === "unknown" || dryRunApplied === undefined) return undefined;
   return diffJson(comparedPart(analysis.input.live), comparedPart(dryRunApplied), shape)
-    .filter((difference) => isRelevantDifference(difference, { desired, shape }))
+    .filter((difference) => isRelevantDifference(difference, desired, shape))
     .map((difference) => asChange(difference, desired));
 }
 
@@ -129,18 +125,14 @@ function comparedPart(body: JsonObject): JsonObject {
     : { ...otherFields, metadata: Object.fromEntries(comparedMetadata) };
 }
 
-interface DesiredWithShape {
-  readonly desired: JsonObject;
-  readonly shape: MergeShape;
-}
-
 /**
  * Every difference counts, except a reordering that leaves the items from Git in the same relative
  * order.
  */
 function isRelevantDifference(
   difference: FieldDifference,
-  { desired, shape }: DesiredWithShape,
+  desired: JsonObject,
+  shape: MergeShape,
 ): boolean {
   if (difference.kind !== "order") return true;
   const listShape = shapeAt(shape, difference.path);
@@ -167,7 +159,7 @@ function asChange(difference: FieldDifference, desiredObject: JsonObject): Chang
  * The drift class of a field, from its live value and its value after a dry-run apply. A field that
  * the apply would remove is an addition that was already transferred to Lockstep.
  */
-function classOf(live: Json | undefined, applied: Json | undefined): Change["class"] {
+export function classOf(live: Json | undefined, applied: Json | undefined): Change["class"] {
   if (live === undefined) return "removed";
   return applied === undefined ? "added" : "changed";
 }
@@ -178,28 +170,17 @@ function classOf(live: Json | undefined, applied: Json | undefined): Change["cla
  */
 function findRemovedOrOverwritten(
   analysis: DriftAnalysis,
-  { desired, shape }: DesiredWithShape,
+  desired: JsonObject,
+  shape: MergeShape,
 ): readonly Change[] {
   return diffJson(comparedPart(analysis.input.live), desired, shape)
     .filter(({ kind, after }) => kind === "value" && after !== undefined)
-    .filter(({ path, before, after }) =>
-      before === undefined
-        ? wasRemovedByClient(analysis, path) && !isEmptyValue(after)
-        : isOwnedOnlyByOthers(analysis, path),
-    )
+    .filter(({ path, before, after }) => {
+      if (before !== undefined) return possibleWritersOf(analysis, path).length > 0;
+      // If Lockstep still owns a missing field, no client removed it: the server normalized it away.
+      return analysis.ownEntry && !isOwnedByLockstep(analysis, path) && !isEmptyValue(after);
+    })
     .map((difference) => asChange(difference, desired));
-}
-
-/**
- * Whether Lockstep no longer owns a missing field, which shows that a client removed it. If
- * Lockstep still owns it, the server only normalized it away.
- */
-function wasRemovedByClient(analysis: DriftAnalysis, path: FieldPath): boolean {
-  return analysis.ownEntry !== undefined && !isOwnedByLockstep(analysis, path);
-}
-
-function isOwnedOnlyByOthers(analysis: DriftAnalysis, path: FieldPath): boolean {
-  return possibleWritersOf(analysis, path).length > 0;
 }
 
 /** Whether a value is null, `[]` or `{}`, which the server omits. */
@@ -222,7 +203,7 @@ function changesWithoutLastApplied(analysis: DriftAnalysis): readonly Change[] {
   const paths = new Map(
     analysis.entries
       .flatMap((entry) => leavesOf(entry.fields))
-      .filter((path) => setsPath(git, path) && isOwnedOnlyByOthers(analysis, path))
+      .filter((path) => setsPath(git, path) && possibleWritersOf(analysis, path).length > 0)
       .map((path) => [formatPath(path), path]),
   );
   return [...paths.values()].flatMap((path): readonly Change[] => {

@@ -1,13 +1,13 @@
-import type { Json } from "../model/object/json.ts";
+import { uniqueBy } from "../model/base/collections.ts";
 import { type DriftAnalysis, otherOwnersOf } from "./analysis.ts";
 import { attributeValue } from "./attribution.ts";
-import { isEmptyValue } from "./changes.ts";
+import { classOf, isEmptyValue } from "./changes.ts";
 import type { Drift } from "./drift.ts";
-import { diffJson } from "./ownership/fields/diff.ts";
+import { diffJson, type FieldDifference } from "./ownership/fields/diff.ts";
 import { leavesOf } from "./ownership/fields/field-set.ts";
-import { type MergeShape, shapeAt, shapeOf } from "./ownership/fields/merge-shape.ts";
-import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
-import { resolvePath, setsPath } from "./ownership/fields/resolution.ts";
+import { shapeAt, shapeOf } from "./ownership/fields/merge-shape.ts";
+import { formatPath } from "./ownership/fields/path.ts";
+import { setsPath, valueIn } from "./ownership/fields/resolution.ts";
 import { managerRoleOf } from "./ownership/rules/allow-rules.ts";
 import { replaceUnmanaged } from "./unmanaged/replacement.ts";
 import { findUnmanaged } from "./unmanaged/unmanaged-path.ts";
@@ -40,42 +40,13 @@ function findIgnoredChanges(analysis: DriftAnalysis): readonly Drift[] {
   });
   return unmanagedValues
     .filter(({ unmanagedPath }) => unmanagedPath.by === "ignore")
-    .flatMap(({ path, value, unmanagedPath: { controllerOrRule: rule } }): readonly Drift[] => {
-      const resolved = resolvePath(live, path);
-      const drifts =
-        resolved.kind === "missing"
-          ? describeRemoval(analysis, path, value)
-          : describeDifferences(analysis, { path, live: resolved.value, desired: value }, shape);
-      return drifts.map((drift) => ({ ...drift, rule }));
-    });
-}
-
-function describeRemoval(
-  analysis: DriftAnalysis,
-  path: FieldPath,
-  desired: Json,
-): readonly Drift[] {
-  if (isEmptyValue(desired)) return [];
-  return [describeIgnored(analysis, path, { class: "removed", desired, live: undefined })];
-}
-
-/**
- * Compares only the fields that Git sets. Other fields under an ignored path are defaults or
- * additions.
- */
-function describeDifferences(
-  analysis: DriftAnalysis,
-  comparison: { readonly path: FieldPath; readonly live: Json; readonly desired: Json },
-  shape: MergeShape,
-): readonly Drift[] {
-  return diffJson(comparison.live, comparison.desired, shapeAt(shape, comparison.path))
-    .filter(({ kind, after }) => kind === "value" && after !== undefined && !isEmptyValue(after))
-    .map(({ path, before, after }) =>
-      describeIgnored(analysis, [...comparison.path, ...path], {
-        class: before === undefined ? "removed" : "changed",
-        desired: after,
-        live: before,
-      }),
+    .flatMap(({ path, value, unmanagedPath: { controllerOrRule: rule } }) =>
+      // Only the fields that Git sets are compared. The others are defaults or additions.
+      diffJson(valueIn(live, path), value, shapeAt(shape, path))
+        .filter(
+          ({ kind, after }) => kind === "value" && after !== undefined && !isEmptyValue(after),
+        )
+        .map((each) => describeIgnored(analysis, { ...each, path: [...path, ...each.path] }, rule)),
     );
 }
 
@@ -84,37 +55,27 @@ function describeDifferences(
  * apply or an earlier name of Lockstep.
  */
 function findIgnoredAdditions(analysis: DriftAnalysis): readonly Drift[] {
-  const { fullDesired = {}, live, unmanaged: unmanagedPaths } = analysis.input;
-  const additionsByPointer = new Map(
-    analysis.entries
-      .filter((entry) => ["other", "legacy"].includes(managerRoleOf(entry, analysis.input.rules)))
-      .flatMap((entry) => leavesOf(entry.fields))
-      .flatMap((path) => {
-        const pointer = formatPath(path);
-        const unmanaged = findUnmanaged(unmanagedPaths, pointer);
-        const isIgnoredAddition = unmanaged?.by === "ignore" && !setsPath(fullDesired, path);
-        return isIgnoredAddition
-          ? [[pointer, { path, rule: unmanaged.controllerOrRule }] as const]
-          : [];
-      }),
-  );
-  return [...additionsByPointer.values()].flatMap(({ path, rule }): readonly Drift[] => {
-    const resolved = resolvePath(live, path);
-    if (resolved.kind === "missing") return [];
-    const difference = { class: "added", desired: undefined, live: resolved.value } as const;
-    return [{ ...describeIgnored(analysis, path, difference), rule }];
+  const { fullDesired = {}, live, rules, unmanaged } = analysis.input;
+  const paths = analysis.entries
+    .filter((entry) => ["other", "legacy"].includes(managerRoleOf(entry, rules)))
+    .flatMap((entry) => leavesOf(entry.fields));
+  return uniqueBy(paths, formatPath).flatMap((path) => {
+    const cause = findUnmanaged(unmanaged, formatPath(path));
+    if (cause?.by !== "ignore" || setsPath(fullDesired, path)) return [];
+    const difference = { path, before: valueIn(live, path), after: undefined };
+    return difference.before === undefined
+      ? []
+      : describeIgnored(analysis, difference, cause.controllerOrRule);
   });
 }
 
 function describeIgnored(
   analysis: DriftAnalysis,
-  path: FieldPath,
-  difference: Pick<Drift, "class" | "desired" | "live">,
+  { path, before: live, after: desired }: Omit<FieldDifference, "kind">,
+  rule: string,
 ): Drift {
-  return {
-    id: analysis.input.id,
-    path: formatPath(path),
-    ...difference,
-    ...attributeValue(otherOwnersOf(analysis, path)),
-  };
+  const { id } = analysis.input;
+  const attribution = attributeValue(otherOwnersOf(analysis, path));
+  const difference = { class: classOf(live, desired), desired, live };
+  return { id, path: formatPath(path), ...difference, ...attribution, rule };
 }

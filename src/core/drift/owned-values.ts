@@ -7,7 +7,7 @@ import {
 } from "./ownership/fields/field-set.ts";
 import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
 import { formatPath } from "./ownership/fields/path.ts";
-import { resolvePath, valueIn } from "./ownership/fields/resolution.ts";
+import { valueIn } from "./ownership/fields/resolution.ts";
 
 /**
  * Serializes the values that a `managedFields` entry owns. The text changes if one of them is
@@ -52,7 +52,7 @@ function nodesInLiveOrder(value: Json | undefined, set: FieldSet): readonly Fiel
 }
 
 function positionIn(items: readonly Json[], node: FieldNode): number {
-  const item = resolvePath(items, [node.element]);
-  const position = item.kind === "found" ? items.indexOf(item.value) : -1;
+  const item = valueIn(items, [node.element]);
+  const position = item === undefined ? -1 : items.indexOf(item);
   return position < 0 ? items.length : position;
 }

@@ -1,8 +1,9 @@
 import { CONTROL_KEYS } from "../model/base/control-keys.ts";
-import { isJsonEqual, type Json, type JsonObject } from "../model/object/json.ts";
+import { isJsonEqual, type JsonObject } from "../model/object/json.ts";
 import { labelOf } from "../model/object/live-object.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 import {
+  asFoundDrift,
   type DriftAnalysis,
   type FoundDrift,
   isAllowedOwner,
@@ -38,10 +39,12 @@ import { findUnmanagedInside } from "./unmanaged/unmanaged-path.ts";
  * earlier name of Lockstep, and otherwise `coowned`.
  */
 export function findOwnershipDrift(analysis: DriftAnalysis): readonly FoundDrift[] {
-  return [
-    ...(isOwnEntryLost(analysis) ? [describeLostEntry(analysis)] : []),
-    ...analysis.entries.flatMap((entry) => ownershipDriftOf(analysis, entry)),
-  ];
+  const found = analysis.entries.flatMap((entry) => ownershipDriftOf(analysis, entry));
+  if (!isOwnEntryLost(analysis)) return found;
+  const markers = analysis.entries.filter(isReleaseMarker);
+  const drift = describeOwners(analysis.input.id, "legacy", [], markers);
+  const transfers = markers.map((entry) => ({ entry, paths: entry.fields }));
+  return [{ ...asFoundDrift(drift), category: "lost", transfers }, ...found];
 }
 
 /**
@@ -75,17 +78,13 @@ export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDri
     unowned,
     (path) => canBeDrift(path) && !setsPath(git, path) && !isExemptPath(analysis, formatPath(path)),
   );
-  return outermostPaths(dropped).map((path) => ({
-    ...makeFoundDrift(analysis, {
-      class: "added",
-      path: formatPath(path),
-      value: valueIn(input.live, path),
-      owners: [],
-    }),
-    parsedPath: path,
-    category: "value",
-    unownedPaths: fieldSetOf([path]),
-  }));
+  return outermostPaths(dropped).map((path) => {
+    const drift = {
+      ...describeOwners(input.id, "added", path, []),
+      live: valueIn(input.live, path),
+    };
+    return { ...asFoundDrift(drift, path), unownedPaths: fieldSetOf([path]) };
+  });
 }
 
 /** Whether a released field has no new owner, and a value other than its default. */
@@ -122,22 +121,11 @@ function canBeDrift(path: FieldPath): boolean {
   );
 }
 
-function describeLostEntry(analysis: DriftAnalysis): FoundDrift {
-  const owners = analysis.entries.filter(isReleaseMarker);
-  const details = { class: "legacy", path: "", value: undefined, owners } as const;
-  const transfers = owners.map((entry) => ({ entry, paths: entry.fields }));
-  return { ...makeFoundDrift(analysis, details), category: "lost", transfers };
-}
-
 function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonly FoundDrift[] {
   if (entry.subresource !== "") return [];
   const role = managerRoleOf(entry, analysis.input.rules);
   if (role === "legacy") {
-    return describeTransfer(analysis, {
-      class: "legacy",
-      entry,
-      paths: pathsToMigrate(analysis, entry),
-    });
+    return describeTransfer(analysis, "legacy", { entry, paths: pathsToMigrate(analysis, entry) });
   }
   if (role !== "other") return [];
   const sharedPaths = intersectSets(entry.fields, analysis.ownEntry?.fields ?? EMPTY_SET);
@@ -148,7 +136,7 @@ function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonl
       !isUnmanaged(analysis, formatPath(path)) &&
       findUnmanagedInside(analysis.input.unmanaged, formatPath(path)) === undefined,
   );
-  return describeTransfer(analysis, { class: "coowned", entry, paths: foreignPaths });
+  return describeTransfer(analysis, "coowned", { entry, paths: foreignPaths });
 }
 
 /**
@@ -166,28 +154,27 @@ function pathsToMigrate(analysis: DriftAnalysis, entry: ManagerEntry): FieldSet 
 
 /** Reports the paths to transfer from an entry as one drift, at their common prefix. */
 function describeTransfer(
-  analysis: DriftAnalysis,
-  details: {
-    readonly class: DriftClass;
-    readonly entry: ManagerEntry;
-    readonly paths: FieldSet;
-  },
+  { input }: DriftAnalysis,
+  driftClass: DriftClass,
+  transfer: FieldTransfer,
 ): readonly FoundDrift[] {
-  if (isEmptySet(details.paths)) return [];
-  const paths = pathsOf(details.paths);
+  if (isEmptySet(transfer.paths)) return [];
+  const paths = pathsOf(transfer.paths);
   const path = commonPrefix(paths);
-  const value = paths.length === 1 ? valueIn(analysis.input.live, path) : undefined;
-  return [
-    {
-      ...makeFoundDrift(analysis, {
-        class: details.class,
-        path: formatPath(path),
-        value,
-        owners: [details.entry],
-      }),
-      transfers: [{ entry: details.entry, paths: details.paths }],
-    },
-  ];
+  const value = paths.length === 1 ? valueIn(input.live, path) : undefined;
+  const drift = describeOwners(input.id, driftClass, path, [transfer.entry]);
+  return [{ ...asFoundDrift({ ...drift, desired: value, live: value }), transfers: [transfer] }];
+}
+
+/** A drift without values, attributed to the owners of its path. */
+function describeOwners(
+  id: ObjectId,
+  driftClass: DriftClass,
+  path: FieldPath,
+  owners: readonly ManagerEntry[],
+): Drift {
+  const values = { desired: undefined, live: undefined };
+  return { id, class: driftClass, path: formatPath(path), ...values, ...attributeToOwners(owners) };
 }
 
 function commonPrefix(paths: readonly FieldPath[]): FieldPath {
@@ -197,32 +184,6 @@ function commonPrefix(paths: readonly FieldPath[]): FieldPath {
     return others.some((other) => formatPath(other.slice(0, index + 1)) !== prefix);
   });
   return length < 0 ? first : first.slice(0, length);
-}
-
-function makeFoundDrift(
-  analysis: DriftAnalysis,
-  details: {
-    readonly class: DriftClass;
-    readonly path: string;
-    readonly value: Json | undefined;
-    readonly owners: readonly ManagerEntry[];
-  },
-): FoundDrift {
-  return {
-    drift: {
-      id: analysis.input.id,
-      class: details.class,
-      path: details.path,
-      desired: details.class === "added" ? undefined : details.value,
-      live: details.value,
-      ...attributeToOwners(details.owners),
-    },
-    parsedPath: [],
-    category: "ownership",
-    isRevertible: true,
-    transfers: [],
-    unownedPaths: EMPTY_SET,
-  };
 }
 
 /**
@@ -236,12 +197,8 @@ export function describeRetainedPaths(
 ): readonly Drift[] {
   return retained.flatMap(({ entry, paths }) =>
     outermostPaths(paths).map((path) => ({
-      id,
-      class: "coowned",
-      path: formatPath(path),
-      desired: undefined,
+      ...describeOwners(id, "coowned", path, [entry]),
       live: valueIn(live, path),
-      ...attributeToOwners([entry]),
     })),
   );
 }

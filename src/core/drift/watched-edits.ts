@@ -65,33 +65,23 @@ export function recordEdits(
 ): readonly WatchedEdit[] {
   const [comparedBefore, comparedAfter] = [comparedPart(before), comparedPart(after)];
   if (isJsonEqual(comparedBefore, comparedAfter)) return earlierEdits;
-  const [managedFieldsBefore, managedFieldsAfter] = [
-    readManagerEntries(before),
-    readManagerEntries(after),
-  ];
-  const shape = shapeOf(
-    [...managedFieldsBefore.entries, ...managedFieldsAfter.entries].map(({ fields }) => fields),
-  );
+  const { entries: entriesBefore } = readManagerEntries(before);
+  const { entries } = readManagerEntries(after);
+  const shape = shapeOf([...entriesBefore, ...entries].map(({ fields }) => fields));
   const differences = diffJson(comparedBefore, comparedAfter, shape);
-  const differencesWithPointers = differences.map((each) => ({
-    ...each,
-    path: formatPath(each.path),
-  }));
-  const unaffectedEdits = earlierEdits
-    .filter(isValueEdit)
-    .filter(({ path }) => !differencesWithPointers.some((each) => pathsOverlap(path, each.path)));
-  const writer = findWriter(managedFieldsBefore.entries, managedFieldsAfter.entries);
-  const newEdits = differencesWithPointers
-    .filter(({ after: value }) => value === undefined || isForeignApply(writer))
-    .filter(({ kind, ...values }) => kind === "value" && isSmall(values.after ?? values.before))
-    .map((each) => ({
-      path: each.path,
-      before: each.before,
-      after: each.after,
-      writer: writerOf(writer),
-    }));
-  const entriesOfOthers = managedFieldsAfter.entries.filter(
-    (entry) => entry.operation === "Update" || isForeignApply(entry),
+  const changes = differences.map((each) => ({ ...each, path: formatPath(each.path) }));
+  const unaffectedEdits = earlierEdits.filter(
+    (edit) => !isAtomicEdit(edit) && !changes.some(({ path }) => pathsOverlap(edit.path, path)),
+  );
+  const entry = findWriter(entriesBefore, entries);
+  // The entry's field set is omitted to save memory.
+  const writer = entry && { manager: entry.manager, operation: entry.operation, time: entry.time };
+  const newEdits = changes
+    .filter((each) => each.after === undefined || isForeignApply(entry))
+    .filter((each) => each.kind === "value" && isSmall(each.after ?? each.before))
+    .map(({ kind: _, ...change }) => ({ ...change, writer }));
+  const entriesOfOthers = entries.filter(
+    (each) => each.operation === "Update" || isForeignApply(each),
   );
   const atomicEdits = isBuiltInKind(after)
     ? []
@@ -107,10 +97,6 @@ export function isAtomicEdit(edit: WatchedEdit): edit is AtomicEdit {
   return "members" in edit;
 }
 
-function isValueEdit(edit: WatchedEdit): edit is ValueEdit {
-  return !isAtomicEdit(edit);
-}
-
 function isSmall(value: Json = null): boolean {
   return canonicalText(value).length <= VALUE_CHARACTERS_MAX;
 }
@@ -124,13 +110,6 @@ function isForeignApply(entry: ManagerEntry | undefined): boolean {
 }
 
 const PART_OF = fieldPath(["metadata", "labels", CONTROL_KEYS.partOf]);
-
-/** The entry's manager, operation and time. Its field set is omitted to save memory. */
-function writerOf(writer: ManagerEntry | undefined): WatchedEdit["writer"] {
-  if (writer === undefined) return undefined;
-  const { manager, operation, time } = writer;
-  return { manager, operation, time };
-}
 
 /**
  * Finds the manager that made a write: the one entry that is new, has a new time, or gained fields.
@@ -182,7 +161,9 @@ export function attributeFromWatch(
   watched: { readonly edits: readonly WatchedEdit[]; readonly ownManager: string },
 ): Drift {
   if (!isUnattributed(drift)) return drift;
-  const edit = watched.edits.filter(isValueEdit).findLast(({ path }) => path === drift.path);
+  const edit = watched.edits.findLast(
+    (each): each is ValueEdit => !isAtomicEdit(each) && each.path === drift.path,
+  );
   if (edit?.writer === undefined || !isCausedBy(drift, edit)) return drift;
   const { manager, operation, time = "" } = edit.writer;
   if (manager === watched.ownManager && operation === "Apply") return drift;

@@ -8,7 +8,7 @@ import {
   valueAt,
 } from "../../model/object/json.ts";
 import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
-import { resolvePath } from "../ownership/fields/resolution.ts";
+import { valueIn } from "../ownership/fields/resolution.ts";
 
 /** The result of following a path into a value as far as it exists. */
 export interface FollowedPath {
@@ -29,31 +29,25 @@ export function followPath(value: Json, path: FieldPath): FollowedPath {
   let current = value;
   for (const [depth, element] of path.entries()) {
     const step = stepOf(current, element);
-    if (step === undefined) return { steps, value: current, unresolved: path.slice(depth) };
+    const next = step === undefined ? undefined : valueAt(current, step);
+    if (step === undefined || next === undefined) {
+      return { steps, value: current, unresolved: path.slice(depth) };
+    }
     steps.push(step);
-    current = valueAt(current, step) ?? null;
+    current = next;
   }
   return { steps, value: current, unresolved: [] };
 }
 
+/** The key or index that a path element addresses. In a list, a numeric field name counts as an index. */
 function stepOf(collection: Json, element: PathElement): PathSegment | undefined {
-  if (isJsonList(collection)) return indexOf(collection, element);
-  if (element.kind !== "field" || !isJsonObject(collection)) return undefined;
-  return Object.hasOwn(collection, element.name) ? element.name : undefined;
-}
-
-/**
- * The index of the list item that a path element addresses. A numeric field name counts as an
- * index.
- */
-function indexOf(list: readonly Json[], element: PathElement): number | undefined {
-  const isNumber = element.kind === "field" && /^\d{1,9}$/.test(element.name);
-  const listElement = isNumber
-    ? ({ kind: "index", index: Number(element.name) } as const)
-    : element;
-  const found = resolvePath(list, [listElement]);
-  if (found.kind === "missing") return undefined;
-  return listElement.kind === "index" ? listElement.index : list.indexOf(found.value);
+  if (element.kind === "index") return element.index;
+  if (element.kind !== "field") {
+    const item = valueIn(collection, [element]);
+    return isJsonList(collection) && item !== undefined ? collection.indexOf(item) : undefined;
+  }
+  const isIndex = isJsonList(collection) && /^\d{1,9}$/.test(element.name);
+  return isIndex ? Number(element.name) : element.name;
 }
 
 const LIVE_CONTROL_KEYS: ReadonlySet<string> = new Set([

@@ -123,13 +123,8 @@ export interface RevertTime {
   /** The paths whose own budget, or the object's, has run out. */
   readonly contested: ReadonlySet<string>;
   /**
-   * The contested paths that are not reverted until they have been quiet for a window (`onBudget:
-   * stop`).
-   */
-  readonly stopped: ReadonlySet<string>;
-  /**
    * The time of the next revert in epoch milliseconds, which may be in the past. `undefined` if
-   * there are no changes, or all are stopped.
+   * there are no changes, or all are stopped until they have been quiet for a window (`onBudget: stop`).
    */
   readonly atMs: number | undefined;
 }
@@ -148,21 +143,16 @@ export function chooseRevertTime(
     rules: wholeObjectFightRules(context.rules),
   });
   const contested = new Set<string>();
-  const stopped = new Set<string>();
   const dueTimesMs: number[] = [];
   for (const { path, isNeverStopped } of foreignChanges) {
     const pathDueMs = dueTimeOf(fights.paths.get(fightKeyOf(path)), context);
     if (pathDueMs !== undefined || objectDueMs !== undefined) contested.add(path);
     const isStopped =
       pathDueMs !== undefined && context.rules.onBudget === "stop" && !isNeverStopped;
-    if (isStopped) stopped.add(path);
-    else dueTimesMs.push(Math.max(pathDueMs ?? context.nowMs, objectDueMs ?? context.nowMs));
+    if (isStopped) continue;
+    dueTimesMs.push(Math.max(pathDueMs ?? context.nowMs, objectDueMs ?? context.nowMs));
   }
-  return {
-    contested,
-    stopped,
-    atMs: dueTimesMs.length === 0 ? undefined : Math.min(...dueTimesMs),
-  };
+  return { contested, atMs: dueTimesMs.length === 0 ? undefined : Math.min(...dueTimesMs) };
 }
 
 /** When a contested path is due for a revert. Returns `undefined` if it is not contested. */

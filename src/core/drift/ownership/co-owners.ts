@@ -69,21 +69,18 @@ export function findCoOwners(input: Removal): CoOwners {
     .filter((entry) => managerRoleOf(entry, rules) !== "own")
     .map((entry) => ({ entry, ...splitAffectedPaths(entry, allowedPaths, input) }));
   const keptByAnyManager = unionAll(coOwners.map(({ keptPaths }) => keptPaths));
-  const transfers = coOwners.map(({ entry, transferredPaths }) => ({
-    entry,
-    paths: transferredPaths,
-  }));
-  const retainedPaths = coOwners.map(({ entry, keptPaths }) => ({
-    entry,
-    paths: filterSet(keptPaths, (path) => !isRemovedWithItem({ removed, keptByAnyManager }, path)),
-  }));
-  const collectionsToStopOwning = filterSet(removed, (path) =>
-    holdsAllowedFields(allowedPaths, path),
-  );
   return {
-    transfers: transfers.filter(hasPaths),
-    retainedPaths: retainedPaths.filter(hasPaths),
-    collectionsToStopOwning,
+    transfers: coOwners.flatMap(({ entry, transferredPaths: paths }) =>
+      isEmptySet(paths) ? [] : { entry, paths },
+    ),
+    retainedPaths: coOwners.flatMap(({ entry, keptPaths }) => {
+      const paths = filterSet(
+        keptPaths,
+        (path) => !isRemovedWithItem(path, removed, keptByAnyManager),
+      );
+      return isEmptySet(paths) ? [] : { entry, paths };
+    }),
+    collectionsToStopOwning: filterSet(removed, (path) => holdsAllowedFields(allowedPaths, path)),
   };
 }
 
@@ -98,13 +95,12 @@ function splitAffectedPaths(
     entry.fields,
     (path) => hasPathOrAncestor(removed, path) || hasPath(emptiedCollections, path),
   );
-  const transferredPaths = filterSet(
-    affectedPaths,
-    (path) =>
-      !holdsAllowedFields(allowedPaths, path) &&
-      (ownsOnlyEmptiedCollection(entry, emptiedCollections, path) ||
-        !mayKeepPath(entry, path, input)),
-  );
+  const transferredPaths = filterSet(affectedPaths, (path) => {
+    if (holdsAllowedFields(allowedPaths, path)) return false;
+    // The entry may own a map or list that becomes empty, but nothing inside it.
+    const node = hasPath(emptiedCollections, path) ? nodeAt(entry.fields, path) : undefined;
+    return (node !== undefined && isLeaf(node)) || !mayKeepPath(entry, path, input);
+  });
   const keptPaths = filterSet(differenceSets(affectedPaths, transferredPaths), (path) =>
     hasPathOrAncestor(removed, path),
   );
@@ -116,10 +112,6 @@ const NO_CO_OWNERS: CoOwners = {
   retainedPaths: [],
   collectionsToStopOwning: EMPTY_SET,
 };
-
-function hasPaths(transfer: FieldTransfer): boolean {
-  return !isEmptySet(transfer.paths);
-}
 
 function mayKeepPath(
   entry: ManagerEntry,
@@ -147,31 +139,14 @@ function holdsAllowedFields(allowedPaths: FieldSet, path: FieldPath): boolean {
   return node !== undefined && !isEmptySet(node.children);
 }
 
-/** Whether the entry owns a map or list that becomes empty, but nothing inside it. */
-function ownsOnlyEmptiedCollection(
-  entry: ManagerEntry,
-  emptiedCollections: FieldSet,
-  path: FieldPath,
-): boolean {
-  const node = nodeAt(entry.fields, path);
-  return node !== undefined && isLeaf(node) && hasPath(emptiedCollections, path);
-}
-
 function hasPathOrAncestor(set: FieldSet, path: FieldPath): boolean {
   return path.some((_, index) => hasPath(set, path.slice(0, index + 1)));
 }
 
 /** Whether the path is inside a removed list item that no allowed manager owns. */
-function isRemovedWithItem(
-  sets: { readonly removed: FieldSet; readonly keptByAnyManager: FieldSet },
-  path: FieldPath,
-): boolean {
+function isRemovedWithItem(path: FieldPath, removed: FieldSet, kept: FieldSet): boolean {
   return path.some((element, index) => {
     const prefix = path.slice(0, index + 1);
-    return (
-      element.kind === "key" &&
-      hasPath(sets.removed, prefix) &&
-      !hasPath(sets.keptByAnyManager, prefix)
-    );
+    return element.kind === "key" && hasPath(removed, prefix) && !hasPath(kept, prefix);
   });
 }

@@ -12,7 +12,7 @@ import {
 import type { ManagerEntry } from "./fields/manager-entry.ts";
 import { shapeOf } from "./fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "./fields/path.ts";
-import { resolvePath, setsPath } from "./fields/resolution.ts";
+import { setsPath, valueIn } from "./fields/resolution.ts";
 
 /**
  * The paths that Lockstep owns and the desired object no longer sets. An apply removes them unless
@@ -54,7 +54,7 @@ export function isInDroppedSection(
   if (formatPath(path.slice(0, 1)) === "/metadata") return false;
   return path.some((_, length) => {
     const section = path.slice(0, length);
-    return length > 1 && resolvePath(before, section).kind === "found" && !setsPath(after, section);
+    return length > 1 && valueIn(before, section) !== undefined && !setsPath(after, section);
   });
 }
 
@@ -73,7 +73,7 @@ export function findOwnedAppliedPaths(
   const mainResourceEntries = entries.filter(({ subresource }) => subresource === "");
   return unionAll(
     mainResourceEntries.map(({ fields }) =>
-      filterSet(fields, (path) => resolvePath(applied, path).kind === "found" && !isExempt(path)),
+      filterSet(fields, (path) => valueIn(applied, path) !== undefined && !isExempt(path)),
     ),
   );
 }
@@ -89,6 +89,6 @@ export function findOwnerlessDroppedPaths(
     diffJson(before, after, shapeOf(fieldSets))
       .filter((each) => each.after === undefined && nodeAt(owned, each.path) === undefined)
       .map(({ path }) => path)
-      .filter((path) => resolvePath(live, path).kind === "found"),
+      .filter((path) => valueIn(live, path) !== undefined),
   );
 }

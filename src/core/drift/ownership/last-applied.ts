@@ -10,9 +10,15 @@ import {
 } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
-import { EMPTY_SET, type FieldSet, isEmptySet, sortedNodes, unionAll } from "./fields/field-set.ts";
+import {
+  EMPTY_SET,
+  type FieldSet,
+  isEmptySet,
+  nodeAt,
+  sortedNodes,
+  unionAll,
+} from "./fields/field-set.ts";
 import { readManagerEntries } from "./fields/manager-entry.ts";
-import { elementKey } from "./fields/path.ts";
 import { valueIn } from "./fields/resolution.ts";
 
 /** The API server allows 256 KiB of annotations. This leaves room for the marks. */
@@ -29,7 +35,7 @@ export function renderLastApplied(
   marks: readonly TrackingMark[],
 ): TrackingMark | undefined {
   const allFields = unionAll(readManagerEntries(live).entries.map((entry) => entry.fields));
-  const { data, ...values } = extractMap(live, fields, allFields);
+  const { data, ...values } = objectAt(extract(live, fields, allFields)) ?? {};
   const id = idOf(live);
   const metadata = { ...objectAt(values, "metadata") };
   for (const { field, key, value } of marks) {
@@ -55,32 +61,20 @@ function countKeys(value: Json | undefined): number {
   return isJsonObject(value) ? Object.keys(value).length : 0;
 }
 
-function extractMap(map: JsonObject, fields: FieldSet, allFields: FieldSet): JsonObject {
-  return Object.fromEntries(
-    extractChildren(map, fields, allFields).map(({ name, extracted }) => [name, extracted]),
-  );
-}
-
 /** The part of a value that `fields` owns. `allFields` tells an atomic value from an empty map. */
 function extract(value: Json, fields: FieldSet, allFields: FieldSet): Json {
-  if (isEmptySet(allFields)) return value;
-  if (isJsonObject(value)) return extractMap(value, fields, allFields);
-  if (!isJsonList(value)) return value;
-  return extractChildren(value, fields, allFields)
+  if (isEmptySet(allFields) || typeof value !== "object") return value;
+  const members = sortedNodes(fields).flatMap(({ element, children }) => {
+    const original = valueIn(value, [element]) ?? null;
+    if (original === null) return [];
+    const allChildren = nodeAt(allFields, [element])?.children ?? EMPTY_SET;
+    const name = element.kind === "field" ? element.name : "";
+    return { name, original, extracted: extract(original, children, allChildren) };
+  });
+  if (!isJsonList(value)) {
+    return Object.fromEntries(members.map(({ name, extracted }) => [name, extracted]));
+  }
+  return members
     .toSorted((a, b) => value.indexOf(a.original) - value.indexOf(b.original))
     .map(({ extracted }) => extracted);
-}
-
-function extractChildren(
-  parent: Json,
-  fields: FieldSet,
-  allFields: FieldSet,
-): readonly { readonly name: string; readonly original: Json; readonly extracted: Json }[] {
-  return sortedNodes(fields).flatMap(({ element, children }) => {
-    const original = valueIn(parent, [element]) ?? null;
-    if (original === null) return [];
-    const allChildren = allFields.nodes.get(elementKey(element))?.children ?? EMPTY_SET;
-    const name = element.kind === "field" ? element.name : "";
-    return [{ name, original, extracted: extract(original, children, allChildren) }];
-  });
 }

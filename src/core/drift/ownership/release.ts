@@ -56,34 +56,17 @@ export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
  * the data that a controller wrote.
  */
 function removeControlKeys(live: JsonObject): readonly Operation[] {
+  const { stack, partOf, revision, rendered, sourcePath, shared, hashInputs } = CONTROL_KEYS;
+  function remove(field: string, keys: readonly string[], prefix: string): readonly Operation[] {
+    return Object.keys(objectAt(live, "metadata", field) ?? {})
+      .filter((key) => keys.includes(key) || key.startsWith(prefix))
+      .map((key) => ({ op: "remove", path: pointerOf(["metadata", field, key]) }));
+  }
+  const annotations = [revision, rendered, sourcePath, shared, hashInputs];
   return [
-    ...keysOf(live, "labels").filter(isLockstepLabel).map(metadataPointer("labels")),
-    ...keysOf(live, "annotations").filter(isLockstepAnnotation).map(metadataPointer("annotations")),
-  ].map((path) => ({ op: "remove", path }));
-}
-
-function keysOf(live: JsonObject, field: "labels" | "annotations"): readonly string[] {
-  return Object.keys(objectAt(live, "metadata", field) ?? {});
-}
-
-function isLockstepLabel(key: string): boolean {
-  const isStackLabel = key === CONTROL_KEYS.stack || key === CONTROL_KEYS.partOf;
-  return isStackLabel || key.startsWith(CONTROL_PREFIXES.source);
-}
-
-function isLockstepAnnotation(key: string): boolean {
-  return (
-    key === CONTROL_KEYS.revision ||
-    key === CONTROL_KEYS.rendered ||
-    key === CONTROL_KEYS.sourcePath ||
-    key === CONTROL_KEYS.shared ||
-    key === CONTROL_KEYS.hashInputs ||
-    key.startsWith(CONTROL_PREFIXES.seen)
-  );
-}
-
-function metadataPointer(field: "labels" | "annotations"): (key: string) => string {
-  return (key) => pointerOf(["metadata", field, key]);
+    ...remove("labels", [stack, partOf], CONTROL_PREFIXES.source),
+    ...remove("annotations", annotations, CONTROL_PREFIXES.seen),
+  ];
 }
 
 /**

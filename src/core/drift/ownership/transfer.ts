@@ -28,7 +28,7 @@ import {
   type ManagerEntry,
   readManagerEntries,
 } from "./fields/manager-entry.ts";
-import { resolvePath } from "./fields/resolution.ts";
+import { valueIn } from "./fields/resolution.ts";
 import { canOwnManifestFields } from "./rules/allow-rules.ts";
 import { isDeployTool } from "./rules/field-managers.ts";
 
@@ -83,60 +83,75 @@ export interface TransferPlan {
  * apply makes the server record `before-first-apply`.
  */
 export function planTransfer(input: TransferInput): TransferPlan {
-  const { entries, unparsableCount } = readManagerEntries(input.live);
-  const ownEntry = entries.find((entry) => isOwnEntry(entry, input.manager));
-  const [possibleTransfers, skipped] = narrowTransfers(input, entries);
+  const { live, manager, unownedPaths = EMPTY_SET, releases = EMPTY_SET } = input;
+  const { entries, unparsableCount } = readManagerEntries(live);
+  const ownEntry = entries.find((entry) => isOwnEntry(entry, manager));
   // An unparsable entry may be Lockstep's own, and adding a second one would replace it.
   const cannotPatch = entries.length === 0 || (ownEntry === undefined && unparsableCount > 0);
   if (cannotPatch) return { patch: [], skipped: input.transfers };
 
-  const entryChanges = removeMovedPaths(entries, pathsByIdentity(possibleTransfers), input.live);
-  const transferredPaths = unionAll([
-    input.unownedPaths ?? EMPTY_SET,
-    ...entryChanges.map((each) => each.transferredPaths),
-  ]);
-  const newOwnEntry = updatedOwnEntry(ownEntry, transferredPaths, input);
-  if (newOwnEntry === undefined) return { patch: [], skipped };
-  const rawEntries = replaceEntries(input.live, [
-    ...entryChanges,
-    { raw: ownEntry?.raw, after: newOwnEntry },
-  ]);
-  return {
-    patch: guardedPatch(
-      input.live,
-      ownEntry === undefined ? [newOwnEntry, ...rawEntries] : rawEntries,
-    ),
-    skipped,
+  const apiVersion = ownEntryVersion(ownEntry, input);
+  const { moves, skipped } = narrowTransfers(input, entries, apiVersion);
+  const gained = unionAll([unownedPaths, ...moves.map(({ paths }) => paths)]);
+  const { fields = EMPTY_SET, raw, apiVersion: oldVersion = apiVersion } = ownEntry ?? {};
+  const keepsFields = isEmptySet(gained) && isEmptySet(intersectSets(fields, releases));
+  if (keepsFields && oldVersion === apiVersion) return { patch: [], skipped };
+
+  const newOwnEntry = {
+    ...(raw ?? { manager, operation: "Apply" }),
+    apiVersion,
+    fieldsType: "FieldsV1",
+    fieldsV1: formatFieldSet(differenceSets(unionSets(fields, gained), releases)),
   };
+  // The raw list also has the unparsable entries, which are kept.
+  const rawEntries = listAt(live, "metadata", "managedFields").flatMap((each): readonly Json[] => {
+    const move = moves.find(({ entry }) => entry.raw === each);
+    if (move !== undefined) return withoutMovedPaths(move, live);
+    return [each === raw ? newOwnEntry : each];
+  });
+  const value = raw === undefined ? [newOwnEntry, ...rawEntries] : rawEntries;
+  const patch = [
+    { op: "replace", path: "/metadata/managedFields", value },
+    { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(live) },
+  ] as const;
+  return { patch, skipped };
 }
 
-/** Returns each transfer reduced to its movable paths, and the transfers that lost any path. */
+/** Returns the paths that can move out of each live entry, and the transfers that lost any path. */
 function narrowTransfers(
-  input: TransferInput,
+  { transfers, manager, byVersion = new Map() }: TransferInput,
   entries: readonly ManagerEntry[],
-): readonly [readonly FieldTransfer[], readonly FieldTransfer[]] {
-  const ownEntry = entries.find((entry) => isOwnEntry(entry, input.manager));
-  const { byVersion = new Map() } = input;
-  const destination = { apiVersion: ownEntryVersion(ownEntry, input), byVersion };
-  const liveIdentities = new Set(entries.map(entryIdentity));
-  const narrowedTransfers = input.transfers.map((move) => {
-    const { entry } = move;
-
-    const isMovable =
-      canOwnManifestFields(entry) &&
-      !isOwnEntry(entry, input.manager) &&
-      liveIdentities.has(entryIdentity(entry));
-    return {
-      move,
-      paths: isMovable ? filterPathsValidAtVersion(entry, move.paths, destination) : EMPTY_SET,
-    };
+  apiVersion: string,
+): Readonly<Record<"moves" | "skipped", readonly FieldTransfer[]>> {
+  const movable = entries.filter(
+    (each) => canOwnManifestFields(each) && !isOwnEntry(each, manager),
+  );
+  const pathsByIdentity = new Map(movable.map((each) => [entryIdentity(each), EMPTY_SET]));
+  const skipped: FieldTransfer[] = [];
+  for (const transfer of transfers) {
+    const { entry, paths } = transfer;
+    const earlier = pathsByIdentity.get(entryIdentity(entry));
+    const valid = earlier
+      ? filterPathsValidAtVersion(entry, paths, { apiVersion, byVersion })
+      : EMPTY_SET;
+    if (earlier) pathsByIdentity.set(entryIdentity(entry), unionSets(earlier, valid));
+    if (!isEmptySet(differenceSets(paths, valid))) skipped.push(transfer);
+  }
+  const moves = movable.flatMap((entry) => {
+    const paths = intersectSets(
+      entry.fields,
+      pathsByIdentity.get(entryIdentity(entry)) ?? EMPTY_SET,
+    );
+    return isEmptySet(paths) ? [] : { entry, paths };
   });
-  return [
-    narrowedTransfers.map(({ move, paths }) => ({ entry: move.entry, paths })),
-    narrowedTransfers
-      .filter(({ move, paths }) => !isEmptySet(differenceSets(move.paths, paths)))
-      .map(({ move }) => move),
-  ];
+  return { moves, skipped };
+}
+
+/** The raw entry after the transfer, or nothing if the entry is removed. */
+function withoutMovedPaths({ entry, paths }: FieldTransfer, live: JsonObject): readonly Json[] {
+  const remaining = differenceSets(entry.fields, paths);
+  const isDropped = isEmptySet(remaining) || (isDeployTool(entry) && !ownsValue(remaining, live));
+  return isDropped ? [] : [{ ...entry.raw, fieldsV1: formatFieldSet(remaining) }];
 }
 
 /**
@@ -152,57 +167,8 @@ function ownEntryVersion(
   const canSwitchVersion =
     !isBuiltInKind(live) &&
     live["apiVersion"] === apiVersion &&
-    leavesOf(ownEntry.fields).every((path) => resolvePath(live, path).kind !== "missing");
+    leavesOf(ownEntry.fields).every((path) => valueIn(live, path) !== undefined);
   return canSwitchVersion ? apiVersion : ownEntry.apiVersion;
-}
-
-/** Lockstep's entry after the transfer, or `undefined` if it does not change. */
-function updatedOwnEntry(
-  ownEntry: ManagerEntry | undefined,
-  transferredPaths: FieldSet,
-  input: TransferInput,
-): JsonObject | undefined {
-  const fields = ownEntry?.fields ?? EMPTY_SET;
-  const { releases = EMPTY_SET } = input;
-  const apiVersion = ownEntryVersion(ownEntry, input);
-  const keepsVersion = ownEntry === undefined || ownEntry.apiVersion === apiVersion;
-  if (keepsVersion && isEmptySet(transferredPaths) && isEmptySet(intersectSets(fields, releases))) {
-    return undefined;
-  }
-  const newEntry = { manager: input.manager, operation: "Apply", apiVersion: input.apiVersion };
-  return {
-    ...(ownEntry?.raw ?? newEntry),
-    apiVersion,
-    fieldsType: "FieldsV1",
-    fieldsV1: formatFieldSet(differenceSets(unionSets(fields, transferredPaths), releases)),
-  };
-}
-
-/** An entry before and after the transfer. `after` is `undefined` if the entry is removed. */
-interface EntryChange {
-  readonly raw: JsonObject | undefined;
-  readonly after: JsonObject | undefined;
-}
-
-function removeMovedPaths(
-  entries: readonly ManagerEntry[],
-  movedByIdentity: ReadonlyMap<string, FieldSet>,
-  live: JsonObject,
-): readonly (EntryChange & { readonly transferredPaths: FieldSet })[] {
-  return entries.flatMap((entry) => {
-    const transferredPaths = intersectSets(
-      entry.fields,
-      movedByIdentity.get(entryIdentity(entry)) ?? EMPTY_SET,
-    );
-    if (isEmptySet(transferredPaths)) return [];
-    const remainingPaths = differenceSets(entry.fields, transferredPaths);
-    const isDropped =
-      isEmptySet(remainingPaths) || (isDeployTool(entry) && !ownsValue(remainingPaths, live));
-    const after = isDropped
-      ? undefined
-      : { ...entry.raw, fieldsV1: formatFieldSet(remainingPaths) };
-    return [{ raw: entry.raw, after, transferredPaths }];
-  });
 }
 
 /**
@@ -211,38 +177,9 @@ function removeMovedPaths(
  */
 export function ownsValue(set: FieldSet, live: JsonObject): boolean {
   return leavesOf(set).some((path) => {
-    const found = resolvePath(live, path);
-    if (found.kind === "missing" || found.value === null) return false;
-    return path.at(-1)?.kind !== "field" || !isJsonObject(found.value);
+    const value = valueIn(live, path) ?? null;
+    return value !== null && (path.at(-1)?.kind !== "field" || !isJsonObject(value));
   });
-}
-
-/** Replaces the changed entries in the raw list, which also keeps unparsable entries. */
-function replaceEntries(live: JsonObject, changes: readonly EntryChange[]): readonly Json[] {
-  return listAt(live, "metadata", "managedFields").flatMap((raw) => {
-    const change = changes.find((each) => each.raw === raw);
-    if (change === undefined) return [raw];
-    return change.after === undefined ? [] : [change.after];
-  });
-}
-
-function guardedPatch(
-  live: JsonObject,
-  managedFields: readonly Json[],
-): readonly TransferOperation[] {
-  return [
-    { op: "replace", path: "/metadata/managedFields", value: managedFields },
-    { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(live) },
-  ];
-}
-
-function pathsByIdentity(transfers: readonly FieldTransfer[]): ReadonlyMap<string, FieldSet> {
-  const paths = new Map<string, FieldSet>();
-  for (const { entry, paths: transferredPaths } of transfers) {
-    const identity = entryIdentity(entry);
-    paths.set(identity, unionSets(paths.get(identity) ?? EMPTY_SET, transferredPaths));
-  }
-  return paths;
 }
 
 /** One state of an object, read at several API versions. */
@@ -262,12 +199,11 @@ export function filterPathsValidAtVersion(
   const target = destination.byVersion.get(destination.apiVersion);
   if (source === undefined || target === undefined) return EMPTY_SET;
   return filterSet(paths, (path) => {
-    const inSource = resolvePath(source, path);
-    const inTarget = resolvePath(target, path);
-    if (inSource.kind === "missing" || inTarget.kind === "missing") return false;
+    const [inSource, inTarget] = [valueIn(source, path), valueIn(target, path)];
+    if (inSource === undefined || inTarget === undefined) return false;
     const node = nodeAt(entry.fields, path);
     // A path with children need only exist, because they are checked separately.
     const hasChildren = node !== undefined && !isLeaf(node);
-    return hasChildren || isJsonEqual(inSource.value, inTarget.value);
+    return hasChildren || isJsonEqual(inSource, inTarget);
   });
 }

@@ -16,7 +16,7 @@ import { type ManagerEntry, readManagerEntries } from "../ownership/fields/manag
 import { shapeOf } from "../ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern, matchesSegment } from "../ownership/fields/pattern.ts";
-import { resolvePath, valueIn } from "../ownership/fields/resolution.ts";
+import { valueIn } from "../ownership/fields/resolution.ts";
 import { canOwnManifestFields, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import { matchesManager } from "../ownership/rules/field-managers.ts";
 import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
@@ -28,7 +28,12 @@ import {
   findFilledPlaceholders,
   findInjectedCaPaths,
 } from "./placeholders.ts";
-import { describeIgnoreRule, type IgnoreRule, type UnmanagedPath } from "./unmanaged-path.ts";
+import {
+  controllerPath,
+  describeIgnoreRule,
+  type IgnoreRule,
+  type UnmanagedPath,
+} from "./unmanaged-path.ts";
 
 /** The inputs that decide which paths are unmanaged. */
 export interface UnmanagedPathInputs {
@@ -82,16 +87,6 @@ interface DesiredLiveAndApplied extends DesiredAndLive {
   readonly appliedBody?: JsonObject | undefined;
 }
 
-/** The inputs that apply to one object. */
-interface ObjectInputs {
-  readonly rules: readonly IgnoreRule[];
-  readonly scalers: readonly Scaler[];
-  readonly controllerPaths: readonly UnmanagedPath[];
-  readonly autoscalerListFailed: boolean;
-  readonly isStrict: boolean;
-  readonly replicasPath: string | undefined;
-}
-
 /**
  * Finds the paths of one object that controllers or ignore rules take out of Lockstep's management.
  */
@@ -106,41 +101,38 @@ export function findUnmanagedPaths(
       selectsObject(rule, object, memos) &&
       !isSuspendedByGitChange(rule, object),
   );
-  const scalers = inputs.autoscalers.get(objectKey(object.id)) ?? [];
-  const autoscalerListFailed = inputs.autoscalerListErrors.has(object.id.namespace);
+  const isStrict = inputs.ownership?.isStrict === true;
   const controllerPaths = [
     ...findInjectedCaPaths(object.id, object.body),
     ...findFilledPlaceholders(object, inputs.ownership),
     ...findProtectedPaths(object, inputs.ownership),
-    ...(inputs.ownership?.isStrict === true ? [] : findPortsReplacedByFlagger(object.id, object)),
+    ...(isStrict ? [] : findPortsReplacedByFlagger(object.id, object)),
   ];
-  const isNoneFound = [rules, scalers, controllerPaths].every((each) => each.length === 0);
-  if (isNoneFound && !autoscalerListFailed) return NO_UNMANAGED_PATHS;
-  const replicasPath = inputs.replicasPaths?.get(kindKey(object.id));
-  const isStrict = inputs.ownership?.isStrict === true;
-  const objectInputs = {
-    rules,
-    scalers,
-    controllerPaths,
-    autoscalerListFailed,
-    isStrict,
-    replicasPath,
+  const autoscaled = findAutoscaled(object, inputs);
+  if (rules.length + autoscaled.length + controllerPaths.length === 0) return NO_UNMANAGED_PATHS;
+
+  const ignored = findIgnored(object, rules);
+  const effectiveAutoscaled = autoscaled.filter(({ path }) => !isStrict || path === REPLICAS_PATH);
+  const revertedInStrictMode = autoscaled.filter(
+    (each) =>
+      !effectiveAutoscaled.includes(each) &&
+      !ignored.paths.some(({ path }) => matchesPattern(path, each.path)),
+  );
+  return {
+    ...ignored,
+    paths: [...ignored.paths, ...effectiveAutoscaled, ...controllerPaths],
+    ...(revertedInStrictMode.length > 0 && { revertedInStrictMode }),
   };
-  return unmanagedPathsOf(object, objectInputs);
 }
 
-function unmanagedPathsOf(
-  object: DesiredLiveAndApplied,
-  objectInputs: ObjectInputs,
-): UnmanagedPaths {
-  const { rules, controllerPaths } = objectInputs;
+function findIgnored(object: DesiredLiveAndApplied, rules: readonly IgnoreRule[]): UnmanagedPaths {
   const entries = object.live === undefined ? [] : readManagerEntries(object.live).entries;
   const ignored = rules.flatMap((rule) => {
-    if (rule.isPointer !== true) return pathsIgnoredBy(rule, rule.path, { object, entries });
+    if (rule.isPointer !== true) return pathsIgnoredBy(rule, rule.path, object, entries);
     if (ignoresWholeObject(rule)) return [];
     const shape = shapeOf(entries.map(({ fields }) => fields));
     return resolvePointer(rule.path, [object.body, object.live ?? {}], shape).flatMap((path) =>
-      pathsIgnoredBy(rule, path, { object, entries }),
+      pathsIgnoredBy(rule, path, object, entries),
     );
   });
   const owned = entries.map((entry) => entry.fields).reduce(unionSets, EMPTY_SET);
@@ -156,18 +148,8 @@ function unmanagedPathsOf(
       ? [{ ...each, kind: "copied" }]
       : [];
   });
-  const autoscaled = findAutoscaled(object, objectInputs, entries);
-  const effectiveAutoscaled = objectInputs.isStrict
-    ? autoscaled.filter(({ path }) => path === REPLICAS_PATH)
-    : autoscaled;
-  const revertedInStrictMode = autoscaled.filter(
-    (each) =>
-      !effectiveAutoscaled.includes(each) &&
-      !effectiveIgnored.some(({ path }) => matchesPattern(path, each.path)),
-  );
   return {
-    paths: [...effectiveIgnored, ...effectiveAutoscaled, ...controllerPaths],
-    ...(revertedInStrictMode.length > 0 && { revertedInStrictMode }),
+    paths: effectiveIgnored,
     ...(rules.some(ignoresWholeObject) && { ignoresAllDrift: true }),
     atomicAncestors: allAtomicAncestors.filter(({ hasNamedItems }) => !hasNamedItems),
   };
@@ -178,11 +160,15 @@ function ignoresWholeObject({ path, manager }: IgnoreRule): boolean {
 }
 
 function findAutoscaled(
-  { body, live = {} }: DesiredLiveAndApplied,
-  { scalers, autoscalerListFailed, replicasPath }: ObjectInputs,
-  entries: readonly ManagerEntry[],
+  { id, body, live = {} }: DesiredLiveAndApplied,
+  { autoscalers, autoscalerListErrors, replicasPaths }: UnmanagedPathInputs,
 ): readonly UnmanagedPath[] {
-  const scaleEntries = entries.filter(({ subresource }) => subresource === "scale");
+  const scalers = autoscalers.get(objectKey(id)) ?? [];
+  if (scalers.length === 0 && !autoscalerListErrors.has(id.namespace)) return [];
+  const replicasPath = replicasPaths?.get(kindKey(id));
+  const scaleEntries = readManagerEntries(live).entries.filter(
+    ({ subresource }) => subresource === "scale",
+  );
   const [scaledPath = REPLICAS_PATH] = scaleEntries.flatMap(({ fields }) =>
     leavesOf(fields).map(formatPath),
   );
@@ -192,21 +178,15 @@ function findAutoscaled(
   const kind = replicasPath === undefined && scaledPath !== REPLICAS_PATH ? "copied" : "path";
   const replicas = { kind, path: replicasPath ?? scaledPath, by: "controller" } as const;
   // If autoscalers cannot be listed, a write to `scale` by the HPA controller shows that one exists.
-  if (
-    autoscalerListFailed &&
-    scalers.length === 0 &&
-    scaleEntries.some(({ manager }) => manager === HPA_MANAGER)
-  ) {
+  if (scalers.length === 0 && scaleEntries.some(({ manager }) => manager === HPA_MANAGER)) {
     return [{ ...replicas, controllerOrRule: "an autoscaler" }];
   }
   return scalers.flatMap((scaler): readonly UnmanagedPath[] =>
     typeof scaler === "string"
       ? [{ ...replicas, controllerOrRule: scaler }]
       : findAutoscaledPaths(scaler, [body, live]).map((path) => ({
+          ...controllerPath(path, scaler.key),
           kind: "copied",
-          path,
-          by: "controller",
-          controllerOrRule: scaler.key,
         })),
   );
 }
@@ -218,10 +198,8 @@ function findAutoscaled(
 function pathsIgnoredBy(
   rule: IgnoreRule,
   path: string,
-  {
-    object,
-    entries,
-  }: { readonly object: DesiredLiveAndApplied; readonly entries: readonly ManagerEntry[] },
+  object: DesiredLiveAndApplied,
+  entries: readonly ManagerEntry[],
 ): readonly UnmanagedPath[] {
   const { manager } = rule;
   const ignoreCause = {
@@ -276,11 +254,11 @@ function findAtomicAncestors(
       leafPointer
         .split("/")
         .every((segment, index) => matchesSegment(patternSegments[index] ?? "", segment));
-    const found = isAncestor ? resolvePath(object.body, leaf) : undefined;
-    if (found?.kind !== "found" || !isNonEmptyCollection(found.value)) return [];
+    const value = isAncestor ? valueIn(object.body, leaf) : undefined;
+    if (value === undefined || !isNonEmptyCollection(value)) return [];
     const selectsItemsByName = /^(?:\*$|\[name=)/.test(patternSegments[leaf.length + 1] ?? "");
     const hasNamedItems =
-      selectsItemsByName && isJsonList(found.value) && itemsByName(found.value) !== undefined;
+      selectsItemsByName && isJsonList(value) && itemsByName(value) !== undefined;
     return [{ ignoredPath: path, ancestorPath: leafPointer, hasNamedItems }];
   });
 }

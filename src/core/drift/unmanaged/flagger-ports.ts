@@ -5,7 +5,7 @@ import { readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { fieldPath, formatPath } from "../ownership/fields/path.ts";
 import { setsPath } from "../ownership/fields/resolution.ts";
 import type { DesiredAndLive } from "./placeholders.ts";
-import type { UnmanagedPath } from "./unmanaged-path.ts";
+import { controllerPath, type UnmanagedPath } from "./unmanaged-path.ts";
 
 const PORTS = fieldPath(["spec", "ports"]);
 
@@ -33,13 +33,5 @@ export function findPortsReplacedByFlagger(
   });
   if (!hasPortAddedByFlagger) return [];
   const advice = "give the Service the ports of its Canary";
-  return [
-    {
-      kind: "path",
-      path: formatPath(PORTS),
-      by: "controller",
-      controllerOrRule: "Flagger",
-      advice,
-    },
-  ];
+  return [{ ...controllerPath(formatPath(PORTS), "Flagger"), advice }];
 }

@@ -5,7 +5,7 @@ import { isOwnEntry, readManagerEntries } from "../ownership/fields/manager-entr
 import { type FieldPath, fieldPath, formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern } from "../ownership/fields/pattern.ts";
 import type { OwnershipRules } from "../ownership/rules/allow-rules.ts";
-import type { UnmanagedPath } from "./unmanaged-path.ts";
+import { controllerPath, type UnmanagedPath } from "./unmanaged-path.ts";
 
 type Managers = Pick<OwnershipRules, "manager" | "renamedFrom">;
 
@@ -43,9 +43,8 @@ export function findProtectedPaths(
   return findLiveProtections(live, body, rules).flatMap((protection): readonly UnmanagedPath[] => {
     const path = formatPath(pathOf(protection));
     if (rules.revertPaths?.some((pattern) => matchesPattern(pattern, path)) === true) return [];
-    const controllerOrRule = "a protection on the live object";
     const advice = "add the protection to the manifest, or remove it from the object";
-    return [{ kind: "path", path, by: "controller", controllerOrRule, advice }];
+    return [{ ...controllerPath(path, "a protection on the live object"), advice }];
   });
 }
 

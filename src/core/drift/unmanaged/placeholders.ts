@@ -5,7 +5,7 @@ import { leavesOf } from "../ownership/fields/field-set.ts";
 import { readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern } from "../ownership/fields/pattern.ts";
-import { resolvePath } from "../ownership/fields/resolution.ts";
+import { valueIn } from "../ownership/fields/resolution.ts";
 import { mayInferAllowance, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import {
   declaresNoData,
@@ -13,7 +13,7 @@ import {
   readDataWriters,
 } from "../ownership/rules/controller-fields.ts";
 import { CA_BUNDLE_PATHS } from "../ownership/rules/preserved-paths.ts";
-import type { UnmanagedPath } from "./unmanaged-path.ts";
+import { controllerPath, type UnmanagedPath } from "./unmanaged-path.ts";
 
 export interface DesiredAndLive {
   /** The desired object. */
@@ -47,8 +47,9 @@ export function findFilledPlaceholders(
     leavesOf(entry.fields).flatMap((leaf): readonly UnmanagedPath[] => {
       const path = formatPath(leaf);
       if (!matchesPattern(pattern, path) || !mayInferAllowance(entry, path, rules)) return [];
-      const gitValue = resolvePath(body, leaf);
-      if (gitValue.kind === "missing" || !isBlankBase64(gitValue.value)) return [];
+      const gitValue = valueIn(body, leaf);
+      if (gitValue === undefined || !isBlankBase64(gitValue)) return [];
+      return [{ ...controllerPath(path, "a program"), isPlaceholder: true }];
       return [
         {
           kind: "path",
@@ -82,12 +83,5 @@ export function findInjectedCaPaths(id: ObjectId, body: JsonObject): readonly Un
   ) {
     return [];
   }
-  return [
-    {
-      kind: "pattern",
-      path,
-      by: "controller",
-      controllerOrRule: "the CA injector of cert-manager",
-    },
-  ];
+  return [{ ...controllerPath(path, "the CA injector of cert-manager"), kind: "pattern" }];
 }

@@ -126,21 +126,16 @@ function stepInto(cursor: Cursor, element: PathElement): Cursor {
   const segment = formatPath([element]).slice(1);
   return {
     path: [...cursor.path, element],
-    partialMatches: cursor.partialMatches.flatMap((match) => matchNextSegment(match, segment)),
+    partialMatches: cursor.partialMatches.flatMap(({ unmanagedPath, remainingSegments }) => {
+      const [first, ...others] = remainingSegments;
+      const isMatch =
+        first === segment ||
+        (first !== undefined && unmanagedPath.kind !== "path" && matchesSegment(first, segment));
+      return isMatch ? { unmanagedPath, remainingSegments: others } : [];
+    }),
     shape: element.kind === "field" ? cursor.shape?.fields.get(element.name) : cursor.shape?.item,
     keys: element.kind === "key" ? element.keys : NO_KEYS,
   };
-}
-
-function matchNextSegment(
-  { unmanagedPath, remainingSegments }: PartialMatch,
-  segment: string,
-): readonly PartialMatch[] {
-  const [first, ...others] = remainingSegments;
-  if (first === undefined) return [];
-  const isMatch =
-    unmanagedPath.kind === "path" ? first === segment : matchesSegment(first, segment);
-  return isMatch ? [{ unmanagedPath, remainingSegments: others }] : [];
 }
 
 /**

@@ -35,6 +35,11 @@ export interface UnmanagedPath {
   readonly advice?: string;
 }
 
+/** An exact path that a controller sets. */
+export function controllerPath(path: string, controller: string): UnmanagedPath {
+  return { kind: "path", path, by: "controller", controllerOrRule: controller };
+}
+
 /** The unmanaged path that covers a path from `formatPath`, if any. */
 export function findUnmanaged(
   unmanaged: readonly UnmanagedPath[],

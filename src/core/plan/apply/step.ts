@@ -24,7 +24,7 @@ import {
   readManagerEntries,
 } from "../../drift/ownership/fields/manager-entry.ts";
 import { type FieldPath, fieldPath, formatPath } from "../../drift/ownership/fields/path.ts";
-import { resolvePath, setsPath } from "../../drift/ownership/fields/resolution.ts";
+import { setsPath, valueIn } from "../../drift/ownership/fields/resolution.ts";
 import { inferAllowance, isAllowedByRule } from "../../drift/ownership/rules/allow-rules.ts";
 import { isDeployTool } from "../../drift/ownership/rules/field-managers.ts";
 import {
@@ -34,7 +34,13 @@ import {
 import { type FieldTransfer, planTransfer } from "../../drift/ownership/transfer.ts";
 import { describeRetainedPaths } from "../../drift/ownership-drift.ts";
 import { filterUnmanaged } from "../../drift/unmanaged/unmanaged-path.ts";
-import { isJsonObject, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey } from "../../model/object/object-id.ts";
@@ -295,14 +301,9 @@ function findBlockingDefaults(live: JsonObject, desired: JsonObject, removed: Fi
   ];
   return fieldSetOf(
     candidates.flatMap((path) => {
-      const [liveField, desiredField] = [resolvePath(live, path), resolvePath(desired, path)];
-      if (
-        liveField.kind === "missing" ||
-        (desiredField.kind !== "missing" && desiredField.value !== null)
-      ) {
-        return [];
-      }
-      const childNames = isJsonObject(liveField.value) ? Object.keys(liveField.value) : [];
+      const liveValue = valueIn(live, path);
+      if (liveValue === undefined || (valueIn(desired, path) ?? null) !== null) return [];
+      const childNames = Object.keys(objectAt(liveValue) ?? {});
       return [path, ...childNames.map((name) => [...path, ...fieldPath([name])])];
     }),
   );

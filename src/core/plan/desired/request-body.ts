@@ -1,5 +1,7 @@
+import { withChange } from "../../drift/adopt/text/text-change.ts";
+import { isEmptyValue } from "../../drift/changes.ts";
 import type { FieldPath } from "../../drift/ownership/fields/path.ts";
-import { resolvePath } from "../../drift/ownership/fields/resolution.ts";
+import { valueIn } from "../../drift/ownership/fields/resolution.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -111,37 +113,14 @@ export function withoutPaths(body: JsonObject, paths: readonly FieldPath[]): Jso
 /** Removes one path from a value. Returns `undefined` if the value becomes empty. */
 function removePath(value: Json, [element, ...remainingPath]: FieldPath): Json | undefined {
   if (element === undefined) return undefined;
-  const found = resolvePath(value, [element]);
-  if (found.kind === "missing") return value;
-  const remainder = removePath(found.value, remainingPath);
-  if (isJsonList(value)) return unlessEmpty(replaceItem(value, found.value, remainder));
-  return isJsonObject(value) && element.kind === "field"
-    ? unlessEmpty(replaceField(value, element.name, remainder))
-    : value;
-}
-
-function replaceItem(
-  list: readonly Json[],
-  item: Json,
-  remainder: Json | undefined,
-): readonly Json[] {
-  const itemIndex = list.indexOf(item);
-  return list.flatMap((each, index) => {
-    if (index !== itemIndex) return [each];
-    return remainder === undefined ? [] : [remainder];
-  });
-}
-
-function replaceField(map: JsonObject, name: string, remainder: Json | undefined): JsonObject {
-  const fields = Object.entries(map).flatMap(([key, each]): [string, Json][] => {
-    if (key !== name) return [[key, each]];
-    return remainder === undefined ? [] : [[key, remainder]];
-  });
-  return Object.fromEntries(fields);
-}
-
-function unlessEmpty<Container extends readonly Json[] | JsonObject>(
-  container: Container,
-): Container | undefined {
-  return Object.keys(container).length === 0 ? undefined : container;
+  const child = valueIn(value, [element]);
+  if (child === undefined) return value;
+  const remainder = removePath(child, remainingPath);
+  const name = element.kind === "field" ? element.name : "";
+  const steps = [isJsonList(value) ? value.indexOf(child) : name];
+  const changed = withChange(
+    value,
+    remainder === undefined ? { kind: "remove", steps } : { kind: "set", steps, value: remainder },
+  );
+  return isEmptyValue(changed) ? undefined : changed;
 }

@@ -12,7 +12,7 @@ import {
 } from "../../drift/ownership/fields/field-set.ts";
 import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
 import type { FieldPath } from "../../drift/ownership/fields/path.ts";
-import { resolvePath } from "../../drift/ownership/fields/resolution.ts";
+import { valueIn } from "../../drift/ownership/fields/resolution.ts";
 import { canOwnManifestFields } from "../../drift/ownership/rules/allow-rules.ts";
 import { preservedPathOptionsOf } from "../../drift/ownership/rules/preserved-paths.ts";
 import type { FieldTransfer, ObjectByVersion } from "../../drift/ownership/transfer.ts";
@@ -23,8 +23,7 @@ import { isJsonEqual, type JsonObject, textAt } from "../../model/object/json.ts
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
-import type { Observation } from "../../model/object/observation.ts";
-import type { PlanContext } from "../context/plan-context.ts";
+import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { DesiredObject } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import {
@@ -36,13 +35,7 @@ import {
 import { ownEntryOf } from "../inventory/membership.ts";
 import type { Verification } from "../inventory/receipts.ts";
 import type { Query } from "../model/plan.ts";
-import type {
-  DryRunCreateResult,
-  DryRunResult,
-  ObjectHistory,
-  Snapshot,
-  WriteError,
-} from "../model/snapshot.ts";
+import type { DryRunResult, ObjectHistory, Snapshot, WriteError } from "../model/snapshot.ts";
 
 /** The drift of one live object. */
 export interface DriftDecision {
@@ -117,14 +110,14 @@ export function decideDrift(
   const result = verifyLiveObject(subject);
   if (isPendingQueries(result)) return { ...NO_DRIFT, hasQueries: true, queries: result.queries };
   if (result === "stale") return { ...NO_DRIFT, isDriftUnknown: true };
-  const dryRunApplied =
-    typeof result === "object" && result.kind === "applied" ? result.object : undefined;
-  const confirmedDrift = findConfirmedDrift(driftInput(subject, dryRunApplied), subject);
+  const dryRun = typeof result === "object" ? result : undefined;
+  const dryRunApplied = dryRun?.kind === "accepted" ? dryRun.object : undefined;
+  const error = dryRun?.kind === "refused" ? dryRun.error : undefined;
+  const confirmedDrift = findConfirmedDrift(subject, dryRunApplied);
   if (isPendingQueries(confirmedDrift)) {
     return { ...NO_DRIFT, hasQueries: true, queries: confirmedDrift.queries };
   }
-  const { found: differences, ignored, allowedPaths, byVersion } = confirmedDrift;
-  const found = differences.filter((each) =>
+  const found = confirmedDrift.found.filter((each) =>
     isReportable(each, {
       isNew: item.lastApplied.kind === "none",
       isVerified: result === "verified",
@@ -134,18 +127,15 @@ export function decideDrift(
   const isChecked = result === "verified" || dryRunApplied !== undefined;
   const hasNothingToRevert = isChecked && !found.some(needsRevert);
   return {
+    ...NO_DRIFT,
+    ...confirmedDrift,
     found,
-    ignored,
-    allowedPaths,
-    hasQueries: false,
-    queries: [],
     transfers: found.flatMap((each) => each.transfers),
-    error: findBlockingError(result, found),
-    isImmutable: errorOf(result)?.code === "immutable",
-    isDriftUnknown: false,
+    // Revertible drift may be the cause of the error.
+    error: found.some(needsRevert) ? undefined : error,
+    isImmutable: error?.code === "immutable",
     unownedPaths: unionAll(found.map((each) => each.unownedPaths)),
     formerlyOwned: findFormerlyOwned(subject, dryRunApplied),
-    byVersion,
     verified: hasNothingToRevert
       ? { desiredHash: baseline.hash, ownedDigest: ownedDigest(live, context.snapshot) }
       : undefined,
@@ -163,18 +153,6 @@ function findFormerlyOwned(
   const { manager } = context.snapshot.rules;
   if (dryRunApplied === undefined || ownEntryOf(live, manager) !== undefined) return EMPTY_SET;
   return ownEntryOf(dryRunApplied, manager)?.fields ?? EMPTY_SET;
-}
-
-/** The error of dry-running the last applied state, unless revertible drift may be its cause. */
-function findBlockingError(
-  result: VerificationResult,
-  found: readonly FoundDrift[],
-): WriteError | undefined {
-  return found.some(needsRevert) ? undefined : errorOf(result);
-}
-
-function errorOf(result: VerificationResult): WriteError | undefined {
-  return typeof result === "object" && result.kind === "refused" ? result.error : undefined;
 }
 
 /** Whether a write can revert the difference or restore our lost ownership. */
@@ -216,12 +194,16 @@ function verifyLiveObject(subject: DriftSubject): VerificationResult | PendingQu
   if (context.snapshot.hasReceipt?.(verification) === true) return "verified";
   const freshRead: PendingQueries = { queries: [{ type: "object", ref: item.ref }] };
   if (lacksOwnedField(subject) && !isFreshlyRead(subject)) return freshRead;
-  const result = findDryRun(subject);
-  if (isPendingQueries(result)) return result;
-  if (result.kind === "accepted") return { kind: "applied", object: result.object };
+  const key = [item.key, baseline.hash, stateKeyOf(live)].join("\n");
+  const result = context.snapshot.dryRuns.get(key);
+  if (result === undefined) {
+    const body = withPreconditions(dryRunBody(item, baseline), live);
+    return { queries: [{ type: "dry-run", ref: item.ref, key, body }] };
+  }
+  if (result.kind === "accepted") return result;
   const { error } = result;
   if (error.code === "conflict") return isFreshlyRead(subject) ? "stale" : freshRead;
-  return error.code === "webhook-failed" ? "unknown" : { kind: "refused", error };
+  return error.code === "webhook-failed" ? "unknown" : result;
 }
 
 /**
@@ -234,7 +216,7 @@ function lacksOwnedField({ live, context }: DriftSubject): boolean {
     : ownEntryOf(live, context.snapshot.rules.manager);
   return (
     ownEntry !== undefined &&
-    leavesOf(ownEntry.fields).some((path) => resolvePath(live, path).kind === "missing")
+    leavesOf(ownEntry.fields).some((path) => valueIn(live, path) === undefined)
   );
 }
 
@@ -251,12 +233,7 @@ function isPendingQueries(result: object | string | undefined): result is Pendin
   return typeof result === "object" && "queries" in result;
 }
 
-type VerificationResult =
-  | "verified"
-  | "unknown"
-  | "stale"
-  | { readonly kind: "applied"; readonly object: JsonObject }
-  | { readonly kind: "refused"; readonly error: WriteError };
+type VerificationResult = "verified" | "unknown" | "stale" | DryRunResult;
 
 /** The digest of the live values that our Apply entry owns; empty if there is no such entry. */
 export function ownedDigest(live: JsonObject, { memos, rules, digest }: Snapshot): string {
@@ -276,26 +253,18 @@ interface DriftSubject {
   readonly context: PlanContext;
 }
 
-/** The result of dry-running the baseline at this uid and resourceVersion, or a query for it. */
-function findDryRun({
-  item,
-  baseline,
-  live,
-  context,
-}: DriftSubject): DryRunResult | PendingQueries {
-  const key = [item.key, baseline.hash, uidOf(live), resourceVersionOf(live)].join("\n");
-  const result = context.snapshot.dryRuns.get(key);
-  if (result !== undefined) return result;
-  const body = withPreconditions(dryRunBody(item, baseline), live);
-  return { queries: [{ type: "dry-run", ref: item.ref, key, body }] };
-}
-
-function driftInput(
-  { item, baseline, live, context }: DriftSubject,
+/**
+ * Finds the drift, without server defaults. A foreign field is a default if a dry-run create of the
+ * desired object has it too. If fields are owned at another API version, this also reads the object
+ * at that version, so that they can be transferred.
+ */
+function findConfirmedDrift(
+  subject: DriftSubject,
   dryRunApplied: JsonObject | undefined,
-): DriftInput {
-  const { rules } = context.snapshot;
-  return {
+): Pick<DriftDecision, "found" | "ignored" | "allowedPaths" | "byVersion"> | PendingQueries {
+  const { item, baseline, live, context } = subject;
+  const { rules, dryRunCreates } = context.snapshot;
+  const input: DriftInput = {
     id: item.manifest.id,
     live,
     desired: item.lastApplied.kind === "lost" ? "unknown" : baseline.body,
@@ -307,18 +276,6 @@ function driftInput(
     fullDesired: item.wanted.created,
     atomicEdits: item.watchedEdits.edits.filter(isAtomicEdit),
   };
-}
-
-/**
- * Finds the drift, without server defaults. A foreign field is a default if a dry-run create of the
- * desired object has it too. If fields are owned at another API version, this also reads the object
- * at that version, so that they can be transferred.
- */
-function findConfirmedDrift(
-  input: DriftInput,
-  subject: DriftSubject,
-): Pick<DriftDecision, "found" | "ignored" | "allowedPaths" | "byVersion"> | PendingQueries {
-  const { item, live } = subject;
   const initialResult = findDrift(input);
   // `serialization`: a client only wrote Git's value in another form, so nothing is reported.
   const reportedAllowances = initialResult.allowed.filter(({ by }) => by !== "serialization");
@@ -328,13 +285,14 @@ function findConfirmedDrift(
   const allowedPaths = initialResult.allowed
     .filter(({ by }) => item.lastApplied.kind === "known" || by === "integration")
     .map(({ parsedPath: path }) => path);
-  const byVersion = readAtOtherApiVersions(subject, initialResult.found);
-  const dryRunCreate = initialResult.needsDryRunCreate ? findDryRunCreate(subject) : undefined;
-  if (isPendingQueries(byVersion) || isPendingQueries(dryRunCreate)) {
-    return {
-      queries: [byVersion, dryRunCreate].filter(isPendingQueries).flatMap(({ queries }) => queries),
-    };
+  const { value: byVersion, queries } = readAtOtherApiVersions(subject, initialResult.found);
+  const key = `${item.key}\n${baseline.hash}`;
+  const dryRunCreate = initialResult.needsDryRunCreate ? dryRunCreates.get(key) : undefined;
+  if (initialResult.needsDryRunCreate && dryRunCreate === undefined) {
+    const body = dryRunCreateBody(withoutAllocatedAddresses(baseline.created, live));
+    return { queries: [...queries, { type: "dry-run-create", ref: item.ref, key, body }] };
   }
+  if (queries.length > 0) return { queries };
   const dryRunCreated = dryRunCreate?.kind === "created" ? dryRunCreate.object : undefined;
   const isFirstResultFinal = byVersion.size === 0 && dryRunCreated === undefined;
   const { found } = isFirstResultFinal
@@ -347,58 +305,36 @@ function findConfirmedDrift(
   return { found: certainDrift, ignored, allowedPaths, byVersion };
 }
 
-function findDryRunCreate({
-  item,
-  baseline,
-  live,
-  context,
-}: DriftSubject): DryRunCreateResult | PendingQueries {
-  const key = `${item.key}\n${baseline.hash}`;
-  const dryRunCreate = context.snapshot.dryRunCreates.get(key);
-  if (dryRunCreate !== undefined) return dryRunCreate;
-  const body = dryRunCreateBody(withoutAllocatedAddresses(baseline.created, live));
-  return { queries: [{ type: "dry-run-create", ref: item.ref, key, body }] };
-}
-
 /**
  * Reads the object at the other API versions that its managers used. That is needed only to
  * transfer fields: when Git has a change, or an addition cannot be reverted at this version. A
  * version that is unreadable, or shows another resourceVersion, is left out.
  */
 function readAtOtherApiVersions(
-  subject: DriftSubject,
-  found: readonly FoundDrift[],
-): ObjectByVersion | PendingQueries {
-  const { item, live } = subject;
-  const isNeeded = item.isPending || found.some(isUnrevertibleAddition);
-  const apiVersions = isNeeded ? otherApiVersionsOf(live) : [];
-  if (apiVersions.length === 0) return NO_VERSIONS;
-  const results = apiVersions.map((apiVersion) => findAtVersion(subject, apiVersion));
-  const queries = results.filter(isPendingQueries).flatMap((each) => each.queries);
-  if (queries.length > 0) return { queries };
-  const versionEntries = results.flatMap(
-    (observation, index): readonly (readonly [string, JsonObject])[] => {
-      const isUsable =
-        !isPendingQueries(observation) &&
-        observation.kind === "present" &&
-        isSameResourceVersion(observation.object, live);
-      return isUsable ? [[apiVersions[index] ?? "", observation.object]] : [];
-    },
-  );
-  return new Map([[item.ref.apiVersion, live], ...versionEntries]);
-}
-
-function findAtVersion(
   { item, live, context }: DriftSubject,
-  apiVersion: string,
-): Observation | PendingQueries {
-  const ref = { id: item.ref.id, apiVersion };
-  const key = [item.key, apiVersion, uidOf(live), resourceVersionOf(live)].join("\n");
-  return context.snapshot.versions.get(key) ?? { queries: [{ type: "at-version", ref, key }] };
+  found: readonly FoundDrift[],
+): Queried<ObjectByVersion> {
+  const isNeeded =
+    item.isPending || found.some((each) => each.drift.class === "added" && !each.isRevertible);
+  const apiVersions = isNeeded ? otherApiVersionsOf(live) : [];
+  if (apiVersions.length === 0) return withoutQueries(NO_VERSIONS);
+  const value = new Map([[item.ref.apiVersion, live]]);
+  const queries: Query[] = [];
+  for (const apiVersion of apiVersions) {
+    const key = [item.key, apiVersion, stateKeyOf(live)].join("\n");
+    const read = context.snapshot.versions.get(key);
+    if (read === undefined) {
+      queries.push({ type: "at-version", ref: { id: item.ref.id, apiVersion }, key });
+    } else if (read.kind === "present" && stateKeyOf(read.object) === stateKeyOf(live)) {
+      value.set(apiVersion, read.object);
+    }
+  }
+  return { value, queries };
 }
 
-function isUnrevertibleAddition({ drift, isRevertible }: FoundDrift): boolean {
-  return drift.class === "added" && !isRevertible;
+/** Identifies one state of an object. */
+function stateKeyOf(object: JsonObject): string {
+  return `${uidOf(object)}\n${resourceVersionOf(object)}`;
 }
 
 /**
@@ -410,10 +346,6 @@ function otherApiVersionsOf(live: JsonObject): readonly string[] {
   const versions = new Set(entries.map(({ apiVersion }) => apiVersion));
   versions.delete(textAt(live, "apiVersion") ?? "");
   return [...versions];
-}
-
-function isSameResourceVersion(object: JsonObject, live: JsonObject): boolean {
-  return resourceVersionOf(object) === resourceVersionOf(live) && uidOf(object) === uidOf(live);
 }
 
 /**

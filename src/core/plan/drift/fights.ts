@@ -1,5 +1,5 @@
 import type { FoundDrift } from "../../drift/analysis.ts";
-import { attributeTransferred } from "../../drift/attribution.ts";
+import { attributeTransferred, UNATTRIBUTED } from "../../drift/attribution.ts";
 import type { Drift } from "../../drift/drift.ts";
 import {
   chooseRevertTime,
@@ -68,18 +68,7 @@ function findForeignChanges(item: ObjectState, { found }: DriftDecision): readon
 
 /** The drift of a deleted object. */
 export function missingDrift(id: ObjectId): Drift {
-  return {
-    id,
-    class: "missing",
-    path: "",
-    desired: undefined,
-    live: undefined,
-    manager: "",
-    operation: "",
-    at: "",
-    attribution: "unknown",
-    sharedWith: [],
-  };
+  return { id, class: "missing", path: "", desired: undefined, live: undefined, ...UNATTRIBUTED };
 }
 
 function foreignChangeOf(drift: Drift): ForeignChange {

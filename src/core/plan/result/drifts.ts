@@ -1,4 +1,5 @@
 import type { FoundDrift } from "../../drift/analysis.ts";
+import { classOf } from "../../drift/changes.ts";
 import { type Drift, type DriftAction, HOOK_PAUSE_RULE, HOTFIX_RULE } from "../../drift/drift.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
@@ -6,7 +7,7 @@ import { valueIn } from "../../drift/ownership/fields/resolution.ts";
 import { RELEASE_MARKER_MANAGER } from "../../drift/ownership/release.ts";
 import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import { maskedName } from "../../model/base/masking.ts";
-import { isJsonEqual, type Json, type JsonObject } from "../../model/object/json.ts";
+import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { isLastAppliedAnnotationPath } from "../../report/documents/drift-entries.ts";
 import { redactPath } from "../../report/documents/redaction.ts";
 import { explainFight } from "../../report/messages/drift.ts";
@@ -120,7 +121,7 @@ export function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift
   const { drift, parsedPath: path } = found;
   const desired = valueIn(gitBody, path);
   if (isJsonEqual(desired, drift.desired)) return found;
-  return { ...found, drift: { ...drift, desired, class: classOf(desired, drift.live) } };
+  return { ...found, drift: { ...drift, desired, class: classOf(drift.live, desired) } };
 }
 
 /**
@@ -131,11 +132,6 @@ export function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift
 function findGitBaseline(item: ObjectState): JsonObject | undefined {
   if (item.lastApplied.kind === "lost") return item.wanted.body;
   return isObservedOrSkipped(item) && item.isPending ? item.manifest.body : undefined;
-}
-
-function classOf(desired: Json | undefined, live: Json | undefined): Drift["class"] {
-  if (live === undefined) return "removed";
-  return desired === undefined ? "added" : "changed";
 }
 
 /**

@@ -27,7 +27,7 @@ export interface FieldDifference {
  * side. Keyed lists are matched by merge key and sets by value. Other lists are compared whole.
  */
 export function diffJson(
-  before: Json,
+  before: Json | undefined,
   after: Json,
   shape: MergeShape | undefined,
 ): readonly FieldDifference[] {

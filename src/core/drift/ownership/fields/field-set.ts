@@ -181,7 +181,7 @@ export function unionNodes(a: FieldNode, b: FieldNode): FieldNode {
 }
 
 /** Maps each node of `set`, and drops those that become empty. */
-function mapNodes(
+export function mapNodes(
   set: FieldSet,
   change: (node: FieldNode, key: string) => FieldNode | undefined,
 ): FieldSet {

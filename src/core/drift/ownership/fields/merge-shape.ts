@@ -32,7 +32,7 @@ export function shapeOf(sets: readonly FieldSet[]): MergeShape {
   const items: FieldNode[] = [];
   let keyNames: readonly string[] | undefined;
   let isSetList = false;
-  for (const node of nodesOf(sets)) {
+  for (const node of sets.flatMap(({ nodes }) => [...nodes.values()])) {
     if (node.element.kind === "field") addTo(fields, node.element.name, node);
     if (node.element.kind === "key") {
       keyNames ??= [...node.element.keys.keys()];
@@ -47,10 +47,6 @@ export function shapeOf(sets: readonly FieldSet[]): MergeShape {
     fields: new Map([...fields].map(([name, nodes]) => [name, shapeOfNodes(nodes)])),
     item: items.length === 0 ? undefined : shapeOfNodes(items),
   };
-}
-
-function* nodesOf(sets: readonly FieldSet[]): Generator<FieldNode> {
-  for (const set of sets) yield* set.nodes.values();
 }
 
 /** The shape of every leaf. One instance is shared, because most nodes are leaves. */

@@ -55,13 +55,32 @@ export function parseElement(key: string): ParsedElement {
 }
 
 function parseItemElement(text: string): ParsedElement {
-  if (text.length < 2 || text[1] !== ":") {
-    return malformed(text, "has no colon as its second character");
+  const element =
+    text[1] === ":"
+      ? readItemElement(text.charAt(0), text.slice(2))
+      : "has no colon as its second character";
+  if (element === undefined) return { kind: "unknown" };
+  return typeof element === "string"
+    ? { kind: "malformed", what: `${JSON.stringify(text.slice(0, 80))} ${element}` }
+    : { kind: "element", element, key: elementKey(element) };
+}
+
+/** Returns the element, what is wrong with it, or `undefined` for an unknown prefix. */
+function readItemElement(prefix: string, text: string): PathElement | string | undefined {
+  if (prefix === "i") {
+    const isIndex = /^-?\d+$/.test(text) && Number.isSafeInteger(Number(text));
+    return isIndex ? { kind: "index", index: Number(text) } : "is not a valid index";
   }
-  const [prefix, remainder] = [text.slice(0, 2), text.slice(2)];
-  if (prefix === "k:") return parseKeys(text, remainder);
-  if (prefix === "v:") return parseSetValue(text, remainder);
-  return prefix === "i:" ? parseIndex(text, remainder) : { kind: "unknown" };
+  if (prefix !== "k" && prefix !== "v") return undefined;
+  const value = parseStrictJson(text)?.value;
+  if (prefix === "v") {
+    return value === undefined
+      ? "does not contain a supported JSON value"
+      : { kind: "value", value };
+  }
+  return isJsonObject(value)
+    ? { kind: "key", keys: new Map(Object.entries(value)) }
+    : "does not contain a supported JSON object";
 }
 
 /**
@@ -72,12 +91,8 @@ export function elementKey(element: PathElement): string {
   switch (element.kind) {
     case "field":
       return `f:${element.name}`;
-    case "key": {
-      const members = sortedKeys(element.keys).map(
-        ([name, value]) => `${JSON.stringify(name)}:${formatSortedJson(value)}`,
-      );
-      return `k:{${members.join(",")}}`;
-    }
+    case "key":
+      return `k:${formatMembers(element.keys)}`;
     case "value":
       return `v:${formatSortedJson(element.value)}`;
     case "index":
@@ -88,53 +103,33 @@ export function elementKey(element: PathElement): string {
 /** The order of elements in FieldsV1: fields, keyed items, set values, indexes. */
 export function compareElements(a: PathElement, b: PathElement): number {
   if (a.kind === "field" && b.kind === "field") return compareText(a.name, b.name);
-  if (a.kind === "key" && b.kind === "key") return compareMaps(a.keys, b.keys);
+  if (a.kind === "key" && b.kind === "key") {
+    return compareLists(sortedKeys(a.keys), sortedKeys(b.keys));
+  }
   if (a.kind === "value" && b.kind === "value") return compareValues(a.value, b.value);
   if (a.kind === "index" && b.kind === "index") return a.index - b.index;
   return ELEMENT_RANK[a.kind] - ELEMENT_RANK[b.kind];
 }
 
-/** The keys of a keyed item, sorted by name. */
-export function sortedKeys(keys: ReadonlyMap<string, Json>): readonly (readonly [string, Json])[] {
+/** The keys of a keyed item, or the members of a map, sorted by name. */
+export function sortedKeys(
+  keys: Iterable<readonly [string, Json]>,
+): readonly (readonly [string, Json])[] {
   return [...keys].toSorted(([a], [b]) => compareText(a, b));
 }
 
 const ELEMENT_RANK = { field: 0, key: 1, value: 2, index: 3 } as const;
 
-function parseKeys(text: string, remainder: string): ParsedElement {
-  const keys = parseStrictJson(remainder)?.value;
-  if (!isJsonObject(keys)) return malformed(text, "does not contain a supported JSON object");
-  return parsedElement({ kind: "key", keys: new Map(Object.entries(keys)) });
-}
-
-function parseSetValue(text: string, remainder: string): ParsedElement {
-  const parsed = parseStrictJson(remainder);
-  if (parsed === undefined) return malformed(text, "does not contain a supported JSON value");
-  return parsedElement({ kind: "value", value: parsed.value });
-}
-
-function parseIndex(text: string, remainder: string): ParsedElement {
-  const index = Number(remainder);
-  if (!/^-?\d+$/.test(remainder) || !Number.isSafeInteger(index)) {
-    return malformed(text, "is not a valid index");
-  }
-  return parsedElement({ kind: "index", index });
-}
-
-function parsedElement(element: PathElement): ParsedElement {
-  return { kind: "element", element, key: elementKey(element) };
-}
-
-function malformed(text: string, why: string): ParsedElement {
-  return { kind: "malformed", what: `${JSON.stringify(text.slice(0, 80))} ${why}` };
-}
-
 /** JSON text with keys sorted as the server sorts them. */
 function formatSortedJson(value: Json): string {
   if (isJsonList(value)) return `[${value.map(formatSortedJson).join(",")}]`;
-  if (!isJsonObject(value)) return JSON.stringify(value);
-  const members = sortedKeys(new Map(Object.entries(value)));
-  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${formatSortedJson(member)}`).join(",")}}`;
+  return isJsonObject(value) ? formatMembers(Object.entries(value)) : JSON.stringify(value);
+}
+
+function formatMembers(members: Iterable<readonly [string, Json]>): string {
+  return `{${sortedKeys(members)
+    .map(([name, value]) => `${JSON.stringify(name)}:${formatSortedJson(value)}`)
+    .join(",")}}`;
 }
 
 /** The order of values: numbers, strings, booleans, lists, maps, null. */
@@ -144,7 +139,7 @@ function compareValues(a: Json, b: Json): number {
   if (typeof a === "string" && typeof b === "string") return compareText(a, b);
   if (isJsonList(a) && isJsonList(b)) return compareLists(a, b);
   if (isJsonObject(a) && isJsonObject(b)) {
-    return compareMaps(new Map(Object.entries(a)), new Map(Object.entries(b)));
+    return compareLists(sortedKeys(Object.entries(a)), sortedKeys(Object.entries(b)));
   }
   return Number(a) - Number(b);
 }
@@ -164,17 +159,6 @@ function compareLists(a: readonly Json[], b: readonly Json[]): number {
     if (order !== 0) return order;
   }
   return a.length - b.length;
-}
-
-function compareMaps(a: ReadonlyMap<string, Json>, b: ReadonlyMap<string, Json>): number {
-  const entriesOfB = sortedKeys(b);
-  for (const [index, [name, value]] of sortedKeys(a).entries()) {
-    const entryOfB = entriesOfB[index];
-    if (entryOfB === undefined) return 1;
-    const order = compareText(name, entryOfB[0]) || compareValues(value, entryOfB[1]);
-    if (order !== 0) return order;
-  }
-  return a.size - b.size;
 }
 
 /**

@@ -8,21 +8,18 @@ import {
 } from "../../../model/object/json.ts";
 import type { FieldPath, PathElement } from "./path.ts";
 
-type Resolved = { readonly kind: "found"; readonly value: Json } | { readonly kind: "missing" };
-
 /**
- * Resolves a path in an object, through keyed lists by key and sets by value. If a list item omits
- * the merge key `protocol`, it counts as TCP. Any other omitted key matches any value, provided
- * that only one item matches.
+ * The value at a path, or `undefined` if it is missing. Keyed lists are resolved by key and sets by
+ * value. If a list item omits the merge key `protocol`, it counts as TCP. Any other omitted key matches
+ * any value, provided that only one item matches.
  */
-export function resolvePath(body: Json, path: FieldPath): Resolved {
-  let current: Json = body;
+export function valueIn(body: Json, path: FieldPath): Json | undefined {
+  let current: Json | undefined = body;
   for (const element of path) {
-    const next = childAt(current, element);
-    if (next === undefined) return { kind: "missing" };
-    current = next;
+    current = childAt(current, element);
+    if (current === undefined) return undefined;
   }
-  return { kind: "found", value: current };
+  return current;
 }
 
 /**
@@ -88,10 +85,4 @@ function matchesKeys(
   }
   // An item with none of the keys cannot be identified.
   return presentKeyCount > 0;
-}
-
-/** The value at a path, or `undefined` if it is missing. */
-export function valueIn(body: Json, path: FieldPath): Json | undefined {
-  const found = resolvePath(body, path);
-  return found.kind === "found" ? found.value : undefined;
 }

@@ -15,7 +15,7 @@ import { nodeAt } from "../fields/field-set.ts";
 import { type ManagerEntry, readManagerEntries } from "../fields/manager-entry.ts";
 import { type FieldPath, fieldPath, formatPath } from "../fields/path.ts";
 import { matchesPattern } from "../fields/pattern.ts";
-import { resolvePath, setsPath } from "../fields/resolution.ts";
+import { setsPath, valueIn } from "../fields/resolution.ts";
 import { isAttributable, isDeployTool } from "./field-managers.ts";
 
 /** A live object and its manifest. */
@@ -157,8 +157,8 @@ function isEmptyFieldFromUpdate(entry: ManagerEntry, path: FieldPath, live: Json
   if (path.some((each) => each.kind === "field" && MEANINGFUL_WHEN_EMPTY.test(each.name))) {
     return false;
   }
-  const found = resolvePath(live, path);
-  return found.kind === "found" && isDeeplyEmpty(found.value);
+  const value = valueIn(live, path);
+  return value !== undefined && isDeeplyEmpty(value);
 }
 
 /**

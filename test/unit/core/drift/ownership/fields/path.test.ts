@@ -5,10 +5,7 @@ import {
   type PathElement,
 } from "../../../../../../src/core/drift/ownership/fields/path.ts";
 import { matchesPattern } from "../../../../../../src/core/drift/ownership/fields/pattern.ts";
-import {
-  resolvePath,
-  setsPath,
-} from "../../../../../../src/core/drift/ownership/fields/resolution.ts";
+import { setsPath, valueIn } from "../../../../../../src/core/drift/ownership/fields/resolution.ts";
 import type { Json, JsonObject } from "../../../../../../src/core/model/object/json.ts";
 
 function field(name: string): PathElement {
@@ -79,7 +76,7 @@ describe("matchesPattern", () => {
   });
 });
 
-describe("resolvePath and setsPath", () => {
+describe("valueIn and setsPath", () => {
   const body: JsonObject = {
     spec: {
       ports: [
@@ -192,8 +189,7 @@ describe("resolvePath and setsPath", () => {
       isSet: false,
     },
   ])("$what", ({ path, value, isSet }) => {
-    const found = resolvePath(body, path);
-    expect(found.kind === "found" ? found.value : undefined).toEqual(value);
+    expect(valueIn(body, path)).toEqual(value);
     expect(setsPath(body, path)).toBe(isSet);
   });
 });
