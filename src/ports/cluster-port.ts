@@ -38,8 +38,11 @@ export interface ObjectSelection {
   readonly isOptional?: boolean;
 }
 
-/** `key` names the changed object. It is `undefined` after a LIST or a change of watch state. */
-export type WatchHandler = (key: ObjectKey | undefined) => void;
+/**
+ * @param key Names the changed object. It is `undefined` after a LIST or a change of watch state.
+ * @param previous The object before an update.
+ */
+export type WatchHandler = (key: ObjectKey | undefined, previous?: JsonObject) => void;
 
 /** A list that is kept up to date by a watch. Reading it costs no request. */
 export interface ResourceWatch {

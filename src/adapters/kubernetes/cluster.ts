@@ -275,12 +275,12 @@ export class KubernetesCluster implements ClusterPort {
       kind,
     };
     const affectsDiscovery = changesDiscovery(watchedKind);
-    return this.#informers.watch(selection, (key) => {
+    return this.#informers.watch(selection, (key, previous) => {
       if (affectsDiscovery) this.#invalidateDiscovery();
       // A call without a key reports a new list or a change of the watch's state. Permissions may
       // have changed, so retry reading the kind's CRD if an earlier read was forbidden.
       if (key === undefined) this.#kindFacts.forgetForbidden(watchedKind);
-      onChange(key);
+      onChange(key, previous);
     });
   }
 

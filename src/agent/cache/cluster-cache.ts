@@ -9,6 +9,7 @@ import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf, labelOf, resourceVersionOf } from "../../core/model/object/live-object.ts";
 import {
   apiVersionOf,
+  kindKey,
   type ObjectId,
   type ObjectKey,
   type ObjectRef,
@@ -19,6 +20,7 @@ import { mayHaveReferences } from "../../core/plan/context/live-edges.ts";
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
+import { hasSameStanding } from "../../core/rollout/gates/status-update.ts";
 import {
   type AssociationIndex,
   indexAssociations,
@@ -51,7 +53,6 @@ import { ReferencedObjects } from "./referenced-objects.ts";
 import { RelatedObjects } from "./related-objects.ts";
 import { ResponseCache } from "./response-cache.ts";
 import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-index.ts";
-import { RoutineUpdates } from "./routine-updates.ts";
 import { Watches } from "./watches.ts";
 
 /**
@@ -122,7 +123,6 @@ export class ClusterCache {
   readonly #digestKeys: DigestKeys;
   readonly #relatedObjects: RelatedObjects;
   readonly #ownedObjects: OwnedObjects;
-  readonly #routineUpdates: RoutineUpdates;
   readonly #associations: AssociationIndex;
   readonly #responses = new ResponseCache();
   readonly #podIndex = new PodIndex();
@@ -138,18 +138,18 @@ export class ClusterCache {
    * Keys to refresh at the next observation. Unlike the work queue, adding a key requests no pass.
    */
   readonly #dirtyKeys = new Set<ObjectKey>();
+  /** The keys that were refreshed between two observations. */
+  readonly #absorbedKeys = new Set<ObjectKey>();
   #namedRefs: ReadonlyMap<ObjectKey, ObjectRef> = new Map();
   #revision: { readonly desired: DesiredState; readonly index: RevisionIndex } | undefined;
   #needsFullRefresh = true;
   #version = 0;
 
-  constructor(setup: StackSetup, state: StateStore, queue: WorkQueue, isInSync = () => false) {
+  constructor(setup: StackSetup, state: StateStore, queue: WorkQueue) {
     this.#setup = setup;
     this.#state = state;
     this.#queue = queue;
-    const [rollouts, memos] = [this.#rolloutStatuses, this.memos];
-    this.#routineUpdates = new RoutineUpdates(setup, { rollouts, memos, queue, isInSync });
-    this.watches = new Watches(setup.ports, queue, this.#routineUpdates);
+    this.watches = new Watches(setup.ports, queue);
     this.#agentWatches = new Watches({ ...setup.ports, cluster: setup.ports.agentCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
@@ -218,6 +218,8 @@ export class ClusterCache {
       for (const key of this.#refresh(index)) changedKeys.add(key);
     }
     if (this.#ownedObjects.needsWatchUpdate) this.#queue.requestPass();
+    for (const key of this.#absorbedKeys) changedKeys.add(key);
+    this.#absorbedKeys.clear();
     if (changedKeys.size > 0 || this.#version === 0) this.#version += 1;
     const { unservedKinds, ...listFailures } = this.kinds.findListFailures();
     return {
@@ -235,6 +237,27 @@ export class ClusterCache {
       ...listFailures,
       ...(digestKeys === undefined ? {} : { sources: this.#referencedObjects.view(digestKeys) }),
     };
+  }
+
+  /**
+   * Takes in the queued status writes between two passes, and requests a pass only if they change
+   * the health or the versions of an object.
+   */
+  absorbStatusWrites(): void {
+    if (this.#revision === undefined) return this.#queue.requestPass();
+    const { health, versionPaths } = this.#setup.rules;
+    const replaced = new Map<ObjectKey, RolloutStatus | undefined>();
+    for (const key of this.#refresh(this.#revision.index, replaced)) {
+      this.#absorbedKeys.add(key);
+      const [before, after] = [replaced.get(key), this.#rolloutStatuses.get(key)];
+      const rule = after && health.get(kindKey(idOf(after.object)));
+      const isSame =
+        before && after && hasSameStanding({ ...before, rule }, { ...after, rule }, versionPaths);
+      if (isSame !== true) this.#queue.add(key);
+    }
+    if (this.#relatedObjects.needsNewWatch || this.#ownedObjects.needsWatchUpdate) {
+      this.#queue.requestPass();
+    }
   }
 
   /**
@@ -262,7 +285,6 @@ export class ClusterCache {
   }
 
   close(): void {
-    this.#routineUpdates.stop();
     this.#ownedObjects.close();
     this.watches.set([]);
     this.#agentWatches.set([]);
@@ -439,12 +461,17 @@ export class ClusterCache {
     });
   }
 
-  /** Copies the state of all queued and dirty keys from the watches. Returns the keys that changed. */
-  #refresh(index: RevisionIndex): Set<ObjectKey> {
+  /**
+   * Copies the state of all queued and dirty keys from the watches. Returns the keys that changed.
+   * @param replaced Receives the earlier rollout status of each key.
+   */
+  #refresh(
+    index: RevisionIndex,
+    replaced?: Map<ObjectKey, RolloutStatus | undefined>,
+  ): Set<ObjectKey> {
     const { writtenObjects } = this.#responses;
     const keySets: Iterable<ObjectKey>[] = [
       this.#dirtyKeys,
-      this.#routineUpdates.take(),
       writtenObjects.keys(),
       this.#deletedJobs.keys(),
       this.#referencedObjects.expiringKeys,
@@ -473,6 +500,7 @@ export class ClusterCache {
     }
     for (const key of keys) {
       const watches = this.watches.covering(key);
+      replaced?.set(key, this.#rolloutStatuses.get(key));
       const changes = [
         this.#referencedObjects.update(key, writtenObjects.get(key)),
         this.#refreshObject(key, index.refs.get(key), watches),

@@ -13,7 +13,7 @@ import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { isNewer, kindKeyOf, selectionKey } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
-import type { WorkQueue } from "../runtime/work-queue.ts";
+import type { Change, WorkQueue } from "../runtime/work-queue.ts";
 import { type ListFailure, toOwnedResources } from "./owned-lists.ts";
 import { Watches } from "./watches.ts";
 
@@ -57,7 +57,7 @@ export class OwnedObjects {
     this.#cluster = ports.cluster;
     this.#queue = queue;
     this.#watches = new Watches(ports, {
-      add: (key) => this.#onChange(key),
+      add: (key, change) => this.#onChange(key, change),
       requestPass: () => queue.requestPass(),
     });
   }
@@ -158,7 +158,7 @@ export class OwnedObjects {
     this.#watches.set([]);
   }
 
-  #onChange(key: ObjectKey): void {
+  #onChange(key: ObjectKey, change?: Change): void {
     const object = this.#watches
       .covering(key)
       .map((each) => each.state().objects.get(key))
@@ -171,9 +171,9 @@ export class OwnedObjects {
     }
     for (const uid of [...previousAncestors, ...this.#index.findAncestors(key)]) {
       const root = this.#rootsByUid.get(uid);
-      if (root !== undefined) this.#queue.add(root);
+      if (root !== undefined) this.#queue.add(root, change);
     }
-    for (const root of this.#rootsByTemplateWorkload.get(key)) this.#queue.add(root);
+    for (const root of this.#rootsByTemplateWorkload.get(key)) this.#queue.add(root, change);
   }
 
   #setRoot(key: ObjectKey, root: TrackedResource | undefined): void {

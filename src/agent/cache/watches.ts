@@ -1,6 +1,7 @@
 import { Index } from "../../core/model/base/collections.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { groupOf, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
+import { isStatusWrite } from "../../core/rollout/gates/status-update.ts";
 import type {
   ClusterPort,
   ObjectSelection,
@@ -12,7 +13,6 @@ import type { StackPorts } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import type { RoutineUpdates } from "./routine-updates.ts";
 
 /** How long a pass waits for the initial list of a new watch before it treats the objects as unreadable. */
 const INITIAL_LIST_WAIT_MS = 20_000;
@@ -25,7 +25,6 @@ interface Ports extends Pick<StackPorts, "clock"> {
 export class Watches {
   readonly #ports: Ports;
   readonly #queue: Pick<WorkQueue, "add" | "requestPass">;
-  readonly #routineUpdates: Pick<RoutineUpdates, "defer"> | undefined;
   readonly #watches = new Map<string, ResourceWatch>();
   /** Keyed by `scopeKey`. */
   readonly #byScope = new Index<ResourceWatch>();
@@ -33,12 +32,7 @@ export class Watches {
   #needsResync = false;
   #onObject: ((object: JsonObject) => void) | undefined;
 
-  constructor(
-    ports: Ports,
-    queue: Pick<WorkQueue, "add" | "requestPass">,
-    routineUpdates?: Pick<RoutineUpdates, "defer">,
-  ) {
-    this.#routineUpdates = routineUpdates;
+  constructor(ports: Ports, queue: Pick<WorkQueue, "add" | "requestPass">) {
     this.#ports = ports;
     this.#queue = queue;
   }
@@ -77,8 +71,10 @@ export class Watches {
       this.#needsResync = true;
     }
     for (const [key, selection] of wantedSelections) {
-      const watch = this.#ports.cluster.watch(selection, (changedKey) =>
-        this.#onChange(selection, changedKey),
+      const watch = this.#ports.cluster.watch(selection, (changedKey, previous) =>
+        changedKey === undefined
+          ? this.#onListChange(selection)
+          : this.#onObjectChange(selection, changedKey, previous),
       );
       this.#watches.set(key, watch);
       this.#byScope.add(scopeKey(selection), watch);
@@ -113,21 +109,19 @@ export class Watches {
     return needsResync;
   }
 
-  #onChange(selection: ObjectSelection, key: ObjectKey | undefined): void {
-    if (key !== undefined) return this.#onObjectChange(selection, key);
-    // Without a key, the watch as a whole has listed or failed.
+  /** The watch as a whole has listed or failed. */
+  #onListChange(selection: ObjectSelection): void {
     this.#listTrigger.fire();
     if (selection.name !== "") return this.#queue.add(keyOfNamedSelection(selection));
     this.#needsResync = true;
     this.#queue.requestPass();
   }
 
-  #onObjectChange(selection: ObjectSelection, key: ObjectKey): void {
+  #onObjectChange(selection: ObjectSelection, key: ObjectKey, previous?: JsonObject): void {
     const object = this.stateOf(selection)?.objects.get(key);
     if (object !== undefined) this.#onObject?.(object);
-    if (object === undefined || this.#routineUpdates?.defer(key, object) !== true) {
-      this.#queue.add(key);
-    }
+    const isStatusOnly = object && previous && isStatusWrite(previous, object);
+    this.#queue.add(key, isStatusOnly === true ? "status" : "object");
   }
 }
 

@@ -175,7 +175,7 @@ async function passLoop(
   let didLastPassTryToApply = false;
   queue.requestPass();
   while (!signal.aborted) {
-    await queue.wait();
+    await queue.wait(() => stack.cache.absorbStatusWrites());
     timer.stop();
     if (signal.aborted) break;
     // A pass over a new commit waits for a slot. So does the pass that checks its writes, which

@@ -115,7 +115,7 @@ export class Reconciler {
       readManifests: overrides.readManifests ?? readManifests,
       ...registry.linkOf(setup, this),
     });
-    this.cache = new ClusterCache(setup, this.state, queue, () => this.ownStatus.inSync);
+    this.cache = new ClusterCache(setup, this.state, queue);
     this.otherStacks = new OtherStacks(setup, registry, async (other) =>
       planReadOnly(other, ({ status }) => status),
     );

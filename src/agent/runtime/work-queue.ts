@@ -1,30 +1,44 @@
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import { Trigger } from "./trigger.ts";
 
+/** What has changed: only the status of an object or of its pods, or anything. */
+export type Change = "status" | "object";
+
 /** The objects to reconcile in the next pass. A key that is added twice is handled once. */
 export class WorkQueue {
   readonly #trigger = new Trigger();
   #keys = new Set<ObjectKey>();
+  #isPassRequested = false;
 
   get size(): number {
     return this.#keys.size;
   }
 
-  add(key: ObjectKey): void {
+  add(key: ObjectKey, change: Change = "object"): void {
     this.#keys.add(key);
-    this.requestPass();
+    if (change === "status") this.#trigger.fire();
+    else this.requestPass();
   }
 
   /**
    * Requests a pass for a change that concerns no single object, such as a new commit or a timer.
    */
   requestPass(): void {
+    this.#isPassRequested = true;
     this.#trigger.fire();
   }
 
-  /** Resolves once a pass has been requested. */
-  async wait(): Promise<void> {
+  /**
+   * Resolves once a pass has been requested.
+   * @param onStatusWrites Called when only statuses have changed. It requests a pass if they need one.
+   */
+  async wait(onStatusWrites = (): void => this.requestPass()): Promise<void> {
     await this.#trigger.wait();
+    while (!this.#isPassRequested) {
+      onStatusWrites();
+      await this.#trigger.wait();
+    }
+    this.#isPassRequested = false;
   }
 
   take(): Set<ObjectKey> {

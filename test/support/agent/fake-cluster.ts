@@ -351,7 +351,8 @@ class FakeWatch implements ResourceWatch {
   }
 
   deliver(): void {
-    for (const key of this.#refresh()) this.#onChange?.(key);
+    const previous = new Map(this.#objects);
+    for (const key of this.#refresh()) this.#onChange?.(key, previous.get(key));
   }
 
   relistIfStateChanged(): void {

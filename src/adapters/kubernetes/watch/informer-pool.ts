@@ -76,7 +76,7 @@ export class InformerPool {
     // An informer that is already running may have no event soon, so report its current state.
     if (informer.state().kind !== "syncing") {
       queueMicrotask(() => {
-        if (handlers.has(handler)) callWatchHandler(onChange, undefined, this.#options.log);
+        if (handlers.has(handler)) callWatchHandler(onChange, this.#options.log);
       });
     }
     return {
@@ -130,8 +130,8 @@ export class InformerPool {
           : undefined,
       partition: value,
       lastCached: group.lastCached,
-      onChange(key) {
-        for (const { onChange } of handlers) callWatchHandler(onChange, key, log);
+      onChange(key, previous) {
+        for (const { onChange } of handlers) callWatchHandler(onChange, log, key, previous);
       },
     });
     this.#informersByPartition.add(`${selection.kind} ${value}`, informer);

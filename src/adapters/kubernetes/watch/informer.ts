@@ -292,7 +292,7 @@ export class Informer implements ResourceWatch {
       this.#objects.delete(key);
       this.#edits.forget(key);
     }
-    this.#updateState({}, key);
+    this.#updateState({}, key, current);
   }
 
   #compactForCache(item: JsonObject, key?: ObjectKey): JsonObject {
@@ -356,21 +356,24 @@ export class Informer implements ResourceWatch {
   #updateState(
     changes: Partial<Pick<WatchState, "kind" | "reason" | "code">>,
     key?: ObjectKey,
+    previous?: JsonObject,
   ): void {
     const version = this.#state.version + 1;
     this.#state = { ...this.#state, ...changes, version, changedAtMs: Date.now() };
-    if (!this.#isStopped) callWatchHandler(this.#options.onChange, key, this.#options.log);
+    const { onChange, log } = this.#options;
+    if (!this.#isStopped) callWatchHandler(onChange, log, key, previous);
   }
 }
 
 /** Calls a handler and logs any exception, so that the watch and the other handlers continue. */
 export function callWatchHandler(
   handler: WatchHandler,
-  key: ObjectKey | undefined,
   log: LogPort,
+  key?: ObjectKey,
+  previous?: JsonObject,
 ): void {
   try {
-    handler(key);
+    handler(key, previous);
   } catch (error) {
     log.error("a watch event handler failed; the watch continues", { error: stackOf(error) });
   }

@@ -109,20 +109,20 @@ export class FallbackWatch implements ResourceWatch {
     this.#partWatches.get(partKey(id))?.state().resourceVersion ?? "";
 
   #watch(selection: ObjectSelection): ResourceWatch {
-    const watch = this.#options.cluster.watch(selection, (key) => {
+    const watch = this.#options.cluster.watch(selection, (key, previous) => {
       if (key !== undefined && watch !== this.#clusterWideWatch) {
         this.#copyFromPart(key, watch.state());
       }
-      this.#handleChange(key);
+      this.#handleChange(key, previous);
     });
     return watch;
   }
 
   /** @param key `undefined` if the change concerns a watch as a whole, rather than one object. */
-  #handleChange(key: ObjectKey | undefined): void {
+  #handleChange(key: ObjectKey | undefined, previous?: JsonObject): void {
     if (key === undefined) this.#update();
     this.#version += 1;
-    this.#options.onChange(key);
+    this.#options.onChange(key, previous);
   }
 
   #update(): void {

@@ -1,32 +1,47 @@
 import { dequal } from "dequal";
-import type { Memos } from "../../model/base/memoize.ts";
 import { isJsonEqual, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
 import type { VersionPaths } from "../graph/declared-version.ts";
 import { assessHealth } from "../health/health.ts";
+import { fingerprintProgress } from "../health/progress.ts";
+import { findStallCause } from "../health/stall-cause.ts";
+import { isPodFinished } from "../pods/owned-pods.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { readVersions } from "../versions/running.ts";
 
 /**
- * Whether an update of a healthy object changes only its status, and leaves it healthy at the same
- * versions. Such an update, like a heartbeat, causes no drift and opens or closes no gate.
+ * Whether an update changes only the status, and so causes no drift. The end of a pod does not
+ * count, because it may free an orphan that the pod used.
  */
-export function isRoutineStatusUpdate(
-  before: RolloutStatus,
-  object: JsonObject,
-  paths: VersionPaths,
-  memos: Memos,
-): boolean {
-  const isStatusOnly =
-    !isJsonEqual(before.object["status"], object["status"]) &&
-    isJsonEqual(withoutStatus(before.object), withoutStatus(object));
-  if (!isStatusOnly) return false;
-  const after = { ...before, object };
-  const options = { paths, trust: "status" } as const;
+export function isStatusWrite(before: JsonObject, after: JsonObject): boolean {
   return (
-    memos.call(assessHealth, before).kind === "ok" &&
-    assessHealth(after).kind === "ok" &&
-    dequal(readVersions(before, options, memos), readVersions(after, options))
+    !isJsonEqual(before["status"], after["status"]) &&
+    isPodFinished(before) === isPodFinished(after) &&
+    isJsonEqual(withoutStatus(before), withoutStatus(after))
   );
+}
+
+/**
+ * Whether status writes, such as heartbeats, have left an object with the same health and versions.
+ * They then open or close no gate, and change nothing that is reported.
+ */
+export function hasSameStanding(
+  before: RolloutStatus,
+  after: RolloutStatus,
+  paths: VersionPaths,
+): boolean {
+  return dequal(standingOf(before, paths), standingOf(after, paths));
+}
+
+function standingOf(rollout: RolloutStatus, paths: VersionPaths): readonly unknown[] {
+  const health = assessHealth(rollout);
+  const options = { paths, trust: "status" } as const;
+  const versions = [
+    readVersions(rollout, options),
+    readVersions(rollout, { paths, trust: "pods" }),
+  ];
+  if (health.kind === "ok") return versions;
+  // Progress postpones the deadline of a rollout, and the cause is shown once it has stalled.
+  return [...versions, health, fingerprintProgress(rollout, options), findStallCause(rollout)];
 }
 
 /** Blanks everything that a write to the status subresource changes. */

@@ -10,7 +10,7 @@ import { type Difference, findDifference, type Scope } from "./differences.ts";
 
 /**
  * How long a replica may be unaware of a change in the cluster. Its cache counts as synced for 10
- * seconds after losing its watch, and a status update may wait 5 more seconds for a pass. Time
+ * seconds after losing its watch, and a busy machine may need 5 more seconds for a pass. Time
  * during which the replica is paused does not count.
  */
 const CLUSTER_LAG_MS = 10_000 + 5_000;

@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
-import { Memos } from "../../../../../src/core/model/base/memoize.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { isRoutineStatusUpdate } from "../../../../../src/core/rollout/gates/status-update.ts";
+import {
+  hasSameStanding,
+  isStatusWrite,
+} from "../../../../../src/core/rollout/gates/status-update.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 
 const APPLY = { manager: "lockstep", operation: "Apply", time: "2026-01-01T00:00:00Z" };
@@ -29,6 +31,18 @@ test.each<[what: string, isRoutine: boolean, after: JsonObject, before?: JsonObj
   ],
   ["the same status", false, database(READY)],
   ["a failure", false, database(NOT_READY)],
+  [
+    "a heartbeat of a failing object",
+    true,
+    database({ ...NOT_READY, at: "now" }),
+    database(NOT_READY),
+  ],
+  [
+    "progress of a failing object",
+    false,
+    database({ ...NOT_READY, ready: 2 }),
+    database(NOT_READY),
+  ],
   ["a recovery", false, database(READY), database(NOT_READY)],
   ["another running version", false, database({ ...READY, version: "0.9.0" })],
   ["a changed spec", false, database(HEARTBEAT, {}, "2.0.0")],
@@ -39,17 +53,28 @@ test.each<[what: string, isRoutine: boolean, after: JsonObject, before?: JsonObj
     false,
     database(HEARTBEAT, { managedFields: [STATUS_WRITE] }),
   ],
-])(
-  "an update with %s is a routine status update: %s",
-  (_, isRoutine, after, before = database(READY)) => {
-    const rollout: RolloutStatus = {
-      object: before,
-      pods: [],
-      replicaSets: [],
-      facts: { hasStatusSubresource: true, declaresObservedGeneration: false },
-      readAtMs: 0,
-      freshness: "cache",
-    };
-    expect(isRoutineStatusUpdate(rollout, after, new Map(), new Memos())).toBe(isRoutine);
-  },
-);
+])("an update with %s needs no pass: %s", (_, isRoutine, after, before = database(READY)) => {
+  const rollout: RolloutStatus = {
+    object: before,
+    pods: [],
+    replicaSets: [],
+    facts: { hasStatusSubresource: true, declaresObservedGeneration: false },
+    readAtMs: 0,
+    freshness: "cache",
+  };
+  expect(
+    isStatusWrite(before, after) &&
+      hasSameStanding(rollout, { ...rollout, object: after }, new Map()),
+  ).toBe(isRoutine);
+});
+
+test("the end of a pod is more than a status write, because it may free an orphan", () => {
+  const pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { name: "a" },
+    status: { phase: "Pending" },
+  };
+  expect(isStatusWrite(pod, { ...pod, status: { phase: "Running" } })).toBe(true);
+  expect(isStatusWrite(pod, { ...pod, status: { phase: "Succeeded" } })).toBe(false);
+});

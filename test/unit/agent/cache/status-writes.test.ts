@@ -53,22 +53,38 @@ async function runReadyStack(otherFiles: Record<string, string> = {}) {
 }
 
 // `collisionCount` serves as a status field that does not affect health.
-test("status updates that leave an object healthy share one later pass", async () => {
+test("status updates that leave an object healthy start no pass, but reach the cache", async () => {
   const { clock, live, newPassCount, reconciler, writeStatus } = await runReadyStack();
   for (let count = 1; count <= 10; count += 1) await writeStatus({ collisionCount: count });
+  await clock.advance(30_000);
   expect(newPassCount()).toBe(0);
-  await clock.advance(4_000);
-  expect(newPassCount()).toBe(1);
   expect(reconciler.cache.rollouts?.get(WEB)?.object).toEqual(live());
 });
 
-test("a scheduled pass handles the delayed status updates, and no further pass follows", async () => {
-  const { clock, live, newPassCount, running, reconciler, writeStatus } = await runReadyStack();
-  await writeStatus({ collisionCount: 1 });
-  running.fireSchedule();
-  await clock.advance(100);
-  expect(reconciler.cache.rollouts?.get(WEB)?.object).toEqual(live());
+test("during a rollout, only progress starts a pass", async () => {
+  const { clock, newPassCount, writeStatus } = await runReadyStack();
+  await writeStatus({ replicas: 2 });
+  await clock.advance(10_000);
   const passCount = newPassCount();
+  for (let count = 1; count <= 10; count += 1)
+    await writeStatus({ replicas: 2, collisionCount: count });
+  expect(newPassCount()).toBe(passCount);
+  await writeStatus({ replicas: 1 });
+  expect(newPassCount()).toBe(passCount + 1);
+});
+
+test("a status write of a pod that the stack does not own starts no pass", async () => {
+  const { clock, cluster, newPassCount } = await runReadyStack();
+  const metadata = { name: "other", namespace: "shop", uid: "p", resourceVersion: "900" };
+  const pod = { apiVersion: "v1", kind: "Pod", metadata, status: { phase: "Pending" } };
+  cluster.put(pod);
+  await clock.advance(10_000);
+  const passCount = newPassCount();
+  cluster.put({
+    ...pod,
+    metadata: { ...metadata, resourceVersion: "901" },
+    status: { phase: "Running" },
+  });
   await clock.advance(10_000);
   expect(newPassCount()).toBe(passCount);
 });
@@ -90,9 +106,10 @@ test("an edit that comes with a status update is reverted at once", async () => 
   expect(objectAt(live(), "metadata", "labels")).not.toHaveProperty("added");
 });
 
-test("a stack that is not in sync handles each status update at once", async () => {
+test("a heartbeat starts no pass in a stack that is not in sync", async () => {
   const held = configMapText("held", "1", "{ lockstep.dev/after: ConfigMap/shop/missing@exists }");
-  const { live, reconciler, writeStatus } = await runReadyStack({ "held.yaml": held });
+  const { newPassCount, reconciler, writeStatus } = await runReadyStack({ "held.yaml": held });
   await writeStatus({ collisionCount: 1 });
-  expect(reconciler.cache.rollouts?.get(WEB)?.object).toEqual(live());
+  expect(reconciler.status.inSync).toBe(false);
+  expect(newPassCount()).toBe(0);
 });
