@@ -47,6 +47,12 @@ const RETRY_MS = 5_000;
 /** The maximum number of times that one pass activates and plans a revision. */
 const PLANS_MAX = 4;
 
+/**
+ * A child of at most this many objects keeps no plan between passes. Planning it again takes
+ * milliseconds, and an agent may have thousands of children.
+ */
+const SMALL_CHILD_OBJECTS_MAX = 100;
+
 /** Components that pull request previews, tests and the simulation may replace. */
 interface Overrides {
   readonly checkOut?: typeof checkOut;
@@ -133,7 +139,7 @@ export class Reconciler {
       family: registry.children.createFamilyMember(setup, this),
       otherAgent: new OtherAgent(setup, queue, registry),
       dependencies: this.#dependencies,
-      planner: overrides.planner ?? new Planner(),
+      createPlanner: () => overrides.planner ?? new Planner(),
     });
     this.executor = new Executor(setup, deps);
     this.rollouts = new RolloutRecorder(deps);
@@ -222,6 +228,10 @@ export class Reconciler {
     );
   }
 
+  get #isSmallChild(): boolean {
+    return this.followsParent && this.ownStatus.objects.length <= SMALL_CHILD_OBJECTS_MAX;
+  }
+
   /** Whether no pass, slow write or report commit is running. */
   get isIdle(): boolean {
     return !this.#isInPass && this.executor.slowKeys.length === 0 && !this.reports.isDelivering;
@@ -266,6 +276,7 @@ export class Reconciler {
         return this.#idleResult();
       });
     this.#isInPass = false;
+    if (this.#isSmallChild) this.planning.release();
     this.#restoredInSyncAt = undefined;
     const { status } = this;
     this.#passEndedAtMs = clock.now();

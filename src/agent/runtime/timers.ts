@@ -64,7 +64,11 @@ export class Timer {
 
   set(delayMs: number, callback: () => void): void {
     this.stop();
-    this.#cancel = this.#clock.after(Math.max(0, delayMs), callback);
+    this.#cancel = this.#clock.after(Math.max(0, delayMs), () => {
+      // The callback may hold on to a whole plan.
+      this.#cancel = undefined;
+      callback();
+    });
   }
 
   stop(): void {

@@ -76,7 +76,7 @@ interface Deps extends QueryDeps {
   readonly hotfixes: Pick<HotfixTracker, "beginPlan">;
   readonly cache: ClusterCache;
   readonly queue: WorkQueue;
-  readonly planner: Pick<Planner, "planInSteps">;
+  readonly createPlanner: () => Pick<Planner, "planInSteps">;
 }
 
 export interface PlannedPass {
@@ -125,6 +125,7 @@ export class PlannerState {
   #blockerRefs: readonly ObjectRef[] = [];
   /** Objects that changed since `updateHistory` last ran. */
   readonly #changedKeys = new Set<ObjectKey>();
+  #planner: Pick<Planner, "planInSteps"> | undefined;
   #needsFullPlan = true;
   #isQuerying = false;
   #lastRevision = "";
@@ -230,6 +231,12 @@ export class PlannerState {
     ];
     if (warnings.length > 0) plan = { ...plan, warnings: [...plan.warnings, ...warnings] };
     return { plan, snapshot, index };
+  }
+
+  /** Frees what only speeds up the next plan. */
+  release(): void {
+    this.#planner = undefined;
+    this.#deps.cache.memos.clear();
   }
 
   /** Updates the history, receipts and watches from a complete plan and its steps' outcomes. */
@@ -400,7 +407,8 @@ export class PlannerState {
     for (const key of changed) this.#changedKeys.add(key);
     const isFull = this.#needsFullPlan;
     this.#needsFullPlan = false;
-    const steps = this.#deps.planner.planInSteps(input, isFull ? "all" : changed);
+    this.#planner ??= this.#deps.createPlanner();
+    const steps = this.#planner.planInSteps(input, isFull ? "all" : changed);
     for (let count = 1; ; count += 1) {
       const step = steps.next();
       if (step.done === true) return step.value;

@@ -18,7 +18,7 @@ export function memoize<Subject extends object, Rest extends readonly unknown[],
 
 /** A cache for the results of module-level pure functions. It lives as long as its owner. */
 export class Memos {
-  readonly #memoized = new WeakMap<object, unknown>();
+  #memoized = new WeakMap<object, unknown>();
 
   /** Like `memoize(compute)(subject, ...rest)`. Pass the same function object in each call. */
   call<Subject extends object, Rest extends readonly unknown[], Result>(
@@ -31,6 +31,10 @@ export class Memos {
     const memoized = cached ?? memoize(compute);
     if (cached === undefined) this.#memoized.set(compute, memoized);
     return memoized(subject, ...rest);
+  }
+
+  clear(): void {
+    this.#memoized = new WeakMap();
   }
 }
 
