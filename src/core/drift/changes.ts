@@ -1,4 +1,5 @@
 import {
+  isEmptyValue,
   isJsonEqual,
   isJsonList,
   isJsonObject,
@@ -181,16 +182,6 @@ function findRemovedOrOverwritten(
       return analysis.ownEntry && !isOwnedByLockstep(analysis, path) && !isEmptyValue(after);
     })
     .map((difference) => asChange(difference, desired));
-}
-
-/** Whether a value is null, `[]` or `{}`, which the server omits. */
-export function isEmptyValue(value: Json | undefined): boolean {
-  if (isJsonList(value)) return value.length === 0;
-  return value === null || (isJsonObject(value) && Object.keys(value).length === 0);
-}
-
-export function isNonEmptyCollection(value: Json): boolean {
-  return typeof value === "object" && !isEmptyValue(value);
 }
 
 /**

@@ -1,7 +1,8 @@
 import { uniqueBy } from "../model/base/collections.ts";
+import { isEmptyValue } from "../model/object/json.ts";
 import { type DriftAnalysis, otherOwnersOf } from "./analysis.ts";
 import { attributeValue } from "./attribution.ts";
-import { classOf, isEmptyValue } from "./changes.ts";
+import { classOf } from "./changes.ts";
 import type { Drift } from "./drift.ts";
 import { diffJson, type FieldDifference } from "./ownership/fields/diff.ts";
 import { leavesOf } from "./ownership/fields/field-set.ts";

@@ -1,7 +1,11 @@
 import type { Memos } from "../../model/base/memoize.ts";
-import { isJsonEqual, isJsonList, type JsonObject } from "../../model/object/json.ts";
+import {
+  isJsonEqual,
+  isJsonList,
+  isNonEmptyCollection,
+  type JsonObject,
+} from "../../model/object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { isNonEmptyCollection } from "../changes.ts";
 import { itemsByName } from "../ownership/fields/atomic-values.ts";
 import {
   EMPTY_SET,

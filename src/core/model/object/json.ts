@@ -19,6 +19,16 @@ export function isJsonList(value: unknown): value is readonly Json[] {
   return Array.isArray(value);
 }
 
+/** Whether a value is null, `[]` or `{}`, which the server omits. */
+export function isEmptyValue(value: Json | undefined): boolean {
+  if (isJsonList(value)) return value.length === 0;
+  return value === null || (isJsonObject(value) && Object.keys(value).length === 0);
+}
+
+export function isNonEmptyCollection(value: Json): boolean {
+  return typeof value === "object" && !isEmptyValue(value);
+}
+
 /**
  * The value at `steps`, or `undefined` if a step is missing. Inherited properties count as missing.
  */

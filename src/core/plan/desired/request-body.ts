@@ -1,8 +1,8 @@
 import { withChange } from "../../drift/adopt/text/text-change.ts";
-import { isEmptyValue } from "../../drift/changes.ts";
 import type { FieldPath } from "../../drift/ownership/fields/path.ts";
 import { valueIn } from "../../drift/ownership/fields/resolution.ts";
 import {
+  isEmptyValue,
   isJsonList,
   isJsonObject,
   type Json,

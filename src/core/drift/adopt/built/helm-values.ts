@@ -1,4 +1,5 @@
 import {
+  isEmptyValue,
   isJsonEqual,
   isJsonList,
   isJsonObject,
@@ -6,7 +7,6 @@ import {
   type PathSegment,
   valueAt,
 } from "../../../model/object/json.ts";
-import { isEmptyValue } from "../../changes.ts";
 import { formatPath } from "../../ownership/fields/path.ts";
 import { planDocumentChange } from "../changes.ts";
 import { followPath } from "../paths.ts";

@@ -1,8 +1,13 @@
 import { withoutGeneratedValues } from "../../../manifests/inputs/generated/generated-fields.ts";
 import type { ParsedManifest } from "../../../manifests/manifest.ts";
-import { isJsonEqual, type Json, type PathSegment, valueAt } from "../../../model/object/json.ts";
+import {
+  isEmptyValue,
+  isJsonEqual,
+  type Json,
+  type PathSegment,
+  valueAt,
+} from "../../../model/object/json.ts";
 import { type ObjectId, objectKey } from "../../../model/object/object-id.ts";
-import { isEmptyValue } from "../../changes.ts";
 import { type FieldPath, parsePath } from "../../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adoption.ts";
 import { planDocumentChange } from "../changes.ts";

@@ -2,8 +2,7 @@
 // splices means that the edit is not possible.
 
 import type { YAMLMap, YAMLSeq } from "yaml";
-import type { Json } from "../../../model/object/json.ts";
-import { isNonEmptyCollection } from "../../changes.ts";
+import { isNonEmptyCollection, type Json } from "../../../model/object/json.ts";
 import type { EditableText } from "./document.ts";
 import { columnOfMembers, endOf, spanOf, startOf, type TextRange, tokensAt } from "./nodes.ts";
 import { flowFormatOf, renderBlock, renderFlow, renderFlowKey } from "./rendering.ts";

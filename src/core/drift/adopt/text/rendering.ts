@@ -1,6 +1,10 @@
 import { parseScalar } from "../../../manifests/yaml/scalars.ts";
-import { isJsonList, isJsonObject, type Json } from "../../../model/object/json.ts";
-import { isNonEmptyCollection } from "../../changes.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  isNonEmptyCollection,
+  type Json,
+} from "../../../model/object/json.ts";
 import type { EditableText, Quotes, TextStyle } from "./document.ts";
 import { spanOf } from "./nodes.ts";
 import { indented } from "./text-lines.ts";

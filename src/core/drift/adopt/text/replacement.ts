@@ -1,6 +1,5 @@
 import { isCollection, isScalar, isSeq, Scalar } from "yaml";
-import { isJsonList, type Json } from "../../../model/object/json.ts";
-import { isNonEmptyCollection } from "../../changes.ts";
+import { isJsonList, isNonEmptyCollection, type Json } from "../../../model/object/json.ts";
 import type { EditableText, Quotes } from "./document.ts";
 import {
   columnOfMembers,
