@@ -1,11 +1,13 @@
 import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { listConversionWarnings } from "../../core/config/children/conversion.ts";
+import { withLeaf } from "../../core/config/children/leaves.ts";
 import {
   buildStackTree,
   declaresChildren,
   rootNameOf,
   type StackTree,
+  type TreeInput,
 } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { Memos, memoize } from "../../core/model/base/memoize.ts";
@@ -31,7 +33,7 @@ import { ArgoWatch } from "./argo-watch.ts";
 import { compareChildren } from "./comparison.ts";
 import { FamilyMember } from "./family-member.ts";
 import { ParentFeed } from "./parent-feed.ts";
-import { FIRST_RECORD, pinFor } from "./parent-record.ts";
+import { FIRST_RECORD, type ParentRecord, pinFor } from "./parent-record.ts";
 import { explainKeptByRename, findPredecessors } from "./predecessors.ts";
 import { PruneTotals } from "./prune-totals.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
@@ -106,10 +108,8 @@ export class ChildStacks {
       configured,
       agentNamespace,
       memos: this.#memos,
-      declarationsOf: ({ name }) => this.#lookup.recordOf(name).declarations,
-      isStarting: ({ name }) => !this.#lookup.recordOf(name).hasFirstResult,
+      ...this.#declarationsInput,
       isStalled: ({ name }) => this.#lookup.recordOf(name).isStalled,
-      states: this.#stateWatch?.owners,
       liveArgoOf: (namespace) => this.argo.knownContentOf(namespace),
       previous: this.#tree,
     });
@@ -118,6 +118,21 @@ export class ChildStacks {
       for (const name of map.keys()) if (!this.#tree.byName.has(name)) map.delete(name);
     }
     return this.#tree.stacks;
+  }
+
+  get #declarationsInput(): Pick<TreeInput, "declarationsOf" | "isStarting" | "states"> {
+    return {
+      declarationsOf: ({ name }) => this.#lookup.recordOf(name).declarations,
+      isStarting: ({ name }) => !this.#lookup.recordOf(name).hasFirstResult,
+      states: this.#stateWatch?.owners,
+    };
+  }
+
+  #onDeclarationsChanged(name: string, { declarations }: ParentRecord): void {
+    const tree = withLeaf(this.#tree, name, declarations, this.#declarationsInput);
+    if (tree === undefined || !this.runsChildren) return this.onChange?.();
+    this.#tree = tree;
+    this.#pruneTotals.requeueWaiters(undefined);
   }
 
   /** The semaphore that limits how many children render and plan a new commit at once. */
@@ -202,7 +217,8 @@ export class ChildStacks {
   /** Every stack has a feed, because a renamed child inherits the suspension of its former name too. */
   feedOf(parent: string): ParentFeed {
     const feed =
-      this.#feeds.get(parent) ?? new ParentFeed(parent, this.#lookup, () => this.onChange?.());
+      this.#feeds.get(parent) ??
+      new ParentFeed(parent, this.#lookup, (last) => this.#onDeclarationsChanged(parent, last));
     this.#feeds.set(parent, feed);
     return feed;
   }

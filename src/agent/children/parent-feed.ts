@@ -37,7 +37,7 @@ export class ParentFeed {
   readonly announcedRollouts = new AnnouncedRollouts();
   readonly #name: string;
   readonly #family: Family;
-  readonly #onDeclarationsChanged: () => void;
+  readonly #onDeclarationsChanged: (previous: ParentRecord) => void;
   #record = FIRST_RECORD;
   /** The children that were refused a commit. */
   readonly #heldChildren = new Set<string>();
@@ -47,7 +47,11 @@ export class ParentFeed {
   #requestFetch: (() => Promise<ParentRecord | undefined>) | undefined;
 
   /** @param onDeclarationsChanged Starts and stops children. Then `running` no longer finds the stopped ones. */
-  constructor(name: string, family: Family, onDeclarationsChanged: () => void) {
+  constructor(
+    name: string,
+    family: Family,
+    onDeclarationsChanged: (previous: ParentRecord) => void,
+  ) {
     this.#name = name;
     this.#family = family;
     this.#onDeclarationsChanged = onDeclarationsChanged;
@@ -166,7 +170,7 @@ export class ParentFeed {
     });
     this.#record = { ...record, changedSinceUpgrade, state: this.#record.state };
     const keys = ["declarations", "hasFirstResult", "isStalled"] as const;
-    if (keys.some((key) => record[key] !== previous[key])) this.#onDeclarationsChanged();
+    if (keys.some((key) => record[key] !== previous[key])) this.#onDeclarationsChanged(previous);
     // A pin that ends before Git has ever been read leaves each child at a commit that is not the tip.
     const isOutdated = record.isPinned && target.state === "failed" && commit === "";
     this.#wakeChildren(previous, isOutdated ? new Map() : untouched);
@@ -184,7 +188,7 @@ export class ParentFeed {
   onStalled(): void {
     if (this.#record.declarations !== undefined) return;
     this.#record = { ...this.#record, isStalled: true };
-    this.#onDeclarationsChanged();
+    this.#onDeclarationsChanged(this.#record);
   }
 
   /** Publishing can be slow, because it needs renders and the API server. Waiting stacks are not in sync. */

@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import type { Warning } from "../../manifests/manifest.ts";
 import { mergeRepeatedWarnings } from "../../manifests/repeated-warnings.ts";
-import type { Memos } from "../../model/base/memoize.ts";
+import { haveSameItems, type Memos } from "../../model/base/memoize.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
@@ -72,8 +72,52 @@ export function listConversionWarnings({
  * Creates a cache for a declaration's last conversion. `convertDeclarations` reuses the cached
  * object if a new conversion equals it, because later steps are memoized by identity.
  */
-function conversionCacheOf(declaration: Declaration): { last: Conversion } {
-  return { last: { declaration, warnings: [] } };
+function conversionCacheOf(declaration: Declaration): ConversionCache {
+  return { last: { declaration, warnings: [] }, searches: [] };
+}
+
+interface ConversionCache {
+  last: Conversion;
+  /** The parent with which it was made. Unset if it must not be reused. */
+  parent?: StackConfig | undefined;
+  /** The objects that the conversion looked for, with what it found. */
+  searches: readonly (readonly [ObjectId, readonly ToolObject[]])[];
+}
+
+/**
+ * A HelmRelease or Kustomization depends only on its parent and on the objects that it looks for. So a
+ * commit converts just those that it changes. Other kinds also read their siblings or Argo CD's settings.
+ */
+function convertIfChanged(
+  declaration: Declaration,
+  object: ToolObject,
+  context: ConversionContext,
+  defaultBranch: string | undefined,
+): Conversion {
+  const { parent, objects, memos } = context;
+  const cache = memos.call(conversionCacheOf, declaration);
+  const isUnchanged =
+    cache.parent === parent &&
+    cache.searches.every(([id, found]) => haveSameItems(objects.find(id, parent), found));
+  if (isUnchanged) return cache.last;
+  const searches: [ObjectId, readonly ToolObject[]][] = [];
+  function find(id: ObjectId): readonly ToolObject[] {
+    const found = objects.find(id, parent);
+    searches.push([id, found]);
+    return found;
+  }
+  const result = convert({ ...declaration, defaultBranch }, object, {
+    ...context,
+    objects: { isComplete: objects.isComplete, find },
+  });
+  if (!dequal(cache.last, result)) cache.last = result;
+  // Whether an invalid one waits for a missing object depends on other stacks.
+  const isRepeatable =
+    ["HelmRelease", "Kustomization"].includes(object.id.kind) &&
+    result.declaration?.problems.length === 0;
+  cache.parent = isRepeatable ? parent : undefined;
+  cache.searches = searches;
+  return cache.last;
 }
 
 /** Fills in the `spec` of each declaration that is a Flux or Argo CD object. */
@@ -93,10 +137,7 @@ export function convertDeclarations(
   const results = declarations.children.map((declaration): Conversion => {
     const { object } = declaration;
     if (object === undefined) return { declaration, warnings: [] };
-    const result = convert({ ...declaration, defaultBranch }, object, context);
-    const cache = memos.call(conversionCacheOf, declaration);
-    if (!dequal(cache.last, result)) cache.last = result;
-    return cache.last;
+    return convertIfChanged(declaration, object, context, defaultBranch);
   });
   const selfDeclaration = results.find(({ leftOut }) => leftOut?.selfDeclaration !== undefined)
     ?.leftOut?.selfDeclaration;
@@ -122,7 +163,7 @@ interface ConversionContext {
   readonly siblings: readonly ToolObject[];
   readonly argo: Surroundings;
   readonly generatedFor: string | undefined;
-  readonly objects: ToolObjectIndex;
+  readonly objects: Pick<ToolObjectIndex, "find" | "isComplete">;
   readonly memos: Memos;
 }
 

@@ -1,0 +1,57 @@
+import type { Declarations } from "./declarations.ts";
+import { declaresChildren } from "./names.ts";
+import type { Children, StackTree, TreeInput } from "./tree.ts";
+
+const NO_CHILDREN: Children = {
+  stacks: [],
+  declarations: [],
+  rejected: [],
+  isComplete: true,
+  isUndeclared: () => true,
+  leftOut: [],
+  warnings: [],
+};
+
+/**
+ * Updates the tree for a stack that could declare children, but has none, like most HelmReleases. Building
+ * the whole tree for each of them would take quadratic time.
+ *
+ * @param before The stack's declarations when the tree was built.
+ * @returns `undefined` if the tree must be built again.
+ */
+export function withLeaf(
+  tree: StackTree,
+  name: string,
+  before: Declarations | undefined,
+  input: Pick<TreeInput, "declarationsOf" | "isStarting" | "states">,
+): StackTree | undefined {
+  const stack = tree.byName.get(name);
+  const after = stack && input.declarationsOf(stack);
+  if (stack === undefined || after === undefined) return undefined;
+  if (!isEmpty(after) || !isEmpty(before ?? after)) return undefined;
+  const names = new Set([name, ...stack.renamedFrom]);
+  for (const state of input.states?.values() ?? []) {
+    if (state !== "foreign" && names.has(state.parent)) return undefined;
+  }
+  // The last stack to start completes the index, which ends the wait of others for missing objects.
+  const isIndexComplete = !tree.stacks.some(
+    (each) =>
+      input.isStarting?.(each) === true &&
+      declaresChildren(each) &&
+      (each.parent?.isRemoved ?? each.parent?.invalid) === undefined,
+  );
+  const hasChildren = tree.stacks.some(({ parent }) => parent?.name === name);
+  if (hasChildren || isIndexComplete !== tree.toolObjects?.isComplete) return undefined;
+  if (tree.children.has(name) && before !== undefined) return tree;
+  return { ...tree, children: new Map(tree.children).set(name, NO_CHILDREN) };
+}
+
+/** A stack's ConfigMaps and Secrets do not count, because only its descendants may read them. */
+function isEmpty(declarations: Declarations): boolean {
+  const { children, toolObjects = [], argoObjects = [], problems = [] } = declarations;
+  return (
+    declarations.isComplete &&
+    declarations.generatedFor === undefined &&
+    [children, toolObjects, argoObjects, problems].every(({ length }) => length === 0)
+  );
+}
