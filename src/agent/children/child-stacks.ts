@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { listConversionWarnings } from "../../core/config/children/conversion.ts";
-import { withLeaf } from "../../core/config/children/leaves.ts";
+import { isLeaf, withLeaf } from "../../core/config/children/leaves.ts";
 import {
   buildStackTree,
   declaresChildren,
@@ -351,6 +351,12 @@ export class ChildStacks {
       ],
       children && listConversionWarnings(children),
     );
+  }
+
+  /** Whether a change of the tree may alter what a stack's status says about its children. */
+  concernsChildrenOf(stack: StackConfig, status: StackStatus): boolean {
+    if (!declaresChildren(stack)) return false;
+    return !isLeaf(this.#tree, stack.name) || !dequal(status.children, this.summarize(stack));
   }
 
   #listUnread({ name }: StackConfig): readonly StackConfig[] {

@@ -1,4 +1,3 @@
-import { declaresChildren } from "../../core/config/children/tree.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -299,7 +298,7 @@ export class Reconciler {
     this.source.recheckReservedNames(wasStackRemoved);
     const isConcerned =
       this.#isInPass ||
-      declaresChildren(this.setup.config) ||
+      this.#registry.children.concernsChildrenOf(this.setup.config, status) ||
       status.orphans.length > 0 ||
       status.removed === true ||
       this.#dependencies.watchedStacks.length > 0 ||

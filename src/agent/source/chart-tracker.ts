@@ -13,6 +13,7 @@ import {
 } from "../../core/manifests/render/unpinned.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { invariant } from "../../core/model/base/invariant.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { ChartStatus } from "../../core/report/documents/status-document.ts";
 import { describeValidationError } from "../../core/report/messages/errors.ts";
@@ -35,6 +36,8 @@ export class ChartTracker {
   readonly #floating: { readonly chart: PublishedChart; readonly check: VersionCheck } | undefined;
   #unpinnedChecks: ReadonlyMap<string, VersionCheck> = new Map();
   /** What `chooseVersion` last returned, and whether all checks had ended by then. */
+  /** A parent reads this for each child in each of its passes. */
+  readonly #isFloating = memoize(({ chart }: HelmSettings) => hasFloatingVersion(chart));
   #chosen: { readonly helm: HelmSettings; readonly isChecked: boolean };
   #problems: readonly Problem[] = [];
 
@@ -59,7 +62,7 @@ export class ChartTracker {
 
   /** Whether no version is known, so that the stack's new inputs cannot be rendered. */
   get isUnresolved(): boolean {
-    return hasFloatingVersion(this.#chosen.helm.chart);
+    return this.#isFloating(this.#chosen.helm);
   }
 
   /** Why no version is known, if the cause is a validation error and not a repository outage. */

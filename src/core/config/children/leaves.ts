@@ -46,6 +46,12 @@ export function withLeaf(
   return { ...tree, children: new Map(tree.children).set(name, NO_CHILDREN) };
 }
 
+/** Whether a stack is known to have no children, not even rejected ones. */
+export function isLeaf({ children }: StackTree, name: string): boolean {
+  const { stacks, declarations = [], rejected = [], leftOut = [] } = children.get(name) ?? {};
+  return stacks?.length === 0 && declarations.length + rejected.length + leftOut.length === 0;
+}
+
 /** A stack's ConfigMaps and Secrets do not count, because only its descendants may read them. */
 function isEmpty(declarations: Declarations): boolean {
   const { children, toolObjects = [], argoObjects = [], problems = [] } = declarations;
