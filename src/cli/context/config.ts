@@ -4,6 +4,7 @@ import { declaresChildren, type StackTree } from "../../core/config/children/tre
 import { configFileError, parseConfig } from "../../core/config/parsing/parser.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import { suggestionText, suggestKey } from "../../core/model/base/spelling.ts";
+import { listText } from "../../core/model/base/text.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { explainMissing } from "../../core/report/messages/errors.ts";
 import { type CommandOptions, ON_CALL_COMMANDS, type PreviewSource } from "../arguments/command.ts";
@@ -166,8 +167,7 @@ function withDescendants(
 }
 
 function oneOf(names: readonly string[]): string {
-  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
-  return `one of: ${names.slice(0, NAMES_MAX).join(", ")}${more}`;
+  return `one of: ${listText(names, NAMES_MAX)}`;
 }
 
 function logDefaults(

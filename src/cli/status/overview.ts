@@ -1,4 +1,4 @@
-import { countText } from "../../core/model/base/text.ts";
+import { countText, listText } from "../../core/model/base/text.ts";
 import type {
   StackStatus,
   StatusDocument,
@@ -96,8 +96,7 @@ function warnOfStaleStatuses(
   const staleStacks = stacks.filter(({ watch }) => watch?.state === state);
   const names = staleStacks.map(({ name }) => name);
   if (names.length === 0) return [];
-  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : "";
-  const subject = `${countText(names.length, "stack")} (${names.slice(0, NAMES_MAX).join(", ")}${more})`;
+  const subject = `${countText(names.length, "stack")} (${listText(names, NAMES_MAX)})`;
   const text =
     state === "unwatched"
       ? `no agent holds the Lease of ${subject}: the status may be stale, and drift is not being reverted; ${adviseOnUnwatched(staleStacks.map(({ watch }) => watch))}`

@@ -1,3 +1,4 @@
+import { listText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { nameChild } from "../../core/report/messages/child-names.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
@@ -101,13 +102,11 @@ export function childSummaryLines(
   // Every child converted from Flux or Argo CD can have children of its own. Most have none, so omit
   // "0 of 0" for them.
   if (parent !== undefined && total + rejected.length + warnings.length === 0) return [];
-  const names = notInSync.slice(0, CHILD_NAMES_MAX).map(nameChild);
-  const moreCount = total - inSync - names.length;
-  const moreSuffix = moreCount > 0 ? ` and ${moreCount} more` : "";
+  const names = listText(notInSync.map(nameChild), CHILD_NAMES_MAX, total - inSync);
   // For example, "3 of 5 unchanged; see a, b" or "3 of 5 in sync; not a, b".
   const [inSyncLabel, namesPrefix] =
     tense === "planned" ? ["unchanged", "see"] : ["in sync", "not"];
-  const suffix = names.length === 0 ? "" : `; ${namesPrefix} ${names.join(", ")}${moreSuffix}`;
+  const suffix = notInSync.length === 0 ? "" : `; ${namesPrefix} ${names}`;
   return [
     ...rejected.map((each) => findingLine("rejected", describeValidationError(each), "bad")),
     ...warnings.map(({ where, what }) => findingLine("warning", `${where}: ${what}`, "wait")),

@@ -1,4 +1,5 @@
 import { groupBy } from "../model/base/group-by.ts";
+import { listText } from "../model/base/text.ts";
 import type { Warning } from "./manifest.ts";
 
 /** The most locations that a warning names after the first one. */
@@ -14,13 +15,8 @@ export function mergeRepeatedWarnings(warnings: readonly Warning[]): readonly Wa
     const otherLocations = [...new Set(repeats.map((each) => each.where))].filter(
       (each) => each !== where,
     );
-    const listedLocations = otherLocations.slice(0, LOCATIONS_MAX).join(", ");
-    const overflowText =
-      otherLocations.length > LOCATIONS_MAX
-        ? ` and ${otherLocations.length - LOCATIONS_MAX} more`
-        : "";
-    const locationsText =
-      listedLocations === "" ? "" : `; also in ${listedLocations}${overflowText}`;
+    const listed = listText(otherLocations, LOCATIONS_MAX);
+    const locationsText = listed === "" ? "" : `; also in ${listed}`;
     return [{ where, what: `${what} (${repeats.length + 1} times${locationsText})` }];
   });
 }

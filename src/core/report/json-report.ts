@@ -46,25 +46,27 @@ const ITEMS_MAX = 1000;
  */
 const LIST_BYTES_MAX = 256 * 1024;
 
+const LISTS = [
+  "ignored",
+  "held",
+  "skipped",
+  "overrides",
+  "fights",
+  "orphans",
+  "restarts",
+  "tiers",
+] as const;
+
 /** Truncates the lists other than `entries`, and records how many items were omitted. */
 export function truncateReport(report: DriftReport): DriftReport {
+  const truncated = { ...report };
   const omitted = new Map<string, number>();
-  function truncateList<Item>(name: string, items: readonly Item[]): readonly Item[] {
-    const keptItems = takeFitting(items.slice(0, ITEMS_MAX), LIST_BYTES_MAX, renderReportItem);
-    if (keptItems.length < items.length) omitted.set(name, items.length - keptItems.length);
-    return keptItems;
+  for (const name of LISTS) {
+    const items: readonly unknown[] = report[name] ?? [];
+    const kept = takeFitting(items.slice(0, ITEMS_MAX), LIST_BYTES_MAX, renderReportItem);
+    if (kept.length === items.length) continue;
+    Object.assign(truncated, { [name]: kept });
+    omitted.set(name, items.length - kept.length);
   }
-  const { skipped, overrides, orphans, restarts } = report;
-  const truncated: DriftReport = {
-    ...report,
-    ignored: truncateList("ignored", report.ignored),
-    held: truncateList("held", report.held),
-    ...(skipped === undefined ? {} : { skipped: truncateList("skipped", skipped) }),
-    ...(overrides === undefined ? {} : { overrides: truncateList("overrides", overrides) }),
-    fights: truncateList("fights", report.fights),
-    ...(orphans === undefined ? {} : { orphans: truncateList("orphans", orphans) }),
-    ...(restarts === undefined ? {} : { restarts: truncateList("restarts", restarts) }),
-    tiers: truncateList("tiers", report.tiers),
-  };
   return omitted.size === 0 ? truncated : { ...truncated, omitted: Object.fromEntries(omitted) };
 }

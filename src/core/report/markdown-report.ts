@@ -1,6 +1,6 @@
 import { utf8Size } from "../model/base/encoding.ts";
 import { groupBy } from "../model/base/group-by.ts";
-import { countText } from "../model/base/text.ts";
+import { countText, listText } from "../model/base/text.ts";
 import { readablePath } from "../model/object/pointer.ts";
 import { compareNewest, findDriftTime, isSetByAgent } from "./documents/drift-entries.ts";
 import type { DriftReport, HeldObject, ReportEntry } from "./documents/drift-report.ts";
@@ -37,30 +37,21 @@ const BYTES_MAX = 400_000;
 export function renderReportMarkdown(report: DriftReport, diagram: string): string {
   const sections = reportSections(report);
   for (let rowsMax = ROWS_MAX; ; rowsMax = Math.floor(rowsMax / 2)) {
-    const text = renderParts(report, sections, diagram, rowsMax);
+    const parts = [
+      `# Drift of ${report.stack} on ${report.cluster}`,
+      summaryOf(report),
+      ...sections.flatMap((each) => markdownSection(each.title, linesOf(each, rowsMax))),
+      ...markdownSection("Order", diagram === "" ? [] : ["```mermaid", diagram.trimEnd(), "```"]),
+    ];
+    const text = `${parts.join("\n\n")}\n`;
     if (utf8Size(text) <= BYTES_MAX || rowsMax === 0) return text;
   }
 }
 
-function renderParts(
-  report: DriftReport,
-  sections: readonly ReportSection[],
-  diagram: string,
-  rowsMax: number,
-): string {
-  const parts = [
-    `# Drift of ${report.stack} on ${report.cluster}`,
-    summaryOf(report),
-    ...sections.flatMap((each) => markdownSection(each.title, linesOf(each, rowsMax))),
-    ...markdownSection("Order", diagram === "" ? [] : ["```mermaid", diagram.trimEnd(), "```"]),
-  ];
-  return `${parts.join("\n\n")}\n`;
-}
-
-function linesOf(section: ReportSection, rowsMax: number): readonly string[] {
-  return markdownTable(section, rowsMax, (more) => [
+function linesOf({ omitted = 0, ...table }: ReportSection, rowsMax: number): readonly string[] {
+  return markdownTable(table, rowsMax, (more) => [
     ...(more > 0 ? [`The JSON file has ${countText(more, "more row")}.`] : []),
-    ...(section.omitted > 0 ? [`${section.omitted} more are not listed.`] : []),
+    ...(omitted > 0 ? [`${omitted} more are not listed.`] : []),
   ]);
 }
 
@@ -116,30 +107,40 @@ function describeSyncState(report: DriftReport): string {
 interface ReportSection extends MarkdownTable {
   readonly title: string;
   /** The number of items that the JSON report omits too. */
-  readonly omitted: number;
+  readonly omitted?: number | undefined;
 }
 
 /** All sections in order, including empty ones. */
 function reportSections(report: DriftReport): readonly ReportSection[] {
   const { entries, fights, held, ignored, orphans = [], overrides = [], restarts = [] } = report;
   const { dropped, omitted = {}, skipped = [] } = report;
-  function withOmittedCount(name: string, section: Omit<ReportSection, "omitted">): ReportSection {
-    return { ...section, omitted: omitted[name] ?? 0 };
-  }
   return [
     { title: "Differences", ...entriesTable(entries), omitted: dropped },
-    { title: "Cannot be adopted automatically", ...unadoptableTable(entries), omitted: 0 },
-    withOmittedCount("held", { title: "Held objects", ...heldTable(held) }),
-    { title: "Deadlocks", rows: deadlockLines(held), omitted: 0 },
-    withOmittedCount("skipped", { title: "Skipped objects", ...skippedTable(skipped) }),
-    withOmittedCount("overrides", {
+    { title: "Cannot be adopted automatically", ...unadoptableTable(entries) },
+    { title: "Held objects", ...heldTable(held), omitted: omitted["held"] },
+    { title: "Deadlocks", rows: deadlockLines(held) },
+    { title: "Skipped objects", ...skippedTable(skipped), omitted: omitted["skipped"] },
+    {
       title: "Allowed with an unknown version",
       rows: overrides.map(({ id, message }) => `- ${markdownCode(id)}: ${markdownCode(message)}`),
-    }),
-    withOmittedCount("fights", { title: "Fights", rows: fights.map(fightLine) }),
-    withOmittedCount("orphans", { title: "Orphans", ...orphansTable(orphans) }),
-    withOmittedCount("restarts", { title: "Restarts", rows: restarts.map(restartLine) }),
-    withOmittedCount("ignored", { title: "Ignored differences", ...ignoredTable(ignored) }),
+      omitted: omitted["overrides"],
+    },
+    { title: "Fights", rows: fights.map(fightLine), omitted: omitted["fights"] },
+    {
+      title: "Orphans",
+      columns: ["Object", "Action", "Reason"],
+      rows: orphans.map((each) =>
+        markdownRow([each.id, each.action, each.reason].map(markdownCode)),
+      ),
+      omitted: omitted["orphans"],
+    },
+    { title: "Restarts", rows: restarts.map(restartLine), omitted: omitted["restarts"] },
+    {
+      title: "Ignored differences",
+      columns: DRIFT_COLUMNS,
+      rows: ignored.map((drift) => markdownRow(driftCells(drift))),
+      omitted: omitted["ignored"],
+    },
   ];
 }
 
@@ -156,25 +157,16 @@ function unadoptableTable(entries: DriftReport["entries"]): MarkdownTable {
   const rows = entries
     .filter(({ state }) => state !== "gone")
     .toSorted(compareOpenThenNewest)
-    .flatMap(({ unadoptable, ...drift }) =>
-      unadoptable === undefined
-        ? []
-        : [
-            markdownRow([
-              objectFieldText(drift),
-              `${explainUnadopted(unadoptable.reason)} (${markdownCode(unadoptable.where)})`,
-            ]),
-          ],
-    );
+    .flatMap(({ unadoptable, ...drift }) => {
+      if (unadoptable === undefined) return [];
+      const reason = `${explainUnadopted(unadoptable.reason)} (${markdownCode(unadoptable.where)})`;
+      return markdownRow([objectFieldText(drift), reason]);
+    });
   return { columns: ["Difference", "Reason"], rows };
 }
 
 function compareOpenThenNewest(a: ReportEntry, b: ReportEntry): number {
   return Number(b.state === "open") - Number(a.state === "open") || compareNewest(a, b);
-}
-
-function ignoredTable(ignored: readonly DriftStatus[]): MarkdownTable {
-  return { columns: DRIFT_COLUMNS, rows: ignored.map((drift) => markdownRow(driftCells(drift))) };
 }
 
 /** The columns of a drift table. More would make it wider than the forge's page. */
@@ -229,21 +221,12 @@ function fightLine(fight: FightStatus): string {
   return `- ${markdownCode(id)}: ${who} changed ${fieldText(path)} ${countText(count, "time")} (${when}); ${stateNote}${hints.join("")}`;
 }
 
-function orphansTable(orphans: NonNullable<DriftReport["orphans"]>): MarkdownTable {
-  const rows = orphans.map(({ id, action, reason }) =>
-    markdownRow([markdownCode(id), markdownCode(action), markdownCode(reason)]),
-  );
-  return { columns: ["Object", "Action", "Reason"], rows };
-}
-
 /** The maximum number of workloads that one line names. The JSON file has all of them. */
 const CONSUMERS_MAX = 10;
 
 function restartLine({ at, consumers, source }: RestartStatus): string {
-  const more = consumers.length - CONSUMERS_MAX;
-  const overflowText = more > 0 ? ` and ${more} more` : "";
-  const listedNames = consumers.slice(0, CONSUMERS_MAX).map(markdownCode).join(", ");
-  return `- ${markdownCode(at)}: ${markdownCode(source)} changed, restarted ${listedNames}${overflowText}`;
+  const names = listText(consumers.map(markdownCode), CONSUMERS_MAX);
+  return `- ${markdownCode(at)}: ${markdownCode(source)} changed, restarted ${names}`;
 }
 
 function stateText({ state, action, class: driftClass, rollsPods }: ReportEntry): string {

@@ -10,7 +10,7 @@ import {
   withoutRevertTime,
 } from "./documents/drift-entries.ts";
 import type { DriftReport, HeldObject, ReportEntry } from "./documents/drift-report.ts";
-import type { DriftStatus, ObjectStatus, StackStatus } from "./documents/status-document.ts";
+import type { DriftStatus, StackStatus } from "./documents/status-document.ts";
 import { renderReportItem, renderReportJson, truncateReport } from "./json-report.ts";
 import { renderReportMarkdown, summarizeReport } from "./markdown-report.ts";
 import { sanitizeForCommitMessage } from "./messages/markdown.ts";
@@ -142,6 +142,15 @@ function buildReport(
   queue: ReportQueue,
   chosenEntries: ChosenEntries,
 ): DriftReport {
+  const skipped = status.objects.flatMap(({ id, skip }) => (skip ? [{ id, ...skip }] : []));
+  const overrides = status.objects.flatMap(({ id, conditions }) =>
+    conditions.flatMap(({ type, message }) =>
+      type === "VersionOverridden" ? [{ id, message }] : [],
+    ),
+  );
+  const orphans = status.orphans.flatMap(({ id, action, reason, hook }) =>
+    hook ? [] : [{ id, action, reason }],
+  );
   return truncateReport({
     version: 1,
     cluster: location.cluster,
@@ -152,56 +161,31 @@ function buildReport(
     dropped: chosenEntries.dropped,
     ignored: queue.ignored.toSorted(compareDrift),
     held: listHeldObjects(status),
-    ...skippedOf(status),
-    ...overridesOf(status),
+    ...(skipped.length > 0 && { skipped: skipped.toSorted(compareIds) }),
+    ...(overrides.length > 0 && { overrides }),
     fights: status.fights.map(withoutRevertTime),
-    ...orphansOf(status),
+    ...(orphans.length > 0 && { orphans: orphans.toSorted(compareIds) }),
     ...(status.restarts === undefined ? {} : { restarts: status.restarts }),
     tiers: describeGraph(graph).nodes,
   });
 }
 
-function skippedOf({ objects }: ReportInput["status"]): Pick<DriftReport, "skipped"> {
-  const skipped = objects.flatMap(({ id, skip }) => (skip === undefined ? [] : [{ id, ...skip }]));
-  const sorted = skipped.toSorted((a, b) => (a.id < b.id ? -1 : 1));
-  return sorted.length === 0 ? {} : { skipped: sorted };
-}
-
-function orphansOf(status: ReportInput["status"]): Pick<DriftReport, "orphans"> {
-  const orphans = status.orphans.filter(({ hook }) => hook !== true);
-  if (orphans.length === 0) return {};
-  const entries = orphans.map(({ id, action, reason }) => ({ id, action, reason }));
-  return { orphans: entries.toSorted((a, b) => (a.id < b.id ? -1 : 1)) };
-}
-
-function overridesOf({ objects }: ReportInput["status"]): Pick<DriftReport, "overrides"> {
-  const overrides = objects.flatMap(({ id, conditions }) =>
-    conditions.flatMap(({ type, message }) =>
-      type === "VersionOverridden" ? [{ id, message }] : [],
-    ),
-  );
-  return overrides.length === 0 ? {} : { overrides };
+function compareIds(a: { readonly id: string }, b: { readonly id: string }): number {
+  return a.id < b.id ? -1 : 1;
 }
 
 function listHeldObjects({ objects }: ReportInput["status"]): readonly HeldObject[] {
   return objects
     .filter(({ blockers }) => blockers.length > 0)
-    .map(({ id, tier, blockers, conditions }) => ({
-      id,
-      tier,
+    .map(({ id, tier, blockers, conditions }) => {
+      const deadlock = conditions.find(({ type }) => type === "Deadlock");
       // The drift report stores only a blocker's text fields, without its flags.
-      blockers: blockers.map(
-        ({ denied: _denied, anyVersion: _any, unreportedVersion: _unreported, ...blocker }) =>
-          blocker,
-      ),
-      ...deadlockOf(conditions),
-    }))
-    .toSorted((a, b) => a.tier - b.tier || (a.id < b.id ? -1 : 1));
-}
-
-function deadlockOf(conditions: ObjectStatus["conditions"]): Pick<HeldObject, "deadlock"> {
-  const deadlock = conditions.find(({ type }) => type === "Deadlock");
-  return deadlock === undefined ? {} : { deadlock: deadlock.message };
+      const texts = blockers.map(
+        ({ denied: _, anyVersion: __, unreportedVersion: ___, ...rest }) => rest,
+      );
+      return { id, tier, blockers: texts, ...(deadlock && { deadlock: deadlock.message }) };
+    })
+    .toSorted((a, b) => a.tier - b.tier || compareIds(a, b));
 }
 
 function renderFiles(

@@ -21,6 +21,12 @@ export function countText(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
+/** Lists the first `countMax` items, and counts the rest of `total`: `a, b and 3 more`. */
+export function listText(items: readonly string[], countMax: number, total = items.length): string {
+  const listed = items.slice(0, countMax);
+  return listed.join(", ") + (total > listed.length ? ` and ${total - listed.length} more` : "");
+}
+
 const MINUTE_S = 60;
 const HOUR_S = 3600;
 const DAY_S = 86_400;

@@ -21,43 +21,24 @@ export interface FieldValues {
  * `metadata.labels["example.org/cluster"]`.
  */
 export function findFieldValues(body: Json, fieldPath: string): FieldValues {
-  let found: FieldValues = { values: [{ path: "", value: body }], typeMismatches: [] };
+  const values: FieldValue[] = [{ path: "", value: body }];
+  const typeMismatches: FieldValues["typeMismatches"][number][] = [];
   const [dottedPath = "", quotedKey] = fieldPath.split(/\["|"\]/);
   for (const part of [...dottedPath.split("."), ...(quotedKey === undefined ? [] : [quotedKey])]) {
-    const isList = part.endsWith("[]");
-    const name = isList ? part.slice(0, -2) : part;
-    found = applyStep(found, (from) =>
-      isList ? itemsOf(stepInto(from, name)) : stepInto(from, name),
-    );
+    const name = part.replace(/\[\]$/, "");
+    for (const { path, value } of values.splice(0)) {
+      const innerPath = path === "" ? name : `${path}.${name}`;
+      const inner = valueAt(value, name) ?? null;
+      if (!isJsonObject(value)) typeMismatches.push({ path, expected: "an object" });
+      else if (inner === null) continue;
+      else if (name === part) values.push({ path: innerPath, value: inner });
+      else if (!isJsonList(inner)) typeMismatches.push({ path: innerPath, expected: "a list" });
+      else {
+        for (const [index, item] of inner.entries()) {
+          if (item !== null) values.push({ path: `${innerPath}[${index}]`, value: item });
+        }
+      }
+    }
   }
-  return found;
-}
-
-function applyStep(before: FieldValues, step: (from: FieldValue) => FieldValues): FieldValues {
-  const steps = before.values.map(step);
-  return {
-    values: steps.flatMap(({ values }) => values),
-    typeMismatches: [
-      ...before.typeMismatches,
-      ...steps.flatMap(({ typeMismatches }) => typeMismatches),
-    ],
-  };
-}
-
-function stepInto({ path, value }: FieldValue, name: string): FieldValues {
-  if (!isJsonObject(value)) {
-    return { values: [], typeMismatches: [{ path, expected: "an object" }] };
-  }
-  const inner = valueAt(value, name);
-  const innerPath = path === "" ? name : `${path}.${name}`;
-  const isPresent = inner !== undefined && inner !== null;
-  return { values: isPresent ? [{ path: innerPath, value: inner }] : [], typeMismatches: [] };
-}
-
-function itemsOf(list: FieldValues): FieldValues {
-  return applyStep(list, ({ path, value }) => {
-    if (!isJsonList(value)) return { values: [], typeMismatches: [{ path, expected: "a list" }] };
-    const items = value.map((item, index) => ({ path: `${path}[${index}]`, value: item }));
-    return { values: items.filter((item) => item.value !== null), typeMismatches: [] };
-  });
+  return { values, typeMismatches };
 }

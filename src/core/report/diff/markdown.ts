@@ -1,3 +1,4 @@
+import { listText } from "../../model/base/text.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { type ObjectStatus } from "../documents/status-document.ts";
 import {
@@ -65,13 +66,7 @@ type Table = MarkdownTable & { readonly title: string };
 
 function renderTables(tables: readonly Table[], rowsMax: number): string {
   return tables
-    .map((table) =>
-      [
-        `#### ${table.title}`,
-        "",
-        ...markdownTable(table, rowsMax, (more) => (more === 0 ? [] : [`… and ${more} more.`])),
-      ].join("\n"),
-    )
+    .map((table) => [`#### ${table.title}`, "", ...markdownTable(table, rowsMax)].join("\n"))
     .join("\n\n");
 }
 
@@ -149,13 +144,8 @@ function actionText(object: ObjectStatus): string {
 
 function waitsText({ id, blockers }: ObjectStatus, { name }: Review): string {
   const targets = [...new Set(blockers.map(({ to }) => to))].filter((to) => to !== id);
-  const more = targets.length > TARGETS_MAX ? ` and ${targets.length - TARGETS_MAX} more` : "";
-  return (
-    targets
-      .slice(0, TARGETS_MAX)
-      .map((to) => markdownCode(name(to)))
-      .join(", ") + more
-  );
+  const names = targets.map((to) => markdownCode(name(to)));
+  return listText(names, TARGETS_MAX);
 }
 
 /**

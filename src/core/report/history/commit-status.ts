@@ -1,11 +1,11 @@
 import { maskCredentials } from "../../model/base/masking.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { countText, shortCommit, truncate } from "../../model/base/text.ts";
+import { countText, listText, shortCommit, truncate } from "../../model/base/text.ts";
 import type { ChildrenStatus } from "../documents/children-status.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isTipRejected } from "../documents/status-predicates.ts";
 import { explainHeld } from "../messages/blockers.ts";
-import { listNames, nameChild } from "../messages/child-names.ts";
+import { nameChild } from "../messages/child-names.ts";
 import { explainWindow, onHoldCountsSuffix } from "../messages/incidents.ts";
 import { createObjectNamer, groupByTier } from "../messages/objects.ts";
 import { describeStack } from "../messages/overview.ts";
@@ -153,7 +153,7 @@ function withChildren(
   if (inSync === total) {
     return { ...own, text: `${own.text}; ${inSync} of ${total} children in sync` };
   }
-  const names = listNames(notInSync.slice(0, NAMES_MAX).map(nameChild), total - inSync);
+  const names = listText(notInSync.map(nameChild), NAMES_MAX, total - inSync);
   const text = `${total - inSync} of ${total} children not in sync${onHoldCountsSuffix(children)}: ${names}`;
   const outcome = judgeChildren(changed === undefined ? children : summarizeChanged(changed));
   // A child may fail only until its parent's objects exist, such as its namespace.

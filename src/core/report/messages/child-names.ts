@@ -1,3 +1,5 @@
+import { listText } from "../../model/base/text.ts";
+
 const NAMES_MAX = 10;
 
 /** Names an out-of-sync child, followed by its out-of-sync descendants: `team (db)`. */
@@ -12,7 +14,6 @@ export function nameChild({
 }
 
 /** Lists the first few names, and counts the rest. */
-export function listNames(names: readonly string[], total = names.length): string {
-  const listed = names.slice(0, NAMES_MAX);
-  return listed.join(", ") + (total > listed.length ? ` and ${total - listed.length} more` : "");
+export function listNames(names: readonly string[]): string {
+  return listText(names, NAMES_MAX);
 }

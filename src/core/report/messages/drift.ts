@@ -1,5 +1,5 @@
 import { isScaledToZero } from "../../drift/drift.ts";
-import { countText } from "../../model/base/text.ts";
+import { countText, listText } from "../../model/base/text.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import { isSetByAgent } from "../documents/drift-entries.ts";
 import type { RedactedValue } from "../documents/redaction.ts";
@@ -199,10 +199,7 @@ const PATHS_MAX = 5;
 /** Lists the paths that the sync stops managing; empty if there are none. */
 export function explainUnmanagedPaths({ releases = [] }: Pick<ObjectStatus, "releases">): string {
   if (releases.length === 0) return "";
-  const listedPaths = releases.slice(0, PATHS_MAX).map(readablePath).join(", ");
-  const overflowText =
-    releases.length > PATHS_MAX ? ` and ${releases.length - PATHS_MAX} more` : "";
-  return `${listedPaths}${overflowText} released to other field managers`;
+  return `${listText(releases.map(readablePath), PATHS_MAX)} released to other field managers`;
 }
 
 /**

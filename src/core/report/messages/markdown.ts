@@ -26,7 +26,7 @@ export interface MarkdownTable {
 export function markdownTable(
   { columns = [], rows }: MarkdownTable,
   rowsMax: number,
-  notesOf: (omittedCount: number) => readonly string[],
+  notesOf = (more: number): readonly string[] => (more === 0 ? [] : [`… and ${more} more.`]),
 ): readonly string[] {
   const shown = rows.slice(0, rowsMax);
   const notes = notesOf(rows.length - shown.length);

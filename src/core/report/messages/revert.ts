@@ -1,4 +1,4 @@
-import { countText, shortCommit } from "../../model/base/text.ts";
+import { countText, listText, shortCommit } from "../../model/base/text.ts";
 import type { UnresolvedFailure } from "../../plan/inventory/stored-failure.ts";
 import {
   markdownCode,
@@ -145,6 +145,5 @@ function truncatedTable(
 }
 
 function listAsCode(names: readonly string[]): string {
-  const more = names.length > ROWS_MAX ? ` and ${names.length - ROWS_MAX} more` : "";
-  return names.slice(0, ROWS_MAX).map(markdownCode).join(", ") + more;
+  return listText(names.map(markdownCode), ROWS_MAX);
 }

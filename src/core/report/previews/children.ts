@@ -86,11 +86,8 @@ export function joinReviews(stacks: readonly StackReview[], ref: string): Review
   const counts = [...groupBy(stacks, ({ change }) => change)]
     .map(([change, { length }]) => `${countText(length, "stack")} ${change}`)
     .toSorted();
-  const isEmpty =
-    combinedReview.changes.length +
-      combinedReview.orphans.length +
-      combinedReview.failures.length ===
-    0;
+  const { changes, orphans, failures } = combinedReview;
+  const isEmpty = changes.length + orphans.length + failures.length === 0;
   return {
     ...combinedReview,
     summary: counts.join(", ") + (isEmpty ? "" : `: ${summarizeReview(combinedReview)}`),
@@ -117,11 +114,7 @@ export function renderStackReviews(
       summarizeReview(review),
     ]),
   );
-  const table = markdownTable(
-    { columns: ["Stack", "Change", "Objects"], rows },
-    ROWS_MAX,
-    (more) => (more === 0 ? [] : [`… and ${more} more.`]),
-  );
+  const table = markdownTable({ columns: ["Stack", "Change", "Objects"], rows }, ROWS_MAX);
   const text = `${renderReview(title, headerReview, MARKDOWN_LENGTH_MAX / 4)}\n${table.join("\n")}\n\n`;
   const sections = sorted.map((stack) => {
     const isOpen = sorted.length <= OPEN_SECTIONS_MAX || urgencyOf(stack) > 1;

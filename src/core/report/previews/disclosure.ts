@@ -1,6 +1,6 @@
 import { appliedDigestOf, isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
-import { countText } from "../../model/base/text.ts";
+import { countText, listText } from "../../model/base/text.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { podTemplateOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
@@ -15,7 +15,6 @@ import {
   type ObjectStatus,
   type StackStatus,
 } from "../documents/status-document.ts";
-import { listNames } from "../messages/child-names.ts";
 import { markdownCode } from "../messages/markdown.ts";
 import { isMissingPermission } from "../messages/permissions.ts";
 import { indexStatuses } from "../status/object-statuses.ts";
@@ -144,7 +143,7 @@ function asTakenOver({ takesOver = [], ...object }: ObjectStatus, isMoved: boole
 function describeUncompared(names: readonly string[]): readonly string[] {
   if (names.length === 0) return [];
   return [
-    `**Not compared** with what is already in the cluster: ${listNames(names.slice(0, NAMES_MAX), names.length)}. Values from Git are applied, and those that a chart generates, such as passwords, stay.`,
+    `**Not compared** with what is already in the cluster: ${listText(names, NAMES_MAX)}. Values from Git are applied, and those that a chart generates, such as passwords, stay.`,
   ];
 }
 

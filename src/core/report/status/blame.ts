@@ -96,9 +96,9 @@ export function describeBlame(input: BlameInput): Blame {
     stack: rules.name,
     inGit: manifest !== undefined,
     mode: manifest === undefined ? rules.mode : modeOf(manifest, rules).mode,
-    appliedRevision: maskUntrustedText(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
+    appliedRevision: maskCredentials(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
     // `judgedBy` is the JSON output's name for the commit that the object is compared with.
-    ...(git === undefined ? {} : { judgedBy: maskUntrustedText(git.revision) }),
+    ...(git === undefined ? {} : { judgedBy: maskCredentials(git.revision) }),
     fields: leavesOf(ownedFields).map((path) =>
       describeField(path, { input, entries: mainEntries, applied }),
     ),
@@ -169,7 +169,7 @@ function describeOwner(entry: ManagerEntry, field: OwnedField, rules: StackRules
 
 function describeEntry(entry: ManagerEntry): Omit<SubresourceBlame, "fields"> {
   const { manager, operation, subresource, apiVersion, time = "" } = entry;
-  return { manager: maskUntrustedText(manager), operation, subresource, apiVersion, at: time };
+  return { manager: maskCredentials(manager), operation, subresource, apiVersion, at: time };
 }
 
 function describeSubresource(entry: ManagerEntry): SubresourceBlame {
@@ -181,11 +181,6 @@ function compareOwners(a: ManagerEntry, b: ManagerEntry, rules: StackRules): num
     Number(managerRoleOf(b, rules) === "own") - Number(managerRoleOf(a, rules) === "own");
   if (lockstepFirst !== 0) return lockstepFirst;
   return (b.time ?? "") < (a.time ?? "") ? -1 : 1;
-}
-
-/** Masks credentials in a manager name or annotation, which are untrusted. */
-function maskUntrustedText(text: string): string {
-  return maskCredentials(text);
 }
 
 interface OwnedField {

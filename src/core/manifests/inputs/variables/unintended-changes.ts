@@ -2,7 +2,7 @@
 // These cases get a warning.
 
 import { groupBy } from "../../../model/base/group-by.ts";
-import { pathText } from "../../../model/base/text.ts";
+import { listText, pathText } from "../../../model/base/text.ts";
 import type { Json, PathSegment } from "../../../model/object/json.ts";
 
 export const OPT_OUT_KEY = "kustomize.toolkit.fluxcd.io/substitute";
@@ -38,10 +38,7 @@ export function describeUnintendedChanges(
     groupBy(unintendedChanges, ({ cause }) => cause),
     ([cause, group]) => {
       const fields = [...new Set(group.map(({ path }) => pathText(path)))];
-      const overflowText =
-        fields.length > FIELDS_MAX ? ` and ${fields.length - FIELDS_MAX} more` : "";
-      const what = MESSAGES[cause](fields.slice(0, FIELDS_MAX).join(", ") + overflowText);
-      return { path: group[0]?.path ?? [], what };
+      return { path: group[0]?.path ?? [], what: MESSAGES[cause](listText(fields, FIELDS_MAX)) };
     },
   );
 }
