@@ -48,6 +48,8 @@ const CORE_LIBRARIES = [
   "fast-json-patch",
   "diff",
   "@marcbachmann/cel-js",
+  "@noble/hashes/sha2.js",
+  "@noble/hashes/utils.js",
 ];
 
 /** The allowed module-level memoization caches. A new cache belongs in the object that uses it. */

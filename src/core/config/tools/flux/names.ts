@@ -1,4 +1,5 @@
-import { sha256OfName } from "../../../model/base/sha256.ts";
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { ObjectId } from "../../../model/object/object-id.ts";
 import { toStackName } from "../stack-name.ts";
 
@@ -34,5 +35,5 @@ const RELEASE_NAME_LENGTH_MAX = 53;
  */
 export function shortenReleaseName(name: string): string {
   if (name.length <= RELEASE_NAME_LENGTH_MAX) return name;
-  return `${name.slice(0, 40)}-${sha256OfName(name).slice(0, 12)}`;
+  return `${name.slice(0, 40)}-${bytesToHex(sha256(utf8ToBytes(name))).slice(0, 12)}`;
 }
