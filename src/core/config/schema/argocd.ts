@@ -1,46 +1,45 @@
 import { z } from "zod";
-import { STRING_CHECKS } from "../values/text.ts";
-import { boundedList, section, text } from "./fields.ts";
-
-const plainString = text(STRING_CHECKS.plain);
+import {
+  boundedList,
+  dnsLabel,
+  optionalFlag,
+  optionalString,
+  plainString,
+  section,
+  stringMap,
+} from "./fields.ts";
 
 /** `stacks[].source.directory`. */
 export const directoryConfig = section({
-  recurse: z.boolean().optional().describe("Read plain manifests in subfolders, as Argo CD does."),
-  include: plainString.optional().describe("Glob of the files to read."),
-  exclude: plainString.optional().describe("Glob of the files to skip."),
+  recurse: optionalFlag.describe("Read plain manifests in subfolders, as Argo CD does."),
+  include: optionalString.describe("Glob of the files to read."),
+  exclude: optionalString.describe("Glob of the files to skip."),
   build: z
     .enum(["helm", "kustomize"])
     .optional()
     .describe("`helm` or `kustomize`: require this build."),
-  application: plainString
-    .optional()
-    .describe("The Application whose `.argocd-source*.yaml` files apply."),
+  application: optionalString.describe("The Application whose `.argocd-source*.yaml` files apply."),
 });
 
 /** `stacks[].namespaceMetadata`. */
 export const namespaceMetadataConfig = section({
-  labels: z
-    .record(z.string(), z.string())
+  labels: stringMap
     .optional()
     .describe("Labels of that namespace. The stack then owns it, but never deletes it."),
-  annotations: z
-    .record(z.string(), z.string())
-    .optional()
-    .describe("Annotations of that namespace."),
+  annotations: stringMap.optional().describe("Annotations of that namespace."),
 });
 
 /** `cluster.argocd`. */
 export const argoClusterConfig = section({
-  name: plainString
-    .optional()
-    .describe("Argo CD's name for this cluster. If unset, that in its cluster Secret."),
+  name: optionalString.describe(
+    "Argo CD's name for this cluster. If unset, that in its cluster Secret.",
+  ),
   servers: z
     .array(plainString)
     .min(1)
     .optional()
     .describe("Argo CD's addresses for this cluster. The cluster generator passes on the first."),
-  namespace: text(STRING_CHECKS.dnsLabel)
+  namespace: dnsLabel
     .optional()
     .describe("Argo CD's own namespace. If unset, that of its topmost objects in Git."),
   projects: z
@@ -54,7 +53,7 @@ const patterns = boundedList(plainString, 1_000, "at most 1000 patterns").defaul
 /** An entry of `stacks[].allow.projects`. */
 export const projectConfig = section({
   name: plainString.describe("An Argo CD project whose limits also apply."),
-  namespace: text(STRING_CHECKS.dnsLabel).describe(
+  namespace: dnsLabel.describe(
     "Namespace that Argo CD is installed in. It reads projects only from there.",
   ),
   namespaces: patterns.describe("Globs of the permitted namespaces. A leading `!` negates."),

@@ -1,4 +1,3 @@
-import { z } from "zod";
 import {
   gitUrlOf,
   OCI_TAG,
@@ -11,7 +10,7 @@ import { type Checked, invalid } from "../values/checked.ts";
 import { checkSourceUrl } from "../values/git.ts";
 import { checkHostAndPort } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
-import { section, text } from "./fields.ts";
+import { optionalFlag, section, text } from "./fields.ts";
 import { secretRefKeys } from "./secret-refs.ts";
 import { checkDigest, checkRevision } from "./sources.ts";
 import { verificationConfig } from "./verification.ts";
@@ -33,11 +32,10 @@ export const chartConfig = section({
   digest: text(checkDigest)
     .optional()
     .describe("Digest of the chart's manifest in a registry. It overrides `version`."),
-  followTag: z
-    .boolean()
-    .optional()
-    .describe("Set to `true` to upgrade when a version's tag is pushed again."),
-  insecure: z.boolean().optional().describe("Set to `true` for a registry on plain HTTP."),
+  followTag: optionalFlag.describe(
+    "Set to `true` to upgrade when a version's tag is pushed again.",
+  ),
+  insecure: optionalFlag.describe("Set to `true` for a registry on plain HTTP."),
   ...secretRefKeys,
   verify: verificationConfig.optional(),
 })
@@ -66,20 +64,13 @@ export const chartConfig = section({
       params: { expected: "its credentials in source.credentials" },
     },
   )
-  .refine(({ repository, digest }) => digest === undefined || repository.startsWith("oci:"), {
-    path: ["digest"],
-    message: "needs a registry",
-    params: { expected: "an oci:// URL in repository" },
-  })
-  .refine(({ repository, followTag }) => followTag !== true || repository.startsWith("oci:"), {
-    path: ["followTag"],
-    message: "needs a registry",
-    params: { expected: "an oci:// URL in repository" },
-  })
-  .refine(({ repository, verify }) => verify === undefined || repository.startsWith("oci:"), {
-    path: ["verify"],
-    message: "needs a registry",
-    params: { expected: "an oci:// URL in repository" },
+  .superRefine(({ repository, digest, followTag, verify }, context) => {
+    if (repository.startsWith("oci:")) return;
+    const params = { expected: "an oci:// URL in repository" };
+    for (const [key, value] of Object.entries({ digest, followTag, verify })) {
+      if (value)
+        context.addIssue({ code: "custom", path: [key], message: "needs a registry", params });
+    }
   })
   .transform(({ repository, name, version = "", digest, ...connectionKeys }) => ({
     repository,

@@ -7,7 +7,7 @@ import {
 import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { type Checked, invalid } from "../values/checked.ts";
 import { STRING_CHECKS } from "../values/text.ts";
-import { section, text, wholeNumber } from "./fields.ts";
+import { plainString, section, stackName, text, wholeNumber } from "./fields.ts";
 
 /** The formats in which rendered manifests may declare child stacks. */
 const DECLARATION_FORMATS = ["lockstep", ...CONVENTIONS] as const;
@@ -31,7 +31,7 @@ export const childrenConfig = section({
       "Makes a child of each `Stack` document (`lockstep`), or of each object of `flux` or `argocd`.",
     ),
   aliases: z
-    .array(text(STRING_CHECKS.plain))
+    .array(plainString)
     .optional()
     .describe("Other URLs by which Flux or Argo CD objects name the stack's repository."),
   accept: z
@@ -48,7 +48,7 @@ export const childrenConfig = section({
     ),
   allow: section({
     repositories: z
-      .array(text(STRING_CHECKS.plain))
+      .array(plainString)
       .default([])
       .describe(
         "URLs whose repositories and refs a child may follow. `*` matches within one name.",
@@ -62,7 +62,7 @@ export const childrenConfig = section({
       .default([])
       .describe("Accounts whose stacks may give their children another of `serviceAccounts`."),
     stacks: z
-      .array(text(STRING_CHECKS.stackName))
+      .array(stackName)
       .default([])
       .describe("Names of former stacks whose state and objects a child may take over."),
   }).prefault({}),

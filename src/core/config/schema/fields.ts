@@ -1,5 +1,6 @@
 import { z } from "zod";
 import type { Checked } from "../values/checked.ts";
+import { STRING_CHECKS } from "../values/text.ts";
 
 /**
  * A mapping that rejects unknown keys. The error carries the list of known keys for
@@ -81,3 +82,11 @@ export function boundedList<Item extends z.ZodType>(
     .array(item)
     .refine((items) => items.length <= lengthMax, { message: "is too long", params: { expected } });
 }
+
+export const plainString = text(STRING_CHECKS.plain);
+export const dnsLabel = text(STRING_CHECKS.dnsLabel);
+export const stackName = text(STRING_CHECKS.stackName);
+export const kindName = text(STRING_CHECKS.kind);
+export const optionalString = plainString.optional();
+export const optionalFlag = z.boolean().optional();
+export const stringMap = z.record(z.string(), z.string());

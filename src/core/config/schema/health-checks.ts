@@ -1,22 +1,19 @@
 import { type Checked, invalid } from "../values/checked.ts";
 import { checkNamePattern } from "../values/rules.ts";
-import { STRING_CHECKS } from "../values/text.ts";
-import { boundedList, section, text } from "./fields.ts";
+import { boundedList, dnsLabel, kindName, section, stackName, text } from "./fields.ts";
 
 const CHECKS_MAX = 100;
 const CEL_LENGTH_MAX = 4096;
 
 const healthCheck = section({
-  stack: text(STRING_CHECKS.stackName)
-    .optional()
-    .describe("Instead of an object, a stack that must have rolled out."),
+  stack: stackName.optional().describe("Instead of an object, a stack that must have rolled out."),
   apiVersion: text(checkApiVersion)
     .optional()
     .describe("Its API version; `v1` if omitted. Only the group matters."),
-  kind: text(STRING_CHECKS.kind)
+  kind: kindName
     .optional()
     .describe("Kind of an object that must be ready for the stack to count as rolled out."),
-  namespace: text(STRING_CHECKS.dnsLabel).optional().describe("Its namespace, if not the stack's."),
+  namespace: dnsLabel.optional().describe("Its namespace, if not the stack's."),
   name: text(checkNamePattern).optional().describe("Its name."),
 }).refine(
   ({ stack, ...object }) =>

@@ -8,8 +8,7 @@ import {
   checkRegex,
   checkTime,
 } from "../values/rules.ts";
-import { STRING_CHECKS } from "../values/text.ts";
-import { section, text } from "./fields.ts";
+import { kindName, optionalFlag, section, text } from "./fields.ts";
 
 const POINTER_LENGTH_MAX = 512;
 const ANY_FIELD = "/*";
@@ -19,10 +18,7 @@ const selector = text(checkSelector).optional();
 
 /** An entry of `stacks[].ignore`. */
 export const ignoreConfig = section({
-  kinds: z
-    .array(text(STRING_CHECKS.kind))
-    .default([])
-    .describe("Kinds that the rule applies to. Empty means all."),
+  kinds: z.array(kindName).default([]).describe("Kinds that the rule applies to. Empty means all."),
   names: z
     .array(text(checkNamePattern))
     .default([])
@@ -46,10 +42,7 @@ export const ignoreConfig = section({
   pointer: text(checkPointer)
     .optional()
     .describe("Instead of `path`, a JSON pointer. It may have list indexes."),
-  driftOnly: z
-    .boolean()
-    .optional()
-    .describe("If `true`, a commit that changes an ignored value is applied."),
+  driftOnly: optionalFlag.describe("If `true`, a commit that changes an ignored value is applied."),
   manager: text(checkManagerPattern)
     .optional()
     .describe("Ignore the path only while this field manager owns it."),

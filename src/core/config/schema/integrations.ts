@@ -2,7 +2,7 @@ import { z } from "zod";
 import { type Checked, invalid } from "../values/checked.ts";
 import { checkDottedPath, checkExpression, checkFieldPath } from "../values/rules.ts";
 import { STRING_CHECKS } from "../values/text.ts";
-import { section, text } from "./fields.ts";
+import { dnsLabel, kindName, plainString, section, text } from "./fields.ts";
 
 /**
  * Wraps a check so that it returns the original string instead of the parsed value. A configured
@@ -23,15 +23,14 @@ function checkUrlPath(value: string): Checked<string> {
     : invalid("is not a valid URL path", "a path such as /api/status");
 }
 
-const kind = text(STRING_CHECKS.kind);
 const field = text(keepOriginalString(checkFieldPath));
 const expression = text(keepOriginalString(checkExpression));
 
 /** An entry of `ownership.autoscalers`: a kind of autoscaler, and the fields that it manages. */
 export const autoscalerConfig = section({
-  kind: kind.describe("Kind of an autoscaler. Replaces the built-in entry for it."),
-  version: text(STRING_CHECKS.dnsLabel).describe("Its API version, without the group."),
-  target: kind.describe("Kind that it scales, in its own namespace."),
+  kind: kindName.describe("Kind of an autoscaler. Replaces the built-in entry for it."),
+  version: dnsLabel.describe("Its API version, without the group."),
+  target: kindName.describe("Kind that it scales, in its own namespace."),
   targetName: field.describe("Its field that names the target."),
   policies: field
     .optional()
@@ -57,20 +56,22 @@ export const autoscalerConfig = section({
 
 /** An entry of `apply.neverRecreate`. */
 export const recreateConfig = section({
-  kind: kind.describe(
+  kind: kindName.describe(
     "Kind that is never deleted to be recreated. Replaces the built-in entry for it.",
   ),
   unless: expression
     .optional()
     .describe("Expression that is true when the live object is safe to delete."),
-  reason: text(STRING_CHECKS.plain)
+  reason: plainString
     .default("apply.neverRecreate lists its kind")
     .describe("Shown in the status."),
 });
 
 /** An entry of `external.endpoints`: where a service outside the cluster reports its version. */
 export const endpointConfig = section({
-  kind: kind.describe("Target kind of an association. Replaces the built-in entry for that kind."),
+  kind: kindName.describe(
+    "Target kind of an association. Replaces the built-in entry for that kind.",
+  ),
   path: text(checkUrlPath).describe("Appended to the URL in the Secret."),
   version: field.describe("Field of the JSON response that holds the version, as in `1.2.3`."),
   serverless: expression

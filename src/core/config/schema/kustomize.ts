@@ -1,33 +1,38 @@
 import { z } from "zod";
 import { type Checked, invalid } from "../values/checked.ts";
-import { STRING_CHECKS } from "../values/text.ts";
-import { boundedList, section, text, wholeNumber } from "./fields.ts";
+import {
+  boundedList,
+  dnsLabel,
+  optionalFlag,
+  optionalString,
+  plainString,
+  section,
+  stringMap,
+  text,
+  wholeNumber,
+} from "./fields.ts";
 
 const ENTRIES_MAX = 200;
 const PATCH_LENGTH_MAX = 65_536;
-
-const plainString = text(STRING_CHECKS.plain);
-
-export const stringMap = z.record(z.string(), z.string());
 
 export const patch = section({
   patch: text(checkPatch).describe("Strategic merge or JSON patch, as text."),
   target: section({
     group: z.string().optional().describe("API group of the objects to patch."),
-    version: plainString.optional().describe("Their API version."),
-    kind: plainString.optional().describe("Their kind."),
-    name: plainString.optional().describe("Their name, as a regular expression."),
-    namespace: plainString.optional().describe("Their namespace."),
-    labelSelector: plainString.optional().describe("Selector for their labels."),
-    annotationSelector: plainString.optional().describe("Selector for their annotations."),
+    version: optionalString.describe("Their API version."),
+    kind: optionalString.describe("Their kind."),
+    name: optionalString.describe("Their name, as a regular expression."),
+    namespace: optionalString.describe("Their namespace."),
+    labelSelector: optionalString.describe("Selector for their labels."),
+    annotationSelector: optionalString.describe("Selector for their annotations."),
   }).optional(),
 });
 
 export const image = section({
   name: plainString.describe("Image to change."),
-  newName: plainString.optional().describe("Its new name."),
-  newTag: plainString.optional().describe("Its new tag."),
-  digest: plainString.optional().describe("Its new digest."),
+  newName: optionalString.describe("Its new name."),
+  newTag: optionalString.describe("Its new tag."),
+  digest: optionalString.describe("Its new digest."),
 });
 
 export function entries<Item extends z.ZodType>(item: Item): z.ZodArray<Item> {
@@ -35,20 +40,14 @@ export function entries<Item extends z.ZodType>(item: Item): z.ZodArray<Item> {
 }
 
 const patchOptions = section({
-  allowNameChange: z.boolean().optional().describe("If true, the patch may rename its target."),
-  allowKindChange: z
-    .boolean()
-    .optional()
-    .describe("If true, the patch may change its target's kind."),
+  allowNameChange: optionalFlag.describe("If true, the patch may rename its target."),
+  allowKindChange: optionalFlag.describe("If true, the patch may change its target's kind."),
 });
 
 const labels = section({
   pairs: stringMap.describe("Labels for every object."),
-  includeSelectors: z
-    .boolean()
-    .optional()
-    .describe("If true, also for selectors and pod templates."),
-  includeTemplates: z.boolean().optional().describe("If true, also for pod templates."),
+  includeSelectors: optionalFlag.describe("If true, also for selectors and pod templates."),
+  includeTemplates: optionalFlag.describe("If true, also for pod templates."),
 });
 
 const replicas = section({
@@ -58,20 +57,15 @@ const replicas = section({
 
 /** `stacks[].kustomize`. */
 export const kustomizeConfig = section({
-  namespace: text(STRING_CHECKS.dnsLabel)
-    .optional()
-    .describe("Namespace that replaces that of every object."),
+  namespace: dnsLabel.optional().describe("Namespace that replaces that of every object."),
   components: entries(text(checkComponent))
     .default([])
     .describe("Folders of components, relative to `source.path`."),
   patches: entries(section({ ...patch.shape, options: patchOptions.optional() })).default([]),
   images: entries(image).default([]),
-  ignoreMissingComponents: z
-    .boolean()
-    .optional()
-    .describe("If true, skips components that do not exist."),
-  namePrefix: plainString.optional().describe("Prefix of every name."),
-  nameSuffix: plainString.optional().describe("Suffix of every name."),
+  ignoreMissingComponents: optionalFlag.describe("If true, skips components that do not exist."),
+  namePrefix: optionalString.describe("Prefix of every name."),
+  nameSuffix: optionalString.describe("Suffix of every name."),
   labels: entries(labels).optional(),
   commonAnnotations: stringMap
     .optional()

@@ -2,8 +2,8 @@ import { z } from "zod";
 import { type Checked, invalid } from "../values/checked.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { chartConfig } from "./chart.ts";
-import { section, text } from "./fields.ts";
-import { entries, image, patch, stringMap } from "./kustomize.ts";
+import { dnsLabel, optionalFlag, plainString, section, stringMap, text } from "./fields.ts";
+import { entries, image, patch } from "./kustomize.ts";
 import { valuesFromConfig } from "./values-from.ts";
 
 /** Each parameter is one argument of `helm`, and Linux limits an argument to 128 KiB. */
@@ -11,7 +11,6 @@ const VALUE_LENGTH_MAX = 32_000;
 
 export const HELM_HISTORY_MAX = 100;
 
-const plainString = text(STRING_CHECKS.plain);
 const parameterValue = z
   .string()
   .refine((value) => value.length <= VALUE_LENGTH_MAX && !value.includes("\0"), {
@@ -22,26 +21,19 @@ const crdPolicy = z.enum(["create", "replace", "skip"]);
 
 /** Optional keys of `stacks[].helm`, shared with the input history and Argo CD's override files. */
 export const helmRenderKeys = {
-  ignoreMissingValuesFiles: z
-    .boolean()
-    .optional()
-    .describe("If true, skips values files that do not exist."),
-  replacesDefaultValues: z
-    .boolean()
-    .optional()
-    .describe("If true, the values files replace the chart's `values.yaml`, as in Flux."),
-  versionCounter: z
-    .boolean()
-    .optional()
-    .describe(
-      "If true, ends the chart's version with the counter of Helm's last release, or 1, as in Flux.",
-    ),
+  ignoreMissingValuesFiles: optionalFlag.describe("If true, skips values files that do not exist."),
+  replacesDefaultValues: optionalFlag.describe(
+    "If true, the values files replace the chart's `values.yaml`, as in Flux.",
+  ),
+  versionCounter: optionalFlag.describe(
+    "If true, ends the chart's version with the counter of Helm's last release, or 1, as in Flux.",
+  ),
   /** Helm's `--set` and `--set-string`. */
   parameters: entries(
     section({
       name: plainString.describe("Path of a value for `helm --set`. It overrides `values`."),
       value: parameterValue.describe("Its value, in the syntax of `--set`: escape commas."),
-      forceString: z.boolean().optional().describe("If true, uses `--set-string`."),
+      forceString: optionalFlag.describe("If true, uses `--set-string`."),
     }),
   ).optional(),
   /** Helm's `--set-file`. Paths are like those of `valuesFiles`. */
@@ -67,24 +59,20 @@ export const helmRenderKeys = {
       .optional()
       .describe("`create`, `replace` or `skip`: the policy for `crds/` in the first revision."),
     upgrade: crdPolicy.optional().describe("The same for later revisions."),
-    serverSide: z
-      .boolean()
-      .optional()
-      .describe("If true, a HelmRelease updates CRDs even after a client-side revision of Helm."),
-    skipOtherKinds: z
-      .boolean()
-      .optional()
-      .describe("If true, leaves out the objects in `crds/` that are not CRDs, as Flux does."),
+    serverSide: optionalFlag.describe(
+      "If true, a HelmRelease updates CRDs even after a client-side revision of Helm.",
+    ),
+    skipOtherKinds: optionalFlag.describe(
+      "If true, leaves out the objects in `crds/` that are not CRDs, as Flux does.",
+    ),
   }).optional(),
-  templateOnly: z
-    .boolean()
-    .optional()
-    .describe("If true, every render is an install and `lookup` finds nothing, as in Argo CD."),
-  skipHooks: z.boolean().optional().describe("If true, leaves out Helm's hooks."),
-  skipSchemaValidation: z
-    .boolean()
-    .optional()
-    .describe("If true, ignores `values.schema.json`. Needs Helm 3.16."),
+  templateOnly: optionalFlag.describe(
+    "If true, every render is an install and `lookup` finds nothing, as in Argo CD.",
+  ),
+  skipHooks: optionalFlag.describe("If true, leaves out Helm's hooks."),
+  skipSchemaValidation: optionalFlag.describe(
+    "If true, ignores `values.schema.json`. Needs Helm 3.16.",
+  ),
   kubeVersion: text(checkKubeVersion)
     .optional()
     .describe("Kubernetes version that charts see instead of the cluster's."),
@@ -105,15 +93,12 @@ export const helmConfig = section({
   releaseName: text(checkReleaseName)
     .optional()
     .describe("Release name. If unset, the stack's name."),
-  storageNamespace: text(STRING_CHECKS.dnsLabel)
+  storageNamespace: dnsLabel
     .optional()
     .describe("Namespace of Helm's records of the release. If unset, the stack's."),
-  record: z
-    .boolean()
-    .optional()
-    .describe(
-      "If true, each rollout writes a Helm record. If unset, only for a HelmRelease or a release that has records.",
-    ),
+  record: optionalFlag.describe(
+    "If true, each rollout writes a Helm record. If unset, only for a HelmRelease or a release that has records.",
+  ),
   maxHistory: z
     .int()
     .min(1)
@@ -131,16 +116,12 @@ export const helmConfig = section({
     .default({})
     .describe("Inline values, which override the files. Read as Helm reads them: `no` is false."),
   valuesFrom: valuesFromConfig.optional(),
-  skipCrds: z
-    .boolean()
-    .optional()
-    .describe("If true, leaves out the `crds/` folders, and no CRD of the stack is pruned."),
-  takeOverCrds: z
-    .boolean()
-    .optional()
-    .describe(
-      "If true, applies `crds/` even where that narrows a CRD that someone else installed.",
-    ),
+  skipCrds: optionalFlag.describe(
+    "If true, leaves out the `crds/` folders, and no CRD of the stack is pruned.",
+  ),
+  takeOverCrds: optionalFlag.describe(
+    "If true, applies `crds/` even where that narrows a CRD that someone else installed.",
+  ),
   wait: z
     .boolean()
     .default(true)

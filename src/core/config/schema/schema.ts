@@ -15,7 +15,16 @@ import { checkFieldPattern, STRING_CHECKS } from "../values/text.ts";
 import { agentConfig, clusterConfig } from "./agent.ts";
 import { namespaceMetadataConfig, projectConfig } from "./argocd.ts";
 import { childrenConfig } from "./children.ts";
-import { section, text, wholeNumber } from "./fields.ts";
+import {
+  dnsLabel,
+  kindName,
+  optionalFlag,
+  optionalString,
+  section,
+  stackName,
+  text,
+  wholeNumber,
+} from "./fields.ts";
 import { celConfig, healthChecksConfig } from "./health-checks.ts";
 import { ignoreConfig } from "./ignore.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
@@ -32,11 +41,11 @@ const serviceAccountConfig = text(checkServiceAccount);
 
 const allowConfig = section({
   namespaces: z
-    .array(text(STRING_CHECKS.dnsLabel))
+    .array(dnsLabel)
     .default([])
     .describe("The namespaces that the stack may use. Empty allows all."),
   kinds: z
-    .array(text(STRING_CHECKS.kind))
+    .array(kindName)
     .default([])
     .describe("The kinds that the stack may write. Empty allows all."),
   projects: z.array(projectConfig).optional(),
@@ -54,9 +63,6 @@ function checkServiceAccount(rawValue: string): Checked<{ namespace?: string; na
   return { ok: true, value: namespace === undefined ? { name } : { namespace, name } };
 }
 
-const dnsLabel = text(STRING_CHECKS.dnsLabel);
-const plainString = text(STRING_CHECKS.plain);
-const kind = text(STRING_CHECKS.kind);
 const pathPattern = text(STRING_CHECKS.pathPattern);
 const mode = z.enum(MODES);
 const unknownVersion = z.enum(["hold", "allow"]).default("hold");
@@ -68,7 +74,7 @@ const association = section({
   field: text(STRING_CHECKS.field).describe(
     "Field with the target's name, or with an object of `name` and `namespace`.",
   ),
-  target: kind.describe("Kind of the target, unless the reference has a `kind`."),
+  target: kindName.describe("Kind of the target, unless the reference has a `kind`."),
   gate: text(STRING_CHECKS.gate)
     .default("lockstep")
     .describe("`lockstep`, `rolled-out`, `ready`, `exists` or a semver range."),
@@ -77,12 +83,9 @@ const association = section({
     .default("full")
     .describe("`minor` compares only major and minor versions."),
   informational: z.boolean().default(false).describe("Show the dependency without waiting for it."),
-  optional: z
-    .boolean()
-    .optional()
-    .describe(
-      "If true, applies only to targets in the same stack, and is dropped if it forms a cycle.",
-    ),
+  optional: optionalFlag.describe(
+    "If true, applies only to targets in the same stack, and is dropped if it forms a cycle.",
+  ),
   selector: z
     .enum(REFERENCE_FORMATS)
     .optional()
@@ -133,9 +136,9 @@ const health = section({
     running: text(checkFieldPath)
       .optional()
       .describe("Field with the running version. If omitted, it is read from the resource's pods."),
-    container: plainString
-      .optional()
-      .describe("Container whose image tag is a pod's version. Pods without it are ignored."),
+    container: optionalString.describe(
+      "Container whose image tag is a pod's version. Pods without it are ignored.",
+    ),
     podLabel: text(STRING_CHECKS.labelKey)
       .optional()
       .describe(
@@ -172,22 +175,21 @@ const ownership = section({
           .enum(["Apply", "Update"])
           .optional()
           .describe("`Apply` or `Update`. If unset, both."),
-        kinds: z.array(kind).default([]).describe("Kinds that it may change. Empty means all."),
+        kinds: z.array(kindName).default([]).describe("Kinds that it may change. Empty means all."),
         paths: z
           .array(pathPattern)
           .default([])
           .describe("Paths that it may change. Empty means all."),
-        addsOnly: z
-          .boolean()
-          .optional()
-          .describe("If `true`, it may add fields, but not change values that Git sets."),
-        annotation: plainString
-          .optional()
-          .describe("Limits the rule to objects that have this annotation in Git."),
-        marker: plainString
-          .optional()
-          .describe("Applies the rule only while the manager owns this live annotation."),
-        reason: plainString.optional().describe("Shown by `lockstep blame`."),
+        addsOnly: optionalFlag.describe(
+          "If `true`, it may add fields, but not change values that Git sets.",
+        ),
+        annotation: optionalString.describe(
+          "Limits the rule to objects that have this annotation in Git.",
+        ),
+        marker: optionalString.describe(
+          "Applies the rule only while the manager owns this live annotation.",
+        ),
+        reason: optionalString.describe("Shown by `lockstep blame`."),
       }),
     )
     .default([]),
@@ -210,11 +212,11 @@ const prune = section({
       .describe("A prune above both this share of the stack and `objects` needs confirmation."),
   }).prefault({}),
   allowKinds: z
-    .array(kind)
+    .array(kindName)
     .default([])
     .describe("Normally protected kinds that Lockstep may delete."),
   protected: z
-    .array(kind)
+    .array(kindName)
     .default([])
     .describe("Deprecated alias of `allowKinds`: it removes protection. Setting both is an error."),
 });
@@ -267,7 +269,7 @@ const secrets = section({
   templates: z
     .array(
       section({
-        kind: kind.describe("Custom kind to restart. One entry per kind."),
+        kind: kindName.describe("Custom kind to restart. One entry per kind."),
         path: text(checkDottedPath).describe("Field that holds its pod template."),
       }),
     )
@@ -291,11 +293,9 @@ const secrets = section({
         namespace: dnsLabel
           .optional()
           .describe("Namespace of references that give none, if not the resource's own."),
-        annotation: plainString
-          .optional()
-          .describe(
-            "Counts only Secrets and ConfigMaps with this annotation, without a uid label.",
-          ),
+        annotation: optionalString.describe(
+          "Counts only Secrets and ConfigMaps with this annotation, without a uid label.",
+        ),
         uidLabel: z
           .boolean()
           .default(true)
@@ -321,38 +321,30 @@ const promote = section({
 });
 
 const stack = section({
-  name: text(STRING_CHECKS.stackName).describe("Up to 40 lower-case letters, digits and hyphens."),
+  name: stackName.describe("Up to 40 lower-case letters, digits and hyphens."),
   renamedFrom: z
-    .array(text(STRING_CHECKS.stackName))
+    .array(stackName)
     .default([])
     .describe(
       "Earlier names, not used by another stack. Their objects move to this stack, or are pruned if Git lacks them. Update the roles first.",
     ),
   source: sourceConfig,
   namespace: dnsLabel.default("default").describe("Namespace for objects that specify none."),
-  createNamespace: z
-    .boolean()
-    .optional()
-    .describe("If true, creates that namespace if it is missing."),
+  createNamespace: optionalFlag.describe("If true, creates that namespace if it is missing."),
   namespaceMetadata: namespaceMetadataConfig.optional(),
   helm: helmConfig.prefault({}),
   kustomize: kustomizeConfig.optional(),
   commonMetadata: commonMetadataConfig.optional(),
   decryption: section({
-    ageKeyFile: plainString
-      .optional()
-      .describe(
-        "File with the age private keys for SOPS. For a cloud KMS, write `decryption: {}` instead.",
-      ),
+    ageKeyFile: optionalString.describe(
+      "File with the age private keys for SOPS. For a cloud KMS, write `decryption: {}` instead.",
+    ),
     secretRef: secretRefConfig
       .optional()
       .describe("Secret with age private keys in entries named `*.agekey`."),
-    ignoreMac: z
-      .boolean()
-      .optional()
-      .describe(
-        "If true, accepts files whose unencrypted parts were edited without sops, as Flux does.",
-      ),
+    ignoreMac: optionalFlag.describe(
+      "If true, accepts files whose unencrypted parts were edited without sops, as Flux does.",
+    ),
   }).optional(),
   substitute: substituteConfig.optional(),
   serviceAccount: serviceAccountConfig
@@ -372,7 +364,7 @@ const stack = section({
   modes: z
     .array(
       section({
-        kind: kind.describe("Kind with its own mode. One entry per kind."),
+        kind: kindName.describe("Kind with its own mode. One entry per kind."),
         mode: mode.describe("Mode for that kind."),
       }),
     )
@@ -383,17 +375,13 @@ const stack = section({
       .default(true)
       .describe("Dry-run each changed object before the first write of a revision."),
     neverRecreate: z.array(recreateConfig).optional(),
-    force: z
-      .boolean()
-      .optional()
-      .describe(
-        "If `true`, recreate an object whose immutable field changes, unless it holds data.",
-      ),
-    selfHeal: z.boolean().optional().describe("If `false`, report drift without reverting it."),
-    manual: z
-      .boolean()
-      .optional()
-      .describe("If `true`, only `lockstep sync --stack` writes to the stack and its children."),
+    force: optionalFlag.describe(
+      "If `true`, recreate an object whose immutable field changes, unless it holds data.",
+    ),
+    selfHeal: optionalFlag.describe("If `false`, report drift without reverting it."),
+    manual: optionalFlag.describe(
+      "If `true`, only `lockstep sync --stack` writes to the stack and its children.",
+    ),
   }).prefault({}),
   gates: section({
     progressDeadline: text(checkDuration("1s", "168h"))
@@ -404,10 +392,7 @@ const stack = section({
     ),
     healthChecks: healthChecksConfig.optional(),
   }).prefault({}),
-  dependsOn: z
-    .array(text(STRING_CHECKS.stackName))
-    .optional()
-    .describe("Stacks that roll out first."),
+  dependsOn: z.array(stackName).optional().describe("Stacks that roll out first."),
   children: childrenConfig.optional(),
   applicationSet: section({
     namespace: dnsLabel.describe("Namespace of its Applications."),

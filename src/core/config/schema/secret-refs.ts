@@ -1,10 +1,9 @@
 import { type Checked, invalid } from "../values/checked.ts";
-import { STRING_CHECKS } from "../values/text.ts";
-import { section, text } from "./fields.ts";
+import { dnsLabel, section, text } from "./fields.ts";
 
 export const secretRefConfig = section({
   name: text(checkSecretName).describe("Name of the Secret."),
-  namespace: text(STRING_CHECKS.dnsLabel).describe("Its namespace."),
+  namespace: dnsLabel.describe("Its namespace."),
 });
 
 /** The Secrets with a server's credentials and certificates. */

@@ -13,11 +13,9 @@ import {
 import { checkHostAndPort } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { directoryConfig } from "./argocd.ts";
-import { section, text, wholeNumber } from "./fields.ts";
+import { optionalFlag, optionalString, plainString, section, text, wholeNumber } from "./fields.ts";
 import { secretRefKeys } from "./secret-refs.ts";
 import { verificationConfig } from "./verification.ts";
-
-const plainString = text(STRING_CHECKS.plain);
 
 /** `stacks[].source.artifact`. */
 const artifactConfig = section({
@@ -27,10 +25,8 @@ const artifactConfig = section({
     .describe("Tag of the artifact. Without `tag`, `semver` and `digest`, `latest`."),
   semver: text(checkSemverRange).optional().describe("Sync the highest tag in this range."),
   digest: text(checkDigest).optional().describe("Digest of its manifest."),
-  mediaType: text(STRING_CHECKS.plain)
-    .optional()
-    .describe("Type of the layer to read. If unset, the first layer."),
-  insecure: z.boolean().optional().describe("Set to `true` for a registry on plain HTTP."),
+  mediaType: optionalString.describe("Type of the layer to read. If unset, the first layer."),
+  insecure: optionalFlag.describe("Set to `true` for a registry on plain HTTP."),
   ...secretRefKeys,
   verify: verificationConfig.optional(),
 }).refine(({ tag, semver, digest }) => [tag, semver, digest].filter(Boolean).length <= 1, {
@@ -40,13 +36,13 @@ const artifactConfig = section({
 
 const credentials = section({
   host: text(STRING_CHECKS.externalHost).describe("Allowed host that these credentials are for."),
-  username: plainString.optional().describe("User name for that host."),
-  tokenFile: plainString.optional().describe("File with the password or token."),
-  tokenEnv: plainString.optional().describe("Environment variable with the password or token."),
+  username: optionalString.describe("User name for that host."),
+  tokenFile: optionalString.describe("File with the password or token."),
+  tokenEnv: optionalString.describe("Environment variable with the password or token."),
   helper: text(checkHelperName)
     .optional()
     .describe("Docker credential helper to ask instead, such as `ecr-login`, `gcr` or `acr-env`."),
-  caFile: plainString.optional().describe("PEM file of that host's private CA."),
+  caFile: optionalString.describe("PEM file of that host's private CA."),
 })
   .refine(({ tokenFile, tokenEnv }) => tokenFile === undefined || tokenEnv === undefined, {
     message: "has both tokenFile and tokenEnv",
@@ -86,23 +82,19 @@ export const sourceConfig = section({
     .optional()
     .describe("`flux` or `argocd`: skip the files that this tool skips."),
   directory: directoryConfig.optional(),
-  username: plainString.optional().describe("User name for HTTPS. If unset, `x-access-token`."),
-  tokenFile: plainString.optional().describe("File with the token for HTTPS."),
-  tokenEnv: plainString.optional().describe("Environment variable with the token for HTTPS."),
-  caFile: plainString.optional().describe("PEM file of a private CA."),
-  mirror: z.boolean().optional().describe("Set to `true` for a mirror that may lag."),
+  username: optionalString.describe("User name for HTTPS. If unset, `x-access-token`."),
+  tokenFile: optionalString.describe("File with the token for HTTPS."),
+  tokenEnv: optionalString.describe("Environment variable with the token for HTTPS."),
+  caFile: optionalString.describe("PEM file of a private CA."),
+  mirror: optionalFlag.describe("Set to `true` for a mirror that may lag."),
   githubApp: section({
     appId: wholeNumber({ min: 1, max: 2 ** 31 - 1 }).describe(
       "ID of a GitHub App to use instead of a token.",
     ),
     privateKeyFile: plainString.describe("PEM file with the app's private key."),
   }).optional(),
-  sshKeyFile: plainString
-    .optional()
-    .describe("Private key for SSH. If unset, the user's own SSH setup."),
-  knownHostsFile: plainString
-    .optional()
-    .describe("Trusted SSH host keys. If unset, `~/.ssh/known_hosts`."),
+  sshKeyFile: optionalString.describe("Private key for SSH. If unset, the user's own SSH setup."),
+  knownHostsFile: optionalString.describe("Trusted SSH host keys. If unset, `~/.ssh/known_hosts`."),
   verify: section({
     keysFile: plainString.describe(
       "SSH or OpenPGP public keys, one of which must have signed the commit.",
@@ -115,15 +107,12 @@ export const sourceConfig = section({
       'Hosts of charts and remote bases: `host`, `*.domain` or `"*"`, with optional `:port`.',
     ),
   credentials: z.array(credentials).default([]),
-  allowUnpinned: z
-    .boolean()
-    .optional()
-    .describe(
-      "Set to `true` to follow bases on a branch, unversioned files and dependency ranges.",
-    ),
-  trustedRootFile: plainString
-    .optional()
-    .describe("Sigstore's `trusted_root.json`, to verify charts and artifacts by identity."),
+  allowUnpinned: optionalFlag.describe(
+    "Set to `true` to follow bases on a branch, unversioned files and dependency ranges.",
+  ),
+  trustedRootFile: optionalString.describe(
+    "Sigstore's `trusted_root.json`, to verify charts and artifacts by identity.",
+  ),
 });
 
 export function checkDigest(digest: string): Checked<string> {

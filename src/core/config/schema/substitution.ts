@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { VARIABLE_NAME } from "../../manifests/inputs/variables/expansion.ts";
-import { STRING_CHECKS } from "../values/text.ts";
-import { boundedList, section, text } from "./fields.ts";
+import { boundedList, dnsLabel, optionalFlag, plainString, section } from "./fields.ts";
 
 const FROM_ENTRIES_MAX = 100;
 
@@ -9,10 +8,8 @@ const fromEntry = section({
   kind: z
     .enum(["ConfigMap", "Secret"])
     .describe("`ConfigMap` or `Secret` that holds variables. Later entries win."),
-  name: text(STRING_CHECKS.plain).describe("Name of that object."),
-  namespace: text(STRING_CHECKS.dnsLabel)
-    .optional()
-    .describe("Its namespace. If unset, the stack's."),
+  name: plainString.describe("Name of that object."),
+  namespace: dnsLabel.optional().describe("Its namespace. If unset, the stack's."),
   optional: z.boolean().default(false).describe("Continue if the object does not exist."),
 });
 
@@ -45,12 +42,9 @@ export const substituteConfig = section({
     FROM_ENTRIES_MAX,
     `at most ${FROM_ENTRIES_MAX} ConfigMaps and Secrets`,
   ).default([]),
-  always: z
-    .boolean()
-    .optional()
-    .describe(
-      "Make the child of a Flux object substitute even if it has no variables, like `substituteStrategy: Always`.",
-    ),
+  always: optionalFlag.describe(
+    "Make the child of a Flux object substitute even if it has no variables, like `substituteStrategy: Always`.",
+  ),
 });
 
 /** The schema of `stacks[].resourceSet`. */
@@ -62,8 +56,8 @@ export const resourceSetConfig = section({
         .describe(
           "Kind of an object that a ResourceSet copies. Its `templates` and `inputs` are in `helm.values`, and no files are read.",
         ),
-      namespace: text(STRING_CHECKS.dnsLabel).describe("Its namespace."),
-      name: text(STRING_CHECKS.plain).describe("Its name."),
+      namespace: dnsLabel.describe("Its namespace."),
+      name: plainString.describe("Its name."),
     }),
     FROM_ENTRIES_MAX,
     `at most ${FROM_ENTRIES_MAX} ConfigMaps and Secrets`,

@@ -1,6 +1,12 @@
 import { z } from "zod";
-import { STRING_CHECKS } from "../values/text.ts";
-import { boundedList, section, text } from "./fields.ts";
+import {
+  boundedList,
+  dnsLabel,
+  optionalFlag,
+  optionalString,
+  plainString,
+  section,
+} from "./fields.ts";
 
 const ENTRIES_MAX = 100;
 
@@ -10,13 +16,9 @@ const entry = section({
     .describe(
       "`ConfigMap` or `Secret` that holds values. Later entries win, and `values` overrides them.",
     ),
-  name: text(STRING_CHECKS.plain).describe("Name of that object."),
-  namespace: text(STRING_CHECKS.dnsLabel)
-    .optional()
-    .describe("Its namespace. If unset, the stack's."),
-  valuesKey: text(STRING_CHECKS.plain)
-    .optional()
-    .describe("The key that holds the values. If unset, `values.yaml`."),
+  name: plainString.describe("Name of that object."),
+  namespace: dnsLabel.optional().describe("Its namespace. If unset, the stack's."),
+  valuesKey: optionalString.describe("The key that holds the values. If unset, `values.yaml`."),
   targetPath: z
     .string()
     .refine((path) => path.length <= 250 && /^(?:[\w.\\/-]|\[\d{1,5}\])+$/.test(path), {
@@ -25,11 +27,10 @@ const entry = section({
     })
     .optional()
     .describe("Set the key's content at this path, as `helm --set` does."),
-  optional: z.boolean().optional().describe("Continue if the object or the key does not exist."),
-  literal: z
-    .boolean()
-    .optional()
-    .describe("With `targetPath`: take the content as a string, without the syntax of `--set`."),
+  optional: optionalFlag.describe("Continue if the object or the key does not exist."),
+  literal: optionalFlag.describe(
+    "With `targetPath`: take the content as a string, without the syntax of `--set`.",
+  ),
 });
 
 /** The schema of `stacks[].helm.valuesFrom`, which has the fields of Flux's `ValuesReference`. */

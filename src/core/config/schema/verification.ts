@@ -1,9 +1,6 @@
 import { z } from "zod";
-import { STRING_CHECKS } from "../values/text.ts";
-import { section, text } from "./fields.ts";
+import { optionalString, plainString, section } from "./fields.ts";
 import { secretRefConfig } from "./secret-refs.ts";
-
-const plainString = text(STRING_CHECKS.plain);
 
 const identity = section({
   issuer: plainString.describe("Go regular expression for the certificate's OIDC issuer."),
@@ -12,9 +9,9 @@ const identity = section({
 
 /** `verify` of a chart or an artifact in a registry. */
 export const verificationConfig = section({
-  keysFile: plainString
-    .optional()
-    .describe("Public keys of cosign, one of which must have signed. A child cannot set it."),
+  keysFile: optionalString.describe(
+    "Public keys of cosign, one of which must have signed. A child cannot set it.",
+  ),
   secretRef: secretRefConfig
     .optional()
     .describe("Secret with such keys in `*.pub`, or for `identities` with `trusted_root.json`."),
