@@ -27,7 +27,7 @@ export function parseArguments(argv: readonly string[], version: string): Parsed
     );
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    return handleCommanderExit(error, { captured, program, argv });
+    return handleCommanderExit(error, captured, program, argv);
   }
   const { command } = captured;
   if (command === undefined) return noCommandError(program, argv);
@@ -44,45 +44,48 @@ function completionOf(shell: string, program: Program): Parsed<Command> {
   return { ok: true, value: { name: "completion", text: completionScript(shell, program) } };
 }
 
-interface ParseState {
-  readonly captured: CapturedOutput;
-  readonly program: Program;
-  readonly argv: readonly string[];
-}
-
 /**
  * Turns Commander's exception into a result. Commander also throws after printing the help or the
  * version.
  */
-function handleCommanderExit(error: CommanderError, state: ParseState): Parsed<Command> {
-  const { text } = state.captured;
+function handleCommanderExit(
+  error: CommanderError,
+  { command, text }: CapturedOutput,
+  program: Program,
+  argv: readonly string[],
+): Parsed<Command> {
+  // Commander's message has the offending argument in single quotes.
+  const argument = /'([\s\S]*)'/.exec(error.message)?.[1] ?? error.message;
+  const selected = command ?? program;
+  const help = `"lockstep ${command === undefined ? "" : `${command.name()} `}--help"`;
+  if (error.exitCode === 0) {
+    const name = error.code === "commander.version" ? "version" : "help";
+    return { ok: true, value: { name, text } };
+  }
   switch (error.code) {
-    case "commander.version":
-      return { ok: true, value: { name: "version", text } };
-    case "commander.helpDisplayed":
-      return { ok: true, value: { name: "help", text } };
     case "commander.help":
-      return error.exitCode === 0
-        ? { ok: true, value: { name: "help", text } }
-        : noCommandError(state.program, state.argv);
+      return noCommandError(program, argv);
     case "commander.unknownCommand":
-      return unknownCommandError(quotedArgument(error), state.program);
-    case "commander.unknownOption":
-      return unknownOptionError(quotedArgument(error), state);
+      return unknownCommandError(argument, program);
+    case "commander.unknownOption": {
+      const [flag = ""] = argument.split("=");
+      const flags = [...program.options, ...selected.options].flatMap(({ long }) => long ?? []);
+      return unknownWordError("option", flag, [...flags, "--help"], `an option listed by ${help}`);
+    }
     case "commander.optionMissingArgument":
-      return argumentError(`${quotedArgument(error)} has no value`, "a value after it");
+      return argumentError(`${argument} has no value`, "a value after it");
     case "commander.missingArgument":
-      return missingArgumentError(quotedArgument(error), state);
-    case "commander.excessArguments":
-      return excessArgumentsError(state);
+      return argumentError(
+        `${selected.name()} is missing the argument <${argument}>`,
+        `${selected.name()} <${argument}>`,
+      );
+    case "commander.excessArguments": {
+      const count = selected.registeredArguments.length === 0 ? "no arguments" : "one argument";
+      return argumentError(`${selected.name()} takes ${count}`, `the arguments listed by ${help}`);
+    }
     default:
       throw error;
   }
-}
-
-/** The offending argument, which Commander's message has in single quotes. */
-function quotedArgument({ message }: CommanderError): string {
-  return /'([\s\S]*)'/.exec(message)?.[1] ?? message;
 }
 
 /** The error for a missing command, or for `help` with an unknown one. */
@@ -93,58 +96,27 @@ function noCommandError(program: Program, argv: readonly string[]): Parsed<Comma
     : argumentError("no command given", commandList(program));
 }
 
-function missingArgumentError(name: string, state: ParseState): Parsed<never> {
-  const command = state.captured.command?.name() ?? state.program.name();
-  return argumentError(`${command} is missing the argument <${name}>`, `${command} <${name}>`);
-}
-
-function excessArgumentsError(state: ParseState): Parsed<never> {
-  const selectedCommand = state.captured.command ?? state.program;
-  const count = selectedCommand.registeredArguments.length === 0 ? "no arguments" : "one argument";
-  const what = `${selectedCommand.name()} takes ${count}`;
-  return argumentError(what, `the arguments listed by "${helpCommand(state)}"`);
-}
-
 function unknownCommandError(name: string, program: Program): Parsed<never> {
   const names = program.commands.map((command) => command.name());
-  return unknownArgumentError(
-    `unknown command "${name}"`,
-    suggestKey(name, names),
-    commandList(program),
-  );
+  return unknownWordError("command", name, names, commandList(program));
 }
 
-function unknownOptionError(argument: string, state: ParseState): Parsed<never> {
-  const [flag = ""] = argument.split("=");
-  const commands = [state.program, state.captured.command].filter((each) => each !== undefined);
-  const validNames = commands
-    .flatMap(({ options }) => options.filter(({ hidden }) => !hidden))
-    .flatMap(({ long }) => long ?? [])
-    .concat("--help");
-  const expected = `an option listed by "${helpCommand(state)}"`;
-  return unknownArgumentError(`unknown option "${flag}"`, suggestKey(flag, validNames), expected);
-}
-
-function unknownArgumentError(
-  what: string,
-  suggestion: string | undefined,
+function unknownWordError(
+  noun: string,
+  word: string,
+  validWords: readonly string[],
   expected: string,
 ): Parsed<never> {
-  if (suggestion === undefined) return argumentError(what, expected);
-  return { ok: false, problems: [{ where: "arguments", what, ...didYouMean(suggestion) }] };
+  const suggestion = suggestKey(word, validWords);
+  const advice = suggestion === undefined ? { expected } : didYouMean(suggestion);
+  return {
+    ok: false,
+    problems: [{ where: "arguments", what: `unknown ${noun} "${word}"`, ...advice }],
+  };
 }
 
 function commandList(program: Program): string {
   return `one of ${program.commands.map((command) => command.name()).join(", ")}`;
-}
-
-function helpCommand(state: ParseState): string {
-  const selectedCommand = state.captured.command;
-  return [
-    "lockstep",
-    ...(selectedCommand === undefined ? [] : [selectedCommand.name()]),
-    "--help",
-  ].join(" ");
 }
 
 function argumentError(what: string, expected: string): Parsed<never> {

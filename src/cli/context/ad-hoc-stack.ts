@@ -9,6 +9,7 @@ import type { JsonObject } from "../../core/model/object/json.ts";
 import type { LocatedSource, SourceArgument } from "../../ports/source-locator.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import { paintLines } from "../terminal/line.ts";
+import { withTip } from "./checkouts.ts";
 import type { CommandContext } from "./command-context.ts";
 import { type LoadedConfig, withKubeconfigFlags } from "./config.ts";
 
@@ -154,11 +155,7 @@ async function readAdHocStack(
   // Read the source once, so that a wrong URL, ref or path fails now.
   for (const stack of loaded.stacks) {
     const source = commandContext.openSource(config.value, stack, preview);
-    try {
-      await source.readTree(await source.findTip());
-    } finally {
-      await source.close();
-    }
+    await withTip(source, async (tip) => source.readTree(tip));
   }
   return { ok: true, value: { located, settings, context: kubeContext?.context, loaded } };
 }

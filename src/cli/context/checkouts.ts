@@ -149,7 +149,7 @@ export async function checkOutForCluster(
 }
 
 /** Runs `use` with the source's tip, and closes the source. */
-async function withTip<Result>(
+export async function withTip<Result>(
   source: SourcePort,
   use: (tip: string) => Promise<Result>,
 ): Promise<Result> {

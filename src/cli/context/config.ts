@@ -76,30 +76,28 @@ export function parseConfigFile(
   context: Pick<CommandContext, "log">,
 ): Parsed<LoadedConfig> {
   if (!fileResult.ok) return fileResult;
-  if (fileResult.value === undefined && options.isConfigOptional !== true) {
+  const isDefault = fileResult.value === undefined;
+  if (isDefault && options.isConfigOptional !== true) {
     return { ok: false, problems: [configFileError(options.config, explainMissing("file"))] };
   }
   const parsed = parseConfig(fileResult.value ?? DEFAULT_CONFIG_TEXT, options.config);
   if (!parsed.ok) return parsed;
   const { warnings } = parsed.value;
-  if (
-    fileResult.value !== undefined &&
-    parsed.value.config.cluster.connect === "embedded" &&
-    (options.context ?? options.kubeconfig) !== undefined
-  ) {
+  const namesCluster = (options.context ?? options.kubeconfig) !== undefined;
+  if (!isDefault && namesCluster && parsed.value.config.cluster.connect === "embedded") {
     const what = "uses the embedded cluster, so --context and --kubeconfig do not apply";
     return invalid(options.config, what, "connect: kubeconfig");
   }
   const config = withKubeconfigFlags(parsed.value.config, options);
   for (const warning of warnings) context.log.warn(`${warning.where}: ${warning.what}`);
-  if (fileResult.value === undefined) logDefaults(options.config, config, context);
+  if (isDefault) {
+    const namespace = config.stacks[0]?.namespace ?? "";
+    context.log.info(
+      `${options.config} not found: validating as one stack with namespace ${namespace}`,
+    );
+  }
   const stacks = selectConfigured(config.stacks, options);
-  return stacks.ok
-    ? {
-        ok: true,
-        value: { config, stacks: stacks.value, isDefault: fileResult.value === undefined },
-      }
-    : stacks;
+  return stacks.ok ? { ok: true, value: { config, stacks: stacks.value, isDefault } } : stacks;
 }
 
 /** Applies `--context` and `--kubeconfig`. They also let a workstation use a configuration that is written for the pod. */
@@ -168,13 +166,4 @@ function withDescendants(
 
 function oneOf(names: readonly string[]): string {
   return `one of: ${listText(names, NAMES_MAX)}`;
-}
-
-function logDefaults(
-  file: string,
-  { stacks }: AgentConfig,
-  { log }: Pick<CommandContext, "log">,
-): void {
-  const [stack] = stacks;
-  log.info(`${file} not found: validating as one stack with namespace ${stack?.namespace ?? ""}`);
 }

@@ -26,6 +26,7 @@ import { describeApiError, describeValidationError } from "../../../core/report/
 import { installCommand } from "../../../core/report/messages/permissions.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import type { CommandOf } from "../../arguments/command.ts";
+import { withTip } from "../../context/checkouts.ts";
 import { selectStacksOrParentErrors } from "../../context/children/selection.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { type LoadedConfig, selectStacks } from "../../context/config.ts";
@@ -77,7 +78,7 @@ export async function checkSetup(
     return showValidationErrors(command, configured.problems, commandContext);
   }
   const result = await withStacksByRef(config, commandContext, async (stacksByRef) =>
-    checkAll(command, stacksByRef, commandContext),
+    checkAll(command, stacksByRef),
   );
   if (!result.ok) return showValidationErrors(command, result.problems, commandContext);
   const checks = result.value;
@@ -91,10 +92,9 @@ export async function checkSetup(
 async function checkAll(
   command: CheckCommand,
   stacksByRef: StacksByRef,
-  commandContext: CommandContext,
 ): Promise<Parsed<readonly Finding[]>> {
   const { config } = stacksByRef;
-  const inspector = await commandContext.inspect(config);
+  const inspector = await stacksByRef.context.inspect(config);
   let allStacks = config.stacks;
   const clusterFinding = await runCheck({ check: "cluster" }, async () => {
     await inspector.requireSupportedVersion();
@@ -115,49 +115,42 @@ async function checkAll(
   if (!selected.ok) return isClusterCheckOk ? selected : { ok: true, value: [clusterFinding] };
   const { checks, contents } = await checkStacks(
     selected.value,
-    { command, isClusterCheckOk },
+    command.refs,
+    isClusterCheckOk,
     stacksByRef,
-    commandContext,
   );
   // The embedded cluster has no RBAC, so there are no permissions to check.
   if (contents.length === 0 || config.cluster.connect === "embedded") {
     return { ok: true, value: [clusterFinding, ...checks] };
   }
   const selectedNames = new Set(selected.value.map(({ name }) => name));
-  const removedChildren = (await readRemovedChildren(allStacks, config, commandContext)).filter(
-    ({ stack }) => selectedNames.has(rootNameOf(stack)),
+  const removedChildren = (await readRemovedChildren(allStacks, stacksByRef)).filter(({ stack }) =>
+    selectedNames.has(rootNameOf(stack)),
   );
-  const permissionFindings = await checkPermissions(
-    command,
-    [...contents, ...removedChildren],
-    config,
-    commandContext,
-  );
+  const allContents = [...contents, ...removedChildren];
+  const permissionFindings = await checkPermissions(command, allContents, stacksByRef);
   return { ok: true, value: [clusterFinding, ...checks, ...permissionFindings] };
 }
 
 /** Checks each stack's repository and, if the cluster is reachable, its manifests. */
 async function checkStacks(
   stacks: readonly StackConfig[],
-  {
-    command: { refs },
-    isClusterCheckOk,
-  }: { readonly command: CheckCommand; readonly isClusterCheckOk: boolean },
+  refs: readonly string[],
+  isClusterCheckOk: boolean,
   stacksByRef: StacksByRef,
-  commandContext: CommandContext,
 ): Promise<{ readonly checks: readonly Finding[]; readonly contents: readonly CommitContent[] }> {
   const checks: Finding[] = [];
   const contents: CommitContent[] = [];
   for (const stack of stacks) {
-    const repositoryFindings = await checkRepository(stack, stacksByRef.config, commandContext);
+    const repositoryFindings = await checkRepository(stack, stacksByRef);
     checks.push(...repositoryFindings);
     if (!isClusterCheckOk || repositoryFindings[0]?.result === "failed") continue;
     const manifestFinding = await runCheck({ check: "manifests", stack: stack.name }, async () => {
-      const result = await readStackContents(stack, refs, stacksByRef, commandContext);
+      const result = await readStackContents(stack, refs, stacksByRef);
       if (!result.ok) return failedManifests(result.problems);
       contents.push(...result.value);
       const last = result.value.at(-1);
-      const problems = last ? await findNameProblems(last, stacksByRef, commandContext) : [];
+      const problems = last ? await findNameProblems(last, stacksByRef) : [];
       return problems.length > 0 ? failedManifests(problems) : reviewManifests(result.value);
     });
     checks.push(manifestFinding);
@@ -197,25 +190,21 @@ function failedManifests(problems: readonly Problem[]): CheckResult {
 
 async function checkRepository(
   stack: StackConfig,
-  config: AgentConfig,
-  commandContext: CommandContext,
+  { config, context }: StacksByRef,
 ): Promise<readonly Finding[]> {
   const { name, parent, source } = stack;
   if (parent?.sharesCommit === true) return [];
-  const git = await runCheck({ check: "git", stack: name }, async () => {
-    const repository = commandContext.openSource(config, stack);
-    try {
-      return ok(`${source.url} is at ${shortCommit(await repository.findTip())}`);
-    } finally {
-      await repository.close();
-    }
-  });
+  const git = await runCheck({ check: "git", stack: name }, async () =>
+    withTip(context.openSource(config, stack), async (tip) =>
+      ok(`${source.url} is at ${shortCommit(tip)}`),
+    ),
+  );
   const findings = [git];
   // A child needs no push or forge check, because its top-level stack publishes the reports for it.
   if (parent !== undefined) return findings;
   if (git.result === "ok" && isRemoteUrl(source.url)) {
     const push = await runCheck({ check: "push", stack: name }, async () => {
-      await commandContext.checkPush(config, stack);
+      await context.checkPush(config, stack);
       return ok("the credentials may push drift reports");
     });
     const message = `drift reports cannot be pushed: ${push.message}`;
@@ -224,7 +213,7 @@ async function checkRepository(
   const forgeConfig = forgeOf(stack) ?? stack.previews;
   if (forgeConfig === undefined) return findings;
   const forge = await runCheck({ check: "forge", stack: name }, async () => {
-    const api = commandContext.openForge(forgeConfig, forgeSectionOf(stack));
+    const api = context.openForge(forgeConfig, forgeSectionOf(stack));
     try {
       await api.findPullRequest({ head: forgeConfig.branch, base: source.branch });
     } finally {
@@ -238,11 +227,11 @@ async function checkRepository(
 async function checkPermissions(
   command: CheckCommand,
   contents: readonly StackContent[],
-  config: AgentConfig,
-  commandContext: CommandContext,
+  stacksByRef: StacksByRef,
 ): Promise<readonly Finding[]> {
-  const inspector = await commandContext.inspect(config);
-  const resources = await findApiResources(contents, inspector, commandContext);
+  const { config, context } = stacksByRef;
+  const inspector = await context.inspect(config);
+  const resources = await findApiResources(contents, stacksByRef);
   const requiredPermissions = contents.map((each) => ({
     stack: each.stack,
     ...permissionsOf(each, config.agent, resources, contents),

@@ -31,12 +31,12 @@ export async function withStacksByRef<Result>(
  */
 export class StacksByRef {
   readonly config: AgentConfig;
-  readonly #context: CommandContext;
+  readonly context: CommandContext;
   readonly #declaredByRef = new Map<string, Promise<DeclaredStacks>>();
 
   constructor(config: AgentConfig, context: CommandContext) {
     this.config = config;
-    this.#context = context;
+    this.context = context;
   }
 
   /**
@@ -51,7 +51,7 @@ export class StacksByRef {
         : { previewOf: () => (ref === undefined ? {} : { ref }) };
     const key = JSON.stringify(ref ?? null);
     const declared =
-      this.#declaredByRef.get(key) ?? findDeclaredStacks(this.config, search, this.#context);
+      this.#declaredByRef.get(key) ?? findDeclaredStacks(this.config, search, this.context);
     this.#declaredByRef.set(key, declared);
     return declared;
   }

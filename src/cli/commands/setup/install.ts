@@ -19,6 +19,7 @@ import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
+import { withStacksByRef } from "./commits.ts";
 import { clusterWideRoles, deriveRoles } from "./roles.ts";
 import { adaptToWorkstation } from "./stack-content.ts";
 
@@ -44,7 +45,9 @@ export async function printInstall(
   const roles =
     command.rbac === "cluster"
       ? ({ ok: true, value: clusterWideRoles(config) } as const)
-      : await deriveRoles(command.refs, config, commandContext);
+      : await withStacksByRef(config, commandContext, async (each) =>
+          deriveRoles(command.refs, each),
+        );
   if (!roles.ok) return showValidationErrors(command, roles.problems, commandContext);
   const installation: Installation = {
     ...podConfigOf(configFileResult.value ?? "", config),

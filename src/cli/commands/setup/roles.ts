@@ -16,8 +16,7 @@ import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { listAt } from "../../../core/model/object/json.ts";
 import { describeValidationError } from "../../../core/report/messages/errors.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
-import type { CommandContext } from "../../context/command-context.ts";
-import { withStacksByRef } from "./commits.ts";
+import { type StacksByRef } from "./commits.ts";
 import {
   findApiResources,
   readAsEmptyStacks,
@@ -65,14 +64,13 @@ interface UnrenderedStack {
  */
 async function findFatalProblems(
   unrendered: readonly UnrenderedStack[],
-  config: AgentConfig,
-  context: CommandContext,
+  stacksByRef: StacksByRef,
 ): Promise<readonly Problem[]> {
   const fatal: Problem[] = [];
   for (const { stack, problems } of unrendered) {
     const { name, parent } = stack;
     if (parent === undefined) fatal.push(...problems);
-    else if ((await readRunningCommit(name, config, context)) !== "") {
+    else if ((await readRunningCommit(name, stacksByRef)) !== "") {
       fatal.push(...problems, {
         where: parent.file,
         what: `no roles are printed, because stack ${name} does not render and would lose its rights`,
@@ -99,42 +97,31 @@ function describeReadFailures(contents: readonly StackContent[]): readonly strin
 /** The roles that the stacks need now, at each of `refs`, and for a rollback. @throws {AgentError} */
 export async function deriveRoles(
   refs: readonly string[],
-  config: AgentConfig,
-  context: CommandContext,
+  stacksByRef: StacksByRef,
 ): Promise<Parsed<Roles>> {
+  const { config, context } = stacksByRef;
   const inspector = await context.inspect(config);
-  const { stacks, results, rollbackContents } = await withStacksByRef(
-    config,
-    context,
-    async (stacksByRef) => {
-      const all = await stacksByRef.list(refs);
-      const reads = all.map(async (stack) => readStackContents(stack, refs, stacksByRef, context));
-      return {
-        stacks: all,
-        results: await Promise.all(reads),
-        rollbackContents: await readRollbackContents(all, stacksByRef, context),
-      };
-    },
+  const stacks = await stacksByRef.list(refs);
+  const results = await Promise.all(
+    stacks.map(async (stack) => readStackContents(stack, refs, stacksByRef)),
   );
+  const rollbackContents = await readRollbackContents(stacks, stacksByRef);
   const unrendered = stacks.flatMap((stack, index) => {
     const result = results[index];
     return result?.ok === false ? { stack, problems: result.problems } : [];
   });
-  const problems = await findFatalProblems(unrendered, config, context);
+  const problems = await findFatalProblems(unrendered, stacksByRef);
   if (problems.length > 0) return { ok: false, problems };
   const rendered = results.flatMap((each) => (each.ok ? each.value : []));
   requireRefs(refs, rendered);
+  const unrenderedStacks = unrendered.map(({ stack }) => stack);
   const contents = [
     ...rendered,
     ...rollbackContents,
-    ...(await readAsEmptyStacks(
-      unrendered.map(({ stack }) => stack),
-      config,
-      context,
-    )),
-    ...(await readRemovedChildren(stacks, config, context)),
+    ...(await readAsEmptyStacks(unrenderedStacks, stacksByRef)),
+    ...(await readRemovedChildren(stacks, stacksByRef)),
   ];
-  const resources = await findApiResources(contents, inspector, context);
+  const resources = await findApiResources(contents, stacksByRef);
   const permissions = contents.flatMap(
     (each) => permissionsOf(each, config.agent, resources, contents).agent,
   );

@@ -10,7 +10,7 @@ import { declaresChildren, rootNameOf } from "../../../core/config/children/tree
 import { listHealthCheckRefs } from "../../../core/config/health-checks.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
-import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
+import { ClusterError, SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { textAt, valueAt } from "../../../core/model/object/json.ts";
 import { kindKey, type ObjectId } from "../../../core/model/object/object-id.ts";
@@ -24,7 +24,6 @@ import {
 import { parseRollback } from "../../../core/plan/inventory/stored-rollback.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { isGoodRollout } from "../../../core/report/documents/rollout-record.ts";
-import type { ClusterInspector } from "../../../ports/inspector.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
 import type { ChildRef } from "../../context/children/declared.ts";
 import { findChildrenFromState, listChildStates } from "../../context/children/recorded.ts";
@@ -56,7 +55,7 @@ export interface CommitContent extends StackContent {
 }
 
 /** Error codes for a ref that does not exist, or that lacks the stack or its folder. */
-const ABSENT_CODES: ReadonlySet<string> = new Set(["no-such-branch", "lost-commit", "not-found"]);
+const ABSENT_CODES = ["no-such-branch", "lost-commit", "not-found"] as const;
 
 /**
  * Renders the commits that a stack's roles must cover. Without `refs`, that is the branch tip. With
@@ -71,28 +70,27 @@ export async function readStackContents(
   stack: StackConfig,
   refs: readonly string[],
   stacksByRef: StacksByRef,
-  context: CommandContext,
 ): Promise<Parsed<readonly CommitContent[]>> {
   const contentsAtRefs: CommitContent[] = [];
   for (const ref of refs) {
-    const content = await readContentIfPresent(stack, stacksByRef, context, ref);
+    const content = await readContentIfPresent(stack, stacksByRef, ref);
     if (content?.ok === false) return content;
     if (content !== undefined) contentsAtRefs.push({ ...content.value, ref });
   }
   if (refs.length > 0) {
-    const runningCommit = await readRunningCommit(rootNameOf(stack), stacksByRef.config, context);
+    const runningCommit = await readRunningCommit(rootNameOf(stack), stacksByRef);
     const currentContents = [
-      await readContentIfPresent(stack, stacksByRef, context),
+      await readContentIfPresent(stack, stacksByRef),
       runningCommit === ""
         ? undefined
-        : await readContentIfPresent(stack, stacksByRef, context, runningCommit),
+        : await readContentIfPresent(stack, stacksByRef, runningCommit),
     ].flatMap((each) => (each?.ok === true ? [each.value] : []));
     const isNewOrChild = runningCommit === "" || stack.parent !== undefined;
     if (currentContents.length > 0 || (isNewOrChild && contentsAtRefs.length > 0)) {
       return { ok: true, value: [...currentContents, ...contentsAtRefs] };
     }
   }
-  const tip = await readStackContent(stack, stacksByRef, context);
+  const tip = await readStackContent(stack, stacksByRef);
   return tip.ok ? { ok: true, value: [tip.value, ...contentsAtRefs] } : tip;
 }
 
@@ -105,12 +103,8 @@ export async function readStackContents(
 export async function readRollbackContents(
   stacks: readonly StackConfig[],
   stacksByRef: StacksByRef,
-  context: CommandContext,
 ): Promise<readonly CommitContent[]> {
-  const { config } = stacksByRef;
-  const states = await Promise.all(
-    stacks.map(async ({ name }) => readState(name, config, context)),
-  );
+  const states = await Promise.all(stacks.map(async ({ name }) => readState(name, stacksByRef)));
   const stacksToRender: { readonly stack: StackConfig; readonly ref: string | ChildRef }[] = [];
   for (const [index, stack] of stacks.entries()) {
     const commit = findRollbackCommit(states[index]);
@@ -122,7 +116,7 @@ export async function readRollbackContents(
     stacksToRender.push(...[stack, ...descendants].map((each) => ({ stack: each, ref })));
   }
   const reads = uniqueBy(stacksToRender, ({ stack, ref }) => JSON.stringify([stack.name, ref])).map(
-    async ({ stack, ref }) => readContentIfPresent(stack, stacksByRef, context, ref),
+    async ({ stack, ref }) => readContentIfPresent(stack, stacksByRef, ref),
   );
   return (await Promise.all(reads)).flatMap((each) => (each?.ok === true ? each.value : []));
 }
@@ -149,10 +143,7 @@ function findRollbackCommit(state: StoredState | undefined): string | undefined 
 async function readContentIfPresent(
   ...args: Parameters<typeof readStackContent>
 ): Promise<Parsed<CommitContent> | undefined> {
-  return readStackContent(...args).catch((error: unknown) => {
-    if (error instanceof SourceError && ABSENT_CODES.has(error.code)) return undefined;
-    throw error;
-  });
+  return readStackContent(...args).catch(tolerate(SourceError, ...ABSENT_CODES));
 }
 
 /**
@@ -162,10 +153,9 @@ async function readContentIfPresent(
 export async function findNameProblems(
   { stack, ref }: CommitContent,
   stacksByRef: StacksByRef,
-  context: CommandContext,
 ): Promise<readonly Problem[]> {
   if (stack.parent === undefined) return [];
-  const { cluster } = await context.inspect(stacksByRef.config);
+  const { cluster } = await stacksByRef.context.inspect(stacksByRef.config);
   const { byName } = (await stacksByRef.at(ref)).tree;
   const stateId = stateConfigMapId(stack.name, stacksByRef.config.agent.namespace);
   const state = await readOrUnreadable(cluster, { id: stateId, apiVersion: "v1" });
@@ -189,18 +179,13 @@ export function requireRefs(refs: readonly string[], contents: readonly CommitCo
 }
 
 /** The revision in the stack's state ConfigMap; empty before its first sync. */
-export async function readRunningCommit(
-  name: string,
-  config: AgentConfig,
-  context: CommandContext,
-): Promise<string> {
-  return (await readState(name, config, context))?.revision ?? "";
+export async function readRunningCommit(name: string, stacksByRef: StacksByRef): Promise<string> {
+  return (await readState(name, stacksByRef))?.revision ?? "";
 }
 
 async function readState(
   name: string,
-  config: AgentConfig,
-  context: CommandContext,
+  { config, context }: StacksByRef,
 ): Promise<StoredState | undefined> {
   const { cluster } = await context.inspect(config);
   const id = stateConfigMapId(name, config.agent.namespace);
@@ -212,10 +197,9 @@ async function readState(
 async function readStackContent(
   requestedStack: StackConfig,
   stacksByRef: StacksByRef,
-  context: CommandContext,
   ref?: string | ChildRef,
 ): Promise<Parsed<CommitContent>> {
-  const { config } = stacksByRef;
+  const { config, context } = stacksByRef;
   const { cluster } = await context.inspect(config);
   const declared = await stacksByRef.find(requestedStack, ref);
   if (!declared.ok) return declared;
@@ -235,20 +219,17 @@ async function readStackContent(
  */
 export async function readRemovedChildren(
   stacks: readonly StackConfig[],
-  config: AgentConfig,
-  context: CommandContext,
+  stacksByRef: StacksByRef,
 ): Promise<readonly StackContent[]> {
+  const { config, context } = stacksByRef;
   if (!stacks.some(declaresChildren)) return [];
   const states = await listChildStates(config, context).catch((error: unknown) => {
     if (!(error instanceof ClusterError) || error.code !== "forbidden") throw error;
     context.log.warn(`removed child stacks are not covered: ${error.message}`);
     return new Map<never, never>();
   });
-  return readAsEmptyStacks(
-    findChildrenFromState(stacks, states, config.agent.namespace),
-    config,
-    context,
-  );
+  const removed = findChildrenFromState(stacks, states, config.agent.namespace);
+  return readAsEmptyStacks(removed, stacksByRef);
 }
 
 /**
@@ -258,8 +239,7 @@ export async function readRemovedChildren(
  */
 export async function readAsEmptyStacks(
   stacks: readonly StackConfig[],
-  config: AgentConfig,
-  context: CommandContext,
+  { config, context }: StacksByRef,
 ): Promise<readonly StackContent[]> {
   const { cluster } = await context.inspect(config);
   const options = { agent: config.agent, cluster, sha256: context.sha256 };
@@ -280,9 +260,9 @@ export async function readAsEmptyStacks(
  */
 export async function findApiResources(
   contents: readonly StackContent[],
-  inspector: ClusterInspector,
-  { log }: Pick<CommandContext, "log">,
+  { config, context }: StacksByRef,
 ): Promise<ResourceNamesByKind> {
+  const inspector = await context.inspect(config);
   const manifests = contents.flatMap(({ desired }) => desired.manifests);
   const knownResources = [
     ...manifests.flatMap(resourcesDefinedBy),
@@ -297,7 +277,7 @@ export async function findApiResources(
   for (const id of [...manifests.map((each) => each.id), ...targets, ...orphans]) {
     if (resources.has(kindKey(id))) continue;
     const guess = guessResource(id);
-    log.warn(
+    context.log.warn(
       `the cluster does not serve ${kindKey(id)}; assuming the resource name ${guess.plural}`,
     );
     resources.set(kindKey(id), guess);

@@ -1,4 +1,4 @@
-import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
@@ -41,27 +41,23 @@ export async function withSelectedStacks(
   return withSelectedStacksOf(parsed.value, { options, search, context }, use);
 }
 
+interface StackSelection {
+  readonly options: CommandOptions;
+  readonly search: ChildSearch;
+  readonly context: CommandContext;
+}
+
 /** Like `withSelectedStacks`, for a configuration that is loaded already. */
 export async function withSelectedStacksOf(
   loaded: LoadedConfig,
-  {
-    options,
-    search,
-    context,
-  }: {
-    readonly options: CommandOptions;
-    readonly search: ChildSearch;
-    readonly context: CommandContext;
-  },
+  { options, search, context }: StackSelection,
   use: (loaded: LoadedConfig) => Promise<number>,
 ): Promise<number> {
   const { config } = loaded;
-  const {
-    git,
-    readsState,
-    isOnlyForSelection,
-    preview = {},
-  } = withoutGitIfInstalled(config, search);
+  // If the configuration came from the installed agent, Git is not read, so children are found only from
+  // their state ConfigMaps.
+  const allowedSearch: ChildSearch = config.installed === undefined ? search : { readsState: true };
+  const { git, readsState, isOnlyForSelection, preview = {} } = allowedSearch;
   const namedStacks = config.stacks.filter(({ name }) => name === options.stack);
   const maySelectChild =
     options.namespace !== undefined || (options.stack !== undefined && namedStacks.length === 0);
@@ -114,14 +110,6 @@ export async function withSelectedStacksOf(
     }
   }
   return selectAndUse(namedStacks.length > 0 ? namedStacks : config.stacks);
-}
-
-/**
- * If the configuration came from the installed agent, Git is not read, so children are found only from
- * their state ConfigMaps.
- */
-function withoutGitIfInstalled({ installed }: AgentConfig, search: ChildSearch): ChildSearch {
-  return installed === undefined ? search : { readsState: true };
 }
 
 /**

@@ -21,6 +21,7 @@ import { countText } from "../../../core/model/base/text.ts";
 import { isJsonEqual, type JsonObject, objectAt, textAt } from "../../../core/model/object/json.ts";
 import type { CommandOptions } from "../../arguments/command.ts";
 import { type AdHocStack, buildAdHocConfig, resolveAdHocStack } from "../ad-hoc-stack.ts";
+import { withTip } from "../checkouts.ts";
 import type { CommandContext } from "../command-context.ts";
 import type { LoadedConfig } from "../config.ts";
 import { findDeclaredStacks } from "./declared.ts";
@@ -239,9 +240,5 @@ async function readRootTree(
   const [root] = config.stacks;
   if (root === undefined) return [];
   const source = context.openSource(config, root, preview);
-  try {
-    return await source.readRepositoryTree(await source.findTip());
-  } finally {
-    await source.close();
-  }
+  return withTip(source, async (tip) => source.readRepositoryTree(tip));
 }
