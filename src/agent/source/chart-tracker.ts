@@ -15,7 +15,7 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import { invariant } from "../../core/model/base/invariant.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
-import type { ChartStatus } from "../../core/report/documents/status-document.ts";
+import type { ChartStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeValidationError } from "../../core/report/messages/errors.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -76,6 +76,25 @@ export class ChartTracker {
 
   startVersionCheck(): void {
     for (const check of this.#checks) check.start();
+  }
+
+  /** Resolves when each version has been checked at `sinceMs` or later. */
+  async checkSince(sinceMs: number): Promise<void> {
+    await Promise.all(this.#checks.map(async (each) => each.runSince(sinceMs)));
+  }
+
+  /** Whether a check has found a version that this status of the stack neither runs nor has pending. */
+  hasNewerThan({ chart, unpinned = [] }: Pick<StackStatus, "chart" | "unpinned">): boolean {
+    const inputs = (this.#chosen.helm.unpinned ?? []).map((input) => ({
+      check: this.#unpinnedChecks.get(unpinnedKeyOf(input)),
+      reported: unpinned.find(({ repository, name, range = "" }) =>
+        dequal([repository, name, range], [shownUrlOf(input), input.name, input.range]),
+      ),
+    }));
+    return [{ check: this.#floating?.check, reported: chart }, ...inputs].some((each) => {
+      const known = each.reported?.pending ?? each.reported?.version;
+      return known !== undefined && (each.check?.choose(known).version ?? known) !== known;
+    });
   }
 
   reset(): void {
@@ -188,7 +207,8 @@ export class ChartTracker {
     if (error === undefined || this.#problems.length > 0) errors.clear("chart");
     else if (error instanceof SourceError) errors.set("chart", error);
     else if (error instanceof RenderError) {
-      errors.set("chart", { code: "not-found", message: describeValidationError(error.problem) });
+      const code = error.cause instanceof SourceError ? error.cause.code : "not-found";
+      errors.set("chart", { code, message: describeValidationError(error.problem) });
     } else throw error instanceof Error ? error : new Error("the check failed", { cause: error });
   }
 }

@@ -41,6 +41,7 @@ export class VersionCheck {
   #newestMatch: string | undefined;
   #failure: FailedCheck | undefined;
   #runningCheck: Promise<void> | undefined;
+  #startedAtMs = -Infinity;
   #hasAwaitedFirstCheck = false;
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, deps: CheckDeps, subject: Subject) {
@@ -62,6 +63,13 @@ export class VersionCheck {
     this.#runningCheck ??= this.#check().finally(() => {
       this.#runningCheck = undefined;
     });
+  }
+
+  /** Resolves when a check has ended that began at `sinceMs` or later. */
+  async runSince(sinceMs: number): Promise<void> {
+    await this.#runningCheck;
+    if (this.#startedAtMs < sinceMs) this.start();
+    await this.#runningCheck;
   }
 
   /** Forgets the last check, because another leader may have seen a newer version since. */
@@ -99,6 +107,7 @@ export class VersionCheck {
 
   async #check(): Promise<void> {
     const { config, ports } = this.#setup;
+    this.#startedAtMs = ports.clock.now();
     try {
       const version = await this.#subject.resolve();
       if (version === this.#newestMatch && this.#failure === undefined) return;

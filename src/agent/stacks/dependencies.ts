@@ -66,6 +66,8 @@ export class StackDependencies {
   #waits: readonly StackWait[] = [];
   #lastUnblocked: { readonly revision: string; readonly atMs: number } | undefined;
   #passAtMs = 0;
+  /** When the dependencies were first read for a revision. */
+  #firstRead: { readonly desired: DesiredState; readonly atMs: number } | undefined;
   readonly #startedAtMs: number;
   readonly #rollbackOrder: RollbackOrder;
 
@@ -201,20 +203,9 @@ export class StackDependencies {
     desired: DesiredState,
     isSinglePass: boolean,
   ): Promise<StackWait | undefined> {
-    const { otherStacks, setup } = this.#deps;
+    const { setup } = this.#deps;
     try {
-      const dependencyState = isSinglePass
-        ? { status: await otherStacks.plan(stack), hasAgent: true }
-        : await otherStacks.readStatus(stack);
-      const tip = await otherStacks.findTip(
-        stack,
-        `${desired.revision} ${dependencyState.status.tip}`,
-      );
-      const dependency = {
-        ...dependencyState,
-        ...this.#ignoreChangeHeldByWindow(dependencyState.status, tip),
-        isVisible: mayReadStack(setup.config, stack),
-      };
+      const dependency = await this.#readDependency(stack, desired, isSinglePass);
       const wait = checkDependency(dependency, desired.graph);
       if (wait === undefined || !isEarlierWave(stack, setup.config)) return wait;
       return limitWaveWait(wait, dependency, this.#deps.currentStatus());
@@ -226,6 +217,34 @@ export class StackDependencies {
         `its state or repository cannot be read (${error.code})`,
       );
     }
+  }
+
+  async #readDependency(
+    stack: StackConfig,
+    desired: DesiredState,
+    isSinglePass: boolean,
+  ): Promise<Dependency> {
+    const { otherStacks, registry, setup } = this.#deps;
+    if (this.#firstRead?.desired !== desired) {
+      this.#firstRead = { desired, atMs: setup.ports.clock.now() };
+    }
+    // Like its commit, a base or chart of the dependency may have moved since it last looked.
+    const chart = isSinglePass ? undefined : registry.get(stack.name)?.source.chart;
+    await chart?.checkSince(this.#firstRead.atMs);
+    // The stack that checks a ResourceSet's `dependsOn` has no content, and would pass only once.
+    const onlyChecks = stack.resourceSet !== undefined && stack.gates.healthChecks !== undefined;
+    const { status, hasAgent } =
+      isSinglePass || onlyChecks
+        ? { status: await otherStacks.plan(stack), hasAgent: true }
+        : await otherStacks.readStatus(stack);
+    const key = `${desired.revision} ${status.tip}`;
+    const tip = onlyChecks ? status.tip : await otherStacks.findTip(stack, key);
+    return {
+      ...this.#ignoreChangeHeldByWindow(status, tip),
+      hasAgent,
+      hasNewVersion: chart?.hasNewerThan(status) === true,
+      isVisible: mayReadStack(setup.config, stack),
+    };
   }
 
   /**

@@ -98,8 +98,9 @@ export class OtherAgent {
   }
 
   #listen(tool: ToolName): { readonly activity: AgentActivity; readonly stop: () => void } {
-    const activity =
-      this.#shared.agentActivities.get(tool) ?? new AgentActivity(tool, this.#setup.ports);
+    const shared = this.#shared.agentActivities.get(tool);
+    // An unused one may have the cluster connection of an earlier configuration, which is closed.
+    const activity = shared?.isUsed ? shared : new AgentActivity(tool, this.#setup.ports);
     this.#shared.agentActivities.set(tool, activity);
     const stop = activity.listen(() => {
       if (!dequal(this.#computeStatus(), this.#status)) this.#queue.requestPass();

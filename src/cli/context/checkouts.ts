@@ -18,7 +18,7 @@ import type { SourcePort } from "../../ports/source-port.ts";
 import type { PreviewSource } from "../arguments/command.ts";
 import type { CommandContext } from "./command-context.ts";
 
-/** `isUnreachable` is set if a server did not answer, which says nothing about the stack's files. */
+/** `isUnreachable` is set if a server did not answer or may need a Secret, which says nothing about the stack's files. */
 export type OfflineResult = CheckOutResult & { readonly isUnreachable?: boolean };
 
 interface OfflineOptions {
@@ -101,9 +101,14 @@ async function withSourceErrorsAsProblems(
         ? new SourceError(error.code, `${declaration}: ${error.message}`, error)
         : error;
     }
+    const mayHaveSecret = parent.tool?.name === "argocd" && error.code === "unauthorized";
     // The message has its own advice.
-    const problem = { where: parent.file, what: error.message, expected: "" };
-    const isUnreachable = error.code === "unreachable" || error.code === "timed-out";
+    const advice = mayHaveSecret
+      ? ", or add a repository Secret of Argo CD, which validate cannot read"
+      : "";
+    const problem = { where: parent.file, what: error.message + advice, expected: "" };
+    const isUnreachable =
+      mayHaveSecret || error.code === "unreachable" || error.code === "timed-out";
     return { ok: false, problems: [problem], skippedInputs: [], isUnreachable };
   });
   if (result.ok) return result;

@@ -67,6 +67,7 @@ describeReal("with the real cosign", () => {
     // The format of cosign 2.
     await sign("1.1.0", "other", "false");
     expect(await sync()).toMatchObject(refusal("hello"));
+    await sign("1.1.0", "other");
     await sign("1.1.0", "ours", "false");
     expect(await sync()).toMatchObject({ isInSync: true, live: "second" });
     await push("1.1.0", "replaced");

@@ -86,7 +86,10 @@ export async function verifyChart(
       error instanceof SourceError && ["unreachable", "timed-out"].includes(error.code);
     if (!(error instanceof SourceError) || isOutage) throw error;
     // It is transient, because the signature may be pushed after the chart.
-    throw new RenderError({ where, what: error.message, expected }, { isTransient: true });
+    throw new RenderError(
+      { where, what: error.message, expected },
+      { isTransient: true, cause: error },
+    );
   }
 }
 

@@ -12,6 +12,8 @@ import { readSigners, type Signer, type SignerOptions, TRUSTED_FILE } from "./si
 
 const COSIGN = { names: ["cosign"], installUrl: "https://github.com/sigstore/cosign" };
 const REPOSITORY = "artifact";
+/** By default, cosign 3 ignores the signatures of cosign 2 once anyone has added one of its own format. */
+const FORMATS = [[], ["--new-bundle-format=false"]];
 const TIMEOUT_MS = 60_000;
 const MESSAGE_LENGTH_MAX = 300;
 
@@ -62,9 +64,13 @@ export class SignatureVerifier {
     const signerId = await cache.get(JSON.stringify([url, digest, ids]), async () => {
       const registry = openRegistry();
       let failure: string | undefined;
-      for (const signer of signers) {
-        failure = await this.#runCosign(registry, digest, signer);
-        if (failure === undefined) return Buffer.from(signer.id);
+      for (const format of FORMATS) {
+        for (const { id, args, fileText } of signers) {
+          const signer = { id, args: [...format, ...args], fileText };
+          const rejection = await this.#runCosign(registry, digest, signer);
+          if (rejection === undefined) return Buffer.from(id);
+          failure ??= rejection;
+        }
       }
       const message = `${url}@${digest} has no signature that ${key} trusts (cosign: ${failure})`;
       throw new SourceError("unverified-commit", message);

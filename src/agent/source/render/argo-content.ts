@@ -15,7 +15,7 @@ export function withoutExcluded(content: ParsedContent, { stack }: ContentOption
   const warnings = Array.from(excluded, ({ id, location }) => ({
     where: formatLocation(location),
     what: `${objectKey(id)} ${topic}`,
-    topic,
+    topic: `${id.kind} ${topic}`,
   }));
   return {
     ...content,

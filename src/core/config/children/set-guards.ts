@@ -31,10 +31,14 @@ export function guardApplicationSet(
   if (!hasUnconfirmedName(declarations, recordedChildren, family)) {
     return guardEmptiedApplicationSet(declarations, set, recordedChildren);
   }
+  const [earlier = LOCAL_CLUSTER.name] = recordedChildren.flatMap(
+    (each) => recordedDeclarationOf(each).tool?.generatedFor ?? [],
+  );
+  const keep = earlier === name ? "" : `${earlier} to keep them, or `;
   const problem = {
     where: set.parent?.file ?? "applicationSet",
-    what: `ApplicationSet ${set.parent?.tool?.id.name ?? set.name} is held, because its Applications were not generated for the cluster ${name} so far, and may change`,
-    expected: `${name} or their cluster's name as cluster.argocd.name, in the agent's configuration`,
+    what: `ApplicationSet ${set.parent?.tool?.id.name ?? set.name} is held, because its Applications may change for the cluster ${name}`,
+    expected: `${keep}${name} as cluster.argocd.name, in the agent's configuration`,
   };
   return { children: [], isComplete: false, problems: [problem] };
 }

@@ -10,8 +10,8 @@ export class RenderError extends Error {
    */
   readonly isTransient: boolean;
 
-  constructor(problem: Problem, options: { readonly isTransient?: boolean } = {}) {
-    super(`${problem.where}: ${problem.what}`);
+  constructor(problem: Problem, options: ErrorOptions & { readonly isTransient?: boolean } = {}) {
+    super(`${problem.where}: ${problem.what}`, options);
     this.problem = problem;
     this.isTransient = options.isTransient ?? false;
   }

@@ -20,6 +20,8 @@ export interface Dependency {
   readonly status: StackStatus;
   /** The dependency's newest commit. It was fetched after the dependent stack's commit. */
   readonly tip: string;
+  /** Whether a floating chart or unpinned input has moved since `status`. */
+  readonly hasNewVersion?: boolean;
   /** False if no agent is running that would apply the dependency's pending changes. */
   readonly hasAgent: boolean;
   /** Whether the dependent stack may see the names of the dependency's objects. */
@@ -45,7 +47,10 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   if (status.window !== undefined) return createStackWait(status.name, ...WINDOW_EXPLANATION);
   const assessedCommit = status.heldAfterUpgrade === true ? status.tip : status.revision;
   const rollout = assessedCommit === tip ? rolloutOf(status) : undefined;
-  if (rollout === "complete" || rollout === "pruning") return undefined;
+  if (rollout === "complete" || rollout === "pruning") {
+    if (dependency.hasNewVersion !== true) return undefined;
+    return createStackWait(status.name, "NotObserved", "it has not reported on a new version yet");
+  }
   if (rollout === undefined) return createStackWait(status.name, ...explainNotStarted(dependency));
 
   if (status.manualRepairs !== undefined) {
@@ -114,8 +119,7 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
     return ["Stalled", `it only observes, and so does not roll out ${commit}`];
   }
   const first = unsettledObjects.find(({ phase }) => phase === "Stalled") ?? unsettledObjects[0];
-  const detail =
-    first === undefined || !isVisible ? "" : `; see ${createObjectNamer(status)(first.id)}`;
+  const detail = isVisible ? pointAtCause(status, first?.id) : "";
   // A stored status that is too large lists no objects, and would wrongly look quiescent.
   if (
     (status.objects.length > 0 || status.healthChecks !== undefined) &&
@@ -127,6 +131,11 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
     return ["Stalled", `it has not rolled out ${commit}, and no agent is syncing it`];
   }
   return ["RollingOut", `it has not rolled out ${commit} yet${detail}`];
+}
+
+function pointAtCause(status: StackStatus, objectId: string | undefined): string {
+  const cause = objectId ? createObjectNamer(status)(objectId) : status.healthChecks?.[0]?.target;
+  return cause === undefined ? "" : `; see ${cause}`;
 }
 
 /**

@@ -135,6 +135,23 @@ test("a set and its children wait for an object in dependsOn, but not for Flux's
   expect(agent.statusOf("prod")?.inSync).toBe(true);
 });
 
+test("an object in dependsOn holds each later change too", async () => {
+  const gate = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "gate" };
+  const dependsOn = [{ ...gate, ready: true, readyExpr: "data.state == 'open'" }];
+  const live = [object("ConfigMap", "gate", { data: { state: "open" } })];
+  const agent = await run([set({ resources: RESOURCES.slice(0, 1), dependsOn })], { live });
+  await agent.clock.advance(30_000);
+  expect(agent.has("ConfigMap/shop/a")).toBe(true);
+  agent.cluster.put({ ...agent.get("ConfigMap/shop/gate"), data: { state: "closed" } });
+  await agent.push({ [SET_FILE]: documents(set({ resources: RESOURCES, dependsOn })) });
+  await agent.clock.advance(30_000);
+  expect(agent.has("ConfigMap/shop/b")).toBe(false);
+  expect(JSON.stringify(agent.statusOf("team-set"))).toContain("see ConfigMap/shop/gate");
+  agent.cluster.put({ ...agent.get("ConfigMap/shop/gate"), data: { state: "open" } });
+  await agent.clock.advance(30_000);
+  expect([agent.has("ConfigMap/shop/b"), agent.statusOf("prod")?.inSync]).toEqual([true, true]);
+});
+
 test("a set waits for a Kustomization in dependsOn", async () => {
   const dependsOn = [
     { apiVersion: "kustomize.toolkit.fluxcd.io/v1", kind: "Kustomization", name: "db" },

@@ -126,3 +126,31 @@ test("a stack that never rendered recovers when its input is repaired", async ()
   await agent.publish("1.1.0");
   expect(agent.live()).toBe("1.1.0");
 });
+
+test("a dependent waits for a version that its dependency has yet to poll", async () => {
+  const agent = await runChild();
+  const stack = { apiVersion: "lockstep.dev/v1", kind: "Stack", metadata: { name: "shop" } };
+  const spec = { source: { path: "apps/shop" }, dependsOn: ["web"] };
+  await agent.push({
+    "clusters/prod/shop.yaml": JSON.stringify({ ...stack, spec }),
+    "apps/shop/b.yaml": configMapText("b", "1"),
+  });
+  await agent.clock.advance(30_000);
+  const seen = [];
+  let answer;
+  agent.upstream.newest = new Promise((resolve) => {
+    answer = resolve;
+  });
+  await agent.push({ "apps/shop/b.yaml": configMapText("b", "2") });
+  await agent.clock.advance(10_000);
+  seen.push([agent.live(), liveValue(agent.cluster, "shop/b")]);
+  answer("1.2.9");
+  await agent.clock.advance(10_000);
+  seen.push([agent.live(), liveValue(agent.cluster, "shop/b")]);
+  await agent.publish("1.3.0");
+  expect([...seen, [agent.live(), liveValue(agent.cluster, "shop/b")]]).toEqual([
+    ["1.1.0", "1"],
+    ["1.1.0", "1"],
+    ["1.3.0", "2"],
+  ]);
+});

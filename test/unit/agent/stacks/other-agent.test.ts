@@ -473,3 +473,12 @@ test("Flux's Namespace has no drift after the take-over, and is never pruned", a
   expect(has("Namespace/gitops")).toBe(true);
   expect(statusOf("prod")?.orphans).toMatchObject([{ action: "keep" }]);
 });
+
+test("once all stacks have stopped, the tool is watched through the next stack's connection", async () => {
+  const agent = await runBesideTool([]);
+  const earlier = agent.registry.agentActivities.get("flux");
+  await agent.uninstall();
+  await agent.install({ prod: agent.prod });
+  expect(agent.registry.agentActivities.get("flux")?.isUsed).toBe(true);
+  expect(earlier?.isUsed).toBe(false);
+});

@@ -177,7 +177,7 @@ describe("the cluster's name", () => {
     await agent.restart();
     expect(agent.childrenOf("apps-set")).toEqual(["web-in-cluster"]);
     expect(agent.problemsOf("web-in-cluster")).toEqual([
-      expect.stringContaining("not generated for the cluster east"),
+      expect.stringContaining("may change for the cluster east"),
     ]);
     await agent.configure({ argocd: { name: "in-cluster" } });
     expect(agent.statusOf("prod")?.inSync).toBe(true);
