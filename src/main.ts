@@ -30,6 +30,7 @@ import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseAuthorship } from "./adapters/git/signing/commit-signer.ts";
 import { resolveSourceOptions, type SourceOptions, seedExample } from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
+import type { Authorship } from "./adapters/git/store/commit-writer.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
 import { ContextPins, chooseCredentials } from "./adapters/kubernetes/credentials/credentials.ts";
 import { createLog, createLogSink } from "./adapters/log/log.ts";
@@ -76,6 +77,7 @@ import type { Problem } from "./core/model/base/problem.ts";
 import { KnownCredentials } from "./core/model/masking/known-credentials.ts";
 import { OutputMask } from "./core/model/masking/output-mask.ts";
 import type { LeasePort } from "./ports/lease-port.ts";
+import type { ProposalPorts } from "./ports/proposal-ports.ts";
 import type { PullRequestPorts } from "./ports/pull-request-ports.ts";
 import type { SourcePort } from "./ports/source-port.ts";
 import { serveAgent } from "./web/servers.ts";
@@ -104,6 +106,7 @@ const log = createLog(
 );
 const shutdown = new Shutdown(process, log);
 
+/** Commands that do not connect to the cluster to read the stacks' Secrets. */
 const OFFLINE_COMMANDS: ReadonlySet<string> = new Set(["graph", "init", "validate"]);
 
 /** Commands that print the user's own configuration as a file, which masking would damage. */
@@ -125,8 +128,8 @@ const previewRepositories = new PreviewRepositories();
 /** The embedded cluster, which is started on first use. */
 let embeddedClusterPromise: Promise<EmbeddedClusterHandle> | undefined;
 
-/** Connects to the cluster to read the stacks' Secrets. Unset for `OFFLINE_COMMANDS`. */
-let connectForSecrets: ((config: AgentConfig) => ReturnType<typeof connectOnce>) | undefined;
+/** The command that this process runs. `configFolder` is the folder of its configuration file. */
+let invocation = { name: "", configFolder: "", version: "" };
 
 function openSourcePool(): SourcePool {
   return new SourcePool((config, options) =>
@@ -146,10 +149,7 @@ export async function main(
 ): Promise<number> {
   tuneV8(process.versions.node);
   if (command.logFormat !== undefined) useLogFormat(command.logFormat);
-  if (!OFFLINE_COMMANDS.has(command.name)) {
-    const configFolder = dirname(resolve(command.config));
-    connectForSecrets = async (config) => connectOnce({ config, configFolder, version });
-  }
+  invocation = { name: command.name, configFolder: dirname(resolve(command.config)), version };
   // An uncaught error, such as one from a timer, is an internal error.
   process.on("uncaughtException", (error) => process.exit(handleError(error, { output: "text" })));
   process.once("exit", abortRenders);
@@ -166,7 +166,7 @@ export async function main(
     onOverrun: () => shutdown.start(EXIT_CODES.requestFailed),
   });
   try {
-    return await runCommand(command, createCommandContext(command, version));
+    return await runCommand(command, createCommandContext());
   } catch (error) {
     return handleError(error, command);
   } finally {
@@ -207,11 +207,8 @@ function handleError(error: unknown, command: Parameters<typeof showApiError>[0]
   return EXIT_CODES.internalError;
 }
 
-function createCommandContext(
-  command: { readonly config: string; readonly name: string },
-  version: string,
-): CommandContext {
-  const configFolder = dirname(resolve(command.config));
+function createCommandContext(): CommandContext {
+  const { name, configFolder, version } = invocation;
   const context: CommandContext = {
     readConfig: readConfigFile,
     watchConfig: watchConfigFile,
@@ -220,18 +217,17 @@ function createCommandContext(
       connection = undefined;
     },
     async openManagerPorts(config) {
-      const { lease } = await connectOnce({ config, configFolder, version });
+      const { lease } = await connectOnce(config);
       return { clock, digest: digests.digest, lease, log, mask, registry, schedule: cronSchedule };
     },
     async openStack(config, stack, preview, stacks) {
-      const request = { config, stack, configFolder, version, preview, stacks };
+      const request = { config, stack, preview, stacks };
       return config.installed === undefined ? openStack(request) : openInstalledStack(request);
     },
     openSource: (config, stack, preview = {}) =>
-      sourceOf(stack, sourceOptionsOf(config, stack, configFolder), preview),
-    inspect: async (config) => (await connectOnce({ config, configFolder, version })).inspector,
-    openForge: (forge, section) =>
-      openForge(forge, { section, ...environment, configFolder, token: tokenOf(forge) }),
+      sourceOf(stack, sourceOptionsOf(config, stack), preview),
+    inspect: async (config) => (await connectOnce(config)).inspector,
+    openForge: openForgeOf,
     locateSource: async (argument, folders) =>
       locateSource(argument, folders, {
         ...environment,
@@ -240,23 +236,23 @@ function createCommandContext(
         token: tokenOf(argument),
       }),
     checkPush: async (config, stack) =>
-      checkPushAccess(stack.source, sourceOptionsOf(config, stack, configFolder)),
+      checkPushAccess(stack.source, sourceOptionsOf(config, stack)),
     createFile: createConfigFile,
     temporaryFolder: async () => temporaryFolder(process),
     sha256: sha256Base64Url,
     isInPod: process.env["KUBERNETES_SERVICE_HOST"] !== undefined,
     version,
     openRenderers(config, stack, listeners) {
-      const options = { ...sourceOptionsOf(config, stack, configFolder), ...listeners };
+      const options = { ...sourceOptionsOf(config, stack), ...listeners };
       return openRenderers(stack, options, process.env);
     },
     renders: new Map(),
     openFolder,
     openWorkTree: async (stacks, argument) =>
       chooseWorkTree(stacks, argument, configFolder, process.cwd()),
-    seedExample: async (config, stack) => createExample(config, stack, configFolder),
+    seedExample: createExample,
     openEmbedded: async (config) => {
-      const { kubeconfig, isStartedHere } = await startEmbedded(config, configFolder);
+      const { kubeconfig, isStartedHere } = await startEmbedded(config);
       return { kubeconfig: displayPath(kubeconfig, process.cwd()), isStartedHere };
     },
     runDemoActs: async (options) => {
@@ -279,7 +275,7 @@ function createCommandContext(
     schedule: cronSchedule,
     log,
     redirectLog: screen.log === undefined ? logSink.redirect : () => () => undefined,
-    stdout: FILE_COMMANDS.has(command.name) ? (text) => void process.stdout.write(text) : stdout,
+    stdout: FILE_COMMANDS.has(name) ? (text) => void process.stdout.write(text) : stdout,
     stderr: screen,
     palette: choosePalette({ isTerminal: process.stdout.isTTY, ...environment }),
     now: () => clock.now(),
@@ -288,11 +284,8 @@ function createCommandContext(
   return context;
 }
 
-async function createExample(
-  config: AgentConfig,
-  stack: StackConfig,
-  configFolder: string,
-): Promise<string | undefined> {
+async function createExample(config: AgentConfig, stack: StackConfig): Promise<string | undefined> {
+  const { configFolder } = invocation;
   const seedOutcome = await seedExample(config, stack, configFolder);
   const { url } = stack.source;
   if (seedOutcome === "created") {
@@ -320,11 +313,11 @@ function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSo
  * no access to Git or the agent's credentials, and uses the cluster without impersonation.
  */
 async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStack> {
-  const { cluster, openLeasePort } = await connectOnce(request);
+  const { cluster, openLeasePort } = await connectOnce(request.config);
   const ports = { cluster, clock, log, metrics, ...digests, cryptography: createCryptography() };
   const setup = createSetup(request.config, request.stack, {
     ports: { ...ports, source: NO_SOURCE, reportBranch: NO_REPORT_BRANCH, external: NO_EXTERNAL },
-    version: request.version,
+    version: invocation.version,
     sha256: sha256Base64Url,
     memos: registry.memos,
     credentials,
@@ -336,26 +329,16 @@ async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStac
 }
 
 async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
-  const { config, stack, configFolder, version, preview } = request;
-  const { cluster, clusterAs, openLeasePort, findServer } = await connectOnce(request);
-  const options = sourceOptionsOf(config, stack, configFolder);
+  const { config, stack, preview } = request;
+  const { cluster, clusterAs, openLeasePort, findServer } = await connectOnce(config);
+  const options = sourceOptionsOf(config, stack);
   if (options.readSecret !== undefined) credentials.addSecrets(stack, options.readSecret);
   const setup = createSetup(config, stack, {
     ports: {
       cluster,
       // Only a top-level stack has a drift pull request of its own. A child reaches the forge
       // through its top-level stack.
-      proposals:
-        stack.parent === undefined
-          ? openProposalPorts(
-              stack,
-              chooseAuthorship(config, stack, configFolder, recordCredentials),
-              {
-                ...options,
-                forgeToken: tokenOf(stack.reports.pullRequest),
-              },
-            )
-          : undefined,
+      proposals: stack.parent === undefined ? openProposals(config, stack) : undefined,
       pullRequests: openPullRequests(request),
       promotion: stack.promote && openPromotion(stack.source, options),
       external: createExternalClient({ findServer, recordCredentials }),
@@ -369,19 +352,14 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       source: sourceOf(stack, options, preview),
     },
     stacks: request.stacks,
-    version,
+    version: invocation.version,
     sha256: sha256Base64Url,
     memos: registry.memos,
     credentials,
     clusterAs,
-    openRenderers: (each) =>
-      openRenderers(each, sourceOptionsOf(config, each, configFolder), process.env),
+    openRenderers: (each) => openRenderers(each, sourceOptionsOf(config, each), process.env),
     openOtherSource: (other) =>
-      sourceOf(
-        other,
-        sourceOptionsOf(config, other, configFolder),
-        previewOfOtherStack(other, request),
-      ),
+      sourceOf(other, sourceOptionsOf(config, other), previewOfOtherStack(other, request)),
   });
   const reconciler = new Reconciler(setup, registry);
   const { previews } = stack;
@@ -398,12 +376,12 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
  * passes neither wait for a preview nor read what it fetched.
  */
 function openPreviewPorts(
-  { config, stack, configFolder, stacks }: OpenStackOptions,
+  { config, stack, stacks }: OpenStackOptions,
   forge: PullRequestConfig,
 ): PublisherPorts {
-  const { workDir } = sourceOptionsOf(config, stack, configFolder);
+  const { workDir } = sourceOptionsOf(config, stack);
   function isolatedOptions(each: StackConfig): SourceOptions {
-    const { readSecret, ...options } = sourceOptionsOf(config, each, configFolder);
+    const { readSecret, ...options } = sourceOptionsOf(config, each);
     return {
       ...options,
       readSecret:
@@ -411,13 +389,11 @@ function openPreviewPorts(
       workDir: resolve(workDir, "previews", each.parent?.lineage[0] ?? each.name),
     };
   }
-  const section = forgeSectionOf(stack);
   return {
     repositories: previewRepositories,
     localStacks: registry,
     key: previewSharingKey(stack.source, forge),
-    openForge: () =>
-      openForge(forge, { ...environment, configFolder, section, token: tokenOf(forge) }),
+    openForge: () => openForgeOf(forge, forgeSectionOf(stack)),
     // Signatures are not verified: often only the merge commit is signed, and a pull request is
     // untrusted even if it is signed.
     openSource: (each) =>
@@ -433,13 +409,30 @@ function topLevelStackOf({ config, stack, stacks }: OpenStackOptions): StackConf
   return allStacks.find(({ name }) => name === stack.parent?.lineage[0]) ?? stack;
 }
 
+function openForgeOf(forge: PullRequestConfig, section: string): ReturnType<typeof openForge> {
+  const { configFolder } = invocation;
+  return openForge(forge, { ...environment, configFolder, section, token: tokenOf(forge) });
+}
+
+function authorshipOf(config: AgentConfig, stack: StackConfig): Authorship {
+  return chooseAuthorship(config, stack, invocation.configFolder, recordCredentials);
+}
+
+function openProposals(config: AgentConfig, stack: StackConfig): ProposalPorts | undefined {
+  const options = {
+    ...sourceOptionsOf(config, stack),
+    forgeToken: tokenOf(stack.reports.pullRequest),
+  };
+  return openProposalPorts(stack, authorshipOf(config, stack), options);
+}
+
 function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefined {
-  const { config, configFolder, preview } = request;
+  const { config, preview } = request;
   const root = topLevelStackOf(request);
   if (preview.adHoc !== undefined || root.parent !== undefined) return undefined;
   return pullRequestPool.openSharedPorts(root, () => ({
-    authorship: chooseAuthorship(config, root, configFolder, recordCredentials),
-    options: { ...sourceOptionsOf(config, root, configFolder), forgeToken: tokenOf(forgeOf(root)) },
+    authorship: authorshipOf(config, root),
+    options: { ...sourceOptionsOf(config, root), forgeToken: tokenOf(forgeOf(root)) },
   }));
 }
 
@@ -448,7 +441,7 @@ function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefin
  * descendants. A source from the command line (`adHoc`) gets no report branch.
  */
 function openOutputs(request: OpenStackOptions): ReportOutputs {
-  const { config, stack, configFolder, preview } = request;
+  const { config, stack, preview } = request;
   if (preview.adHoc !== undefined) {
     return { reportBranch: NO_REPORT_BRANCH, receivers: openReceivers(request) };
   }
@@ -456,21 +449,18 @@ function openOutputs(request: OpenStackOptions): ReportOutputs {
   return outputPool.join(stack, root, () => ({
     reportBranch: openReportBranch(
       root.source,
-      {
-        branch: root.reports.branch,
-        ...chooseAuthorship(config, root, configFolder, recordCredentials),
-      },
-      sourceOptionsOf(config, root, configFolder),
+      { branch: root.reports.branch, ...authorshipOf(config, root) },
+      sourceOptionsOf(config, root),
     ),
     receivers: openReceivers({ ...request, stack: root }),
   }));
 }
 
-function openReceivers({ config, stack, configFolder }: OpenStackOptions): readonly Receiver[] {
+function openReceivers({ config, stack }: OpenStackOptions): readonly Receiver[] {
   const options = {
     ...environment,
     cluster: config.cluster.name,
-    configFolder,
+    configFolder: invocation.configFolder,
     variables: process.env,
     clock,
     log,
@@ -481,21 +471,11 @@ function openReceivers({ config, stack, configFolder }: OpenStackOptions): reado
   );
 }
 
-type ClusterRequest = Pick<OpenStackOptions, "config" | "configFolder" | "version">;
-
-async function connectOnce(request: ClusterRequest): Promise<NonNullable<typeof connection>> {
-  const isEmbedded = request.config.cluster.connect === "embedded";
-  const embeddedCluster = isEmbedded
-    ? await startEmbedded(request.config, request.configFolder)
-    : undefined;
-  connection ??= connect(request, embeddedCluster?.kubeconfig);
-  return connection;
-}
-
-function connect(
-  { config, configFolder, version }: ClusterRequest,
-  kubeconfig: string | undefined,
-): NonNullable<typeof connection> {
+async function connectOnce(config: AgentConfig): Promise<NonNullable<typeof connection>> {
+  const isEmbedded = config.cluster.connect === "embedded";
+  const kubeconfig = isEmbedded ? (await startEmbedded(config)).kubeconfig : undefined;
+  if (connection !== undefined) return connection;
+  const { configFolder, version } = invocation;
   const { concurrency, name: manager, namespace } = config.agent;
   const ports = connectKubernetes({
     host: process,
@@ -519,19 +499,17 @@ function connect(
     log,
     clock,
   });
-  return { ...ports, openLeasePort: shareLeases(ports.lease, clock) };
+  connection = { ...ports, openLeasePort: shareLeases(ports.lease, clock) };
+  return connection;
 }
 
 /** Starts or joins the embedded cluster, at most once per process. */
-async function startEmbedded(
-  config: AgentConfig,
-  configFolder: string,
-): Promise<EmbeddedClusterHandle> {
+async function startEmbedded(config: AgentConfig): Promise<EmbeddedClusterHandle> {
   const { listen, podStartMs } = config.cluster.embedded;
   // Loaded lazily, because it is large and commands on a real cluster never need it.
   const { startOrJoinCluster } = await import("../simulator/src/open-embedded.ts");
   embeddedClusterPromise ??= startOrJoinCluster({
-    workDir: resolve(configFolder, config.agent.workDir),
+    workDir: resolve(invocation.configFolder, config.agent.workDir),
     listen,
     podStartMs,
     onInternalError: (error) => {
@@ -542,11 +520,8 @@ async function startEmbedded(
   return embeddedClusterPromise;
 }
 
-function sourceOptionsOf(
-  config: AgentConfig,
-  stack: StackConfig,
-  configFolder: string,
-): SourceOptions {
+function sourceOptionsOf(config: AgentConfig, stack: StackConfig): SourceOptions {
+  const { name, configFolder } = invocation;
   // An `installed` configuration was read from the cluster, so the files, variables and hosts that
   // it names must not be used here. Every such use goes through this function.
   if (config.installed !== undefined) throw noCredentialsError();
@@ -556,15 +531,13 @@ function sourceOptionsOf(
     { config, stack, configFolder },
     { ...environment, token, clock, credentialHelpers },
   );
-  const connectToCluster = connectForSecrets;
+  const readSecret = openSecretReader(async (account) => {
+    const { cluster, clusterAs } = await connectOnce(config);
+    return account === undefined ? cluster : clusterAs(account);
+  }, recordCredentials);
   return {
     ...options,
     ...openAppLogins(stack.source, options),
-    readSecret:
-      connectToCluster &&
-      openSecretReader(async (account) => {
-        const { cluster, clusterAs } = await connectToCluster(config);
-        return account === undefined ? cluster : clusterAs(account);
-      }, recordCredentials),
+    readSecret: OFFLINE_COMMANDS.has(name) ? undefined : readSecret,
   };
 }

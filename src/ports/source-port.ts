@@ -44,8 +44,6 @@ export interface SourcePort {
   findFile(commit: string, path: string): Promise<TreeEntry | undefined>;
   /** A blob's exact bytes; throws `too-large` over 128 MiB. For a symlink: its target. */
   readBytes(blob: string): Promise<Uint8Array>;
-  /** A blob as UTF-8 text, for editing; throws `too-large` over 4 MiB. For a symlink: its target. */
-  readText(blob: string): Promise<string>;
   readCommit(commit: string): Promise<{
     readonly message: string;
     readonly author: string;
@@ -62,9 +60,9 @@ export interface SourcePort {
   /** How `commit` relates to `other`. `ancestor` means that `commit` comes before `other`. */
   relate(commit: string, other: string): Promise<CommitRelation>;
   /**
-   * Calls back when the ref of a local repository changes, and never for a remote one. Returns a
-   * function that stops it.
+   * Calls back when the ref of a local repository changes. Other sources have no such events.
+   * Returns a function that stops it.
    */
-  watch(onChange: () => void): () => void;
+  watch?(onChange: () => void): () => void;
   close(): Promise<void>;
 }

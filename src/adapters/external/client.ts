@@ -1,4 +1,5 @@
 import { lookup } from "node:dns/promises";
+import { once } from "node:events";
 import { isIP } from "node:net";
 import type { EndpointEntry } from "../../core/catalogue/schema/integration.ts";
 import { withoutTrailing } from "../../core/model/base/text.ts";
@@ -14,6 +15,7 @@ import type { ExternalPort, ExternalQuery } from "../../ports/external-port.ts";
 import type { RecordingOptions } from "../files/secrets.ts";
 import { HttpClient } from "../http/client.ts";
 import type { PinnedAddress } from "../http/connections.ts";
+import { errorCodeOf, TIMEOUT_CODES } from "../http/network-errors.ts";
 import type { HttpResponse } from "../http/response.ts";
 import { timeoutSignal } from "../http/timeout-signal.ts";
 import { hostOf, includesAddress, isAllowedHost, isForbiddenAddress } from "./addresses.ts";
@@ -102,14 +104,8 @@ async function findAddresses(
 
 /** Waits for `work`, or rejects when the signal aborts. A DNS lookup cannot be aborted itself. */
 async function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
-  return await new Promise<Value>((resolve, reject) => {
-    function onAbort(): void {
-      reject(signal.reason);
-    }
-    signal.addEventListener("abort", onAbort, { once: true });
-    if (signal.aborted) onAbort();
-    work.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
-  });
+  const aborted = signal.aborted ? Promise.resolve() : once(signal, "abort");
+  return Promise.race([work, aborted.then(async () => Promise.reject(signal.reason))]);
 }
 
 const RESPONSE_BYTES_MAX = 64 * 1024;
@@ -130,7 +126,14 @@ export async function fetchVersion(
   signal: AbortSignal,
 ): Promise<ExternalResult> {
   const { url, authorization, ca } = access;
-  const client = new HttpClient({ addresses, ca });
+  const client = new HttpClient({
+    httpsProxy: undefined,
+    noProxy: undefined,
+    connectTimeoutMs: TIMEOUT_MS,
+    checkAddresses: async () => addresses,
+    // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn verification off.
+    tls: { rejectUnauthorized: true, ...(ca !== undefined && { ca }) },
+  });
   try {
     const response = await client.send({
       url,
@@ -167,7 +170,6 @@ function errorForStatus(status: number): ExternalErrorCode {
   return ERROR_CODE_BY_STATUS[status] ?? "other-status";
 }
 
-const TIMED_OUT = /^(?:ETIMEDOUT|UND_ERR_(?:CONNECT|HEADERS|BODY)_TIMEOUT)$/;
 const NOT_RESOLVED = /^(?:ENOTFOUND|EAI_.*|ENODATA|ESERVFAIL|EREFUSED)$/;
 const TLS_FAILED = /CERT|^UNABLE_TO_|^ERR_TLS|^EPROTO$|^ERR_SSL|^ERR_OSSL|^HOSTNAME_MISMATCH$/;
 /** The error codes of undici, the HTTP parser and streams. */
@@ -179,9 +181,9 @@ const NOT_CONNECTED = /^(?:UND_ERR_|HPE_|ERR_STREAM_)/;
  */
 export function classifyError(error: unknown): ExternalErrorCode | undefined {
   if (isAbort(error)) return "timed-out";
-  const code = codeOf(error);
+  const code = errorCodeOf(error);
   if (code === undefined) return undefined;
-  if (TIMED_OUT.test(code)) return "timed-out";
+  if (TIMEOUT_CODES.has(code)) return "timed-out";
   if (NOT_RESOLVED.test(code)) return "not-resolved";
   if (TLS_FAILED.test(code)) return "tls-failed";
   return NOT_CONNECTED.test(code) || hasErrno(error) ? "not-connected" : undefined;
@@ -199,17 +201,4 @@ function hasErrno(error: unknown): boolean {
   if (error instanceof AggregateError) return error.errors.some(hasErrno);
   if (!(error instanceof Error)) return false;
   return ("errno" in error && typeof error.errno === "number") || hasErrno(error.cause);
-}
-
-/**
- * The error's code. The cause's code is preferred if the error has none, or only undici's generic
- * socket code. If connecting failed for several addresses, the first error is used.
- */
-function codeOf(error: unknown): string | undefined {
-  if (error instanceof AggregateError) return codeOf(error.errors[0]);
-  if (!(error instanceof Error)) return undefined;
-  const ownCode = "code" in error && typeof error.code === "string" ? error.code : undefined;
-  return ownCode === undefined || ownCode === "UND_ERR_SOCKET"
-    ? (codeOf(error.cause) ?? ownCode)
-    : ownCode;
 }

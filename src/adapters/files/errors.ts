@@ -22,24 +22,20 @@ export function errorCode(error: unknown): string | undefined {
   return error instanceof Error && "code" in error ? String(error.code) : undefined;
 }
 
+/** The system call that failed, such as `open`. */
+export function syscallOf(error: unknown): string | undefined {
+  return error instanceof Error && "syscall" in error ? String(error.syscall) : undefined;
+}
+
 /**
  * Turns a file system error in the work folder into a `SourceError`. Other errors are returned
  * unchanged.
  */
 export function translateFileError(error: unknown, folder: string): unknown {
-  if (!(error instanceof Error) || !("code" in error)) return error;
-  const code = String(error.code);
-  const reason =
-    REASON_BY_CODE.get(code) ??
-    (isMkdirInVirtualFileSystem(error) ? "it cannot be created" : undefined);
+  const code = errorCode(error) ?? "";
+  // In a virtual file system such as `/proc`, `mkdir` fails with ENOENT.
+  const isVirtual = code === "ENOENT" && syscallOf(error) === "mkdir";
+  const reason = isVirtual ? "it cannot be created" : REASON_BY_CODE.get(code);
   if (reason === undefined) return error;
   return new SourceError("no-work-folder", `the work folder ${folder}: ${reason} (${code})`, error);
-}
-
-/**
- * Whether the error is a `mkdir` that failed with ENOENT, as it does in a virtual file system such
- * as `/proc`.
- */
-function isMkdirInVirtualFileSystem(error: Error & { readonly code: unknown }): boolean {
-  return error.code === "ENOENT" && "syscall" in error && error.syscall === "mkdir";
 }

@@ -91,20 +91,12 @@ export class FolderSource implements SourcePort {
     });
   }
 
-  async readText(blob: string): Promise<string> {
-    return decodeEditableText(await this.readBytes(blob));
-  }
-
   async readCommit(): Promise<{ readonly message: string; readonly author: string }> {
     return Promise.resolve({ message: "", author: "" });
   }
 
   async relate(): Promise<CommitRelation> {
     return Promise.resolve("unknown");
-  }
-
-  watch(): () => void {
-    return () => undefined;
   }
 
   async close(): Promise<void> {
@@ -191,26 +183,11 @@ async function hashInputOf(file: string, stats: Stats): Promise<Uint8Array | str
 
 const MIB = 1024 * 1024;
 const FILE_BYTES_MAX: number = 128 * MIB;
-const EDITABLE_BYTES_MAX = 4 * MIB;
 
 /** @throws {SourceError} `too-large` */
-export function checkFileSize(sizeBytes: number, bytesMax: number = FILE_BYTES_MAX): void {
-  if (sizeBytes <= bytesMax) return;
-  throw new SourceError("too-large", `the file is larger than ${bytesMax / MIB} MiB`);
-}
-
-/**
- * Decodes a file that Lockstep may edit and write back. The text encodes to the same bytes again,
- * including a byte order mark.
- * @throws {SourceError} `too-large` over 4 MiB, `unsupported` for bytes that are not UTF-8.
- */
-export function decodeEditableText(bytes: Uint8Array): string {
-  checkFileSize(bytes.length, EDITABLE_BYTES_MAX);
-  try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
-  } catch (error) {
-    throw new SourceError("unsupported", "the file is not UTF-8 text", error);
-  }
+export function checkFileSize(sizeBytes: number): void {
+  if (sizeBytes <= FILE_BYTES_MAX) return;
+  throw new SourceError("too-large", `the file is larger than ${FILE_BYTES_MAX / MIB} MiB`);
 }
 
 /** Opens a folder or file from the command line as a source. */
@@ -285,13 +262,11 @@ export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePor
     readRepositoryTree: async (id) => sourceFor(id).readRepositoryTree(id),
     findFile: async (id, path) => sourceFor(id).findFile(id, path),
     readBytes: async (blob) => sourceFor(blob).readBytes(blob),
-    readText: async (blob) => sourceFor(blob).readText(blob),
     readCommit: async (id) => sourceFor(id).readCommit(id),
     relate: async (id, other) =>
       sourceFor(id) === source && sourceFor(other) === source
         ? source.relate(id, other)
         : "unknown",
-    watch: () => () => undefined,
     async close() {
       await Promise.all([source.close(), folder.close()]);
     },
@@ -328,13 +303,11 @@ export function openFolderAsCommit(
     findFile: async (commit, file) => (await folderAt(commit)).findFile(commit, file),
     readCommit: async (commit) => (await folderAt(commit)).readCommit(),
     readBytes: async (blob) => folder.readBytes(blob),
-    readText: async (blob) => folder.readText(blob),
     relate: async (commit, other) => {
       if (commit === other) return "same";
       // Any other id counts as an earlier state of the folder.
       return other === (await findTip()) ? "ancestor" : "unknown";
     },
-    watch: () => folder.watch(),
     close: async () => folder.close(),
   };
 }

@@ -53,6 +53,19 @@ export class TokenFile {
   }
 }
 
+/** A reader for the token in `tokenFile`, or else in a variable. `undefined` if neither has one. */
+export function openToken(
+  tokenFile: string | undefined,
+  options: RecordingOptions & { readonly configFolder: string; readonly token: string | undefined },
+  label?: string,
+): (() => Promise<string>) | undefined {
+  const { configFolder, recordCredentials } = options;
+  const token = options.token?.trim() ?? "";
+  if (tokenFile === undefined) return token === "" ? undefined : async () => token;
+  const file = new TokenFile(resolve(configFolder, tokenFile), recordCredentials, label);
+  return async () => file.read();
+}
+
 const KEY_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
@@ -96,17 +109,10 @@ export function openWebhookSecret(
 ): (() => Promise<string>) | undefined {
   if (webhooks === undefined) return undefined;
   const { secretFile, secretEnv = "" } = webhooks;
-  if (secretFile !== undefined) {
-    const file = new TokenFile(
-      resolve(options.configFolder, secretFile),
-      options.recordCredentials,
-      "the webhook secret file",
-    );
-    return async () => file.read();
-  }
-  const secret = options.read(secretEnv)?.trim() ?? "";
-  options.recordCredentials([secret]);
-  return async () => requireVariable(secretEnv, secret);
+  const token = secretFile === undefined ? options.read(secretEnv)?.trim() : undefined;
+  if (token !== undefined) options.recordCredentials([token]);
+  const read = openToken(secretFile, { ...options, token }, "the webhook secret file");
+  return read ?? (async () => requireVariable(secretEnv));
 }
 
 /**

@@ -6,24 +6,19 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import { errorCode } from "./errors.ts";
 
 /**
- * Creates a temporary folder that only this user can read.
+ * Creates a temporary folder that only this user can read. It is removed when the process exits.
  *
  * @throws {SourceError} `no-work-folder`
  */
-async function makeTemporaryFolder(prefix: string): Promise<string> {
-  return await mkdtemp(join(tmpdir(), prefix)).catch((error: unknown) => {
-    if (errorCode(error) === undefined) throw error;
-    const message = `${tmpdir()}: not writable; set TMPDIR to a writable folder`;
-    throw new SourceError("no-work-folder", message, error);
-  });
-}
-
-/** A folder that is removed when the process exits. */
 export async function temporaryFolder(
   host: Pick<NodeJS.Process, "once">,
   prefix = "lockstep-",
 ): Promise<string> {
-  const folder = await makeTemporaryFolder(prefix);
+  const folder = await mkdtemp(join(tmpdir(), prefix)).catch((error: unknown) => {
+    if (errorCode(error) === undefined) throw error;
+    const message = `${tmpdir()}: not writable; set TMPDIR to a writable folder`;
+    throw new SourceError("no-work-folder", message, error);
+  });
   // An exit handler must be synchronous.
   host.once("exit", () => rmSync(folder, { recursive: true, force: true }));
   return folder;

@@ -1,5 +1,6 @@
+import { isUtf8 } from "node:buffer";
 import { readFile, realpath, rename, stat, writeFile } from "node:fs/promises";
-import { join, resolve, sep } from "node:path";
+import { join, resolve } from "node:path";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
@@ -63,11 +64,10 @@ function openWorkTree(root: string, displayName: string): WorkTreePort {
 async function readText(root: string, path: string): Promise<string | undefined> {
   const target = join(root, path);
   const realRoot = await realpath(root);
-  if ((await realpath(target)) !== join(realRoot, path.split("/").join(sep))) return undefined;
+  if ((await realpath(target)) !== join(realRoot, path)) return undefined;
   const stats = await stat(target);
   if (!stats.isFile() || stats.size > FILE_BYTES_MAX) return undefined;
   const bytes = await readFile(target);
-  const text = bytes.toString("utf8");
   // A file that is not valid UTF-8 could not be written back unchanged.
-  return Buffer.from(text, "utf8").equals(bytes) ? text : undefined;
+  return isUtf8(bytes) ? bytes.toString("utf8") : undefined;
 }

@@ -8,14 +8,17 @@ import { translateNetworkError } from "../http/network-errors.ts";
 import type { HttpResponse } from "../http/response.ts";
 import { forgeErrorText, type ResponseSummary, translateForgeError } from "./errors.ts";
 
-export interface ForgeClientLimits {
-  readonly connectTimeoutMs: number;
+export const DEFAULT_FORGE_LIMITS = {
+  connectTimeoutMs: 10_000,
   /** The longest wait for the headers, and between two chunks of the body. */
-  readonly idleTimeoutMs: number;
+  idleTimeoutMs: 20_000,
   /** The time limit for one request, including its redirects. */
-  readonly timeoutMs: number;
-  readonly responseBytesMax: number;
-}
+  timeoutMs: 30_000,
+  // Large enough for any one GitLab merge request: its description has up to 1,048,576 characters,
+  // and JSON takes six bytes for an escaped character.
+  // See https://docs.gitlab.com/api/merge_requests/
+  responseBytesMax: 8 * 1024 * 1024,
+};
 
 /** How to reach the API of one forge. */
 export interface ForgeAccess extends NetworkSettings {
@@ -32,7 +35,7 @@ export interface ForgeAccess extends NetworkSettings {
   /** The path of a PEM file with CA certificates. */
   readonly caFile: string | undefined;
   readonly certificates?: Certificates;
-  readonly limits: ForgeClientLimits;
+  readonly limits: Readonly<typeof DEFAULT_FORGE_LIMITS>;
   /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
 }

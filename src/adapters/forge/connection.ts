@@ -9,12 +9,12 @@ import { ForgeError } from "../../core/model/base/errors.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { PreviewForge } from "../../ports/preview-forge.ts";
 import type { ProposalPorts } from "../../ports/proposal-ports.ts";
-import { type RecordingOptions, TokenFile } from "../files/secrets.ts";
+import { openToken, type RecordingOptions } from "../files/secrets.ts";
 import { openProposalBranch } from "../git/branches/proposal-branch.ts";
 import { cloneSettingsOf } from "../git/source-pool.ts";
 import type { Authorship } from "../git/store/commit-writer.ts";
 import type { NetworkSettings } from "../http/connections.ts";
-import { type ForgeAccess, ForgeClient, type ForgeClientLimits } from "./client.ts";
+import { DEFAULT_FORGE_LIMITS, type ForgeAccess, ForgeClient } from "./client.ts";
 import { createForge } from "./forge.ts";
 import { giteaDialect, giteaHeaders } from "./gitea.ts";
 import { gitHubDialect, gitHubHeaders } from "./github.ts";
@@ -30,22 +30,12 @@ export interface ForgeConnectionOptions extends NetworkSettings, RecordingOption
   readonly token: string | undefined;
   /** The configuration key to name in error messages. Defaults to `reports.pullRequest`. */
   readonly section?: string;
-  readonly limits?: Partial<ForgeClientLimits>;
+  readonly limits?: Partial<ForgeAccess["limits"]>;
   /** Returns the time in epoch milliseconds. */
   readonly now?: () => number;
 }
 
 const DEFAULT_SECTION = "reports.pullRequest";
-
-const LIMITS: ForgeClientLimits = {
-  connectTimeoutMs: 10_000,
-  idleTimeoutMs: 20_000,
-  timeoutMs: 30_000,
-  // Large enough for any one GitLab merge request: its description has up to 1,048,576 characters,
-  // and JSON takes six bytes for an escaped character.
-  // See https://docs.gitlab.com/api/merge_requests/
-  responseBytesMax: 8 * 1024 * 1024,
-};
 
 const FORGES = {
   gitea: { dialectOf: giteaDialect, headersOf: giteaHeaders },
@@ -98,7 +88,7 @@ export function accessOf(
     httpsProxy,
     noProxy,
     extraCaFile: options.extraCaFile,
-    limits: { ...LIMITS, ...options.limits },
+    limits: { ...DEFAULT_FORGE_LIMITS, ...options.limits },
     now: options.now ?? Date.now,
   };
 }
@@ -107,23 +97,16 @@ function tokenReader(
   { tokenFile, tokenEnv, githubApp }: PullRequestConfig,
   options: ForgeConnectionOptions,
 ): () => Promise<string> {
-  const { configFolder, token, section = DEFAULT_SECTION } = options;
   if (githubApp !== undefined) {
     const app = openGitHubApp(githubApp, options);
     return async () => await app.readToken();
   }
-  if (tokenFile !== undefined) {
-    const file = new TokenFile(resolve(configFolder, tokenFile), options.recordCredentials);
-    return async () => await file.read();
-  }
-  const trimmed = token?.trim() ?? "";
-  return async () => {
-    if (trimmed !== "") return trimmed;
-    throw new ForgeError(
-      "unauthorized",
-      `the environment variable ${tokenEnv ?? ""} (${section}.tokenEnv) is not set: set it to the forge's token`,
-    );
-  };
+  const { section = DEFAULT_SECTION } = options;
+  const message = `the environment variable ${tokenEnv ?? ""} (${section}.tokenEnv) is not set: set it to the forge's token`;
+  return (
+    openToken(tokenFile, options) ??
+    (async () => Promise.reject(new ForgeError("unauthorized", message)))
+  );
 }
 
 /**

@@ -2,6 +2,7 @@ import { rm } from "node:fs/promises";
 import { join, sep } from "node:path";
 import pLimit from "p-limit";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
+import { SharedPool } from "../../core/model/base/shared-pool.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { FolderSource, overlayFolder } from "../files/folder-source.ts";
 import { openSource, type RepositorySource, type SourceOptions } from "./source.ts";
@@ -33,7 +34,7 @@ export function cloneSettingsOf(config: SourceConfig): object {
  * the first stack's work folder.
  */
 export class SourcePool {
-  readonly #repositories = new Map<string, SharedRepository>();
+  readonly #repositories = new SharedPool<SharedRepository>();
   readonly #usedFolders = new Set<string>();
   readonly #openRepository: RepositoryOpener;
 
@@ -46,9 +47,10 @@ export class SourcePool {
       cloneSettingsOf(config),
       { ...options, workDir: undefined, clock: undefined },
     ]);
-    const shared = this.#repositories.get(key) ?? this.#openShared(key, config, options);
-    this.#repositories.set(key, shared);
-    return shared.openForStack(config.path);
+    const { resource, leave } = this.#repositories.join(key, () =>
+      this.#openShared(config, options),
+    );
+    return resource.openForStack(config.path, leave);
   }
 
   /**
@@ -74,17 +76,14 @@ export class SourcePool {
    * example from before its settings changed. The new clone then goes into a subfolder, so that no
    * clone has two writers or two sets of credentials.
    */
-  #openShared(key: string, config: SourceConfig, options: SourceOptions): SharedRepository {
+  #openShared(config: SourceConfig, options: SourceOptions): SharedRepository {
     let { workDir } = options;
     for (let count = 2; this.#usedFolders.has(workDir); count += 1) {
       workDir = join(options.workDir, `clone-${count}`);
     }
     const repository = this.#openRepository(config, { ...options, workDir });
     this.#usedFolders.add(workDir);
-    return new SharedRepository(repository, () => {
-      this.#repositories.delete(key);
-      this.#usedFolders.delete(workDir);
-    });
+    return new SharedRepository(repository, () => this.#usedFolders.delete(workDir));
   }
 
   /**
@@ -127,11 +126,8 @@ class SharedRepository {
     this.#onClose = onClose;
   }
 
-  /**
-   * Opens one stack's source, whose `readTree` lists `path`. The repository is closed when the last
-   * stack closes its source.
-   */
-  openForStack(path: string): SourcePort {
+  /** Opens one stack's source, whose `readTree` lists `path`. */
+  openForStack(path: string, leave: () => Promise<void>): SourcePort {
     const repository = this.#repository;
     const callbacks = new Set<() => void>();
     this.#callbacksPerStack.add(callbacks);
@@ -142,25 +138,28 @@ class SharedRepository {
       readRepositoryTree: async (commit) => repository.readRepositoryTree(commit),
       findFile: async (commit, file) => repository.findFile(commit, file),
       readBytes: async (blob) => repository.readBytes(blob),
-      readText: async (blob) => repository.readText(blob),
       readCommit: async (commit) => repository.readCommit(commit),
       readSignedCommit: async (commit) => repository.readSignedCommit?.(commit),
       verifySignedCommit: async (commit, signed) => repository.verifySignedCommit?.(commit, signed),
       relate: async (commit, other) => repository.relate(commit, other),
       watch: (onChange) => {
         callbacks.add(onChange);
-        this.#stopWatch ??= repository.watch(() => {
+        this.#stopWatch ??= repository.watch?.(() => {
           for (const each of this.#callbacksPerStack) for (const callback of each) callback();
         });
         return () => void callbacks.delete(onChange);
       },
       close: async () => {
-        if (!this.#callbacksPerStack.delete(callbacks) || this.#callbacksPerStack.size > 0) return;
-        this.#onClose();
-        this.#stopWatch?.();
-        await repository.close();
+        this.#callbacksPerStack.delete(callbacks);
+        await leave();
       },
     };
+  }
+
+  async close(): Promise<void> {
+    this.#onClose();
+    this.#stopWatch?.();
+    await this.#repository.close();
   }
 
   /**

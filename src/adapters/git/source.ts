@@ -3,7 +3,6 @@ import type { AgentConfig, SourceConfig, StackConfig } from "../../core/config/a
 import type { RemoteSettings } from "../../core/manifests/render/settings.ts";
 import type { CredentialHelperPort } from "../../ports/credentials-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { decodeEditableText } from "../files/folder-source.ts";
 import { seedRepository } from "./example/repository.ts";
 import { LocalRepository, type LocalRepositoryOptions } from "./local/repository.ts";
 import { openRemoteClone, type RepositoryOptions } from "./remote/clone-settings.ts";
@@ -67,14 +66,12 @@ export function openSource(config: SourceConfig, options: SourceOptions): Reposi
     findFile: async (commit, path) =>
       readVerified(commit, async (reader) => reader.findFile(commit, path)),
     readBytes: async (blob) => repository.read(undefined, async (reader) => reader.readBytes(blob)),
-    readText: async (blob) => decodeEditableText(await source.readBytes(blob)),
     readCommit: async (commit) => readVerified(commit, async (reader) => reader.readCommit(commit)),
     readSignedCommit: async (commit) =>
       readVerified(commit, async ({ store }) => verifier?.copy(store, commit)),
     verifySignedCommit: async (commit, signed) => verifier?.verifyCopy(commit, signed),
     relate: async (commit, other) => repository.relate(commit, other),
-    // A remote repository has no change events.
-    watch: (onChange) => ("watch" in repository ? repository.watch(onChange) : () => undefined),
+    ...("watch" in repository && { watch: (onChange) => repository.watch(onChange) }),
     close: async () => repository.close(),
   };
   return source;

@@ -32,20 +32,15 @@ export interface Certificates {
 }
 
 /** Connections to a configured server. HTTPS goes through the proxy, if there is one. */
-interface StandardConnection extends NetworkSettings {
+export interface ConnectionSettings extends NetworkSettings {
   /** A PEM file that is trusted in addition to Node's root certificates. */
   readonly caFile?: string | undefined;
   readonly certificates?: Certificates | undefined;
   readonly connectTimeoutMs: number;
   /** Called before each request, including redirects. */
   readonly checkAddresses?: AddressCheck;
-}
-
-/** A direct connection to addresses that the caller has resolved and checked. It never uses DNS or a proxy. */
-interface PinnedConnection {
-  readonly addresses: readonly PinnedAddress[];
-  /** A PEM certificate that replaces Node's root certificates. */
-  readonly ca: string | undefined;
+  /** Replaces `caFile` and `certificates`. Its `ca` also replaces Node's root certificates. */
+  readonly tls?: { readonly rejectUnauthorized: true; readonly ca?: string };
 }
 
 /** An IP address that has been checked, and that a connection uses in place of a DNS lookup. */
@@ -53,8 +48,6 @@ export interface PinnedAddress {
   readonly address: string;
   readonly family: number;
 }
-
-export type ConnectionSettings = StandardConnection | PinnedConnection;
 
 export class CaFileError extends Error {
   override readonly name = "CaFileError";
@@ -69,7 +62,6 @@ export async function findPinnedAddresses(
   settings: ConnectionSettings,
   url: URL,
 ): Promise<readonly PinnedAddress[] | undefined> {
-  if ("addresses" in settings) return undefined;
   const { httpsProxy: proxy, noProxy, checkAddresses } = settings;
   const usesProxy = url.protocol === "https:" && isProxied(url, { proxy, noProxy });
   return checkAddresses?.(url, usesProxy ? "proxy" : "direct");
@@ -83,7 +75,6 @@ export async function createDispatcher(
   settings: ConnectionSettings,
   addressesByOrigin: ReadonlyMap<string, readonly PinnedAddress[]>,
 ): Promise<Dispatcher> {
-  if ("addresses" in settings) return createPinnedDispatcher(settings);
   const { caFile, extraCaFile, certificates, httpsProxy, noProxy, connectTimeoutMs } = settings;
   const configuredCas = caFile === undefined ? [] : [await readCa(caFile)];
   function tlsOptionsFor({ origin }: URL): { readonly secureContext?: SecureContext } {
@@ -102,7 +93,11 @@ export async function createDispatcher(
         : {};
       return openPool(url, url.protocol === "https:" ? { proxy: httpsProxy, noProxy } : {}, {
         connections: 2,
-        connect: { timeout: connectTimeoutMs, ...tlsOptionsFor(url), ...lookupOptions },
+        connect: {
+          timeout: connectTimeoutMs,
+          ...(settings.tls ?? tlsOptionsFor(url)),
+          ...lookupOptions,
+        },
       });
     },
   });
@@ -116,18 +111,6 @@ const secureContextFor = memoizeByString(
   (pem): SecureContext => createSecureContext({ ca: [...rootCertificates, pem] }),
   { countMax: 4, lengthMax: 1_000_000 },
 );
-
-function createPinnedDispatcher({ addresses, ca }: PinnedConnection): Dispatcher {
-  return new Agent({
-    connections: 1,
-    connect: {
-      // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn verification off.
-      rejectUnauthorized: true,
-      lookup: fixedLookup(() => addresses),
-      ...(ca === undefined ? {} : { ca }),
-    },
-  });
-}
 
 /**
  * A lookup function that returns the checked addresses. A second DNS lookup could return others

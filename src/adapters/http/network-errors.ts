@@ -20,7 +20,7 @@ const UNREACHABLE_CODES = new Set([
   "UND_ERR_HEADERS_OVERFLOW",
 ]);
 
-const TIMEOUT_CODES = new Set([
+export const TIMEOUT_CODES = new Set([
   "ETIMEDOUT",
   "UND_ERR_CONNECT_TIMEOUT",
   "UND_ERR_HEADERS_TIMEOUT",
@@ -103,7 +103,7 @@ function describeProxyError(error: unknown, httpsProxy: string): string | undefi
 }
 
 /** The code of the error, or else of its cause. An abort by a timeout gives `TimeoutError`. */
-function errorCodeOf(error: unknown): string | undefined {
+export function errorCodeOf(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
   if (error.name === "TimeoutError") return error.name;
   if ("code" in error && typeof error.code === "string") {

@@ -67,14 +67,9 @@ export function createMetrics(): ScrapedMetrics {
       instruments.drift.inc({ stack, class: driftClass, action }),
     phases(stack, counts) {
       // Reset the phases that have become empty, which would otherwise keep their last value.
-      for (const phase of reportedPhasesByStack.get(stack) ?? []) {
-        if (!counts.has(phase)) instruments.objects.set({ stack, phase }, 0);
-      }
-      for (const [phase, count] of counts) instruments.objects.set({ stack, phase }, count);
-      reportedPhasesByStack.set(
-        stack,
-        new Set([...(reportedPhasesByStack.get(stack) ?? []), ...counts.keys()]),
-      );
+      const phases = new Set([...(reportedPhasesByStack.get(stack) ?? []), ...counts.keys()]);
+      for (const phase of phases) instruments.objects.set({ stack, phase }, counts.get(phase) ?? 0);
+      reportedPhasesByStack.set(stack, phases);
     },
     contested(stack, fights) {
       for (const labels of contestedLabelsByStack.get(stack) ?? []) {
@@ -155,16 +150,7 @@ async function removeSeries(
 type ContestedLabels = Record<"stack" | "object" | "path" | "manager", string>;
 
 /** @see https://prometheus.io/docs/practices/naming/ */
-function createInstruments(registry: Registry): {
-  readonly passes: Counter<"stack" | "outcome">;
-  readonly duration: Histogram<"stack">;
-  readonly writes: Counter<"stack" | "verb">;
-  readonly drift: Counter<"stack" | "class" | "action">;
-  readonly objects: Gauge<"stack" | "phase">;
-  readonly contested: Gauge<"stack" | "object" | "path" | "manager">;
-  readonly webhooks: Counter<"outcome">;
-  readonly notifications: Counter<"stack" | "outcome">;
-} {
+function createInstruments(registry: Registry) {
   const registers = [registry];
   return {
     passes: new Counter({

@@ -6,6 +6,7 @@ import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { CheckOutOptions } from "../source/checkout.ts";
+import { decodeEditableText } from "../source/editable-text.ts";
 import { type RenderOutputs, renderFiles } from "../source/render/outputs.ts";
 import { parseRendered } from "../source/render/parsing.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
@@ -127,5 +128,8 @@ export class DraftCommit {
 
 /** Reads a blob as text. Returns `undefined` unless it is UTF-8 and at most 4 MiB. */
 export async function readEditable(source: SourcePort, oid: string): Promise<string | undefined> {
-  return source.readText(oid).catch(tolerate(SourceError, "too-large", "unsupported"));
+  return source
+    .readBytes(oid)
+    .then(decodeEditableText)
+    .catch(tolerate(SourceError, "too-large", "unsupported"));
 }

@@ -63,7 +63,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
   options.signal.addEventListener("abort", stopRun, { once: true });
   const stopWatching = stack.followsParent
     ? undefined
-    : setup.ports.source.watch(() => source.fetchTrigger.fire());
+    : setup.ports.source.watch?.(() => source.fetchTrigger.fire());
   let stopSchedule: (() => void) | undefined;
   /**
    * A child that gets its commits from its parent needs a schedule only to check floating versions or Helm

@@ -23,10 +23,10 @@ import {
   RunningFamily,
 } from "./planning/running-family.ts";
 import { openMergedSources, readChanges } from "./repository/merged-source.ts";
-import type {
-  PreviewRepositories,
+import {
+  type PreviewRepositories,
   PreviewRepository,
-  RepositoryAccess,
+  type RepositoryAccess,
 } from "./repository/repository.ts";
 
 /** The shortest time between two rounds. A round updates the previews of all open pull requests. */
@@ -84,12 +84,13 @@ export class PreviewPublisher {
     this.#ports = ports;
     this.#source = ports.openSource(config);
     this.#statusContext = `lockstep/${clusterName}/${config.name}/preview`;
-    const { key, openForge, repositories } = ports;
-    const { repository, leave } = repositories.join(
-      { key, openForge, branch: config.source.branch, clock: stack.setup.ports.clock },
-      () => this.#requestRound(),
+    const access = { ...ports, branch: config.source.branch, clock: stack.setup.ports.clock };
+    const { resource, leave } = ports.repositories.join(
+      ports.key,
+      () => new PreviewRepository(access),
     );
-    this.#repository = repository;
+    resource.listeners.add(this.#requestRound);
+    this.#repository = resource;
     this.#leaveRepository = leave;
   }
 
@@ -106,10 +107,10 @@ export class PreviewPublisher {
     this.#requestRound();
   }
 
-  #requestRound(): void {
+  readonly #requestRound = (): void => {
     this.#isRoundRequested = true;
     this.#trigger.fire();
-  }
+  };
 
   /**
    * Requests a round if the leader, tip, revision or chart version changed, or the stack settled.
@@ -137,6 +138,7 @@ export class PreviewPublisher {
     const loop = this.#run(schedule, abortController.signal);
     return async () => {
       abortController.abort();
+      this.#repository.listeners.delete(this.#requestRound);
       await Promise.all([this.#source.close(), this.#leaveRepository()]);
       await Promise.race([loop, pause(this.#stack.setup.ports.clock, STOP_MS_MAX)]);
     };
@@ -146,7 +148,7 @@ export class PreviewPublisher {
     const { config, ports } = this.#stack.setup;
     const { clock } = ports;
     const stop = schedule.repeat(config.schedule, () => this.poll());
-    signal.addEventListener("abort", () => this.#requestRound(), { once: true });
+    signal.addEventListener("abort", this.#requestRound, { once: true });
     try {
       while (!signal.aborted) {
         await this.#trigger.wait();
@@ -251,19 +253,15 @@ export class PreviewPublisher {
     hasFinished: boolean,
   ): readonly OpenPullRequest[] {
     const nowMs = this.#stack.setup.ports.clock.now();
-    const pushedPulls: OpenPullRequest[] = [];
-    const outdatedPulls: OpenPullRequest[] = [];
-    for (const pull of pulls) {
-      const record = this.#lastPreviews.get(pull.number);
-      if (record?.head !== pull.headCommit) pushedPulls.push(pull);
-      else if (
-        (record.retry?.atMs ?? Infinity) <= nowMs ||
-        (hasFinished && record.baseKey !== `${stackKey} ${pull.mergeBase}`)
-      ) {
-        outdatedPulls.push(pull);
-      }
-    }
-    return [...pushedPulls, ...outdatedPulls];
+    const pushedPulls = pulls.filter(
+      ({ number, headCommit }) => this.#lastPreviews.get(number)?.head !== headCommit,
+    );
+    const outdatedPulls = pulls.filter(({ number, mergeBase }) => {
+      const { retry, baseKey } = this.#lastPreviews.get(number) ?? {};
+      const isRetryDue = (retry?.atMs ?? Infinity) <= nowMs;
+      return isRetryDue || (hasFinished && baseKey !== `${stackKey} ${mergeBase}`);
+    });
+    return [...new Set([...pushedPulls, ...outdatedPulls])];
   }
 
   async #waitForIdleStack(signal: AbortSignal): Promise<void> {

@@ -26,9 +26,7 @@ export const NO_SOURCE: SourcePort = {
   readRepositoryTree: refuse,
   findFile: refuse,
   readBytes: refuse,
-  readText: refuse,
   readCommit: refuse,
   relate: refuse,
-  watch: () => () => undefined,
   close: async () => undefined,
 };

@@ -14,6 +14,7 @@ import {
   wordsOf,
 } from "../../core/plan/stacks/possible-scope.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import { decodeEditableText } from "../source/editable-text.ts";
 
 /** The limits of one search. A stack with more files or bytes is assumed to refer to every object. */
 const FILES_MAX = 2_000;
@@ -109,7 +110,7 @@ async function readTexts(
   const entries = await source.readRepositoryTree(commit);
   const links = new Map<string, string>();
   for (const { kind, oid, path } of entries) {
-    if (kind === "symlink") links.set(path, await source.readText(oid));
+    if (kind === "symlink") links.set(path, decodeEditableText(await source.readBytes(oid)));
   }
   const tree = new SourceTree(entries, (link) => links.get(link));
   const files = new Set<TreeEntry>();

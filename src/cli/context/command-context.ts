@@ -30,8 +30,6 @@ export interface OpenedStack extends RunnableStack {
 export interface OpenStackOptions {
   readonly config: AgentConfig;
   readonly stack: StackConfig;
-  readonly configFolder: string;
-  readonly version: string;
   readonly preview: PreviewSource;
   readonly stacks?: ConfiguredStacks | undefined;
 }

@@ -11,7 +11,6 @@ import { afterAll } from "vitest";
 import { createCertificate } from "../../../simulator/src/api/credentials/certificate.ts";
 import { createCryptography } from "../../../src/adapters/cryptography/cryptography.ts";
 import { parseExternalTargetSecret } from "../../../src/adapters/external/target-secret.ts";
-import { decodeEditableText } from "../../../src/adapters/files/folder-source.ts";
 import { parsePrivateKey } from "../../../src/adapters/git/keys/private-key.ts";
 import { sshString } from "../../../src/adapters/git/keys/ssh-wire.ts";
 import { readRef } from "../../../src/adapters/git/local/ref-files.ts";
@@ -37,6 +36,7 @@ import {
 } from "../../../src/adapters/kubernetes/discovery/documents.ts";
 import { translateApiError } from "../../../src/adapters/kubernetes/http/api-errors.ts";
 import { JsonLines } from "../../../src/adapters/kubernetes/watch/watch-stream.ts";
+import { decodeEditableText } from "../../../src/agent/source/editable-text.ts";
 import { readManagerEntries } from "../../../src/core/drift/ownership/fields/manager-entry.ts";
 import { readHooks } from "../../../src/core/manifests/hook-annotations.ts";
 import { ClusterError, SourceError } from "../../../src/core/model/base/errors.ts";

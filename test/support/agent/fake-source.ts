@@ -86,11 +86,6 @@ export class FakeSource implements SourcePort {
     return this.#blobs.get(blob) ?? Buffer.alloc(0);
   }
 
-  async readText(blob: string): Promise<string> {
-    await this.#recordRequest("blob");
-    return this.#blobs.get(blob)?.toString() ?? "";
-  }
-
   async readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }> {
     if (!this.#trees.has(commit)) throw new SourceError("lost-commit", `${commit} is lost`);
     return Promise.resolve({ message: this.#messages.get(commit) ?? "", author: "someone" });

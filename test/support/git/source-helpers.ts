@@ -1,3 +1,4 @@
+import { decodeEditableText } from "../../../src/agent/source/editable-text.ts";
 import type { TreeEntry } from "../../../src/core/manifests/files/source-tree.ts";
 import { AgentError } from "../../../src/core/model/base/errors.ts";
 import type { SourcePort } from "../../../src/ports/source-port.ts";
@@ -15,7 +16,7 @@ export async function readFileAt(
 ): Promise<string> {
   const entry = (await source.readTree(commit)).find((each) => each.path === path);
   if (entry === undefined) throw new Error(`no ${path} in ${commit}`);
-  return await source.readText(entry.oid);
+  return decodeEditableText(await source.readBytes(entry.oid));
 }
 
 /** Returns a promise's rejection as `code: message`. Throws if the promise resolves. */

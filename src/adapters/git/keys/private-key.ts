@@ -1,6 +1,6 @@
 import { createPrivateKey, type JsonWebKey, type KeyObject } from "node:crypto";
 import { errorCode } from "../../files/errors.ts";
-import { SshFormatError, SshReader } from "./ssh-wire.ts";
+import { CURVES, SshFormatError, SshReader } from "./ssh-wire.ts";
 
 type ParsedKeyFile = ParsedSshKey | { readonly kind: "public" | "not-a-key" };
 
@@ -68,28 +68,18 @@ function parsePrivatePart(reader: SshReader): ParsedSshKey {
 
 /** The key's parameters as a JSON Web Key (JWK), or `undefined` for an unsupported type. */
 function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
-  switch (type) {
-    case "ssh-ed25519": {
-      const x = reader.readBytes();
-      // OpenSSH stores the private key as the seed, followed by a copy of the public key.
-      const seed = reader.readBytes().subarray(0, x.length);
-      return { kty: "OKP", crv: "Ed25519", x: toBase64Url(x), d: toBase64Url(seed) };
-    }
-    case "ecdsa-sha2-nistp256":
-      return readEcdsa("P-256", 32, reader);
-    case "ecdsa-sha2-nistp384":
-      return readEcdsa("P-384", 48, reader);
-    case "ecdsa-sha2-nistp521":
-      return readEcdsa("P-521", 66, reader);
-    case "ssh-rsa":
-      return readRsa(reader);
-    default:
-      return undefined;
+  if (type === "ssh-ed25519") {
+    const x = reader.readBytes();
+    // OpenSSH stores the private key as the seed, followed by a copy of the public key.
+    const seed = reader.readBytes().subarray(0, x.length);
+    return { kty: "OKP", crv: "Ed25519", x: toBase64Url(x), d: toBase64Url(seed) };
   }
+  if (type === "ssh-rsa") return readRsa(reader);
+  const curve = CURVES.find(({ name }) => type === `ecdsa-sha2-${name}`);
+  return curve && readEcdsa(curve, reader);
 }
 
-/** @param size The length of one coordinate on the curve, in bytes. */
-function readEcdsa(crv: string, size: number, reader: SshReader): JsonWebKey {
+function readEcdsa({ crv, size }: (typeof CURVES)[number], reader: SshReader): JsonWebKey {
   reader.readString(); // The curve's name.
   const point = reader.readBytes(); // One format byte, then x and y.
   const privateScalar = reader.readBytes();
@@ -106,17 +96,11 @@ function readEcdsa(crv: string, size: number, reader: SshReader): JsonWebKey {
 function readRsa(reader: SshReader): JsonWebKey {
   const [n, e, d, qi, p, q] = Array.from({ length: 6 }, () => reader.readBytes());
   if (q === undefined || p === undefined || d === undefined) throw new SshFormatError("no numbers");
-  return {
-    kty: "RSA",
-    n: toBase64Url(n),
-    e: toBase64Url(e),
-    d: toBase64Url(d),
-    p: toBase64Url(p),
-    q: toBase64Url(q),
-    dp: toBase64Url(crtExponent(d, p)),
-    dq: toBase64Url(crtExponent(d, q)),
-    qi: toBase64Url(qi),
-  };
+  const numbers = { n, e, d, p, q, dp: crtExponent(d, p), dq: crtExponent(d, q), qi };
+  const encoded = Object.entries(numbers).map(
+    ([name, value]) => [name, toBase64Url(value)] as const,
+  );
+  return { kty: "RSA", ...Object.fromEntries(encoded) };
 }
 
 function toBase64Url(bytes: Buffer = Buffer.alloc(0)): string {

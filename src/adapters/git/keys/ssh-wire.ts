@@ -40,6 +40,17 @@ export class SshFormatError extends Error {
   override readonly name = "SshFormatError";
 }
 
+/**
+ * The ECDSA curves of SSH. `crv` is the name in a JSON Web Key, and `size` the length of one
+ * coordinate in bytes.
+ * @see https://www.rfc-editor.org/rfc/rfc5656
+ */
+export const CURVES = [
+  { name: "nistp256", crv: "P-256", size: 32, hash: "sha256" },
+  { name: "nistp384", crv: "P-384", size: 48, hash: "sha384" },
+  { name: "nistp521", crv: "P-521", size: 66, hash: "sha512" },
+] as const;
+
 /** Encodes a length-prefixed `string`. */
 export function sshString(content: string | Uint8Array): Buffer {
   const bytes = typeof content === "string" ? Buffer.from(content, "utf8") : content;

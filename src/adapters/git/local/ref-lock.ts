@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { errorCode } from "../../files/errors.ts";
+import { errorCode, syscallOf } from "../../files/errors.ts";
 
 /**
  * The age at which a lock that Lockstep created counts as abandoned. A killed agent's Lease takes
@@ -48,7 +48,7 @@ export class RefLock {
       return true;
     } catch (error) {
       const code = errorCode(error);
-      const syscall = error instanceof Error && "syscall" in error ? error.syscall : undefined;
+      const syscall = syscallOf(error);
       // ENOENT means that Git removed the empty folder between `mkdir` and `open`. The caller
       // retries.
       if (code === "ENOENT" || (code === "EEXIST" && syscall === "open")) return false;

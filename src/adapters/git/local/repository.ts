@@ -27,7 +27,7 @@ export interface LocalRepositoryOptions {
 export class LocalRepository {
   readonly #options: LocalRepositoryOptions;
   #reader: CommitReader | undefined;
-  readonly #watchers = new Set<RefWatcher>();
+  readonly #watchers: RefWatcher[] = [];
 
   constructor(options: LocalRepositoryOptions) {
     this.#options = options;
@@ -36,8 +36,9 @@ export class LocalRepository {
   async findTip(): Promise<string> {
     const { commit } = this.#options.ref;
     await this.#open();
-    if (commit === undefined)
+    if (commit === undefined) {
       return this.read(undefined, async ({ store }) => this.#resolve(store));
+    }
     // Reading the commit checks that it exists.
     await this.read(commit, async (reader) => reader.readCommit(commit));
     return commit;
@@ -77,18 +78,13 @@ export class LocalRepository {
   }
 
   watch(onChange: () => void): () => void {
-    const { folder, ref, clock } = this.#options;
-    const watcher = new RefWatcher({ folder, ref, clock, onChange });
-    this.#watchers.add(watcher);
-    return () => {
-      this.#watchers.delete(watcher);
-      watcher.stop();
-    };
+    const watcher = new RefWatcher({ ...this.#options, onChange });
+    this.#watchers.push(watcher);
+    return () => watcher.stop();
   }
 
   async close(): Promise<void> {
-    for (const watcher of this.#watchers) watcher.stop();
-    this.#watchers.clear();
+    for (const watcher of this.#watchers.splice(0)) watcher.stop();
   }
 
   async #resolve(store: ObjectStore): Promise<string> {

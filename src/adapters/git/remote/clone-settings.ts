@@ -4,7 +4,7 @@ import { parseSshAddress } from "../../../core/config/git/address.ts";
 import { followsBranch, type SourceRef } from "../../../core/config/git/ref.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { sha256Hex } from "../../digest/digests.ts";
-import { TokenFile } from "../../files/secrets.ts";
+import { openToken } from "../../files/secrets.ts";
 import type { AddressCheck, NetworkSettings } from "../../http/connections.ts";
 import { type SecretOptions, ServerSecrets } from "../../http/server-secrets.ts";
 import { HttpTransport } from "../transport/http-transport.ts";
@@ -105,19 +105,7 @@ export function openTransport(
     readToken:
       source.githubApp && githubApp
         ? async () => await githubApp.readGitToken()
-        : tokenReader(source, options),
+        : openToken(source.tokenFile, options),
     caFile: source.caFile && resolve(configFolder, source.caFile),
   });
-}
-
-function tokenReader(
-  source: Partial<SourceConfig>,
-  { configFolder, token, recordCredentials }: RepositoryOptions,
-): (() => Promise<string>) | undefined {
-  if (source.tokenFile !== undefined) {
-    const file = new TokenFile(resolve(configFolder, source.tokenFile), recordCredentials);
-    return async () => await file.read();
-  }
-  const trimmed = token?.trim() ?? "";
-  return trimmed === "" ? undefined : async () => trimmed;
 }

@@ -1,12 +1,13 @@
-import { createHash, createPublicKey, type JsonWebKey, type KeyObject, sign } from "node:crypto";
-import { open } from "node:fs/promises";
+import { createHash, createPublicKey, type KeyObject, sign } from "node:crypto";
+import { createReadStream } from "node:fs";
 import { resolve } from "node:path";
+import { buffer } from "node:stream/consumers";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { errorCode } from "../../files/errors.ts";
 import type { CredentialRecorder } from "../../files/secrets.ts";
 import { parsePrivateKey } from "../keys/private-key.ts";
-import { sshMpint, sshString } from "../keys/ssh-wire.ts";
+import { CURVES, sshMpint, sshString } from "../keys/ssh-wire.ts";
 import type { Authorship, SignCommit } from "../store/commit-writer.ts";
 
 const KEY_BYTES_MAX = 64 * 1024;
@@ -40,39 +41,24 @@ export function openCommitSigner(path: string, record?: CredentialRecorder): Sig
   };
 }
 
+/** Completes "the signing key …" for each kind of file that is no usable key. */
+const REASON_BY_KIND = {
+  encrypted: `has a passphrase: remove it with ssh-keygen -p -N "", or use another key`,
+  public: "is a public key: set reports.signingKeyFile to the private key",
+  damaged: `is corrupt: restore it, or ${CREATE_KEY_ADVICE}`,
+  "not-a-key": `is not an OpenSSH or PKCS#8 private key: ${CREATE_KEY_ADVICE}`,
+};
+
 function parseKey(text: string, path: string): KeyObject {
   const parsed = parsePrivateKey(text);
-  switch (parsed.kind) {
-    case "key":
-      return parsed.key;
-    case "encrypted":
-      throw keyError(
-        path,
-        `has a passphrase: remove it with ssh-keygen -p -N "", or use another key`,
-      );
-    case "public":
-      throw keyError(path, "is a public key: set reports.signingKeyFile to the private key");
-    case "unknown-type":
-      throw keyError(
-        path,
-        `is of type ${parsed.type}, which is not supported: ${CREATE_KEY_ADVICE}`,
-      );
-    case "damaged":
-      throw keyError(path, `is corrupt: restore it, or ${CREATE_KEY_ADVICE}`);
-    case "not-a-key":
-      throw keyError(path, `is not an OpenSSH or PKCS#8 private key: ${CREATE_KEY_ADVICE}`);
-  }
+  if (parsed.kind === "key") return parsed.key;
+  if (parsed.kind !== "unknown-type") throw keyError(path, REASON_BY_KIND[parsed.kind]);
+  throw keyError(path, `is of type ${parsed.type}, which is not supported: ${CREATE_KEY_ADVICE}`);
 }
 
 async function readText(path: string): Promise<string> {
   try {
-    const file = await open(path);
-    try {
-      const { bytesRead, buffer } = await file.read(Buffer.alloc(KEY_BYTES_MAX), 0, KEY_BYTES_MAX);
-      return buffer.toString("latin1", 0, bytesRead);
-    } finally {
-      await file.close();
-    }
+    return (await buffer(createReadStream(path, { end: KEY_BYTES_MAX - 1 }))).toString("latin1");
   } catch (error) {
     const reason = REASON_BY_ERROR_CODE.get(errorCode(error));
     if (reason === undefined) throw error;
@@ -111,12 +97,6 @@ const HASH = "sha512";
 const VERSION = Buffer.of(0, 0, 0, 1);
 const LINE_LENGTH = 70;
 
-interface SshKey {
-  /** The public key in the SSH wire format. */
-  readonly publicKey: Buffer;
-  readonly sign: (data: Buffer) => Buffer;
-}
-
 /**
  * An armored SSH signature, as from `ssh-keygen -Y sign -n git`, or `undefined` for an unsupported
  * key type.
@@ -124,80 +104,49 @@ interface SshKey {
  * @see https://cvsweb.openbsd.org/src/usr.bin/ssh/PROTOCOL.sshsig
  */
 function signWithSsh(text: string, key: KeyObject): string | undefined {
-  const sshKey = toSshKey(key);
-  if (sshKey === undefined) return undefined;
   const digest = createHash(HASH).update(text, "utf8").digest();
   // The empty string is the format's reserved field.
   const header = [sshString(NAMESPACE), sshString(""), sshString(HASH)];
   const signedData = Buffer.concat([Buffer.from("SSHSIG"), ...header, sshString(digest)]);
-  const signature = Buffer.concat([
-    Buffer.from("SSHSIG"),
-    VERSION,
-    sshString(sshKey.publicKey),
-    ...header,
-    sshString(sshKey.sign(signedData)),
-  ]);
-  return armor(signature.toString("base64"));
+  const signed = signData(signedData, key);
+  if (signed === undefined) return undefined;
+  const publicKey = sshString(Buffer.concat(signed.publicKey));
+  const signature = sshString(Buffer.concat(signed.signature));
+  return armor(Buffer.concat([Buffer.from("SSHSIG"), VERSION, publicKey, ...header, signature]));
 }
 
-function toSshKey(key: KeyObject): SshKey | undefined {
-  if (key.asymmetricKeyType === "ed25519") return toEd25519Key(key);
-  if (key.asymmetricKeyType === "ec") return toEcdsaKey(key);
-  return key.asymmetricKeyType === "rsa" ? toRsaKey(key) : undefined;
-}
-
-function publicJwk(key: KeyObject): JsonWebKey {
-  return createPublicKey(key).export({ format: "jwk" });
-}
-
-function toEd25519Key(key: KeyObject): SshKey {
-  const type = sshString("ssh-ed25519");
-  return {
-    publicKey: Buffer.concat([type, sshString(decodeJwkNumber(publicJwk(key).x))]),
-    sign: (data) => Buffer.concat([type, sshString(sign(undefined, data, key))]),
-  };
-}
-
-/**
- * Converts an RSA key. The signature's type names the hash, and so differs from the key's type.
- * @see https://www.rfc-editor.org/rfc/rfc8332
- */
-function toRsaKey(key: KeyObject): SshKey {
-  const { e, n } = publicJwk(key);
-  return {
-    publicKey: Buffer.concat([
-      sshString("ssh-rsa"),
-      sshMpint(decodeJwkNumber(e)),
-      sshMpint(decodeJwkNumber(n)),
-    ]),
-    sign: (data) =>
-      Buffer.concat([sshString("rsa-sha2-512"), sshString(sign("sha512", data, key))]),
-  };
-}
-
-/** @see https://www.rfc-editor.org/rfc/rfc5656 */
-const CURVES: ReadonlyMap<string, { readonly name: string; readonly hash: string }> = new Map([
-  ["P-256", { name: "nistp256", hash: "sha256" }],
-  ["P-384", { name: "nistp384", hash: "sha384" }],
-  ["P-521", { name: "nistp521", hash: "sha512" }],
-]);
-
-function toEcdsaKey(key: KeyObject): SshKey | undefined {
-  const { crv = "", x, y } = publicJwk(key);
-  const curve = CURVES.get(crv);
+/** The fields of the public key and of the signature, in the SSH wire format. */
+function signData(
+  data: Buffer,
+  key: KeyObject,
+): { publicKey: Buffer[]; signature: Buffer[] } | undefined {
+  if (!["ed25519", "ec", "rsa"].includes(key.asymmetricKeyType ?? "")) return undefined;
+  const { crv, e, n, x, y } = createPublicKey(key).export({ format: "jwk" });
+  if (key.asymmetricKeyType === "ed25519") {
+    const type = sshString("ssh-ed25519");
+    return {
+      publicKey: [type, sshString(decodeJwkNumber(x))],
+      signature: [type, sshString(sign(undefined, data, key))],
+    };
+  }
+  if (key.asymmetricKeyType === "rsa") {
+    return {
+      publicKey: [sshString("ssh-rsa"), sshMpint(decodeJwkNumber(e)), sshMpint(decodeJwkNumber(n))],
+      // The signature's type names the hash, and so differs from the key's type (RFC 8332).
+      signature: [sshString("rsa-sha2-512"), sshString(sign("sha512", data, key))],
+    };
+  }
+  const curve = CURVES.find((each) => each.crv === crv);
   if (curve === undefined) return undefined;
   const type = sshString(`ecdsa-sha2-${curve.name}`);
   // The prefix 4 marks an uncompressed point.
   const point = Buffer.concat([Buffer.of(4), decodeJwkNumber(x), decodeJwkNumber(y)]);
+  // This encoding concatenates the signature's two numbers, r and s, at equal length.
+  const numbers = sign(curve.hash, data, { key, dsaEncoding: "ieee-p1363" });
+  const [r, s] = [numbers.subarray(0, curve.size), numbers.subarray(curve.size)];
   return {
-    publicKey: Buffer.concat([type, sshString(curve.name), sshString(point)]),
-    sign(data) {
-      const signature = sign(curve.hash, data, { key, dsaEncoding: "ieee-p1363" });
-      // This encoding concatenates the signature's two numbers, r and s, at equal length.
-      const half = signature.length / 2;
-      const numbers = [sshMpint(signature.subarray(0, half)), sshMpint(signature.subarray(half))];
-      return Buffer.concat([type, sshString(Buffer.concat(numbers))]);
-    },
+    publicKey: [type, sshString(curve.name), sshString(point)],
+    signature: [type, sshString(Buffer.concat([sshMpint(r), sshMpint(s)]))],
   };
 }
 
@@ -205,7 +154,7 @@ function decodeJwkNumber(text = ""): Buffer {
   return Buffer.from(text, "base64url");
 }
 
-function armor(base64: string): string {
-  const lines = base64.match(new RegExp(`.{1,${LINE_LENGTH}}`, "g")) ?? [];
+function armor(bytes: Buffer): string {
+  const lines = bytes.toString("base64").match(new RegExp(`.{1,${LINE_LENGTH}}`, "g")) ?? [];
   return ["-----BEGIN SSH SIGNATURE-----", ...lines, "-----END SSH SIGNATURE-----", ""].join("\n");
 }

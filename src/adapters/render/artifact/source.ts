@@ -13,7 +13,6 @@ import { findHighestTags, type TagRules } from "../../../core/model/versions/tag
 import { describeValidationError } from "../../../core/report/messages/errors.ts";
 import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
 import { sha256Hex } from "../../digest/digests.ts";
-import { decodeEditableText } from "../../files/folder-source.ts";
 import { unpackArtifact, unpackChart } from "../build/archive.ts";
 import { DownloadCache } from "../remote/cache.ts";
 import type { Registry } from "../remote/registry.ts";
@@ -98,10 +97,6 @@ export class ArtifactSource implements SourcePort {
     return bytes;
   }
 
-  async readText(blob: string): Promise<string> {
-    return decodeEditableText(await this.readBytes(blob));
-  }
-
   async readCommit(commit: string): Promise<{ readonly message: string; readonly author: string }> {
     await this.#verify(commit);
     return { message: "", author: "" };
@@ -117,10 +112,6 @@ export class ArtifactSource implements SourcePort {
 
   async relate(commit: string, other: string): Promise<CommitRelation> {
     return Promise.resolve(commit === other ? "same" : "unknown");
-  }
-
-  watch(): () => void {
-    return () => undefined;
   }
 
   async close(): Promise<void> {

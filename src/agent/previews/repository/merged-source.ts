@@ -7,6 +7,7 @@ import {
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { type SourcePort } from "../../../ports/source-port.ts";
+import { decodeEditableText } from "../../source/editable-text.ts";
 
 /**
  * The maximum number of lines between a file's first and last change. Merging them takes quadratic
@@ -63,22 +64,19 @@ export async function openMergedSources(
   const { tip, mergeBase, head } = commits;
   const entries = applyChanges(await source.readRepositoryTree(tip), changes);
   const changedBlobs = new Set([...changes.values()].map(([, after]) => after?.oid));
-  /** Fetches a blob's commits, in case the clone was replaced after `changes` was read. */
-  async function ensureFetched(blobId: string): Promise<void> {
-    const isMerged = blobId.startsWith(MERGED_ID_PREFIX);
-    if (isMerged) await source.readCommit(mergeBase);
-    if (isMerged || changedBlobs.has(blobId)) await source.readCommit(head);
-  }
   async function readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
     return commit === head ? entries : source.readRepositoryTree(commit);
   }
-  const mergedTexts = new Map<string, string>();
-  async function readText(blobId: string): Promise<string> {
-    await ensureFetched(blobId);
-    if (!blobId.startsWith(MERGED_ID_PREFIX)) return source.readText(blobId);
-    const text = mergedTexts.get(blobId) ?? (await mergeBlobs(source, blobId.split(":").slice(1)));
-    mergedTexts.set(blobId, text);
-    return text;
+  const mergedBlobs = new Map<string, Uint8Array>();
+  async function readBytes(blobId: string): Promise<Uint8Array> {
+    // Fetch the blob's commits, in case the clone was replaced after `changes` was read.
+    const isMerged = blobId.startsWith(MERGED_ID_PREFIX);
+    if (isMerged) await source.readCommit(mergeBase);
+    if (isMerged || changedBlobs.has(blobId)) await source.readCommit(head);
+    if (!isMerged) return source.readBytes(blobId);
+    const bytes = mergedBlobs.get(blobId) ?? (await mergeBlobs(source, blobId.split(":").slice(1)));
+    mergedBlobs.set(blobId, bytes);
+    return bytes;
   }
   return (path) => ({
     findTip: async () => head,
@@ -96,15 +94,9 @@ export async function openMergedSources(
       commit === head
         ? entries.find((each) => each.path === file && each.kind === "file")
         : source.findFile(commit, file),
-    readText,
-    async readBytes(blobId) {
-      if (blobId.startsWith(MERGED_ID_PREFIX)) return Buffer.from(await readText(blobId));
-      await ensureFetched(blobId);
-      return source.readBytes(blobId);
-    },
+    readBytes,
     readCommit: async (commit) => source.readCommit(commit),
     relate: async (commit, other) => source.relate(commit, other),
-    watch: () => () => undefined,
     close: async () => undefined,
   });
 }
@@ -130,13 +122,14 @@ function isSameEntry(a: TreeEntry | undefined, b: TreeEntry | undefined): boolea
   return a?.oid === b?.oid && a?.kind === b?.kind;
 }
 
-async function mergeBlobs(source: SourcePort, blobIds: readonly string[]): Promise<string> {
+async function mergeBlobs(source: SourcePort, blobIds: readonly string[]): Promise<Uint8Array> {
+  async function readLines(blobId: string): Promise<readonly string[]> {
+    return decodeEditableText(await source.readBytes(blobId)).split("\n");
+  }
   const lines = blobIds.includes("")
     ? undefined
-    : mergeLines(
-        await Promise.all(blobIds.map(async (each) => (await source.readText(each)).split("\n"))),
-      );
-  if (lines !== undefined) return lines.join("\n");
+    : mergeLines(await Promise.all(blobIds.map(readLines)));
+  if (lines !== undefined) return Buffer.from(lines.join("\n"));
   throw new SourceError(
     "unsupported",
     "both branches changed this file, and the preview cannot merge it; update the branch",

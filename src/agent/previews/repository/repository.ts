@@ -1,3 +1,4 @@
+import { SharedPool } from "../../../core/model/base/shared-pool.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ForgePort } from "../../../ports/forge-port.ts";
 import type { ForgeComment, PreviewForge } from "../../../ports/preview-forge.ts";
@@ -24,6 +25,8 @@ export class PreviewRepository {
   readonly forge: ReturnType<RepositoryAccess["openForge"]>;
   readonly pulls: PullRequestList;
   readonly mergeBases: MergeBases;
+  /** Called when the pull requests should be read again. */
+  readonly listeners = new Set<() => void>();
   /** The changes of pull requests, by merge base and head commit. */
   readonly changes = new SharedReads<PullRequestChanges>(CHANGED_FILES_MAX, ({ size }) => size);
   /** The preview comments of all stacks, by pull request number. */
@@ -31,45 +34,24 @@ export class PreviewRepository {
     comments.reduce((sum, { body }) => sum + body.length, 0),
   );
 
-  constructor({ branch, clock, openForge }: RepositoryAccess, onListExpired: () => void) {
+  constructor({ branch, clock, openForge }: RepositoryAccess) {
     this.forge = openForge();
     const { previews } = this.forge;
-    this.pulls = new PullRequestList(async () => previews.listOpen(branch), clock, onListExpired);
+    this.pulls = new PullRequestList(
+      async () => previews.listOpen(branch),
+      clock,
+      () => {
+        for (const listener of this.listeners) listener();
+      },
+    );
     this.mergeBases = new MergeBases(previews);
   }
-}
 
-/** Opens a repository for its first stack, and closes it after its last. */
-export class PreviewRepositories {
-  readonly #openByKey = new Map<
-    string,
-    { readonly repository: PreviewRepository; readonly listeners: Set<() => void> }
-  >();
-
-  /**
-   * @param onListExpired Called when the pull requests should be read again. Each stack must pass
-   * its own function, because the function also identifies the stack in `leave`.
-   */
-  join(
-    access: RepositoryAccess,
-    onListExpired: () => void,
-  ): { readonly repository: PreviewRepository; readonly leave: () => Promise<void> } {
-    const existing = this.#openByKey.get(access.key);
-    const listeners = existing?.listeners ?? new Set();
-    const repository =
-      existing?.repository ??
-      new PreviewRepository(access, () => {
-        for (const listener of listeners) listener();
-      });
-    this.#openByKey.set(access.key, { repository, listeners: listeners.add(onListExpired) });
-    return {
-      repository,
-      leave: async () => {
-        if (!listeners.delete(onListExpired) || listeners.size > 0) return;
-        this.#openByKey.delete(access.key);
-        repository.pulls.stop();
-        await repository.forge.close();
-      },
-    };
+  async close(): Promise<void> {
+    this.pulls.stop();
+    await this.forge.close();
   }
 }
+
+/** The open repositories, by `RepositoryAccess.key`. */
+export class PreviewRepositories extends SharedPool<PreviewRepository> {}

@@ -85,13 +85,9 @@ export class SimClone implements SourcePort {
   }
 
   async readBytes(blob: string): Promise<Uint8Array> {
-    return Buffer.from(await this.readText(blob));
-  }
-
-  async readText(blob: string): Promise<string> {
     const { path = "", text = "" } = this.#server.blobs.get(blob) ?? {};
     await this.#options.readFile(path);
-    return text;
+    return Buffer.from(text);
   }
 
   async readCommit(id: string): ReturnType<SourcePort["readCommit"]> {

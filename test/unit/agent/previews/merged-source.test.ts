@@ -14,7 +14,7 @@ async function mergeVersions(mergeBase: string, tip: string, head: string): Prom
     readRepositoryTree: async (commit) =>
       texts[commit] === "-" ? [] : [{ path: "a.yaml", kind: "file", oid: texts[commit] }],
     readCommit: async () => undefined,
-    readText: async (blob) => blob.replaceAll(",", "\n"),
+    readBytes: async (blob) => Buffer.from(blob.replaceAll(",", "\n")),
   };
   const commits = { mergeBase: "mergeBase", tip: "tip", head: "head" };
   const source = (
@@ -23,8 +23,8 @@ async function mergeVersions(mergeBase: string, tip: string, head: string): Prom
   const [entry] = await source.readRepositoryTree("head");
   return entry === undefined
     ? "-"
-    : source.readText(entry.oid).then(
-        (text) => text.replaceAll("\n", ","),
+    : source.readBytes(entry.oid).then(
+        (bytes) => String(bytes).replaceAll("\n", ","),
         ({ code }) => code,
       );
 }
