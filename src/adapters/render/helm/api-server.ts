@@ -123,9 +123,7 @@ export class HelmApiServer implements ClusterConnection {
     }
     const [, coreVersion, apiVersion = coreVersion ?? "", namespace = "", resource, name = ""] =
       API_PATH.exec(path) ?? [];
-    const isStandIn = this.#isFrozen && apiVersion === STAND_IN_KIND.apiVersion;
-    this.hasSeenStandIn ||= isStandIn;
-    const kinds = isStandIn ? [STAND_IN_KIND.kind] : this.#kindsByVersion.get(apiVersion);
+    const kinds = this.#serveKinds(apiVersion);
     if (resource === undefined) return kinds && resourceListResponse(apiVersion, kinds);
     const kind = kinds?.find((each) => each.toLowerCase() === resource);
     if (kind === undefined) return undefined;
@@ -140,6 +138,15 @@ export class HelmApiServer implements ClusterConnection {
     const body = name === "" ? { apiVersion, kind: `${kind}List`, metadata: {}, items } : items[0];
     this.#responsesByPath.set(path, body);
     return body;
+  }
+
+  /** Returns the kinds of an API version, and records a request from a stand-in. */
+  #serveKinds(apiVersion: string): readonly string[] | undefined {
+    if (!this.#isFrozen || apiVersion !== STAND_IN_KIND.apiVersion) {
+      return this.#kindsByVersion.get(apiVersion);
+    }
+    this.hasSeenStandIn = true;
+    return [STAND_IN_KIND.kind];
   }
 
   /** Returns the Secret as Helm may see it, and records the values to mask in `secrets`. */
