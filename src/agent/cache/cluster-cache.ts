@@ -34,6 +34,7 @@ import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
 import {
   isMemberSelection,
+  isNewer,
   kindAndNamespaceOf,
   kindKeyOf,
   memberLabelSelector,
@@ -169,6 +170,18 @@ export class ClusterCache {
   /** The objects that may refer to objects of other stacks. */
   get crossStackReferrerKeys(): ReadonlySet<ObjectKey> {
     return this.#referringKeys;
+  }
+
+  /**
+   * Whether a watch event waits for a pass. That of the stack's own write to its state does not count: in a busy
+   * agent, it would clear "in sync", which is written to the state, and so on without end.
+   */
+  get hasQueuedChange(): boolean {
+    const { ref, current } = this.#state;
+    const key = objectKey(ref.id);
+    const watched = this.#agentWatches.stateOf(namedSelection(ref))?.objects.get(key);
+    const isKnown = watched && current?.live && !isNewer(watched, current.live);
+    return this.#queue.size > Number(isKnown === true && this.#queue.has(key));
   }
 
   /** Members that are not in Git. */

@@ -315,7 +315,7 @@ export class Reconciler {
   clearInSyncIfChanged(): boolean {
     const { tip } = this.source;
     const hasChange =
-      this.queue.size > 0 ||
+      this.cache.hasQueuedChange ||
       this.cache.watches.needsResync ||
       this.planning.isQuerying ||
       this.executor.isWriting ||

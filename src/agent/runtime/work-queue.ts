@@ -14,6 +14,10 @@ export class WorkQueue {
     return this.#keys.size;
   }
 
+  has(key: ObjectKey): boolean {
+    return this.#keys.has(key);
+  }
+
   add(key: ObjectKey, change: Change = "object"): void {
     this.#keys.add(key);
     if (change === "status") this.#trigger.fire();

@@ -47,3 +47,13 @@ test("an unchanged Kustomization is converted again when another stack drops its
     { what: expect.stringContaining("GitRepository") },
   ]);
 });
+
+test("children that wait seconds for each pass stop rewriting their status", async () => {
+  const agent = await runParent(FILES, SETTINGS);
+  agent.clock.takeTurn = async () => new Promise((resolve) => agent.clock.after(2_000, resolve));
+  agent.commit({ "web/a.yaml": configMapText("web", "2") });
+  await agent.clock.advance(120_000);
+  agent.cluster.requests.length = 0;
+  await agent.clock.advance(20_000);
+  expect([agent.cluster.writes(), agent.statusOf("prod").inSync]).toEqual([[], true]);
+});
