@@ -27,6 +27,7 @@ const TESTED_THROUGH: Readonly<Record<string, string>> = {
   parseLocatedYaml: "parseConfig",
   parseManifestsWithBudget: "parseFile",
   parseObject: "parseFile",
+  parsePullRequest: "gitHubDialect",
   parseRendered: "parseFile",
   parseResourceVersion: "readWatchOptions",
   parseSelectors: "handleCall",
