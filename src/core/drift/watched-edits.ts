@@ -79,7 +79,7 @@ export function recordEdits(
   const newEdits = changes
     .filter((each) => each.after === undefined || isForeignApply(entry))
     .filter((each) => each.kind === "value" && isSmall(each.after ?? each.before))
-    .map(({ kind: _, ...change }) => ({ ...change, writer }));
+    .map((each) => ({ path: each.path, before: each.before, after: each.after, writer }));
   const entriesOfOthers = entries.filter(
     (each) => each.operation === "Update" || isForeignApply(each),
   );

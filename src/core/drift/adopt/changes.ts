@@ -108,7 +108,8 @@ function changeMissing(
   if (collection === undefined) return "unclear-path";
   if (value === null) return { kind: "set", steps, value: collection };
   // The new collection has one member, which is added to the existing one.
-  const [name = "", member = null] = Object.entries(collection ?? {})[0] ?? [];
+  const [name = ""] = Object.keys(collection ?? {});
+  const member = valueAt(collection, isJsonList(collection) ? 0 : name) ?? null;
   return { kind: "set", steps: [...steps, isJsonList(value) ? value.length : name], value: member };
 }
 

@@ -55,8 +55,9 @@ export function reparseManifests(
   budget: ParseBudget,
 ): Readonly<Record<"manifests" | "changed", readonly ParsedManifest[]>> | undefined {
   const manifests = parseManifestsWithBudget(before.path, text, budget);
-  if (manifests === undefined || !haveSameItems(keysOf(before.manifests), keysOf(manifests)))
+  if (manifests === undefined || !haveSameItems(keysOf(before.manifests), keysOf(manifests))) {
     return undefined;
+  }
   const changed = manifests.filter(
     ({ body }, index) => !isJsonEqual(body, before.manifests[index]?.body),
   );

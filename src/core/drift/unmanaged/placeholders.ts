@@ -50,15 +50,6 @@ export function findFilledPlaceholders(
       const gitValue = valueIn(body, leaf);
       if (gitValue === undefined || !isBlankBase64(gitValue)) return [];
       return [{ ...controllerPath(path, "a program"), isPlaceholder: true }];
-      return [
-        {
-          kind: "path",
-          path,
-          by: "controller",
-          controllerOrRule: "a program",
-          isPlaceholder: true,
-        },
-      ];
     }),
   );
 }

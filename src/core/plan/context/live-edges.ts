@@ -6,8 +6,8 @@ import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { annotationOf, idOf, labelOf } from "../../model/object/live-object.ts";
-import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { findAfterEdges } from "../../rollout/graph/annotations/after.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { type AfterEdges, findAfterEdges } from "../../rollout/graph/annotations/after.ts";
 import { isOrderAnnotation } from "../../rollout/graph/annotations/user-edges.ts";
 import {
   type AssociationIndex,
@@ -16,15 +16,11 @@ import {
 import { findLiveEdges } from "../../rollout/graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../rollout/graph/input.ts";
 import { type Edge, edgeKey } from "../../rollout/graph/model/edge.ts";
+import { type GraphObject, graphObjectOf } from "../../rollout/graph/model/object-set.ts";
 import { isFoundByLabels, isPodSetupEdge } from "../../rollout/graph/structure/edges.ts";
 import { findFieldOwners, metadataPath, PART_OF_LABEL_PATH } from "../inventory/membership.ts";
 import { belongsToStack, findLive } from "../model/snapshot.ts";
 import type { PlanContext } from "./plan-context.ts";
-
-interface ObjectBody {
-  readonly id: ObjectId;
-  readonly body: JsonObject;
-}
 
 /**
  * Dependency edges that are not in Git: from live objects inside or outside the stack, and from
@@ -39,12 +35,11 @@ function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
   const orphans = referringObjects.flatMap(({ id, body }) => {
     const key = objectKey(id);
     const isOrphan = members.has(key) && !context.states.has(key);
-    return isOrphan ? [{ id, body: withoutForeignOrderAnnotations(body, rules) }] : [];
+    return isOrphan ? [graphObjectOf(withoutForeignOrderAnnotations(body, rules))] : [];
   });
-  const annotationEdges = findAfterAnnotationEdges([...lastAppliedBodies, ...orphans], input);
   const edges = [
     ...findLiveEdges(referringObjects, input),
-    ...annotationEdges,
+    ...readAfterAnnotations([...lastAppliedBodies, ...orphans], input).edges,
     ...findOtherStackEdges(context),
     ...findOutsideEdges(context),
   ].filter((edge) => !edge.informational && !isInGit(edge, context));
@@ -63,20 +58,20 @@ export function mayHaveReferences(object: JsonObject, associationIndex: Associat
   );
 }
 
-function selectWithReferences(key: ObjectKey, { snapshot }: PlanContext): ObjectBody | undefined {
+function selectWithReferences(key: ObjectKey, { snapshot }: PlanContext): GraphObject | undefined {
   const body = findLive(key, snapshot);
   const associationIndex = snapshot.memos.call(indexAssociations, snapshot.rules.associations);
-  return body && mayHaveReferences(body, associationIndex) ? { id: idOf(body), body } : undefined;
+  return body && mayHaveReferences(body, associationIndex) ? graphObjectOf(body) : undefined;
 }
 
 /** Selects the last applied state of a changed object, if that state has `lockstep.dev/after`. */
-function selectAppliedWithAfter(key: ObjectKey, { states }: PlanContext): ObjectBody | undefined {
+function selectAppliedWithAfter(key: ObjectKey, { states }: PlanContext): GraphObject | undefined {
   const item = states.get(key);
   if (item?.isPending !== true || item.lastApplied.kind !== "known") return undefined;
   const { body } = item.lastApplied.desired;
   return annotationOf(body, CONTROL_KEYS.after) === undefined
     ? undefined
-    : { id: item.manifest.id, body };
+    : { id: item.manifest.id, body, where: key };
 }
 
 function selectOutsideStack(
@@ -91,34 +86,31 @@ function findOtherStackEdges({ states, snapshot }: PlanContext): readonly Edge[]
   const { desired, rules, otherStacks } = snapshot;
   return otherStacks.referring().flatMap((otherStack) => {
     const { associations, rollouts, referring } = otherStack;
-    const referringObjects: ObjectBody[] = [];
+    const referringObjects: GraphObject[] = [];
     for (const key of referring ?? rollouts?.keys() ?? []) {
       const object = rollouts?.get(key)?.object;
       if (object === undefined || states.has(key) || !belongsToStack(object, otherStack)) continue;
-      referringObjects.push({
-        id: idOf(object),
-        body: withoutForeignOrderAnnotations(object, rules),
-      });
+      referringObjects.push(graphObjectOf(withoutForeignOrderAnnotations(object, rules)));
     }
     if (referringObjects.length === 0) return [];
     const input = { manifests: desired.manifests, associations };
     return [
       ...findLiveEdges(referringObjects, input),
-      ...findAfterAnnotationEdges(referringObjects, input),
+      ...readAfterAnnotations(referringObjects, input).edges,
     ];
   });
 }
 
-function findAfterAnnotationEdges(
-  bodies: readonly ObjectBody[],
-  input: GraphInput,
-): readonly Edge[] {
-  const annotated = bodies.filter(({ body }) => annotationOf(body, CONTROL_KEYS.after));
-  if (annotated.length === 0) return [];
+/** Reads the objects' `lockstep.dev/after`. */
+function readAfterAnnotations(objects: readonly GraphObject[], input: GraphInput): AfterEdges {
+  const annotated = objects.filter(({ body }) => annotationOf(body, CONTROL_KEYS.after));
+  if (annotated.length === 0) return { edges: [], disabled: [] };
   const manifestIndex = indexManifests(input);
-  return annotated.flatMap(
-    ({ id, body }) => findAfterEdges({ id, body, where: objectKey(id) }, manifestIndex).edges,
-  );
+  const results = annotated.map((object) => findAfterEdges(object, manifestIndex));
+  return {
+    edges: results.flatMap(({ edges }) => edges),
+    disabled: results.flatMap(({ disabled }) => disabled),
+  };
 }
 
 /**
@@ -155,20 +147,17 @@ function findOutsideEdges(context: PlanContext): readonly Edge[] {
   ];
 }
 
-function edgesOf(objects: readonly JsonObject[], input: GraphInput): readonly Edge[] {
-  const bodies = objects.map((body) => ({ id: idOf(body), body }));
-  const referenceEdges = findLiveEdges(bodies, input);
-  const annotatedBodies = bodies.filter(({ body }) => isAfterAppliedByAgent(body));
-  if (annotatedBodies.length === 0) return referenceEdges;
-  const manifestIndex = indexManifests(input);
-  const afterResults = annotatedBodies.map(({ id, body }) =>
-    findAfterEdges({ id, body, where: objectKey(id) }, manifestIndex),
+function edgesOf(bodies: readonly JsonObject[], input: GraphInput): readonly Edge[] {
+  const objects = bodies.map(graphObjectOf);
+  const { edges, disabled } = readAfterAnnotations(
+    objects.filter(({ body }) => isAfterAppliedByAgent(body)),
+    input,
   );
-  const afterEdges = afterResults.flatMap(({ edges }) => edges);
-  const replacedEdgeKeys = new Set(
-    [...afterEdges, ...afterResults.flatMap(({ disabled }) => disabled)].map(edgeKey),
-  );
-  return [...referenceEdges.filter((edge) => !replacedEdgeKeys.has(edgeKey(edge))), ...afterEdges];
+  const replaced = new Set([...edges, ...disabled].map(edgeKey));
+  return [
+    ...findLiveEdges(objects, input).filter((edge) => !replaced.has(edgeKey(edge))),
+    ...edges,
+  ];
 }
 
 /**

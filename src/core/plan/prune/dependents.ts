@@ -1,6 +1,6 @@
 import { isFinishedTask } from "../../manifests/hooks/task.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
-import { groupBy } from "../../model/base/group-by.ts";
+import { addTo } from "../../model/base/group-by.ts";
 import { type Json, type JsonObject, listAt, objectAt } from "../../model/object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
@@ -16,12 +16,13 @@ import {
   indexAssociations,
 } from "../../rollout/graph/associations/association-index.ts";
 import { findEdges } from "../../rollout/graph/edges.ts";
+import { edgeKey } from "../../rollout/graph/model/edge.ts";
+import type { ObjectProblem } from "../../rollout/graph/model/findings.ts";
 import { type GraphObject, indexObjects } from "../../rollout/graph/model/object-set.ts";
-import type { PodTemplatePaths } from "../../rollout/references/pod-references.ts";
 import { isOrderOnly, withoutForeignOrderAnnotations } from "../context/live-edges.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { KeepReason } from "../model/plan.ts";
-import { findLive } from "../model/snapshot.ts";
+import { findLive, keysOf } from "../model/snapshot.ts";
 
 /** A member of the stack that Git no longer has. */
 export interface Orphan {
@@ -74,106 +75,56 @@ export function findLiveDependents(
 }
 
 function indexDependents(
-  context: PlanContext,
+  { snapshot: { desired, rules, otherStacks } }: PlanContext,
   live: ReadonlyMap<ObjectKey, LiveObject>,
   orphans: ReadonlyMap<ObjectKey, unknown>,
 ): LiveDependents {
+  const byOrphan = new Map<ObjectKey, LiveDependent[]>();
+  const edgesInGit = new Set<string>();
+  /** Adds the dependents among these objects. `stack` is `undefined` if they are live objects. */
+  function addDependents(
+    objects: readonly GraphObject[],
+    associations: readonly Association[],
+    stack?: string,
+  ): readonly ObjectProblem[] {
+    const set = indexObjects(objects, undefined, { templates: rules.restarts.templates });
+    const { edges, problems } = findEdges(set, indexAssociations(associations));
+    const isInGit = stack !== undefined;
+    for (const edge of edges) {
+      const { dependent: id, target, origin } = edge;
+      // A dependent that is itself an orphan holds the prune through any edge of its live object.
+      // Any other dependent holds it only through an edge that implies use, not just order.
+      const holdsPrune = orphans.has(objectKey(id)) ? !isInGit : !isOrderOnly(edge);
+      if (edge.informational || !orphans.has(objectKey(target)) || !holdsPrune) continue;
+      if (isInGit) edgesInGit.add(edgeKey(edge));
+      else if (edgesInGit.has(edgeKey(edge))) continue;
+      addTo(byOrphan, objectKey(target), { id, isInGit, stack: stack ?? "", origin });
+    }
+    return problems;
+  }
+
   const orphanObjects = [...orphans.keys()].flatMap((key) => live.get(key) ?? []);
-  const { associations } = context.snapshot.rules;
-  const { templates } = context.snapshot.rules.restarts;
-  const gitDependencies = listManifestSets(context).flatMap(
-    (set) =>
-      dependentsOf([...set.objects, ...orphanObjects], {
-        ...set,
-        isInGit: true,
-        orphans,
-        templates,
-      }).dependencies,
+  addDependents(
+    [...desired.manifests.map(toGraphObject), ...orphanObjects],
+    rules.associations,
+    "",
   );
-  const gitDependencyKeys = new Set(gitDependencies.map(dependencyKey));
-  const options = { associations, stack: "", isInGit: false, orphans, templates };
-  const liveResult = dependentsOf(
-    [...live.values()].filter(({ isFinished }) => !isFinished),
-    options,
-  );
+  const ownKeys = keysOf(desired.manifests);
+  for (const { name, manifests, associations } of otherStacks.all()) {
+    const objects = manifests.filter(({ id }) => !ownKeys.has(objectKey(id))).map(toGraphObject);
+    if (objects.length > 0) addDependents([...objects, ...orphanObjects], associations, name);
+  }
+  const unfinished = [...live.values()].filter(({ isFinished }) => !isFinished);
+  const problems = addDependents(unfinished, rules.associations);
   // Edges join only neighbouring sync waves, so an object that stays can hide the order of two
   // orphans. The edges are therefore also computed among the orphans alone.
-  const orphanResult = dependentsOf(orphanObjects, options);
-  const liveOnlyDependencies = [...liveResult.dependencies, ...orphanResult.dependencies].filter(
-    (each) => !gitDependencyKeys.has(dependencyKey(each)),
-  );
-  const found = [...gitDependencies, ...liveOnlyDependencies];
-  const groups = groupBy(found, ({ target }) => target);
-  return {
-    byOrphan: new Map(
-      [...groups].map(([key, each]) => [key, each.map(({ dependent }) => dependent)]),
-    ),
-    problem: liveResult.problem,
-  };
-}
-
-interface ManifestSet {
-  readonly stack: string;
-  readonly objects: readonly GraphObject[];
-  readonly associations: readonly Association[];
-}
-
-/** The manifests of this stack and of the others, each with its configured associations. */
-function listManifestSets({ snapshot }: PlanContext): readonly ManifestSet[] {
-  const { desired, rules, otherStacks } = snapshot;
-  const ownKeys = new Set(desired.manifests.map(({ id }) => objectKey(id)));
-  const otherStackSets = otherStacks.all().map(({ name, manifests, associations }) => ({
-    stack: name,
-    associations,
-    objects: manifests.filter(({ id }) => !ownKeys.has(objectKey(id))).map(toGraphObject),
-  }));
-  return [
-    { stack: "", associations: rules.associations, objects: desired.manifests.map(toGraphObject) },
-    ...otherStackSets.filter(({ objects }) => objects.length > 0),
-  ];
+  addDependents(orphanObjects, rules.associations);
+  const orphanProblem = problems.find(({ object }) => orphans.has(objectKey(object.id)));
+  return { byOrphan, problem: orphanProblem?.problem.what };
 }
 
 function toGraphObject({ id, body }: Manifest): GraphObject {
   return { id, body, where: "" };
-}
-
-interface EdgeOptions {
-  readonly templates: PodTemplatePaths;
-  readonly isInGit: boolean;
-  readonly stack: string;
-  readonly associations: readonly Association[];
-  readonly orphans: ReadonlyMap<ObjectKey, unknown>;
-}
-
-interface Dependency {
-  readonly target: ObjectKey;
-  readonly dependent: LiveDependent;
-}
-
-function dependencyKey({ target, dependent }: Dependency): string {
-  return `${target}\n${objectKey(dependent.id)}`;
-}
-
-function dependentsOf(
-  objects: readonly GraphObject[],
-  { isInGit, stack, associations, orphans, templates }: EdgeOptions,
-): { readonly dependencies: readonly Dependency[]; readonly problem: string | undefined } {
-  const associationIndex = indexAssociations(associations);
-  const { edges, problems } = findEdges(
-    indexObjects(objects, undefined, { templates }),
-    associationIndex,
-  );
-  const dependencies = edges.flatMap((edge): Dependency[] => {
-    const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
-    const isDependentOrphan = orphans.has(dependent);
-    // A dependent that is itself an orphan holds the prune through any edge of its live object. Any
-    // other dependent holds it only through an edge that implies use, not just order.
-    const holdsPrune = isDependentOrphan ? !isInGit : !isOrderOnly(edge);
-    if (edge.informational || !orphans.has(target) || !holdsPrune) return [];
-    return [{ target, dependent: { id: edge.dependent, isInGit, stack, origin: edge.origin } }];
-  });
-  const orphanProblem = problems.find(({ object }) => orphans.has(objectKey(object.id)));
-  return { dependencies, problem: orphanProblem?.problem.what };
 }
 
 interface LiveObject extends GraphObject {

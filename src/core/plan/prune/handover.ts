@@ -10,6 +10,7 @@ import {
 import { matchesLabelSelector } from "../../model/object/label-index.ts";
 import { annotationOf, idOf, podTemplateOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { graphObjectOf } from "../../rollout/graph/model/object-set.ts";
 import { findPrerequisites } from "../../rollout/graph/structure/prerequisites.ts";
 import { statusCount } from "../../rollout/status-fields.ts";
 import { findStatusQueries, isLiveRolledOut } from "../context/endpoints.ts";
@@ -262,11 +263,7 @@ function hostsOf(ingress: JsonObject): readonly string[] {
 }
 
 function backendsOf(ingress: JsonObject): readonly ObjectKey[] {
-  const prerequisites = findPrerequisites(
-    { id: idOf(ingress), body: ingress, where: "" },
-    new Map(),
-  );
-  return prerequisites.map(({ id }) => objectKey(id));
+  return findPrerequisites(graphObjectOf(ingress), new Map()).map(({ id }) => objectKey(id));
 }
 
 function isKind(body: JsonObject, kind: string): boolean {

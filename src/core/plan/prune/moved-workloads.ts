@@ -2,7 +2,7 @@ import type { Manifest } from "../../manifests/manifest.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
 import { podTemplateOrPodOf } from "../../model/object/kind-family.ts";
-import { idOf } from "../../model/object/live-object.ts";
+import { createdAt, idOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import { findLive } from "../model/snapshot.ts";
@@ -42,8 +42,4 @@ export function imagesKey(body: JsonObject): string {
   return repositories.length === 0
     ? ""
     : [kindKey(idOf(body)), ...repositories.toSorted()].join(" ");
-}
-
-function createdAt(object: JsonObject): string {
-  return textAt(object, "metadata", "creationTimestamp") ?? "";
 }

@@ -1,11 +1,10 @@
 import type { Memos } from "../../model/base/memoize.ts";
-import type { JsonObject } from "../../model/object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { indexAssociations } from "../../rollout/graph/associations/association-index.ts";
 import { findEdges } from "../../rollout/graph/edges.ts";
-import { type GraphObject, indexObjects } from "../../rollout/graph/model/object-set.ts";
+import { graphObjectOf, indexObjects } from "../../rollout/graph/model/object-set.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
@@ -56,8 +55,8 @@ function findReferenceUses(
   rollouts: readonly RolloutStatus[],
   orphans: ReadonlyMap<ObjectKey, Orphan>,
 ): readonly OtherStackUse[] {
-  const live = rollouts.map(({ object }) => graphObject(object));
-  const orphanObjects = [...orphans.values()].map(({ object }) => graphObject(object));
+  const live = rollouts.map(({ object }) => graphObjectOf(object));
+  const orphanObjects = [...orphans.values()].map(({ object }) => graphObjectOf(object));
   const { edges } = findEdges(
     indexObjects([...live, ...orphanObjects]),
     indexAssociations(associations),
@@ -96,9 +95,4 @@ function mayStillRunOldPods(rollout: RolloutStatus): boolean {
   const { object } = rollout;
   const runsPods = workloadFamilyOf(object) !== undefined || !isBuiltInKind(object);
   return runsPods && assessHealth(rollout).kind !== "ok" && mayRunOlderSpec(rollout);
-}
-
-function graphObject(object: JsonObject): GraphObject {
-  const id = idOf(object);
-  return { id, body: object, where: objectKey(id) };
 }

@@ -69,7 +69,7 @@ export interface MarkInputs {
  * with the same content is not a change.
  */
 export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs): MarkDecision {
-  const { liveMarks, keys, labelOnly = [] } = inputs;
+  const { liveMarks, keys } = inputs;
   const kept = new Map<string, RestartMark>();
   const restarted = new Map<string, RestartMark>();
   for (const source of sources) {
@@ -95,7 +95,7 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
       setOrDelete(kept, slot, withoutBaseline(mark));
     }
   }
-  const uids = findUids([...sources, ...labelOnly], liveMarks?.uids ?? new Set());
+  const uids = findUids(sources, inputs);
   return {
     ifNotRestarted: { bySlot: kept, uids },
     ifRestarted: { bySlot: new Map([...kept, ...restarted]), uids },
@@ -134,12 +134,13 @@ function withoutBaseline({ content }: RestartMark): RestartMark | undefined {
  * existing uid labels are kept.
  */
 function findUids(
-  sources: readonly ConfigSource[],
-  liveUids: ReadonlySet<string>,
+  restarting: readonly ConfigSource[],
+  { labelOnly = [], liveMarks }: MarkInputs,
 ): ReadonlySet<string> {
+  const sources = [...restarting, ...labelOnly];
   const presentUids = sources.flatMap(({ state }) =>
     state.kind === "present" && uidOf(state.object) !== "" ? [uidOf(state.object)] : [],
   );
   const isAnyUnknown = sources.some(({ state }) => state.kind === "unknown");
-  return new Set(isAnyUnknown ? [...liveUids, ...presentUids] : presentUids);
+  return new Set(isAnyUnknown ? [...(liveMarks?.uids ?? []), ...presentUids] : presentUids);
 }

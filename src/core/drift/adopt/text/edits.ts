@@ -74,8 +74,9 @@ function changeBelow(
   const key = isJsonObject(newValue) && typeof step === "string" ? step : undefined;
   const value = valueAt(newValue, step);
   if (newValue === undefined || (kind === "merged" && key === undefined)) return [];
-  if (value === undefined)
+  if (value === undefined) {
     return kind === "merged" ? "merged" : replaceNode(traced, newValue, editable);
+  }
   // The anchor stays as it is: the alias becomes a map with `<<: *alias` and one overriding key.
   if (kind === "alias" && key !== undefined) return overrideAlias(traced, { key, value }, editable);
   // A key in the map itself takes precedence over a merged one.

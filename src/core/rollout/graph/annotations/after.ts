@@ -15,7 +15,7 @@ import { type AnnotationError, Findings } from "../model/findings.ts";
 import type { GraphObject, ObjectSet } from "../model/object-set.ts";
 import { readAnnotation, SELF_REFERENCE } from "./annotation.ts";
 
-interface AfterEdges {
+export interface AfterEdges {
   readonly edges: readonly Edge[];
   /** One pair for each `@none` item. Edges from that dependent to that target are disabled. */
   readonly disabled: readonly EdgeIds[];

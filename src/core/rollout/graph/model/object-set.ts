@@ -4,6 +4,7 @@ import { groupBy } from "../../../model/base/group-by.ts";
 import { memoize } from "../../../model/base/memoize.ts";
 import { type JsonObject, objectAt, textAt } from "../../../model/object/json.ts";
 import { indexLabels, type LabelIndex } from "../../../model/object/label-index.ts";
+import { idOf } from "../../../model/object/live-object.ts";
 import {
   kindKey,
   type ObjectId,
@@ -18,6 +19,11 @@ export interface GraphObject {
   readonly body: JsonObject;
   /** The location for errors: `shop/web.yaml:12:5`, or the id of a live object. */
   readonly where: string;
+}
+
+export function graphObjectOf(live: JsonObject): GraphObject {
+  const id = idOf(live);
+  return { id, body: live, where: objectKey(id) };
 }
 
 /** The objects in Git, indexed by id, kind and label so that finding edges is not quadratic. */
