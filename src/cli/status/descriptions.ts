@@ -15,6 +15,7 @@ import {
 import type { ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainOrphan } from "../../core/report/messages/outcomes.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
+import { quoteWarning } from "../../core/rollout/owned/warning-event.ts";
 import type { Line } from "../terminal/line.ts";
 
 export interface TextOptions {
@@ -78,7 +79,7 @@ export function driftAgeSuffix(
  * object's own mode and its conditions.
  */
 function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
-  const { cause, conditions, releases = [] } = object;
+  const { cause, conditions, releases = [], warning } = object;
   const unmanagedNotes = releases.length === 0 ? [] : [explainUnmanagedPaths({ releases })];
   return [
     ...unmanagedNotes,
@@ -89,6 +90,7 @@ function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
       const head = age === "" ? type : `${type} for ${age}`;
       return message === "" ? head : `${head}: ${message}`;
     }),
+    ...(warning === undefined ? [] : [quoteWarning(warning)]),
   ];
 }
 

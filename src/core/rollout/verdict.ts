@@ -64,6 +64,8 @@ export interface StallCause {
   readonly pod: string;
   readonly reason: string;
   readonly message: string;
+  readonly container?: string;
+  readonly lastExit?: { readonly reason: string; readonly code: number };
 }
 
 export const OK: Verdict = { kind: "ok" };

@@ -16,7 +16,7 @@ import type {
   ListedPods,
 } from "../../../core/plan/model/snapshot.ts";
 import type { VersionPaths } from "../../../core/rollout/graph/declared-version.ts";
-import { quoteLastWarning } from "../../../core/rollout/owned/warning-event.ts";
+import { listWarnings, type WarningEvent } from "../../../core/rollout/owned/warning-event.ts";
 import {
   formatLabelSelector,
   type PodSelection,
@@ -44,7 +44,7 @@ export type QueryResult = { readonly object: ObjectKey } & (
   | { readonly type: "dependents"; readonly value: FoundDependents }
   | { readonly type: "other-stacks" }
   | { readonly type: "pods"; readonly key: string; readonly value: ListedPods }
-  | { readonly type: "warning"; readonly key: string; readonly value: string }
+  | { readonly type: "warning"; readonly key: string; readonly value: WarningEvent | null }
   | { readonly type: "at-version"; readonly key: string; readonly value: Observation }
   | { readonly type: "dry-run"; readonly key: string; readonly value: DryRunResult }
   | { readonly type: "dry-run-create"; readonly key: string; readonly value: DryRunCreateResult }
@@ -181,24 +181,24 @@ async function readPods(
 }
 
 async function readWarning(
-  { ref, uid }: QueryOf<"warning">,
+  { ref, uid, namespace = ref.id.namespace }: QueryOf<"warning">,
   cluster: ClusterPort,
   { managers }: RolloutScope,
-): Promise<string> {
+): Promise<WarningEvent | null> {
   try {
     const events = await cluster.list({
       apiVersion: "v1",
       kind: "Event",
       // Events about cluster-scoped objects are in the default namespace.
-      namespace: ref.id.namespace || "default",
+      namespace: namespace || "default",
       labelSelector: "",
       name: "",
       fieldSelector: `involvedObject.uid=${uid},type=Warning`,
     });
-    return quoteLastWarning(events, managers);
+    return listWarnings(events, managers)[0] ?? null;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return `its Events could not be listed (${error.code})`;
+    return { reason: "", message: `its Events could not be listed (${error.code})`, at: "" };
   }
 }
 

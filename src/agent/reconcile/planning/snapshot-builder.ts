@@ -12,6 +12,7 @@ import {
   type Snapshot,
   type StackCheck,
 } from "../../../core/plan/model/snapshot.ts";
+import type { WarningEvent } from "../../../core/rollout/owned/warning-event.ts";
 import type { RolloutStatus } from "../../../core/rollout/rollout-status.ts";
 import type { ObservedState } from "../../cache/cluster-cache.ts";
 import { SLOW_REASON } from "../../runtime/slow-requests.ts";
@@ -62,7 +63,7 @@ export class SnapshotBuilder {
   readonly #dryRuns = new QueryResults<DryRunResult>(this.#markChanged);
   readonly #dryRunCreates = new QueryResults<DryRunCreateResult>(this.#markChanged);
   readonly #readsAtVersion = new QueryResults<Observation>(this.#markChanged);
-  readonly #warnings = new QueryResults<string>(this.#markChanged);
+  readonly #warnings = new QueryResults<WarningEvent | null>(this.#markChanged);
   readonly #allResults = [
     this.#earlierManifests,
     this.#dryRuns,

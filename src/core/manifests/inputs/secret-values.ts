@@ -34,6 +34,7 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "note",
   "declared",
   "running",
+  "notStarted",
 ]);
 
 /** The secrets known to the whole process, and the stack whose output is masked. */

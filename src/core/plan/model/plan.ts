@@ -14,6 +14,7 @@ import type {
   Phase,
   PlannedWrite,
 } from "../../report/documents/status-document.ts";
+import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
 import type { Blocker, StallCause } from "../../rollout/verdict.ts";
 import type { ExternalTarget } from "../../rollout/versions/external.ts";
 import type { AnnotatedRequest } from "./hotfix.ts";
@@ -37,12 +38,14 @@ export type Query =
   | { readonly type: "rollout"; readonly ref: ObjectRef }
   /** A fresh LIST of the pods in the namespace `key`, and of their controllers. */
   | { readonly type: "pods"; readonly ref: ObjectRef; readonly key: string }
-  /** The last Warning Event about a stalled custom resource. */
+  /** The last Warning Event about a stalled custom resource, or about a failing pod of `ref`. */
   | {
       readonly type: "warning";
       readonly ref: ObjectRef;
       readonly key: string;
       readonly uid: string;
+      /** The default is the namespace of `ref`. */
+      readonly namespace?: string;
     }
   /** A dry-run apply. */
   | {
@@ -146,7 +149,11 @@ export interface ObjectPlan {
   readonly blockers: readonly Blocker[];
   readonly conditions: readonly Condition[];
   readonly drifts: readonly PlannedDrift[];
-  readonly version: { readonly declared: string | undefined; readonly running: readonly string[] };
+  readonly version: {
+    readonly declared: string | undefined;
+    readonly running: readonly string[];
+    readonly notStarted?: readonly string[];
+  };
   readonly appliedRevision: string;
   /** Set if the apply at `appliedRevision` is known to equal what this revision declares. */
   readonly isAppliedAsDeclared?: true;
@@ -161,6 +168,7 @@ export interface ObjectPlan {
   readonly pending?: PendingChange | undefined;
   readonly error: WriteError | undefined;
   readonly cause: StallCause | undefined;
+  readonly warning?: WarningEvent;
   readonly mode: ChosenMode;
   /** Set while a label or annotation on the live object stops all writes. */
   readonly skip: Skip | undefined;

@@ -21,6 +21,7 @@ import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
 import type { Edge, Graph } from "../../rollout/graph/model/edge.ts";
 import type { HealthRule, HealthRules } from "../../rollout/health-rule.ts";
 import type { AwaitedReaction } from "../../rollout/owned/operator-reaction.ts";
+import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
 import type { RestartMarks } from "../../rollout/restart/marks.ts";
 import type { RestartRateLimit } from "../../rollout/restart/rate-limit.ts";
 import type { RestartRules } from "../../rollout/restart/rules.ts";
@@ -220,10 +221,10 @@ export interface Snapshot {
   /** For each orphan, a pod or workload that used it in an earlier pass and still exists. */
   readonly podUsers?: ReadonlyMap<ObjectKey, PodUser>;
   /**
-   * Results of `warning` queries, by key: the quoted Event, or empty. Without this field no Events
+   * Results of `warning` queries, by key: the Event, or `null`. Without this field no Events
    * are read.
    */
-  readonly warnings?: ReadonlyMap<string, string>;
+  readonly warnings?: ReadonlyMap<string, WarningEvent | null>;
   /** Keys of objects that carry our part-of label, owned by our own Apply entry. */
   readonly members: ReadonlySet<ObjectKey>;
   /** Kinds of the stack's members that cannot be listed now, with the reason. */

@@ -1,18 +1,15 @@
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
-import { durationText, shortCommit } from "../../model/base/text.ts";
+import { shortCommit } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import type { JsonObject } from "../../model/object/json.ts";
-import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import { isLastAppliedAnnotationPath } from "../../report/documents/drift-entries.ts";
 import { redactPath } from "../../report/documents/redaction.ts";
-import { explainCause } from "../../report/messages/blockers.ts";
 import { explainSkip } from "../../report/messages/outcomes.ts";
-import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import type { VersionStatus } from "../../rollout/versions/running.ts";
 import { hasChange } from "../desired/hook-runs.ts";
 import { isDesiredApplied } from "../desired/live-match.ts";
@@ -31,7 +28,6 @@ import { findPruneAnnotationError } from "../policy/keep.ts";
 import { findOtherGitOpsTool } from "../policy/owner.ts";
 import type { Decision } from "./decision.ts";
 import { compareWithGit, isAdopted } from "./drifts.ts";
-import type { PhaseDecision } from "./phase.ts";
 import { describeRestart } from "./restarts.ts";
 
 /** The conditions that accompany an object's phase. */
@@ -59,30 +55,6 @@ export function describeConditions(
     ...unprotectedConditions(item, decision),
     ...describeRestart(item, decision, snapshot),
   ];
-}
-
-/**
- * Reports why a workload's pod cannot be created, scheduled or started, without waiting until the
- * workload counts as stalled.
- */
-export function describeStuckPod(
-  { key }: ObjectState,
-  { phase, progress }: PhaseDecision,
-  snapshot: Snapshot,
-): readonly Condition[] {
-  if (phase !== "ApplyingChanges" || progress === undefined) return [];
-  const rollout = snapshot.rollouts.get(key);
-  // A custom resource already has a `Waiting` condition.
-  if (rollout === undefined || !isBuiltInKind(rollout.object)) return [];
-  const cause = findStallCause(rollout);
-  if (cause === undefined) return [];
-  const { progressDeadlineMs: deadlineMs, tools } = snapshot.rules;
-  // `durationText` would round 90 seconds down to a minute.
-  const deadline = deadlineMs % 60_000 === 0 ? durationText(deadlineMs) : `${deadlineMs / 1_000}s`;
-  const setting =
-    tools?.helmRelease === undefined ? "gates.progressDeadline" : "the HelmRelease's timeout";
-  const message = `${explainCause(cause)}; it counts as stalled after ${deadline} without progress (${setting})`;
-  return [{ type: "Waiting", message }];
 }
 
 /** Explains why drift is left in place, and warns of a change that relies on a pre-hook. */

@@ -34,9 +34,10 @@ import {
 } from "../model/plan.ts";
 import type { ObjectHistory, Snapshot, StackRules } from "../model/snapshot.ts";
 import { findUnappliedProtection } from "../policy/keep.ts";
-import { describeConditions, describeStuckPod } from "./conditions.ts";
+import { describeConditions } from "./conditions.ts";
 import type { Decision } from "./decision.ts";
 import { describeFight, planDrifts } from "./drifts.ts";
+import { describeFailingPod } from "./failing-pod.ts";
 import { choosePhase } from "./phase.ts";
 import { restartsPods } from "./pod-replacement.ts";
 import { describeRestartRateLimit } from "./restarts.ts";
@@ -60,6 +61,7 @@ export function buildObjectPlan(
     restarts: rateLimit.nextHistory,
   };
   const versions = versionsOf(item, context);
+  const failingPod = describeFailingPod(item, phase, context.snapshot);
   const drifts = planDrifts(item, permittedDecision);
   // Computed even if the mode prevents the write, because a plan shows what it would do.
   const replacesPods = restartsPods(item, decision.step, {
@@ -74,7 +76,7 @@ export function buildObjectPlan(
     blockers: decision.blockers,
     conditions: [
       ...phase.conditions,
-      ...describeStuckPod(item, phase, context.snapshot),
+      ...failingPod.conditions,
       ...describeConditions(item, permittedDecision, { versions, snapshot: context.snapshot }),
       ...fight.conditions,
       ...rateLimit.conditions,
@@ -90,12 +92,14 @@ export function buildObjectPlan(
     version: {
       declared: declaredVersion(item.manifest.body, rules.versionPaths),
       running: versions === undefined ? [] : listShownVersions(versions),
+      ...(versions?.notStarted && { notStarted: versions.notStarted }),
     },
     appliedRevision: appliedRevisionOf(item, rules),
     ...(equalsLastApplied(item.lastApplied, item.wanted) && { isAppliedAsDeclared: true }),
     takesOver: findPreviousManagers(item, decision, rules),
     error: decision.error,
     cause: phase.cause,
+    ...(failingPod.warning && { warning: failingPod.warning }),
     mode: item.mode,
     skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
     step: permittedDecision.step,
@@ -107,10 +111,13 @@ export function buildObjectPlan(
     unenforced: fight.unenforced,
     waitsForNextPass: decision.waitsForNextPass && isWritable(item),
     isDriftUnknown: decision.drift.isDriftUnknown,
-    requeueAtMs: earliest([decision.untilMs, findRequeueTime(item, [phase, fight, rateLimit])]),
+    requeueAtMs: earliest([
+      decision.untilMs,
+      findRequeueTime(item, [phase, fight, rateLimit, failingPod]),
+    ]),
     nextHistory: updateHistory(item, decision, nextHistory, context.snapshot),
   };
-  return { value: plan, queries: phase.queries ?? [] };
+  return { value: plan, queries: [phase, failingPod].flatMap(({ queries = [] }) => queries) };
 }
 
 function markSensitive(planned: PlannedDrift, item: ObjectState): PlannedDrift {

@@ -1,6 +1,7 @@
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { generationOf, uidOf } from "../../model/object/live-object.ts";
-import { findStallCause } from "../../rollout/health/stall-cause.ts";
+import { findStallCause, findUnreadyPod } from "../../rollout/health/stall-cause.ts";
+import { quoteWarning } from "../../rollout/owned/warning-event.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { StallCause, Verdict } from "../../rollout/verdict.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
@@ -49,7 +50,8 @@ export function explainStall(
   const key = [uid, generationOf(object), cause.reason].join("\n");
   const warning = warnings.get(key);
   if (warning === undefined) return { value: cause, queries: [{ type: "warning", ref, key, uid }] };
-  return withoutQueries(warning ? { ...cause, message: `${cause.message}; ${warning}` } : cause);
+  if (warning === null) return withoutQueries(cause);
+  return withoutQueries({ ...cause, message: `${cause.message}; ${quoteWarning(warning)}` });
 }
 
 function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {
@@ -58,7 +60,9 @@ function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {
   const podCause = findStallCause(rollout);
   const reason = verdict.kind === "failed" ? "Failed" : "ProgressDeadlineExceeded";
   if (isBuiltInKind(rollout.object)) {
-    return podCause ?? verdictCause ?? { pod: "", reason, message };
+    const unready = findUnreadyPod(rollout);
+    const ownCause = unready && { ...unready, reason, message: `${unready.message}; ${message}` };
+    return podCause ?? verdictCause ?? ownCause ?? { pod: "", reason, message };
   }
   // Prefer a failure that the operator reports over a pod that is only waiting.
   const isReportedByOperator = verdict.kind === "failed" && verdictCause === undefined;

@@ -163,7 +163,12 @@ const object = z.object({
   /** In a plan, and while a running agent holds a change. It is not stored. */
   diff: objectDiff.exactOptional(),
   conditions: z.array(condition),
-  version: z.object({ declared: z.string().nullable(), running: z.array(z.string()) }),
+  version: z.object({
+    declared: z.string().nullable(),
+    running: z.array(z.string()),
+    /** The versions in `running` of which no pod has started yet. */
+    notStarted: z.array(z.string()).exactOptional(),
+  }),
   blockers: z.array(blockerSchema),
   /** The commit that was last applied to the object; empty if none was. */
   appliedRevision: z.string(),
@@ -191,7 +196,20 @@ const object = z.object({
    * Paths that this sync stops managing, because an autoscaler sets them or `ignore` names them.
    */
   releases: z.array(z.string()).exactOptional(),
-  cause: z.object({ pod: z.string(), reason: z.string(), message: z.string() }).exactOptional(),
+  cause: z
+    .object({
+      pod: z.string(),
+      reason: z.string(),
+      message: z.string(),
+      container: z.string().exactOptional(),
+      lastExit: z.object({ reason: z.string(), code: z.int() }).exactOptional(),
+    })
+    .exactOptional(),
+  /**
+   * The newest Warning Event of the pod that `cause` or the condition `Waiting` names. If Events
+   * cannot be listed, `message` says so and the other fields are empty.
+   */
+  warning: z.object({ reason: z.string(), message: z.string(), at: z.string() }).exactOptional(),
 });
 export type ObjectStatus = ReadonlyOutput<typeof object>;
 

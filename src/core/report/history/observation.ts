@@ -6,7 +6,7 @@ import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { isSettled, withoutReady } from "../documents/status-predicates.ts";
-import { explainCause } from "../messages/blockers.ts";
+import { describeStall } from "../messages/blockers.ts";
 import { explainManualRepair } from "../messages/stack-state.ts";
 import type { StepResult } from "../status/summary.ts";
 import { assess } from "../verdict/assessment.ts";
@@ -139,9 +139,10 @@ export function assessProgress(
 }
 
 function explainFailure(
-  { id, phase, action, cause, conditions }: ObjectStatus,
+  object: ObjectStatus,
   results: ReadonlyMap<string, StepResult>,
 ): string | undefined {
+  const { id, phase, action, cause, conditions } = object;
   const result = results.get(id);
   if (result?.kind === "refused" && result.error.retry !== "after-wait") {
     return prefixWithId(id, result.error.message);
@@ -151,7 +152,7 @@ function explainFailure(
   const isRestarting = action === "restart" || conditions.some(({ type }) => type === "RestartDue");
   if (phase !== "Stalled" || isRestarting) return undefined;
   if (cause === undefined) return `${id} is stalled`;
-  return cause.message.startsWith(id) ? cause.message : `${id}: ${explainCause(cause)}`;
+  return cause.message.startsWith(id) ? cause.message : describeStall(object);
 }
 
 function prefixWithId(id: string, message: string): string {

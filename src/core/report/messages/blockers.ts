@@ -13,9 +13,18 @@ export function explainBlocker(blocker: BlockerStatus): string {
 }
 
 /** Formats the cause of a stall: `pod web-1: ImagePullBackOff: …`. */
-export function explainCause({ pod, reason, message }: NonNullable<ObjectStatus["cause"]>): string {
+export function explainCause(cause: NonNullable<ObjectStatus["cause"]>): string {
+  const { pod, reason, message, container } = cause;
   const where = pod === "" ? "" : `pod ${pod}: `;
-  return `${where}${message === "" ? reason : `${reason}: ${message}`}`;
+  const isNamed = container === undefined || message.includes(`container ${container}`);
+  const containerText = isNamed ? "" : ` (container ${container})`;
+  return `${where}${message === "" ? reason : `${reason}: ${message}`}${containerText}`;
+}
+
+/** For forges and receivers: of the Warning Event only its reason, because a pod may write the rest. */
+export function describeStall({ id, cause, warning }: ObjectStatus): string {
+  const warningText = warning?.reason ? `; last Warning Event: ${warning.reason}` : "";
+  return cause === undefined ? id : `${id}: ${explainCause(cause)}${warningText}`;
 }
 
 /**

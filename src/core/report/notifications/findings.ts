@@ -5,10 +5,10 @@ import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.t
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { findFirstFailedCommit } from "../history/transitions.ts";
+import { describeStall } from "../messages/blockers.ts";
 import { explainDriftWithoutValues, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
 import { isResolvedDrift } from "../status/history.ts";
-import { describeStall } from "./obstacles.ts";
 
 /**
  * Marks the finding with this key as reported, and returns whether it was new. It stays reported

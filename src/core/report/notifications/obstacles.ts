@@ -3,7 +3,7 @@ import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { NotificationEvent } from "../documents/notification.ts";
 import type { ErrorStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { isSettled, withoutReady } from "../documents/status-predicates.ts";
-import { explainCause, explainHeld } from "../messages/blockers.ts";
+import { describeStall, explainHeld } from "../messages/blockers.ts";
 import { describeApiError, describeValidationError } from "../messages/errors.ts";
 import { assess } from "../verdict/assessment.ts";
 import { EFFECTS } from "../verdict/effects.ts";
@@ -144,10 +144,6 @@ function findRolloutObstacles(
       text: `the health check of ${target} has not passed: ${message}`,
     })),
   ];
-}
-
-export function describeStall({ id, cause }: ObjectStatus): string {
-  return cause === undefined ? id : `${id}: ${explainCause(cause)}`;
 }
 
 /**

@@ -298,7 +298,7 @@ function summarizeObject(
     ...describeRestart(plan, pass),
     ...describeHeldDiff(plan),
     conditions: plan.conditions.map((each) => toConditionStatus(each, before, pass.now)),
-    version: { declared: plan.version.declared ?? null, running: plan.version.running },
+    version: { ...plan.version, declared: plan.version.declared ?? null },
     blockers: plan.blockers.map((each) => toBlockerStatus(each, before, pass.now)),
     ...describeHandling(plan),
     ...unappliedProtectionOf(plan.nextHistory),
@@ -306,6 +306,7 @@ function summarizeObject(
     ...digestToRestore(plan),
     ...(plan.takesOver.length > 0 ? { takesOver: plan.takesOver } : {}),
     ...(plan.cause === undefined ? {} : { cause: plan.cause }),
+    ...(plan.warning && { warning: plan.warning }),
   };
 }
 

@@ -1,7 +1,9 @@
-import { type Json, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
+import { type Json, type JsonObject, textAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
-import { idOf } from "../../model/object/live-object.ts";
+import { createdAt, idOf, isTerminating } from "../../model/object/live-object.ts";
 import { findOwnedWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
+import { type ContainerState, describeExit, listContainers } from "../pods/containers.ts";
+import { findAllOwnedPods } from "../pods/owned-pods.ts";
 import { currentReplicaSet, findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionOf, conditionStatus, formatCondition } from "../status-fields.ts";
@@ -47,7 +49,38 @@ function findCauseInOwnedWorkloads(rollout: RolloutStatus): StallCause | undefin
   const pod = workloads
     .flatMap((each) => findPodRevisions(each).updated)
     .find((each) => conditionStatus(each, "Ready") !== "True");
-  return pod && { pod: idOf(pod).name, reason: "NotReady", message: formatCondition(pod, "Ready") };
+  return pod && unreadyCauseOf(pod);
+}
+
+/** A workload's first unready pod of the new revision, or for a Job its newest failed pod. */
+export function findUnreadyPod(rollout: RolloutStatus): StallCause | undefined {
+  const family = workloadFamilyOf(rollout.object);
+  if (family === undefined) return undefined;
+  const failedPods = (family === "Job" || family === "Pod" ? findAllOwnedPods(rollout) : [])
+    .filter((each) => textAt(each, "status", "phase") === "Failed")
+    .toSorted((a, b) => (createdAt(a) > createdAt(b) ? -1 : 1));
+  const pod = [...findPodRevisions(rollout).updated, ...failedPods].find(
+    (each) => conditionStatus(each, "Ready") !== "True" && !isTerminating(each),
+  );
+  return pod && unreadyCauseOf(pod);
+}
+
+function unreadyCauseOf(pod: JsonObject): StallCause {
+  const unhealthy = listContainers(pod).filter(({ isHealthy, state }) => !isHealthy && state);
+  const container = unhealthy.find(({ lastExit }) => lastExit !== undefined) ?? unhealthy[0];
+  const cause = { pod: idOf(pod).name, reason: "NotReady", message: formatCondition(pod, "Ready") };
+  if (container === undefined) return cause;
+  const { lastExit, name, state } = container;
+  const stateText = state === "Running" ? "runs, but is not ready" : `waits (${state})`;
+  const message = lastExit === undefined ? `container ${name} ${stateText}` : "";
+  return withContainer({ ...cause, message }, container);
+}
+
+/** The exit comes first in the message, because a commit status cuts it short. */
+function withContainer(cause: StallCause, { name, lastExit }: ContainerState): StallCause {
+  const exitText = lastExit === undefined ? "" : `container ${name} ${describeExit(lastExit)}`;
+  const message = [exitText, cause.message].filter(Boolean).join("; ") || `container ${name}`;
+  return { ...cause, message, container: name, ...(lastExit && { lastExit }) };
 }
 
 /** Whether the cause fails the rollout at once, without waiting for the deadline. */
@@ -56,23 +89,10 @@ export function isFailFast(cause: StallCause): boolean {
 }
 
 function stuckContainerOf(pod: JsonObject): StallCause | undefined {
-  const statuses = [
-    ...listAt(pod, "status", "initContainerStatuses"),
-    ...listAt(pod, "status", "containerStatuses"),
-  ];
-  const stuckContainer = statuses.find((each) => STUCK_CONTAINER_REASONS.has(waitingReason(each)));
-  if (stuckContainer === undefined) return undefined;
-  const message = textAt(stuckContainer, "state", "waiting", "message") ?? "";
-  const container = textAt(stuckContainer, "name") ?? "";
-  return {
-    pod: idOf(pod).name,
-    reason: waitingReason(stuckContainer),
-    message: message === "" ? `container ${container}` : message,
-  };
-}
-
-function waitingReason(containerStatus: Json): string {
-  return textAt(containerStatus, "state", "waiting", "reason") ?? "";
+  const container = listContainers(pod).find(({ state }) => STUCK_CONTAINER_REASONS.has(state));
+  if (container === undefined) return undefined;
+  const { state: reason, waitingMessage: message } = container;
+  return withContainer({ pod: idOf(pod).name, reason, message }, container);
 }
 
 function schedulingFailureOf(pod: JsonObject): StallCause | undefined {

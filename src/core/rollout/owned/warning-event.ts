@@ -14,25 +14,40 @@ const TIME_FIELDS = [
   ["metadata", "creationTimestamp"],
 ];
 
+/** A Warning Event. If Events cannot be listed, `message` says so and the other fields are empty. */
+export interface WarningEvent {
+  readonly reason: string;
+  /** It may quote the output of a probe or hook, so it must not reach a forge or a receiver. */
+  readonly message: string;
+  /** RFC 3339. */
+  readonly at: string;
+}
+
 /**
- * Quotes an object's latest Warning Event, or returns the empty string. The text is untrusted, so
- * it is masked, shortened and kept on one line.
+ * Lists Warning Events, newest first. The text is untrusted, so it is masked, shortened and kept on
+ * one line.
  *
  * @param agentNames The names under which Lockstep records Events. Those Events are skipped.
  */
-export function quoteLastWarning(
+export function listWarnings(
   events: readonly JsonObject[],
   agentNames: readonly string[],
-): string {
-  const lastWarning = events
+): readonly WarningEvent[] {
+  return events
     .filter((each) => textAt(each, "type") === "Warning" && !agentNames.includes(reporterOf(each)))
     .toSorted((a, b) => timeOf(a) - timeOf(b))
-    .at(-1);
-  if (lastWarning === undefined) return "";
-  const text = [textAt(lastWarning, "reason"), textAt(lastWarning, "message")]
-    .filter(Boolean)
-    .join(": ");
-  return `last Warning Event (${formatTime(timeOf(lastWarning))}): ${escapeInvisibleCharacters(maskedName(text))}`;
+    .toReversed()
+    .map((each) => {
+      const [reason = "", message = ""] = ["reason", "message"].map((key) =>
+        escapeInvisibleCharacters(maskedName(textAt(each, key)?.trim() ?? "")),
+      );
+      return { reason, message, at: formatTime(timeOf(each)) };
+    });
+}
+
+export function quoteWarning({ at, reason, message }: WarningEvent): string {
+  if (at === "") return message;
+  return `last Warning Event (${at}): ${[reason, message].filter(Boolean).join(": ")}`;
 }
 
 function reporterOf(event: JsonObject): string {

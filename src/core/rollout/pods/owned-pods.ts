@@ -34,7 +34,11 @@ export function controllerUidOf(body: JsonObject): string {
   return textAt(controllerOf(body), "uid") ?? "";
 }
 
-function findAllOwnedPods(rollout: RolloutStatus, paths?: VersionPaths): readonly JsonObject[] {
+/** Like `findLivePods`, but with the finished pods, and unsorted. */
+export function findAllOwnedPods(
+  rollout: RolloutStatus,
+  paths?: VersionPaths,
+): readonly JsonObject[] {
   switch (workloadFamilyOf(rollout.object)) {
     case "Pod":
       return [rollout.object];

@@ -52,6 +52,8 @@ export interface VersionStatus {
    * shown, but gates do not compare them.
    */
   readonly incomparable?: readonly string[];
+  /** The versions in `running` whose pods are all `Pending`, as when an image cannot be pulled. */
+  readonly notStarted?: readonly string[];
   /** The spec declares a version, but the status reports none and `hasVisiblePods` is false. */
   readonly statusLacksVersion?: true;
   /**
@@ -107,8 +109,12 @@ function readFromPods(rollout: RolloutStatus, options: VersionOptions): VersionS
     const ownLocation = findVersionLocation(pod, podTemplate) ?? findVersionLocation(pod);
     return listIfDefined(ownLocation && versionAt(pod, ownLocation));
   });
+  const startedPods = pods.filter((pod) => textAt(pod, "status", "phase") !== "Pending");
+  const started = new Set(location === undefined ? [] : podVersionsAt(startedPods, location));
+  const notStarted = sortedUnique(podVersions.filter((each) => !started.has(each)));
   return {
     declared,
+    ...(notStarted.length > 0 && { notStarted }),
     running: rollingPods.length === 0 ? [] : sortedUnique(podVersions),
     all: sortedUnique([...podVersions, ...listIfDefined(declared)]),
     unknown: unknownPods.map((pod) => idOf(pod).name),

@@ -166,7 +166,7 @@ describe("the phase that follows from the rollout", () => {
     {
       title: "no progress at the deadline",
       scenario: { rollout: unfinishedRollout, history: withoutProgressFor(unfinishedRollout, 600) },
-      phase: "Stalled ProgressDeadlineExceeded",
+      phase: "Stalled ProgressDeadlineExceeded x-0",
     },
     {
       // The history describes another state of the pods, so the rollout has progressed since.

@@ -1,6 +1,10 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { quoteLastWarning } from "../../../../../src/core/rollout/owned/warning-event.ts";
+import { listWarnings, quoteWarning } from "../../../../../src/core/rollout/owned/warning-event.ts";
+
+function quoteLastWarning(events: readonly JsonObject[], agentNames: readonly string[]): string {
+  return listWarnings(events, agentNames).map(quoteWarning)[0] ?? "";
+}
 
 function warning(reason: string, second: number, overrides: JsonObject = {}): JsonObject {
   const metadata = { creationTimestamp: `2026-01-01T00:00:0${second}Z` };

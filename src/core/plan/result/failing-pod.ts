@@ -1,0 +1,93 @@
+import { durationText } from "../../model/base/text.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { idOf, uidOf } from "../../model/object/live-object.ts";
+import { explainCause } from "../../report/messages/blockers.ts";
+import { findStallCause, findUnreadyPod } from "../../rollout/health/stall-cause.ts";
+import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
+import type { StallCause } from "../../rollout/verdict.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import type { Queried } from "../context/plan-context.ts";
+import type { ObjectState } from "../desired/object-state.ts";
+import type { Condition, Query } from "../model/plan.ts";
+import type { Snapshot } from "../model/snapshot.ts";
+import type { PhaseDecision } from "./phase.ts";
+
+/**
+ * When the Events of a failing pod are read, counted from the rollout's last progress. They are not
+ * watched. A pod that is only unready is left alone until the first time, because every new pod is.
+ */
+const EVENT_READS_MS = [10_000, 20_000, 40_000, 80_000, 160_000, 320_000];
+
+interface FailingPod {
+  readonly conditions: readonly Condition[];
+  readonly warning?: WarningEvent | undefined;
+  readonly queries?: readonly Query[];
+  readonly requeueAtMs: number | undefined;
+}
+
+const NONE: FailingPod = { conditions: [], requeueAtMs: undefined };
+
+/**
+ * Finds the newest Warning Event of the pod that holds up a rollout. Until the workload counts as
+ * stalled, a condition says why the pod cannot be created, scheduled or started.
+ */
+export function describeFailingPod(
+  { key, ref }: ObjectState,
+  { phase, progress, cause: stallCause }: PhaseDecision,
+  snapshot: Snapshot,
+): FailingPod {
+  const rollout = snapshot.rollouts.get(key);
+  if (!rollout || !progress) return NONE;
+  // A custom resource already has a `Waiting` condition.
+  const isWaiting = phase === "ApplyingChanges" && isBuiltInKind(rollout.object);
+  const { cause, isCertain } = chooseCause(stallCause, isWaiting ? rollout : undefined);
+  if (cause === undefined) return NONE;
+  const pod = findPod(rollout, cause.pod);
+  const { warnings, nowMs } = snapshot;
+  const waiting = isWaiting ? [waitingCondition(cause, snapshot)] : [];
+  const conditions = isCertain ? waiting : [];
+  if (pod === undefined || warnings === undefined) return { ...NONE, conditions };
+  const nextReadMs = EVENT_READS_MS.find((each) => progress.sinceMs + each > nowMs);
+  const requeueAtMs = nextReadMs && progress.sinceMs + nextReadMs;
+  if (!isCertain && nextReadMs === EVENT_READS_MS[0]) return { ...NONE, requeueAtMs };
+  const { value: warning, queries } = readWarning(pod, ref, `${cause.reason} ${requeueAtMs}`, warnings);
+  return { conditions: warning === undefined ? conditions : waiting, warning, queries, requeueAtMs };
+}
+
+/** A pod that is only unready may still be starting, so it is not certain to be a cause. */
+function chooseCause(
+  stallCause: StallCause | undefined,
+  rolling: RolloutStatus | undefined,
+): { readonly cause: StallCause | undefined; readonly isCertain: boolean } {
+  const cause = stallCause ?? (rolling && findStallCause(rolling));
+  return { cause: cause ?? (rolling && findUnreadyPod(rolling)), isCertain: cause !== undefined };
+}
+
+function findPod({ object, pods, owned }: RolloutStatus, name: string): JsonObject | undefined {
+  return [object, ...pods, ...(owned?.objects ?? [])].find(
+    (each) => each["kind"] === "Pod" && idOf(each).name === name,
+  );
+}
+
+/** @param occasion The Events are read once for each. */
+function readWarning(
+  pod: JsonObject,
+  ref: ObjectState["ref"],
+  occasion: string,
+  warnings: NonNullable<Snapshot["warnings"]>,
+): Queried<WarningEvent | undefined> {
+  const key = `${uidOf(pod)} ${occasion}`;
+  const query: Query = { type: "warning", ref, key, uid: uidOf(pod), namespace: idOf(pod).namespace };
+  return { value: warnings.get(key) ?? undefined, queries: warnings.has(key) ? [] : [query] };
+}
+
+function waitingCondition(cause: StallCause, { rules }: Snapshot): Condition {
+  const { progressDeadlineMs: deadlineMs, tools } = rules;
+  // `durationText` would round 90 seconds down to a minute.
+  const deadline = deadlineMs % 60_000 === 0 ? durationText(deadlineMs) : `${deadlineMs / 1_000}s`;
+  const setting =
+    tools?.helmRelease === undefined ? "gates.progressDeadline" : "the HelmRelease's timeout";
+  const message = `${explainCause(cause)}; it counts as stalled after ${deadline} without progress (${setting})`;
+  return { type: "Waiting", message };
+}
