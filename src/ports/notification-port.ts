@@ -3,6 +3,8 @@ import type { Notification } from "../core/report/documents/notification.ts";
 
 /** One receiver of a stack's notifications. */
 export interface NotificationPort {
+  /** Patterns for the stacks whose notifications it gets. The sender checks them. */
+  readonly stacks?: readonly string[] | undefined;
   /**
    * Queues the notification. Failures are logged.
    *

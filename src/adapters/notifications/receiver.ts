@@ -49,6 +49,7 @@ interface Failure {
 
 /** Posts notifications to one URL, in order and in the background. */
 export class Receiver implements NotificationPort {
+  readonly stacks: NotificationPort["stacks"];
   readonly #config: ReceiverConfig;
   readonly #options: ReceiverOptions;
   readonly #client: HttpClient;
@@ -58,6 +59,7 @@ export class Receiver implements NotificationPort {
   #isClosed = false;
 
   constructor(config: ReceiverConfig, options: ReceiverOptions) {
+    this.stacks = config.stacks;
     this.#config = config;
     this.#options = options;
     const { httpsProxy, noProxy } = options;
@@ -208,9 +210,10 @@ function slackBody(delivery: Delivery): string {
     .replaceAll("&", "&amp;")
     .replaceAll("<", "&lt;")
     .replaceAll(">", "&gt;");
-  const text = /^https?:\/\/[\w.~%:/-]+$/.test(url)
-    ? `${escaped}\nPull request: <${url}>`
-    : escaped;
+  const links = Object.entries({ "Pull request": url, "Status page": delivery.pageUrl ?? "" })
+    .filter(([, address]) => /^https?:\/\/[\w.~%:/-]+$/.test(address))
+    .map(([label, address]) => `${label}: <${address}>`);
+  const text = [escaped, ...links].join("\n");
   return JSON.stringify({ text, parse: "none", unfurl_links: false, unfurl_media: false });
 }
 

@@ -11,7 +11,7 @@ import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";
-import { takenBranchError, updateTitleAndBody } from "./pull-request-content.ts";
+import { pageLink, takenBranchError, updateTitleAndBody } from "./pull-request-content.ts";
 
 const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 120_000 };
 
@@ -183,7 +183,7 @@ export class BranchPullRequest {
     openPullRequest: PullRequest | undefined,
     { title, body, ...change }: Proposal,
   ): Promise<void> {
-    const { mask } = this.#deps.setup;
+    const { config, linkTo, mask } = this.#deps.setup;
     const branch = branchOf(this.branch);
     const tip = await branch.findTip();
     if (tip?.isOurs === false) {
@@ -199,10 +199,10 @@ export class BranchPullRequest {
     if (kind === "lost-race") {
       throw new SourceError("lost-race", "its branch changed during the update");
     }
-    // Leave room for a user's draft prefix in the title, and for the closing note in the body.
+    // Leave room for a user's draft prefix in the title, and for the link and the closing note in the body.
     const content = {
       title: mask.apply(truncate(title, forge.limits.title - 10)),
-      body: mask.apply(truncate(body, forge.limits.body - 1_000)),
+      body: mask.apply(truncate(body, forge.limits.body - 1_400) + pageLink(linkTo(config.name))),
     };
     this.#assertMayWrite();
     if (openPullRequest === undefined) {

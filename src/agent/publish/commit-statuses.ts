@@ -169,10 +169,11 @@ export class CommitStatusPublisher {
 
   /** Sends one request: a read if the forge's status is unknown, and otherwise the update. */
   async #deliver(forge: ForgePort, { trackedCommit, desiredStatus }: Update): Promise<void> {
-    const { clusterName, config, mask, pageUrl, ports } = this.#context.setup;
+    const { clusterName, config, linkTo, mask, pageUrl, ports } = this.#context.setup;
     const context = `lockstep/${clusterName}/${config.name}`;
     const { commit, postedStatus } = trackedCommit;
     const { state, description, child = config.name } = desiredStatus;
+    const url = state === "failure" ? `${pageUrl}/stacks/${child}` : linkTo(child);
     try {
       if (postedStatus === "unknown") {
         trackedCommit.postedStatus = (await forge.findCommitStatus(commit, context)) ?? "none";
@@ -184,7 +185,7 @@ export class CommitStatusPublisher {
         context,
         state,
         description: mask.apply(description),
-        ...(state === "failure" && { url: `${pageUrl}/stacks/${child}` }),
+        ...(url !== undefined && { url }),
         branch: config.source.branch,
       });
       trackedCommit.postedStatus = desiredStatus;

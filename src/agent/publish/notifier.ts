@@ -1,9 +1,15 @@
+import { rootNameOf } from "../../core/config/children/tree.ts";
 import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { activeSuspension, type StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { parseFailure } from "../../core/plan/inventory/stored-failure.ts";
-import type { Change, Notification } from "../../core/report/documents/notification.ts";
+import {
+  type Change,
+  type Notification,
+  selectsStack,
+} from "../../core/report/documents/notification.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import type { ChildRollout } from "../../core/report/history/children.ts";
 import { limitDetails, limitLine } from "../../core/report/notifications/details.ts";
 import { parseNotified, serializeNotified } from "../../core/report/notifications/notified.ts";
 import { type StackView, StateChanges } from "../../core/report/notifications/state-changes.ts";
@@ -23,6 +29,7 @@ const EVENTS_WITH_SUBJECT: readonly Notification["event"][] = [
   "blocked",
   "recovered",
   "rollback",
+  "promotion-proposed",
 ];
 
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "queue"> {
@@ -30,7 +37,11 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "queue
   readonly state: Pick<StateStore, "current" | "read" | "write">;
   readonly source: Pick<SourceTracker, "inputs">;
   readonly registry: Pick<StackRegistry, "get">;
-  readonly rollouts: { readonly records: readonly RolloutRecord[] };
+  readonly rollouts: {
+    readonly records: readonly RolloutRecord[];
+    readonly children: readonly ChildRollout[];
+  };
+  readonly pullRequests: { readonly hasProposals: boolean };
   readonly failures: { explainNoRollback(status: StackStatus): string | undefined };
 }
 
@@ -61,9 +72,13 @@ export class Notifier {
     this.#deps = deps;
     this.#deadlineTimer = new Timer(ports.clock);
     this.#outbox = new Outbox(deps, () => this.#storeInBackground());
+    const hasOwnReceiver = (config.notifications ?? []).some(
+      (each) => selectsStack(each, config.name) && !selectsStack(each, rootNameOf(config)),
+    );
     this.#stateChanges = new StateChanges({
       deadlineMs: config.gates.progressDeadlineMs,
-      reportsRollouts: config.parent?.sharesCommit !== true,
+      reportsRollouts: config.parent?.sharesCommit !== true || hasOwnReceiver,
+      sharesCommit: config.parent?.sharesCommit === true,
       digest: ports.digest,
     });
   }
@@ -178,6 +193,7 @@ export class Notifier {
       status: setup.config.parent?.sharesCommit === true ? status : statusOfOwnSource,
       suspension: activeSuspension(state.current?.content, nowMs),
       rollouts: rollouts.records,
+      listChildren: () => rollouts.children,
       isAutomaticRollbackOn: setup.config.onFailure?.rollback === true,
       explainNoRollback: () => this.#deps.failures.explainNoRollback(status),
       hasOnFailureActed: parseFailure(state.current?.content.failure).failure !== undefined,

@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
-import type { Notification } from "../../core/report/documents/notification.ts";
+import { type Notification, selectsStack } from "../../core/report/documents/notification.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
 import { pause, Timer } from "../runtime/timers.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
@@ -17,6 +17,7 @@ const FAILURE_EVENTS: ReadonlySet<string> = new Set(["stalled", "blocked", "roll
 
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus"> {
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder" | "term">;
+  readonly pullRequests: { readonly hasProposals: boolean };
 }
 
 /** The notifications of a stack that no receiver has accepted yet. They are sent in order. */
@@ -100,6 +101,7 @@ export class Outbox {
   async #deliver(notification: Notification, url: string | undefined): Promise<void> {
     const { currentStatus, elector, setup } = this.#deps;
     const { term } = elector;
+    const pageUrl = setup.linkTo(notification.stack);
     let wasLeftToNextLeader = false;
     function isLeftToNextLeader(): boolean {
       wasLeftToNextLeader = !elector.isLeader && elector.term !== term;
@@ -111,6 +113,7 @@ export class Outbox {
     const message = {
       ...notification,
       ...(url !== undefined && { url }),
+      ...(pageUrl !== undefined && { pageUrl }),
       ...(hasOutdatedAdvice && { next: `lockstep status ${setup.config.name}` }),
     };
     await sendToAll(setup.ports.receivers ?? [], setup.mask.apply(message), isLeftToNextLeader);
@@ -120,22 +123,29 @@ export class Outbox {
     else if (!this.#isStopped) this.#onDeliveryEnded();
   }
 
+  get #hasForge(): boolean {
+    const { config, stacks } = this.#deps.setup;
+    return (stacks.current.get(rootNameOf(config)) ?? config).reports.pullRequest !== undefined;
+  }
+
   #findPullRequestLink({ event, object, url }: Notification): {
     isExpected: boolean;
     url: string | undefined;
   } {
-    const { config, stacks } = this.#deps.setup;
-    const { hotfixes, revertPullRequest, rollback } = this.#deps.currentStatus();
+    const { config } = this.#deps.setup;
+    const status = this.#deps.currentStatus();
+    const { hotfixes, revertPullRequest, rollback } = status;
+    if (event === "drift") {
+      return { isExpected: this.#deps.pullRequests.hasProposals, url: status.pullRequest?.url };
+    }
     if (event === "hotfix") {
       const hotfix = hotfixes?.find(({ id }) => id === object);
-      const root = stacks.current.get(rootNameOf(config)) ?? config;
-      const isExpected = hotfix !== undefined && root.reports.pullRequest !== undefined;
-      return { isExpected, url: hotfix?.pullRequest?.url };
+      return { isExpected: hotfix !== undefined && this.#hasForge, url: hotfix?.pullRequest?.url };
     }
     if (!FAILURE_EVENTS.has(event)) return { isExpected: false, url };
     // The revert pull request opens once a failure has lasted for `onFailure.after`. An automatic
     // rollback starts at the same time.
-    const { pullRequest, after = Infinity } = config.onFailure ?? {};
+    const { pullRequest, after = Infinity } = { ...config.onFailure };
     const opensSoon =
       event === "stalled" ? after < PULL_REQUEST_WAIT_MS : rollback?.automatic === true;
     const isExpected = pullRequest === true && event !== "blocked" && opensSoon;
@@ -153,17 +163,21 @@ function keyOf({ time, event, summary, object }: Notification): string {
   return JSON.stringify([time, event, summary, object]);
 }
 
-/**
- * Sends a notification to every receiver. Returns true as soon as one accepts it, or false once all
- * have given up. Waiting for a receiver that is down would keep the notification stored, and the
- * others would get it again after a restart.
- */
+/** Sends a notification to every receiver that selects its stack. */
 export async function sendToAll(
   receivers: readonly NotificationPort[],
   notification: Masked<Notification>,
   isObsolete?: () => boolean,
 ): Promise<boolean> {
-  const results = receivers.map(async (each) => each.send(notification, isObsolete));
+  const selecting = receivers.filter((each) => selectsStack(each, notification.stack));
+  return isAcceptedByAny(selecting.map(async (each) => each.send(notification, isObsolete)));
+}
+
+/**
+ * Returns true as soon as one receiver accepts, or false once all have given up. Waiting for a receiver
+ * that is down would keep the notification stored, and the others would get it again after a restart.
+ */
+export async function isAcceptedByAny(results: readonly Promise<boolean>[]): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const resolutions = results.map(async (result) => (await result) && resolve(true));
     Promise.all(resolutions).then(() => resolve(false), reject);

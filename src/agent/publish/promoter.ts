@@ -20,6 +20,7 @@ import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import type { OtherStacks } from "../stacks/other-stacks.ts";
 import type { PublisherContext } from "./context.ts";
+import { pageLink } from "./pull-request-content.ts";
 
 const CHECK_INTERVAL_MS = 1_000;
 /**
@@ -224,12 +225,15 @@ export class Promoter {
     { head, branch: base, afterMs }: Target & { readonly head: string },
     commit: string,
   ): Promise<string> {
-    const { clusterName: cluster, config, mask } = this.#deps.setup;
+    const { clusterName: cluster, config, linkTo, mask } = this.#deps.setup;
     const stacks = [config, ...this.#requiredStacks].flatMap(({ name, parent }) =>
       parent === undefined ? [name] : [],
     );
     const { title, body } = describePromotionRequest({ commit, cluster, stacks, afterMs });
-    const content = { title: mask.apply(title), body: mask.apply(body) };
+    const content = {
+      title: mask.apply(title),
+      body: mask.apply(body + pageLink(linkTo(config.name))),
+    };
     const existing = await forge.findPullRequest({ head, base });
     // Do not propose a commit twice, even if its pull request was closed.
     if (existing?.body.includes(commit) === true) return existing.url;

@@ -23,6 +23,11 @@ export async function updateTitleAndBody(
   return true;
 }
 
+/** The last paragraph of a pull request, with a link to the stack's page. Empty without one. */
+export function pageLink(url: string | undefined): string {
+  return url === undefined ? "" : `\n\n[Open the stack in Lockstep](${url})\n`;
+}
+
 /** The error for a branch that a user has pushed to. */
 export function takenBranchError(branch: string): SourceError {
   return new SourceError(

@@ -149,9 +149,9 @@ export class Reconciler {
     this.pullRequests = new PullRequestPublisher(deps, this.reports);
     this.commitStatuses = new CommitStatusPublisher({ ...deps, rollouts });
     this.failures = new FailureResponder(this, registry);
-    this.notifier = new Notifier({ ...deps, rollouts, failures: this.failures });
-    const { commitStatuses, notifier, promoter, pullRequests, reports } = this;
-    const publishers = { commitStatuses, notifier, promoter, pullRequests, reports };
+    const { commitStatuses, promoter, pullRequests, reports } = this;
+    this.notifier = new Notifier({ ...deps, rollouts, pullRequests, failures: this.failures });
+    const publishers = { commitStatuses, notifier: this.notifier, promoter, pullRequests, reports };
     this.recorder = new Recorder({ ...deps, ...publishers, executor, planning, rollouts });
     this.#manualSync = new ManualSync({ ...deps, recorder: this.recorder });
     this.#helmRecords = new HelmRecorder(deps);

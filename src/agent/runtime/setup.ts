@@ -98,6 +98,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly clusterName: string;
   /** Where users open the status page. */
   readonly pageUrl: string;
+  /** The address of a stack's page, if `agent.pageUrl` is set. */
+  readonly linkTo: (stack: string) => string | undefined;
   readonly agentNamespace: string;
   readonly concurrency: number;
   /** The state ConfigMap. */
@@ -235,6 +237,7 @@ export function createSetup(
     },
     clusterName: config.cluster.name,
     pageUrl: config.agent.pageUrl ?? urlOfListener(config.agent.page),
+    linkTo: (name) => config.agent.pageUrl && `${config.agent.pageUrl}/stacks/${name}`,
     agentNamespace: config.agent.namespace,
     concurrency: config.agent.concurrency,
     version: options.version,

@@ -1,5 +1,5 @@
 import type { OutputMask } from "../../../core/model/masking/output-mask.ts";
-import type { Notification } from "../../../core/report/documents/notification.ts";
+import { type Notification, selectsStack } from "../../../core/report/documents/notification.ts";
 import {
   groupNotifications,
   mergeNotifications,
@@ -7,7 +7,7 @@ import {
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { NotificationPort } from "../../../ports/notification-port.ts";
 import { Timer } from "../../runtime/timers.ts";
-import { sendToAll } from "../outbox.ts";
+import { isAcceptedByAny } from "../outbox.ts";
 
 /** Notifications are sent when no further one has arrived for this long. */
 const QUIET_MS = 5_000;
@@ -66,16 +66,25 @@ export class ChildNotifications {
       if (entry.isObsolete?.() === true) entry.resolve(false);
       else entriesToSend.push(entry);
     }
-    for (const group of groupNotifications(entriesToSend)) {
-      const notifications = group.map(({ notification }) => notification);
-      const last = notifications.at(-1);
-      const result =
-        last &&
-        sendToAll(
-          this.#receivers(),
-          this.#mask.apply(mergeNotifications(this.#rootName, last, notifications)),
-        );
-      for (const { resolve } of group) resolve(result ?? false);
+    const results = new Map(entriesToSend.map((each) => [each, new Array<Promise<boolean>>()]));
+    for (const receiver of this.#receivers()) {
+      const hasRoot = selectsStack(receiver, this.#rootName);
+      const selected = entriesToSend.filter(
+        ({ notification: { stack, inherited } }) =>
+          selectsStack(receiver, stack) && !(hasRoot && inherited),
+      );
+      for (const group of groupNotifications(selected)) {
+        const notifications = group.map(({ notification }) => notification);
+        const last = notifications.at(-1);
+        if (last === undefined) continue;
+        const merged = mergeNotifications(this.#rootName, last, notifications);
+        // A team's receiver gets the news of a single child under that child's name.
+        const isOneChild = notifications.every(({ stack }) => stack === last.stack);
+        const own = { ...merged, stack: last.stack, summary: last.summary };
+        const result = receiver.send(this.#mask.apply(isOneChild && !hasRoot ? own : merged));
+        for (const entry of group) results.get(entry)?.push(result);
+      }
     }
+    for (const [{ resolve }, sent] of results) resolve(isAcceptedByAny(sent));
   }
 }

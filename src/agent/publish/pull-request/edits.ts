@@ -71,7 +71,7 @@ export interface PullRequestContext
   extends Pick<PublisherContext, "setup" | "source" | "elector" | "state"> {
   readonly reports: Pick<ReportPublisher, "files" | "readCurrentFiles">;
   readonly pullRequestState: PullRequestState;
-  readonly exchange: Pick<ProposalExchange, "findEditableChildren">;
+  readonly exchange: Pick<ProposalExchange, "findEditableChildren" | "isLineageAtTip">;
 }
 
 /** The context for planning one stack's edits, with its own settings, renderers and secrets. */
@@ -112,8 +112,8 @@ const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "
  */
 export async function planEdits(context: PullRequestContext): Promise<PlannedEdits | undefined> {
   const { pullRequestState } = context;
-  const { desired, target, tip } = context.source;
-  if (desired?.revision !== tip || target.kind === "pinned") return undefined;
+  const { desired, tip } = context.source;
+  if (desired === undefined || !isAtTip(context)) return undefined;
   const activeProposals = withoutDeclinedOrResolved(pullRequestState.proposals);
   const children = context.exchange.findEditableChildren(activeProposals);
   if (children === undefined) return undefined;
@@ -126,7 +126,7 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
   const resolvedIds = new Set(resolved.map(({ drift }) => driftIdentity(drift)));
   pullRequestState.proposals = dropProposals(pullRequestState.proposals, resolvedIds);
   return {
-    revision: desired.revision,
+    revision: tip,
     adoption: {
       ...adoption,
       unadopted: adoption.unadopted.filter((each) => !resolved.includes(each)),
@@ -137,6 +137,12 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
       resolvedIds,
     },
   };
+}
+
+/** A child's revision is the last commit that touched it, so its ancestors' states count too. */
+function isAtTip({ exchange, setup, source }: PullRequestContext): boolean {
+  if (setup.config.parent !== undefined) return exchange.isLineageAtTip;
+  return source.desired?.revision === source.tip && source.target.kind !== "pinned";
 }
 
 /** Plans edits of the stack's own objects at its active revision. @throws {AgentError} */
@@ -366,16 +372,16 @@ export function isUpToDate(context: PullRequestContext): boolean {
 }
 
 export function currentInputs(
-  { source: { desired, target, tip }, reports, pullRequestState, exchange }: PullRequestContext,
+  context: PullRequestContext,
   resolvedIds: ReadonlySet<string> = new Set(),
 ): PullRequestInputs {
+  const { source, reports, pullRequestState, exchange } = context;
   const proposals = withoutDeclinedOrResolved(pullRequestState.proposals);
   const children = exchange.findEditableChildren(
     proposals.filter(({ drift }) => !resolvedIds.has(driftIdentity(drift))),
   );
-  const isAtTip = desired?.revision === tip && target.kind !== "pinned" && children !== undefined;
   return {
-    revisionKey: isAtTip ? [tip, ...children.keys()].join(" ") : "",
+    revisionKey: children && isAtTip(context) ? [source.tip, ...children.keys()].join(" ") : "",
     reportFiles: reports.files,
     proposalsKey: proposalsKey(proposals, resolvedIds),
     resolvedIds,

@@ -6,6 +6,8 @@ import {
 } from "../../../core/drift/proposals/children.ts";
 import type { ProposalList } from "../../../core/drift/proposals/proposal.ts";
 import { parseProposals } from "../../../core/drift/proposals/storage.ts";
+import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
+import type { PullRequestStatus } from "../../../core/report/documents/status-document.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";
 import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
@@ -32,7 +34,8 @@ export class ProposalExchange {
     const proposalsByText = new Map<string, ProposalList>();
     const proposalsByChild = new Map<string, ProposalList>();
     for (const { name, reports } of family.slice(1)) {
-      const text = reports.pullRequest === undefined ? "" : this.#storedTextOf(name);
+      const isShared = reports.pullRequest !== undefined && reports.pullRequest.perChild !== true;
+      const text = isShared ? this.#storedTextOf(name) : "";
       if (text === undefined) continue;
       proposalsByText.set(text, proposalsByText.get(text) ?? this.#parse(text));
       proposalsByChild.set(name, proposalsByText.get(text) ?? []);
@@ -66,12 +69,34 @@ export class ProposalExchange {
     return applyPullRequestOutcomes(proposals, rootCopies);
   }
 
+  /** For a child: the top-level stack's pull request, if it has some of the child's proposals. */
+  findSharedPullRequest(): PullRequestStatus | undefined {
+    const { config } = this.#setup;
+    const { offers = "", status = "" } =
+      this.#localStacks.get(rootNameOf(config))?.state.current?.content ?? {};
+    const copies = this.#parse(offers).filter(({ stack }) => stack === config.name);
+    const open = copies.length === 0 ? undefined : readStatus(status)?.pullRequest;
+    if (open === undefined) return undefined;
+    const offered = copies.filter((each) => each.pullRequest === open.number).length;
+    const isReported = copies.some((each) => each.reportedIn === open.number);
+    return offered > 0 || isReported ? { ...open, offered } : undefined;
+  }
+
+  get isLineageAtTip(): boolean {
+    const { name, parent } = this.#setup.config;
+    const names = [...(parent?.lineage ?? []), name];
+    return names.every((each) => findTipState(each, this.#localStacks) === "current");
+  }
+
   /** If this stack's stored proposals have changed, requeues the stacks that read them. */
   onPassEnded(): void {
     const { config } = this.#setup;
-    const text = this.#storedTextOf(config.name);
-    if (text === undefined || text === this.#lastSeenText) return;
-    this.#lastSeenText = text;
+    const { offers: text, status = "" } = this.#localStacks.get(config.name)?.state.current?.content ?? {};
+    if (text === undefined) return;
+    // Children link to the pull request once the stored status names it, which may be a pass later.
+    const seen = text !== "" && status.includes('"pullRequest"') ? `${text} open` : text;
+    if (seen === this.#lastSeenText) return;
+    this.#lastSeenText = seen;
     const readers =
       config.parent === undefined
         ? parseProposals(text).proposals.flatMap(({ stack }) => stack ?? [])

@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import {
   EMPTY_PULL_REQUEST_RECORD,
   withholdValues,
@@ -31,8 +32,8 @@ type Context = Omit<PublisherContext, "currentStatus"> & { readonly registry: Lo
 
 /**
  * Keeps the stack's drift pull request up to date, one update at a time. While the forge is down,
- * changes are queued. A child only tracks its proposals (the drift to offer in the pull request),
- * and its top-level stack publishes them.
+ * changes are queued. Without `perChild`, a child only tracks its proposals (the drift to offer in
+ * the pull request), and its top-level stack publishes them.
  */
 export class PullRequestPublisher {
   readonly exchange: ProposalExchange;
@@ -78,6 +79,11 @@ export class PullRequestPublisher {
     return this.#pullRequestState;
   }
 
+  /** Whether there is drift that a pull request has, or is about to have. */
+  get hasProposals(): boolean {
+    return this.#pullRequestState.proposals.some((each) => !each.isDeclined);
+  }
+
   /** The proposals as stored in the state ConfigMap. */
   get proposalsToStore(): string {
     return serializeProposals(this.#pullRequestState);
@@ -112,13 +118,11 @@ export class PullRequestPublisher {
       { proposalCandidates: redactedDrifts, checkedKeys, nowMs: this.#now() },
       proposalRules,
     );
-    if (isChild) {
-      this.#pullRequestState.proposals = this.exchange.withOutcomes(proposals);
-      // The next pass shows the changed proposals in the status.
-      if (this.#pullRequestState.proposals !== proposals) this.#context.queue.requestPass();
-      return;
-    }
-    this.#pullRequestState.proposals = this.exchange.withChildProposals(proposals);
+    if (isChild && config.reports.pullRequest?.perChild !== true) return this.#share(proposals);
+    const state = this.#pullRequestState;
+    state.proposals = isChild ? proposals : this.exchange.withChildProposals(proposals);
+    // Most children never drift, and must not ask the forge after each commit.
+    if (isChild && proposals.length === 0 && state.notes.pushed === "") return;
     this.#refreshOnNewTip();
     if (isUpToDate(this.#updateContext)) return;
     this.#needsDelivery = true;
@@ -130,7 +134,8 @@ export class PullRequestPublisher {
    * rate-limited.
    */
   refresh(): void {
-    if (this.#context.setup.ports.proposals === undefined) return;
+    const isUsed = this.#context.setup.ports.proposals ?? this.#pullRequestState.pullRequest;
+    if (isUsed === undefined) return;
     this.#pullRequestState.publishedInputs = undefined;
     this.#needsForgeRead = true;
     this.#context.queue.requestPass();
@@ -144,6 +149,17 @@ export class PullRequestPublisher {
   stop(): void {
     this.#timerAtMs = Infinity;
     this.#timer.stop();
+  }
+
+  /** For a child: takes over what became of its proposals in the top-level stack's pull request. */
+  #share(proposals: PullRequestState["proposals"]): void {
+    const state = this.#pullRequestState;
+    const shared = proposals.length === 0 ? undefined : this.exchange.findSharedPullRequest();
+    state.proposals = this.exchange.withOutcomes(proposals);
+    if (state.proposals === proposals && dequal(shared, state.pullRequest)) return;
+    state.pullRequest = shared;
+    // The next pass shows the change in the status.
+    this.#context.queue.requestPass();
   }
 
   /** Requests a forge read after a new commit, which may be the merge of the open pull request. */

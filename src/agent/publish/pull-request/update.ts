@@ -1,3 +1,4 @@
+import { adoptBranchOf } from "../../../core/config/values/git.ts";
 import {
   driftIdentity,
   type ProposedChange,
@@ -22,7 +23,8 @@ import type { ForgePort, PullRequest } from "../../../ports/forge-port.ts";
 import type { ProposalChange, RebuildResult } from "../../../ports/proposal-branch-port.ts";
 import type { ProposalPorts } from "../../../ports/proposal-ports.ts";
 import { nextAttemptAtMs } from "../../runtime/backoff.ts";
-import { takenBranchError, updateTitleAndBody } from "../pull-request-content.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import { pageLink, takenBranchError, updateTitleAndBody } from "../pull-request-content.ts";
 import {
   assertLeader,
   currentInputs,
@@ -54,15 +56,29 @@ const CONSECUTIVE_CLOSE_MS = 86_400_000;
  */
 export async function updatePullRequest(context: PullRequestContext): Promise<UpdateOutcome> {
   const { pullRequestState, setup } = context;
-  const ports = setup.ports.proposals;
-  const { pullRequest } = setup.config.reports;
-  if (ports === undefined || pullRequest === undefined) return "unchanged";
-  const branches = { head: pullRequest.branch, base: setup.config.source.branch };
+  const target = findPullRequestTarget(setup);
+  if (target === undefined) return "unchanged";
+  const { ports, head } = target;
+  const branches = { head, base: setup.config.source.branch };
   const knownNumber = Math.max(0, ...pullRequestState.proposals.map((each) => each.pullRequest));
   const latest = await ports.forge.findPullRequest({ ...branches, knownNumber });
   const isUnchangedOnForge = !recordLatest(context, latest);
   if (isUnchangedOnForge && setup.ports.clock.now() < pullRequestState.dueAtMs) return "not-due";
   return await rebuildPullRequest({ context, ports, latest, branches });
+}
+
+/** Where the stack opens its own drift pull request, if it does. A child does with `perChild`. */
+export function findPullRequestTarget(
+  setup: StackSetup,
+): { readonly ports: Update["ports"]; readonly head: string } | undefined {
+  const { clusterName: cluster, config, ports } = setup;
+  const { pullRequest } = config.reports;
+  if (pullRequest === undefined) return undefined;
+  if (ports.proposals !== undefined) return { ports: ports.proposals, head: pullRequest.branch };
+  const shared = ports.pullRequests;
+  if (pullRequest.perChild !== true || shared === undefined) return undefined;
+  const head = adoptBranchOf({ cluster, stack: config.name });
+  return { ports: { forge: shared.forge, branch: shared.branchOf(head) }, head };
 }
 
 async function rebuildPullRequest(update: Update): Promise<UpdateOutcome> {
@@ -194,7 +210,9 @@ function recordOwnClose({ pullRequestState, setup }: PullRequestContext, number:
 /** The inputs of one update. */
 interface Update {
   readonly context: PullRequestContext;
-  readonly ports: ProposalPorts;
+  readonly ports: Pick<ProposalPorts, "forge"> & {
+    readonly branch: Omit<ProposalPorts["branch"], "close">;
+  };
   readonly latest: PullRequest | undefined;
   readonly branches: { readonly head: string; readonly base: string };
 }
@@ -324,7 +342,7 @@ function matchProposals(
 }
 
 async function renderContent(
-  { setup: { config, clusterName: cluster } }: PullRequestContext,
+  { setup: { config, clusterName: cluster, linkTo } }: PullRequestContext,
   forge: ForgePort,
   changes: PlannedEdits & { readonly proposals: ReadonlyMap<ProposedDrift, ProposedChange> },
 ): Promise<RenderedPullRequest> {
@@ -339,15 +357,17 @@ async function renderContent(
       ? reportPaths({ path, cluster, stack }).markdown
       : `${path}/${cluster}`;
   const url = await forge.findFileUrl({ branch, path: reportPath });
-  return renderPullRequest({
+  const link = pageLink(linkTo(otherStacks.length === 0 ? stack : config.name));
+  const content = renderPullRequest({
     stack: config.name,
     cluster,
     adoption,
     deferredCount,
     proposals,
     report: { path: reportPath, branch, url },
-    bodyMax: forge.limits.body,
+    bodyMax: forge.limits.body - link.length,
   });
+  return { ...content, body: content.body + link };
 }
 
 /**
@@ -363,7 +383,7 @@ export async function labelPullRequest({
   const { number } = pullRequestState.pullRequest ?? { number: 0 };
   if (!isUnlabelled || number <= newest) return;
   const { labels = [] } = setup.config.reports.pullRequest ?? {};
-  if (labels.length > 0) await setup.ports.proposals?.forge.addLabels(number, labels);
+  if (labels.length > 0) await findPullRequestTarget(setup)?.ports.forge.addLabels(number, labels);
   pullRequestState.notes = { ...pullRequestState.notes, isUnlabelled: false };
 }
 

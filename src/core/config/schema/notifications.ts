@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { NOTIFICATION_EVENTS } from "../../report/documents/notification.ts";
 import { checkReceiverUrl } from "../values/network.ts";
+import { checkNamePattern } from "../values/rules.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { section, text } from "./fields.ts";
 
@@ -20,6 +21,11 @@ export const receiverConfig = section({
     .array(z.enum(NOTIFICATION_EVENTS))
     .default([...NOTIFICATION_EVENTS])
     .describe("The events to send."),
+  stacks: z
+    .array(text(checkNamePattern))
+    .min(1)
+    .optional()
+    .describe("Names of the stacks to report on, with `*` as a wildcard. If unset, all."),
 })
   .refine(({ url, urlFile, urlEnv }) => countSet(url, urlFile, urlEnv) === 1, {
     message: "needs one URL",

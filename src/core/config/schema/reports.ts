@@ -38,6 +38,10 @@ const pullRequest = section({
     .boolean()
     .default(false)
     .describe("Also propose changes to RBAC and admission webhooks."),
+  perChild: z
+    .boolean()
+    .optional()
+    .describe("If `true`, each child stack gets a drift pull request of its own."),
   labels: boundedList(text(checkForgeLabel), 10, "at most ten labels")
     .default([])
     .describe("Up to 10 labels for a new pull request. Created if missing."),

@@ -1,8 +1,10 @@
 import { takeFitting } from "../../model/base/encoding.ts";
 import { countText } from "../../model/base/text.ts";
+import { formatTime } from "../../model/base/time.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import { explainUnadopted } from "../../report/messages/adoption.ts";
+import { listNames } from "../../report/messages/child-names.ts";
 import {
   codeOfValue,
   codeOrUnknown,
@@ -52,10 +54,13 @@ const ROW_LIMITS: readonly number[] = [100, 25, 5, 0];
 export function renderPullRequest(content: PullRequestContent): RenderedPullRequest {
   const { stack, cluster, adoption } = content;
   const count = adoption.edited.length;
+  const children = new Set([...content.proposals.values()].flatMap((each) => each.stack ?? []));
+  const names = listNames([...children].toSorted().slice(0, 3), children.size);
+  const where = `stack ${stack}${children.size === 0 ? "" : ` (${names})`}`;
   const title =
     count === 0
-      ? `Report ${countText(adoption.unadopted.length, "change")} made in ${cluster} to stack ${stack}`
-      : `Adopt ${countText(count, "change")} made in ${cluster} into stack ${stack}`;
+      ? `Report ${countText(adoption.unadopted.length, "change")} made in ${cluster} to ${where}`
+      : `Adopt ${countText(count, "change")} made in ${cluster} into ${where}`;
   const bodies = ROW_LIMITS.map((rowLimit) =>
     (count === 0 ? renderReportOnlyBody : renderAdoptionBody)(content, rowLimit),
   );
@@ -161,7 +166,7 @@ function editedTable({ adoption, proposals }: PullRequestContent): MarkdownTable
           `in ${markdownCode(`${file}:${line}`)}${childStackSuffix(proposals.get(drift))}`,
         ].join("<br>"),
         codeOrUnknown(drift.manager),
-        proposals.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
+        describeOutcome(proposals.get(drift)),
       ]),
     ),
   };
@@ -170,6 +175,11 @@ function editedTable({ adoption, proposals }: PullRequestContent): MarkdownTable
 function formatField({ id, path }: ProposedDrift): string {
   if (path === "") return markdownCode(objectKey(id));
   return `${markdownCode(objectKey(id))} ${markdownCode(readablePath(path))}`;
+}
+
+function describeOutcome(proposal: ProposedChange | undefined): string {
+  if (proposal?.state !== "reverted") return "not reverted";
+  return `reverted<br>${formatTime(proposal.foundAtMs)}`;
 }
 
 function childStackSuffix(proposal: ProposedChange | undefined): string {

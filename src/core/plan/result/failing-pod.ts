@@ -1,12 +1,12 @@
 import { durationText } from "../../model/base/text.ts";
+import type { JsonObject } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf, uidOf } from "../../model/object/live-object.ts";
 import { explainCause } from "../../report/messages/blockers.ts";
 import { findStallCause, findUnreadyPod } from "../../rollout/health/stall-cause.ts";
 import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
-import type { StallCause } from "../../rollout/verdict.ts";
-import type { JsonObject } from "../../model/object/json.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import type { StallCause } from "../../rollout/verdict.ts";
 import type { Queried } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { Condition, Query } from "../model/plan.ts";
@@ -51,8 +51,18 @@ export function describeFailingPod(
   const nextReadMs = EVENT_READS_MS.find((each) => progress.sinceMs + each > nowMs);
   const requeueAtMs = nextReadMs && progress.sinceMs + nextReadMs;
   if (!isCertain && nextReadMs === EVENT_READS_MS[0]) return { ...NONE, requeueAtMs };
-  const { value: warning, queries } = readWarning(pod, ref, `${cause.reason} ${requeueAtMs}`, warnings);
-  return { conditions: warning === undefined ? conditions : waiting, warning, queries, requeueAtMs };
+  const { value: warning, queries } = readWarning(
+    pod,
+    ref,
+    `${cause.reason} ${requeueAtMs}`,
+    warnings,
+  );
+  return {
+    conditions: warning === undefined ? conditions : waiting,
+    warning,
+    queries,
+    requeueAtMs,
+  };
 }
 
 /** A pod that is only unready may still be starting, so it is not certain to be a cause. */
@@ -78,7 +88,13 @@ function readWarning(
   warnings: NonNullable<Snapshot["warnings"]>,
 ): Queried<WarningEvent | undefined> {
   const key = `${uidOf(pod)} ${occasion}`;
-  const query: Query = { type: "warning", ref, key, uid: uidOf(pod), namespace: idOf(pod).namespace };
+  const query: Query = {
+    type: "warning",
+    ref,
+    key,
+    uid: uidOf(pod),
+    namespace: idOf(pod).namespace,
+  };
   return { value: warnings.get(key) ?? undefined, queries: warnings.has(key) ? [] : [query] };
 }
 

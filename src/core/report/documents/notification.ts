@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { matchesGlob } from "../../model/base/glob.ts";
 
 export const NOTIFICATION_EVENTS = [
   "rolled-out",
@@ -14,6 +15,8 @@ export const NOTIFICATION_EVENTS = [
   "hotfix-ended",
   "rollback",
   "revert-proposed",
+  "held",
+  "promotion-proposed",
 ] as const;
 
 export type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number];
@@ -36,6 +39,10 @@ export const notificationSchema = z.object({
   next: z.string().optional(),
   /** The web page of the event's pull request. */
   url: z.string().optional(),
+  /** The stack's status page, if `agent.pageUrl` is set. */
+  pageUrl: z.string().optional(),
+  /** A child's share of what an ancestor reports. Only receivers that leave out the top-level stack get it. */
+  inherited: z.literal(true).optional(),
   /** With `rolled-out`: the commit changed nothing in the stack or its children. */
   unchanged: z.literal(true).optional(),
   /**
@@ -62,6 +69,12 @@ export interface ReceiverConfig {
   readonly secretFile?: string | undefined;
   readonly secretEnv?: string | undefined;
   readonly events: readonly NotificationEvent[];
+  readonly stacks?: readonly string[] | undefined;
+}
+
+/** Whether a receiver gets the notifications of a stack. */
+export function selectsStack({ stacks }: Pick<ReceiverConfig, "stacks">, name: string): boolean {
+  return stacks?.some((pattern) => matchesGlob(pattern, name)) ?? true;
 }
 
 /** Whether a receiver gets a notification. */

@@ -17,6 +17,8 @@ const SUMMARIES: Readonly<Record<Notification["event"], string>> = {
   "hotfix-ended": "no longer have a hot-fix",
   rollback: "are rolling back",
   "revert-proposed": "have failed, and a pull request reverts them",
+  held: "wait for a deployment window",
+  "promotion-proposed": "have a pull request for a promotion",
 };
 
 /**
@@ -72,5 +74,7 @@ export function mergeNotifications(
     object: undefined,
     subject: isOneCommit ? last.subject : undefined,
     next: last.next && `lockstep status ${rootName}`,
+    // The overview lists the children, even for a reader who may not see the top-level stack.
+    pageUrl: last.pageUrl?.replace(/stacks\/[^/]*$/, ""),
   };
 }

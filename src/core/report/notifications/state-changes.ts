@@ -4,9 +4,21 @@ import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus, SuspensionStatus } from "../documents/status-document.ts";
 import { isStackOff, withoutReady } from "../documents/status-predicates.ts";
-import { changesOwnObjects } from "../history/children.ts";
+import {
+  type ChildRollout,
+  changesOwnObjects,
+  findChildRollouts,
+  listDescendants,
+  listSameSourceRollouts,
+} from "../history/children.ts";
+import { describeVersionChange } from "../messages/rollouts.ts";
 import { assess } from "../verdict/assessment.ts";
-import { type FindingsInput, findUnreportedFindings, listFindingKeys } from "./findings.ts";
+import {
+  type FindingsInput,
+  findUnreportedFindings,
+  listFindingKeys,
+  listWaitKeys,
+} from "./findings.ts";
 import {
   findHotfixChanges,
   findRollbackChange,
@@ -24,9 +36,10 @@ interface Settings {
   readonly deadlineMs: number;
   /**
    * False for a child that syncs the same commit as its parent, because the parent reports that
-   * rollout.
+   * rollout, unless a receiver selects the child and not the parent.
    */
   readonly reportsRollouts: boolean;
+  readonly sharesCommit?: boolean;
   readonly digest: Digest;
 }
 
@@ -35,6 +48,7 @@ export interface StackView extends AssessedStack, FindingsInput {
   readonly suspension: SuspensionStatus | undefined;
   /** Whether `onFailure` has acted on the stack itself, and not only on a child. */
   readonly hasOnFailureActed?: boolean;
+  readonly listChildren?: (() => readonly ChildRollout[]) | undefined;
   readonly nowMs: number;
 }
 
@@ -66,7 +80,16 @@ export class StateChanges {
   restore(notified: Notified | undefined, storedView?: StackView): void {
     this.#notified = notified ?? {};
     if (storedView === undefined) return;
-    if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) return;
+    if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) {
+      // Earlier releases did not report waits, and an upgrade announces no state that it finds.
+      const waits = listWaitKeys(storedView.status).map(this.#digest);
+      if (waits.length === 0) return;
+      this.#notified = {
+        ...notified,
+        findings: [...new Set([...(notified.findings ?? []), ...waits])],
+      };
+      return;
+    }
     // The stored findings are missing or may be truncated, so rebuild them from the status. Only
     // `Stalled` objects count as reported stalls here, not every unready object.
     const findings = listFindingKeys(storedView.status, true).map(this.#digest);
@@ -192,7 +215,7 @@ export class StateChanges {
   }
 
   #reportRollout(
-    { status, rollouts }: StackView,
+    { status, rollouts, listChildren }: StackView,
     otherChanges: readonly Change[],
   ): readonly Change[] {
     if (!this.#settings.reportsRollouts || isStackOff(status)) return [];
@@ -203,13 +226,15 @@ export class StateChanges {
     }
     const rolledOut = findRolledOut(status, rollouts);
     if (rolledOut === undefined) return [];
-    const change = describeRollout(rolledOut, before, { status, rollouts });
+    const change = describeRollout(rolledOut, before, { status, rollouts, listChildren });
     // While the stack is out of sync, `rolledOut` comes from the newest rollout record. Keep
     // `before`, which may be newer, because a commit that changes nothing has no record.
     if (status.inSync || change !== undefined) this.#notified = { ...this.#notified, rolledOut };
     if (change === undefined) return [];
     const hasRecovered = otherChanges.some(({ event }) => event === "recovered");
-    return [hasRecovered ? { ...change, repeats: ["recovered"] } : change];
+    const own: Change =
+      this.#settings.sharesCommit === true ? { ...change, inherited: true } : change;
+    return [hasRecovered ? { ...own, repeats: ["recovered"] } : own];
   }
 
   readonly #digest = (key: string): string => this.#settings.digest(key).slice(0, DIGEST_LENGTH);
@@ -252,7 +277,7 @@ function waitsOnlyForChildWindows(status: StackStatus): boolean {
 function describeRollout(
   { commit, isPartial, rollout }: RolledOut,
   before: RolledOut = { commit: "", rollout: 0 },
-  { status, rollouts }: Pick<StackView, "status" | "rollouts">,
+  { status, rollouts, listChildren }: Pick<StackView, "status" | "rollouts" | "listChildren">,
 ): Change | undefined {
   const completesPartialRollout = before.isPartial === true && isPartial === undefined;
   const isNew = commit !== before.commit && (status.inSync || rollout > before.rollout);
@@ -266,9 +291,32 @@ function describeRollout(
     event: "rolled-out",
     commit,
     summary: `rolled out commit ${shortCommit(commit)}${exception}`,
-    details: isPartial
-      ? (status.children?.notInSync ?? []).map(({ name }) => `not in sync: ${name}`)
-      : [],
+    details: [
+      ...(hasChangedObjects ? listChanges(rollouts, listChildren?.()) : []),
+      ...(isPartial ? (status.children?.notInSync ?? []) : []).map(
+        ({ name }) => `not in sync: ${name}`,
+      ),
+    ],
     ...(!hasChangedObjects && { unchanged: true }),
   };
+}
+
+/** The versions that the newest rollout changed, and each child that it changed with its versions. */
+function listChanges(
+  [newest, previous]: readonly RolloutRecord[],
+  children: readonly ChildRollout[] = [],
+): readonly string[] {
+  if (newest === undefined) return [];
+  const descendants = listDescendants(children);
+  const caused = new Set(findChildRollouts(listSameSourceRollouts(descendants), newest, previous));
+  const childLines = descendants.flatMap(({ name, records: [record] }) =>
+    record?.outcome === "succeeded" && caused.has(record)
+      ? [[`child ${name}`, listVersions(record).join(", ")].filter(Boolean).join(": ")]
+      : [],
+  );
+  return [...listVersions(newest), ...childLines];
+}
+
+function listVersions({ versions }: RolloutRecord): readonly string[] {
+  return versions.map((each) => `${each.id} ${describeVersionChange(each)}`);
 }
