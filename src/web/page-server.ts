@@ -14,6 +14,7 @@ import {
   type Visitor,
 } from "./http/route-table.ts";
 import { type Request, startServer } from "./http/server.ts";
+import { objectRoutes } from "./objects/routes.ts";
 import { renderDocument } from "./views/document.ts";
 import { HTML_TYPE } from "./views/reply.ts";
 import { parseRoute } from "./views/route.ts";
@@ -129,6 +130,7 @@ export function listRoutes(hubs: EventHubPool, { assets }: PageOptions): readonl
       handle: ({ visitor }) =>
         jsonResponse(200, { stacks: visitor.read().stacks.map(({ status }) => status) }),
     },
+    ...objectRoutes(),
     ...[...assets].map(
       ([path, asset]): RouteEntry => ({
         method: "GET",

@@ -34,6 +34,7 @@ import { KindFactsReader } from "./discovery/kind-facts.ts";
 import { EventRecorder } from "./event-recorder.ts";
 import { translateApiError } from "./http/api-errors.ts";
 import type { ApiClient, ApiRequest, ApiResponse } from "./http/client.ts";
+import { readPodLog } from "./pod-log.ts";
 import { readMany } from "./resources/bulk-read.ts";
 import { KindSearch, METADATA_ONLY_ACCEPT } from "./resources/kind-search.ts";
 import { listAllObjects } from "./resources/list.ts";
@@ -287,6 +288,9 @@ export class KubernetesCluster implements ClusterPort {
   async isAllowed(permission: Permission): Promise<boolean> {
     return reviewAccess(this.#client, permission);
   }
+
+  readLog: NonNullable<ClusterPort["readLog"]> = (request, signal) =>
+    readPodLog(this.#client, request, signal);
 
   async recordEvent(event: ClusterEvent): Promise<void> {
     await this.#eventRecorder.record(event);

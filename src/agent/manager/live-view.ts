@@ -19,6 +19,7 @@ import type { Graph } from "../../core/rollout/graph/model/edge.ts";
 import type { PassStep } from "../apply/executor.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+import { ObjectInspector } from "./inspection.ts";
 
 /** The stacks as of their last passes, for the status page. It is kept in memory only. */
 export interface LiveView {
@@ -41,6 +42,7 @@ export interface LiveViewStore {
 export function openLiveViewStore(cluster: string, mask: OutputMask): LiveViewStore {
   let views = new Map<string, PageStack>();
   let configs: ReadonlyMap<string, StackConfig> = new Map();
+  const inspector = new ObjectInspector();
   const listeners = new Set<() => void>();
   const edgesOf = memoize((graph: Graph) => describeGraph(graph).edges);
   function notify(): void {
@@ -86,6 +88,7 @@ export function openLiveViewStore(cluster: string, mask: OutputMask): LiveViewSt
       views.set(config.name, {
         ...previous,
         status: stack.status,
+        inspect: (id) => inspector.inspect(stack, id),
         ...(stack.state.current && {
           rollouts: stack.rollouts.historyToStore(stack.state.current.content),
         }),

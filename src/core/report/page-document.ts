@@ -4,6 +4,7 @@ import type { Mode } from "../model/base/mode.ts";
 import type { Masked } from "../model/masking/output-mask.ts";
 import type { GraphDocument } from "../rollout/graph/document.ts";
 import type { StackStatus } from "./documents/status-document.ts";
+import type { Inspection } from "./inspection.ts";
 
 /**
  * The data of the web page: the status, plus details that only a running agent has. It is already
@@ -29,6 +30,8 @@ export interface PageStack {
    * that are shown need parsing.
    */
   readonly rollouts?: string | undefined;
+  /** Looks at one of the stack's objects now. Absent before the first pass. */
+  readonly inspect?: (id: string) => Inspection | undefined;
   /** Newest first; bounded. */
   readonly passes: readonly PassRecord[];
 }

@@ -20,6 +20,8 @@ import {
 } from "../html/node.ts";
 import { appearanceOf } from "./appearance.ts";
 import { commitLink } from "./forge-links.ts";
+import { countReady, renderPodTree } from "./pods.ts";
+import { objectPath } from "./route.ts";
 import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
 
 /** The most entries in a card's "Depends on" or "Required by" list. */
@@ -29,12 +31,28 @@ const DRAWN_EDGES_MAX = 150;
 const BLOCKERS_MAX = 8;
 
 const DIFF_LINES_MAX = 40;
+/** The most pods of one owner on a card. */
+const PODS_MAX = 3;
+/** In a stack with more objects, a ready object shows its pods only on its own page. */
+const OBJECTS_WITH_PODS_MAX = 200;
 
 /** An object's card: its phase, versions and blockers, with details in a collapsed section. */
 export function renderCard(object: ObjectStatus, context: StackContext): PageNode {
   const appearance = appearanceOf(object);
   const { kind, name, namespace } = displayPartsOf(object.id, context);
   const version = describeVersion(object, context.stack.status.rollback !== undefined);
+  const { inspect, status } = context.stack;
+  const groups = inspect?.(object.id)?.groups ?? [];
+  const readyCount = countReady(groups.flatMap(({ pods }) => pods));
+  const isReady = appearance.group === "ready";
+  const hasTree = !isReady || status.objects.length <= OBJECTS_WITH_PODS_MAX;
+  const linkText = groups.length === 0 ? "Events and manifest" : "Pods, Events and manifest";
+  const below = [
+    hasTree ? renderPodTree(groups, PODS_MAX) : undefined,
+    element("a", { class: "card-link", href: objectPath(status.name, object.id) }, linkText),
+  ];
+  // A held object's own pods are not what holds it.
+  const isExpanded = !isReady && appearance.group !== "held";
   return element(
     "li",
     {
@@ -69,11 +87,14 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
               version === "" ? undefined : element("span", { class: "card-version" }, version),
             ),
           ),
+          readyCount && element("span", { class: "card-line card-facts" }, readyCount),
         ),
       ),
+      isExpanded ? undefined : below,
       renderDetails(object, context),
     ),
     renderNotes(object, context),
+    isExpanded ? below : undefined,
   );
 }
 
@@ -96,8 +117,8 @@ function targetCardIds({ id, blockers }: ObjectStatus, context: StackContext): s
 }
 
 /** The notes that are visible while the card is collapsed. */
-function renderNotes(object: ObjectStatus, context: StackContext): ElementContent {
-  const { blockers, conditions, cause, takesOver = [] } = object;
+export function renderNotes(object: ObjectStatus, context: StackContext): ElementContent {
+  const { blockers, conditions, cause, takesOver = [], warning } = object;
   const modeText = explainMode(object);
   const unmanagedPathsText = explainUnmanagedPaths(object);
   const notes = [
@@ -106,6 +127,7 @@ function renderNotes(object: ObjectStatus, context: StackContext): ElementConten
     ...omittedCountNote(blockers.length - BLOCKERS_MAX, "blockers"),
     ...(modeText === undefined ? [] : [note("alert", "quiet", modeText)]),
     ...conditions.map(renderCondition),
+    ...(warning === undefined ? [] : [renderWarning(warning)]),
     ...(takesOver.length === 0
       ? []
       : [note("drift", "drift", `taken over from ${takesOver.join(", ")}`)]),
@@ -125,6 +147,10 @@ function renderCondition({ type, since, message }: ConditionStatus): PageNode {
   const isDrift = type === "Drifted" || type === "Contested";
   const appearance: readonly [IconName, string] = isDrift ? ["drift", "drift"] : ["alert", "quiet"];
   return note(appearance[0], appearance[1], [what, smallDetails(ageOf(since))]);
+}
+
+function renderWarning({ at, reason, message }: NonNullable<ObjectStatus["warning"]>): PageNode {
+  return note("alert", "held", reason && `${reason}: `, message, smallDetails(ageOf(at)));
 }
 
 function ageOf(since: string): readonly ElementContent[] {
@@ -151,7 +177,11 @@ function smallDetails(parts: readonly ElementContent[]): ElementContent {
   return [" ", element("small", {}, joinWith(" · ", parts))];
 }
 
-function renderDetails(object: ObjectStatus, context: StackContext): PageNode {
+export function renderDetails(
+  object: ObjectStatus,
+  context: StackContext,
+  diffLinesMax = DIFF_LINES_MAX,
+): PageNode {
   const { id, appliedRevision } = object;
   return element(
     "dl",
@@ -162,15 +192,15 @@ function renderDetails(object: ObjectStatus, context: StackContext): PageNode {
       "Applied commit",
       appliedRevision === "" ? "never" : commitLink(context.stack, appliedRevision),
     ),
-    diffDefinition(object),
+    diffDefinition(object, diffLinesMax),
     edgesDefinition("Depends on", context.targetsOf(id), context),
     edgesDefinition("Required by", context.dependentsOf(id), context),
   );
 }
 
-function diffDefinition({ diff }: ObjectStatus): ElementContent {
+function diffDefinition({ diff }: ObjectStatus, linesMax: number): ElementContent {
   if (diff === undefined || diff.fields.length === 0) return undefined;
-  const lines = diffLines(diff.fields, DIFF_LINES_MAX).map((line) =>
+  const lines = diffLines(diff.fields, linesMax).map((line) =>
     element("code", { "data-sign": line.charAt(0) }, line),
   );
   return [

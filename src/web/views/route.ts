@@ -41,6 +41,10 @@ export function stackPath(name: string): string {
   return `/stacks/${encodeURIComponent(name.replaceAll(/\p{Cs}/gu, "\uFFFD"))}`;
 }
 
+export function objectPath(stack: string, id: string): string {
+  return `${stackPath(stack)}/object?${new URLSearchParams({ id }).toString()}`;
+}
+
 export function groupPath(group: StackGroup, page = 1): string {
   return `/stacks?state=${group}${page === 1 ? "" : `&page=${page}`}`;
 }

@@ -21,6 +21,8 @@ export interface StackContext {
   readonly name: ObjectNamer;
   /** The HTML id of an object's card; `undefined` if the object has no card. */
   readonly cardIdOf: (id: string) => string | undefined;
+  /** Where an object's name links to, if anywhere. */
+  readonly hrefOf: (id: string) => string | undefined;
   /** The objects that the given object depends on. */
   readonly targetsOf: (id: string) => readonly EdgeView[];
   readonly dependentsOf: (id: string) => readonly EdgeView[];
@@ -76,19 +78,20 @@ export function createStackContext(
     stack,
     name: createObjectNamer(status),
     cardIdOf: (id) => cardIds.get(id),
+    hrefOf: (id) => (cardIds.has(id) ? `#${cardIds.get(id)}` : undefined),
     targetsOf: (id) => targets.get(id) ?? [],
     dependentsOf: (id) => dependents.get(id) ?? [],
   };
 }
 
 /** An object's name, as a link to its card when it has one. */
-export function objectLink({ cardIdOf, name }: StackContext, id: string): ElementContent {
-  const cardId = cardIdOf(id);
+export function objectLink({ hrefOf, name }: StackContext, id: string): ElementContent {
+  const href = hrefOf(id);
   // Long names wrap after a slash.
   const parts = joinWith(element("wbr", {}), name(id).split(/(?<=\/)/));
-  return cardId === undefined
+  return href === undefined
     ? element("span", { class: "object-name" }, parts)
-    : element("a", { class: "object-name", href: `#${cardId}` }, parts);
+    : element("a", { class: "object-name", href }, parts);
 }
 
 /**

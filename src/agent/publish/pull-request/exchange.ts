@@ -91,7 +91,8 @@ export class ProposalExchange {
   /** If this stack's stored proposals have changed, requeues the stacks that read them. */
   onPassEnded(): void {
     const { config } = this.#setup;
-    const { offers: text, status = "" } = this.#localStacks.get(config.name)?.state.current?.content ?? {};
+    const { offers: text, status = "" } =
+      this.#localStacks.get(config.name)?.state.current?.content ?? {};
     if (text === undefined) return;
     // Children link to the pull request once the stored status names it, which may be a pass later.
     const seen = text !== "" && status.includes('"pullRequest"') ? `${text} open` : text;

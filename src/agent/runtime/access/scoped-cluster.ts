@@ -16,6 +16,7 @@ import {
   unreadable,
 } from "../../../core/model/object/observation.ts";
 import type { ErrorStatus } from "../../../core/report/documents/status-document.ts";
+import type { LogRequest } from "../../../core/report/inspection.ts";
 import type {
   ClusterPort,
   KindSearchResult,
@@ -235,6 +236,10 @@ export class ScopedCluster implements ClusterPort {
   delete = this.#withWritePolicy(async (request: RequestOf<"delete">) =>
     this.#cluster.delete(request),
   );
+  async *readLog(request: LogRequest, signal: AbortSignal): AsyncIterable<readonly string[]> {
+    yield* this.#cluster.readLog?.(request, signal) ?? [];
+  }
+
   recordEvent: ClusterPort["recordEvent"] = async (event) => this.#cluster.recordEvent(event);
   readCapabilities: ClusterPort["readCapabilities"] = async (isFresh) =>
     this.#cluster.readCapabilities(isFresh);

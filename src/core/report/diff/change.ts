@@ -80,9 +80,9 @@ export function diffChange(
   };
 }
 
-function diffOptions(
+export function diffOptions(
   id: ObjectId,
-  change: PendingChange,
+  change: Pick<PendingChange, "generated" | "isSensitive" | "live" | "wanted">,
   serverObjects: DiffOptions["serverObjects"],
 ): DiffOptions {
   const { generated, isSensitive, live, wanted } = change;

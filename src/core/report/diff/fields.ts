@@ -87,6 +87,31 @@ export function diffFields(
   });
 }
 
+/**
+ * A whole object without bookkeeping, masked as in a diff. A pod's status is left out, because it
+ * holds text that the pod wrote.
+ */
+export function maskManifest(object: JsonObject, options: DiffOptions): JsonObject {
+  const { id, maskOld = String } = options;
+  function maskMembers(members: JsonObject, path: string): JsonObject {
+    const entries = Object.entries(members).flatMap(([key, value]) =>
+      isJsonEqual(value, {})
+        ? []
+        : [[key, maskField(mapStrings(value, maskOld), `${path}/${key}`, options)] as const],
+    );
+    return Object.fromEntries(entries);
+  }
+  const { metadata, ...content } = contentOf(object);
+  const { apiVersion = "", status = {} } = object;
+  const names = { name: id.name, ...(id.namespace !== "" && { namespace: id.namespace }) };
+  return {
+    apiVersion,
+    kind: id.kind,
+    metadata: { ...names, ...maskMembers(objectAt(metadata) ?? {}, "/metadata") },
+    ...maskMembers({ ...content, status: kindKey(id) === "Pod" ? {} : status }, ""),
+  };
+}
+
 function contentOf(object: JsonObject): JsonObject {
   const {
     apiVersion: _,

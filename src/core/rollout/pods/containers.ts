@@ -50,6 +50,11 @@ export function describeExit({ code, reason }: NonNullable<ContainerState["lastE
   return `last exited with code ${code}${reason === "" ? "" : ` (${reason})`}`;
 }
 
+/** What a container wrote when it last exited. It is as private as the container's log. */
+export function terminationMessageOf(pod: JsonObject, container: string): string {
+  return textAt(lastExitOf(findNamed(statusesOf(pod), container)), "message") ?? "";
+}
+
 function statusesOf(pod: JsonObject): readonly Json[] {
   return ["initContainerStatuses", "containerStatuses"].flatMap((key) =>
     listAt(pod, "status", key),

@@ -117,7 +117,7 @@ function belongsToCronJob(pod: JsonObject, cronJob: JsonObject): boolean {
  */
 const SCHEDULE_SUFFIX = /^-\d{8,}$/;
 
-function controllerOf(body: JsonObject): Json | undefined {
+export function controllerOf(body: JsonObject): Json | undefined {
   return listAt(body, "metadata", "ownerReferences").find(
     (each) => valueAt(each, "controller") === true,
   );

@@ -1,0 +1,129 @@
+import { groupBy } from "../model/base/group-by.ts";
+import { compareText } from "../model/base/text.ts";
+import { type JsonObject, textAt } from "../model/object/json.ts";
+import { createdAt, idOf, isTerminating, uidOf } from "../model/object/live-object.ts";
+import type { VersionPaths } from "../rollout/graph/declared-version.ts";
+import type { WarningEvent } from "../rollout/owned/warning-event.ts";
+import { findOwnedWorkloads } from "../rollout/owned/workloads.ts";
+import { type ContainerState, listContainers } from "../rollout/pods/containers.ts";
+import { controllerOf, findAllOwnedPods } from "../rollout/pods/owned-pods.ts";
+import { findPodRevisions } from "../rollout/pods/revisions.ts";
+import type { RolloutStatus } from "../rollout/rollout-status.ts";
+import { conditionOf, conditionStatus } from "../rollout/status-fields.ts";
+
+/**
+ * What the agent can show of one object, with secrets masked. Whoever calls a method must have
+ * checked the right that it names.
+ */
+export interface Inspection {
+  readonly groups: readonly PodGroup[];
+  /** The Warning Events of the object and what it owns, newest first. @throws {ClusterError} */
+  readWarnings(): Promise<readonly (WarningEvent & { readonly about: string })[]>;
+  /** As YAML; `undefined` if unknown. Needs `get` on the object. */
+  readManifests(): { readonly git: string | undefined; readonly live: string | undefined };
+  /** Needs the right to read the pod's log. */
+  readTerminationMessage(pod: PodSummary, container: string): string;
+  /** Needs the right to read the pod's log. Iterating throws `ClusterError`. */
+  readLog(request: LogRequest): { readonly lines: AsyncIterable<readonly string[]>; stop(): void };
+}
+
+export interface LogRequest {
+  readonly namespace: string;
+  readonly pod: string;
+  readonly container: string;
+  /** The log of the run before the last restart. */
+  readonly isPrevious: boolean;
+  readonly isFollowed: boolean;
+}
+
+/** How much of a log is read: its last lines, and then what follows until one of the other limits. */
+export const LOG_LIMITS = { lines: 1_000, bytes: 8 * 1024 * 1024, durationMs: 30 * 60_000 };
+
+/** The pods of one owner and revision. Those that need attention come first. */
+export interface PodGroup {
+  /** The owners between the object and the pods, from the top: `ReplicaSet web-5d9c7b`. */
+  readonly owners: readonly string[];
+  /** The pods are of an earlier template. */
+  readonly isOld: boolean;
+  readonly pods: readonly PodSummary[];
+}
+
+export interface PodSummary {
+  readonly name: string;
+  readonly namespace: string;
+  readonly createdAt: string;
+  readonly condition: "ready" | "completed" | "starting" | "failing";
+  /** As in `kubectl get pods`. */
+  readonly state: string;
+  readonly containers: readonly ContainerState[];
+}
+
+/** The pods of an object, or of the workloads that it owns, with the newest template first. */
+export function groupPods(
+  rollout: RolloutStatus,
+  paths: VersionPaths,
+  mask: (text: string) => string,
+): readonly PodGroup[] {
+  const owned = findOwnedWorkloads(rollout);
+  return (owned.length === 0 ? [rollout] : owned).flatMap((workload) => {
+    const { object } = workload;
+    const old = new Set(findPodRevisions(workload).old);
+    const above = object === rollout.object || object["kind"] === "Pod" ? [] : [titleOf(object)];
+    function ownersOf(pod: JsonObject): readonly string[] {
+      const owner = controllerOf(pod);
+      const uids = [undefined, uidOf(object), uidOf(rollout.object)];
+      const title = `${textAt(owner, "kind")} ${textAt(owner, "name")}`;
+      return uids.includes(textAt(owner, "uid")) ? above : [...above, title];
+    }
+    const pods = findAllOwnedPods(workload, paths);
+    return [...groupBy(pods, (pod) => `${old.has(pod)} ${ownersOf(pod).join()}`)]
+      .toSorted(([a], [b]) => compareText(a, b))
+      .map(([, members]) => ({
+        owners: ownersOf(members[0] ?? {}),
+        isOld: old.has(members[0] ?? {}),
+        pods: members.map((each) => summarizePod(each, mask)).toSorted(byUrgency),
+      }));
+  });
+}
+
+export function titleOf(object: JsonObject): string {
+  return `${idOf(object).kind} ${idOf(object).name}`;
+}
+
+const URGENCY: readonly PodSummary["condition"][] = ["failing", "starting", "ready", "completed"];
+
+function byUrgency(a: PodSummary, b: PodSummary): number {
+  const difference = URGENCY.indexOf(a.condition) - URGENCY.indexOf(b.condition);
+  return difference || compareText(a.name, b.name);
+}
+
+function summarizePod(pod: JsonObject, mask: (text: string) => string): PodSummary {
+  const { name, namespace } = idOf(pod);
+  const containers = listContainers(pod).map((each) => ({
+    ...each,
+    image: mask(each.image),
+    waitingMessage: mask(each.waitingMessage),
+  }));
+  return { name, namespace, createdAt: createdAt(pod), containers, ...assess(pod, containers) };
+}
+
+/** The states through which every container passes. */
+const STARTING_STATES = ["", "Running", "ContainerCreating", "PodInitializing"];
+
+function assess(
+  pod: JsonObject,
+  containers: readonly ContainerState[],
+): Pick<PodSummary, "condition" | "state"> {
+  const phase = textAt(pod, "status", "phase") ?? "Pending";
+  if (phase === "Succeeded") return { condition: "completed", state: "Completed" };
+  if (isTerminating(pod)) return { condition: "starting", state: "Terminating" };
+  if (conditionStatus(pod, "Ready") === "True") return { condition: "ready", state: "Ready" };
+  const failure =
+    textAt(pod, "status", "reason") ??
+    containers.find((each) => !each.isHealthy && !STARTING_STATES.includes(each.state))?.state ??
+    textAt(conditionOf(pod, "PodScheduled"), "reason");
+  if (failure !== undefined || phase === "Failed") {
+    return { condition: "failing", state: failure ?? phase };
+  }
+  return { condition: "starting", state: phase === "Running" ? "Not ready" : phase };
+}
