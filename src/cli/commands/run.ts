@@ -243,9 +243,6 @@ export function exampleHintLines(paths: ExamplePaths): readonly Line[] {
     commandLine(`${git} show ${shellQuote(`${branch}:${report}`)}`),
     ["  Revert the last commit to downgrade, web first. Run it again to upgrade, db first:"],
     commandLine(`${git} revert --no-edit HEAD`),
-    ["  Commit an image that crashes, and find the cause on the page. Revert it as above:"],
-    commandLine(`sed -i.bak 's/shop-web:/&crash-/' ${shellQuote(`${repository}/shop/web.yaml`)}`),
-    commandLine(`${git} commit -am 'Break web'`),
     [],
   ];
 }

@@ -62,8 +62,9 @@ function showLog(visit: Visit, openLogs: Set<Writable>): Reply {
     .find((each) => each.name === pod && each.namespace === namespace)
     ?.containers.find((each) => each.name === name);
   if (!object || !inspection || !container) return notFound(visit, "container");
-  if (openLogs.size >= OPEN_LOGS_MAX)
+  if (openLogs.size >= OPEN_LOGS_MAX) {
     return textResponse(503, "Too many logs are open. Close one and retry.");
+  }
   const title = `${isPrevious ? "Previous log" : "Log"} of ${name} in ${pod}`;
   const query = new URLSearchParams({ id: object.id, namespace, pod, container: name });
   const following = isFollowed ? `, followed for up to ${durationText(LOG_LIMITS.durationMs)}` : "";

@@ -179,7 +179,8 @@ function formatField({ id, path }: ProposedDrift): string {
 
 function describeOutcome(proposal: ProposedChange | undefined): string {
   if (proposal?.state !== "reverted") return "not reverted";
-  return `reverted<br>${formatTime(proposal.foundAtMs)}`;
+  // Where several teams share the pull request, the time helps each to find its own change.
+  return proposal.stack === undefined ? "reverted" : `reverted<br>${formatTime(proposal.foundAtMs)}`;
 }
 
 function childStackSuffix(proposal: ProposedChange | undefined): string {

@@ -363,7 +363,7 @@ test("a hot-fix's message waits for the link to its pull request, and is then se
   const hotfixes = [{ id: "web" }];
   const status = { ...stack.status, hotfixes };
   const outbox = new Outbox(
-    { setup: stack.setup, elector: stack.elector, currentStatus: () => status },
+    { ...stack, currentStatus: () => status },
     () => undefined,
   );
   const time = new Date(agent.clock.now()).toISOString();

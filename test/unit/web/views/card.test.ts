@@ -152,6 +152,7 @@ test("an expanded card shows the full id, the commit, and the dependencies in bo
   const context = createStackContext(pageStack(stackStatus({ objects }), { edges }));
   expect(objects.map((object) => pageLines(renderCard(object, context)).slice(1))).toEqual([
     [
+      "Events and manifest",
       "Object",
       "StatefulSet.apps/shop/db",
       "Phase",
@@ -164,6 +165,7 @@ test("an expanded card shows the full id, the commit, and the dependencies in bo
       "Deployment/shop/web ready · annotation:lockstep.dev/after",
     ],
     [
+      "Events and manifest",
       "Object",
       "Deployment.apps/shop/web",
       "Phase",
