@@ -82,10 +82,11 @@ export class Recorder {
     // Report the drift even after losing the Lease, because this pass may have reverted it.
     if (pass !== undefined) reports.publish([...pass.drift, ...pass.stillContested]);
     if (!isLeader()) return;
+    // The pull request comes first, so that a notification knows whether to wait for its link.
+    if (pass !== undefined) pullRequests.publish(pass);
     await this.#deps.notifier.publish(pass?.drift);
     commitStatuses.publish();
     if (pass !== undefined) {
-      pullRequests.publish(pass);
       await requests.run({
         keys: [],
         send: async () => recordEvents(setup, status, pass, isLeader),

@@ -149,7 +149,7 @@ async function renderPods(
       element(
         "div",
         { class: "container" },
-        describeContainer(each),
+        describeContainer(each, pod.containers.length > 1),
         readable.has(pod) ? renderOutput(pod, each) : undefined,
       ),
     ),
@@ -158,13 +158,13 @@ async function renderPods(
   return section("Pods", tree, readable.size < shown.length ? denial : undefined);
 }
 
-function describeContainer(container: ContainerState): ElementContent {
+function describeContainer(container: ContainerState, showsImage: boolean): ElementContent {
   const { name, image, state, isHealthy, lastExit, waitingMessage } = container;
   const stateText = state === "Running" && !isHealthy ? "Running, not ready" : state || undefined;
   const exit = lastExit && element("strong", {}, describeExit(lastExit));
   return [
     element("p", {}, joinWith(" · ", [`Container ${name}`, stateText, exit])),
-    [image, waitingMessage].map((text) => text && hint(text)),
+    [showsImage ? image : "", waitingMessage].map((text) => text && hint(text)),
   ];
 }
 

@@ -150,7 +150,13 @@ function renderCondition({ type, since, message }: ConditionStatus): PageNode {
 }
 
 function renderWarning({ at, reason, message }: NonNullable<ObjectStatus["warning"]>): PageNode {
-  return note("alert", "held", reason && `${reason}: `, message, smallDetails(ageOf(at)));
+  return note(
+    "alert",
+    "held",
+    reason && `${reason}: `,
+    message,
+    smallDetails(at === "" ? [] : [[timeElement(at), " ago"]]),
+  );
 }
 
 function ageOf(since: string): readonly ElementContent[] {

@@ -1,7 +1,10 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { PodGroup, PodSummary } from "../../core/report/inspection.ts";
+import { listNames } from "../../core/report/messages/child-names.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type ElementContent, element, joinWith, joinWithSpaces } from "../html/node.ts";
+
+const IMAGES_MAX = 3;
 
 const APPEARANCES: Readonly<Record<PodSummary["condition"], readonly [IconName, string]>> = {
   ready: ["ready", "good"],
@@ -29,7 +32,7 @@ export function renderPodTree(
   const hasOld = groups.some(({ isOld }) => isOld);
   const items = groups.map(({ owners, isOld, pods }) => {
     const revision = isOld ? "Old" : "New";
-    const images = new Set(pods.flatMap(({ containers }) => containers.at(-1)?.image || []));
+    const images = new Set(pods.flatMap(({ containers }) => containers.map(({ image }) => image)));
     const omittedCount = pods.length - podsMax;
     return element(
       "li",
@@ -39,11 +42,11 @@ export function renderPodTree(
         {},
         joinWith(" · ", [
           hasOld ? element("strong", {}, revision) : undefined,
-          owners.join(" › ") || undefined,
           countReady(pods),
+          owners.join(" › ") || undefined,
         ]),
       ),
-      element("p", { class: "hint" }, [...images].join(", ")),
+      element("p", { class: "hint" }, listNames([...images].slice(0, IMAGES_MAX), images.size)),
       element(
         "ul",
         {},
@@ -68,10 +71,14 @@ function renderPod(
       "p",
       { class: "pod" },
       icon(iconName),
-      joinWithSpaces(
-        element("span", {}, name),
-        element("span", { class: "tag" }, state),
-        restarts === 0 ? undefined : element("small", {}, countText(restarts, "restart")),
+      element(
+        "span",
+        {},
+        joinWithSpaces(
+          name,
+          element("span", { class: "tag" }, state),
+          restarts === 0 ? undefined : element("small", {}, countText(restarts, "restart")),
+        ),
       ),
     ),
     more,

@@ -41,7 +41,9 @@ export async function runReportingParent(
   /** What each entry of `settings.notifications` receives. */
   const inboxes = listAt(settings, "notifications").map((each) => {
     const received: Notification[] = [];
-    const send = async (notification: Notification) => received.push(notification) > 0;
+    async function send(notification: Notification): Promise<boolean> {
+return received.push(notification) > 0;
+}
     return { ...receiver, stacks: listAt(each, "stacks").map(String), received, send };
   });
   const childPullRequests = new FakePullRequests({

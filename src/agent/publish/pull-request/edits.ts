@@ -71,7 +71,7 @@ export interface PullRequestContext
   extends Pick<PublisherContext, "setup" | "source" | "elector" | "state"> {
   readonly reports: Pick<ReportPublisher, "files" | "readCurrentFiles">;
   readonly pullRequestState: PullRequestState;
-  readonly exchange: Pick<ProposalExchange, "findEditableChildren" | "isLineageAtTip">;
+  readonly exchange: Pick<ProposalExchange, "findEditableChildren" | "rootTip">;
 }
 
 /** The context for planning one stack's edits, with its own settings, renderers and secrets. */
@@ -112,8 +112,9 @@ const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "
  */
 export async function planEdits(context: PullRequestContext): Promise<PlannedEdits | undefined> {
   const { pullRequestState } = context;
-  const { desired, tip } = context.source;
-  if (desired === undefined || !isAtTip(context)) return undefined;
+  const { desired } = context.source;
+  const tip = findTip(context);
+  if (desired === undefined || tip === undefined) return undefined;
   const activeProposals = withoutDeclinedOrResolved(pullRequestState.proposals);
   const children = context.exchange.findEditableChildren(activeProposals);
   if (children === undefined) return undefined;
@@ -139,10 +140,11 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
   };
 }
 
-/** A child's revision is the last commit that touched it, so its ancestors' states count too. */
-function isAtTip({ exchange, setup, source }: PullRequestContext): boolean {
-  if (setup.config.parent !== undefined) return exchange.isLineageAtTip;
-  return source.desired?.revision === source.tip && source.target.kind !== "pinned";
+/** The commit to edit, if the stack is at it. A child's own tip is only the last commit that touched it. */
+function findTip({ exchange, setup, source }: PullRequestContext): string | undefined {
+  if (setup.config.parent !== undefined) return exchange.rootTip;
+  const { desired, target, tip } = source;
+  return desired?.revision === tip && target.kind !== "pinned" ? tip : undefined;
 }
 
 /** Plans edits of the stack's own objects at its active revision. @throws {AgentError} */
@@ -375,13 +377,14 @@ export function currentInputs(
   context: PullRequestContext,
   resolvedIds: ReadonlySet<string> = new Set(),
 ): PullRequestInputs {
-  const { source, reports, pullRequestState, exchange } = context;
+  const { reports, pullRequestState, exchange } = context;
+  const tip = findTip(context);
   const proposals = withoutDeclinedOrResolved(pullRequestState.proposals);
   const children = exchange.findEditableChildren(
     proposals.filter(({ drift }) => !resolvedIds.has(driftIdentity(drift))),
   );
   return {
-    revisionKey: children && isAtTip(context) ? [source.tip, ...children.keys()].join(" ") : "",
+    revisionKey: children && tip !== undefined ? [tip, ...children.keys()].join(" ") : "",
     reportFiles: reports.files,
     proposalsKey: proposalsKey(proposals, resolvedIds),
     resolvedIds,

@@ -82,10 +82,14 @@ export class ProposalExchange {
     return offered > 0 || isReported ? { ...open, offered } : undefined;
   }
 
-  get isLineageAtTip(): boolean {
-    const { name, parent } = this.#setup.config;
-    const names = [...(parent?.lineage ?? []), name];
-    return names.every((each) => findTipState(each, this.#localStacks) === "current");
+  /** For a child: the top-level stack's tip, unless a stack from there down is not at it. */
+  get rootTip(): string | undefined {
+    const { config } = this.#setup;
+    const names = [...(config.parent?.lineage ?? []), config.name];
+    const isCurrent = names.every((each) => findTipState(each, this.#localStacks) === "current");
+    return isCurrent
+      ? this.#localStacks.get(rootNameOf(config))?.source.desired?.revision
+      : undefined;
   }
 
   /** If this stack's stored proposals have changed, requeues the stacks that read them. */

@@ -245,7 +245,11 @@ export class PullRequestPublisher {
     const { everyMs } = setup.config.reports;
     if (outcome === "not-due") this.#schedule(Math.min(dueAtMs - this.#now(), everyMs));
     // Keep polling, because a user may close, merge or reopen the pull request without a webhook.
-    else if (pullRequest !== undefined || proposals.some((each) => each.isDeclined)) {
+    // A child also gets no pass when its ancestors reach the tip.
+    else if (
+      pullRequest !== undefined ||
+      proposals.some((each) => each.isDeclined || setup.config.parent)
+    ) {
       this.#schedule(everyMs);
     }
   }

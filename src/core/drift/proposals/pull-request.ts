@@ -180,7 +180,9 @@ function formatField({ id, path }: ProposedDrift): string {
 function describeOutcome(proposal: ProposedChange | undefined): string {
   if (proposal?.state !== "reverted") return "not reverted";
   // Where several teams share the pull request, the time helps each to find its own change.
-  return proposal.stack === undefined ? "reverted" : `reverted<br>${formatTime(proposal.foundAtMs)}`;
+  return proposal.stack === undefined
+    ? "reverted"
+    : `reverted<br>${formatTime(proposal.foundAtMs)}`;
 }
 
 function childStackSuffix(proposal: ProposedChange | undefined): string {

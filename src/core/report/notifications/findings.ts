@@ -8,7 +8,6 @@ import { findFirstFailedCommit } from "../history/transitions.ts";
 import { describeStall } from "../messages/blockers.ts";
 import { explainDriftWithoutValues, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
-import { explainWindow } from "../messages/incidents.ts";
 import { isResolvedDrift } from "../status/history.ts";
 
 /**
@@ -40,7 +39,6 @@ export function listFindingKeys(
     listsOnlyStalledObjects ? phase === "Stalled" : phase !== "Ready",
   );
   return [
-    ...listWaitKeys(status),
     ...(status.problems.length === 0 ? [] : [rejectionKey(status)]),
     ...(status.children?.rejected ?? []).map(({ what }) => `declaration ${what}`),
     ...unready.map(({ id, appliedRevision }) => `stall ${id} ${appliedRevision}`),
@@ -102,46 +100,7 @@ export function findUnreportedFindings(
       next: adviseOnStall(input),
     },
   ];
-  const waits = listWaits(status).filter((each) => markReported(waitKey(each)));
-  return [...changes.filter(({ details }) => details.length > 0), ...waits];
-}
-
-/** What waits for a deployment window, or for the merge of a promotion. */
-function listWaits(status: StackStatus): readonly Change[] {
-  const { promotion, tip, window } = status;
-  const waits: Change[] = [];
-  if (window !== undefined) {
-    const inherited = window.inheritedFrom === undefined ? undefined : true;
-    const summary = explainWindow(window, status);
-    waits.push({
-      event: "held",
-      commit: tip,
-      summary,
-      details: [],
-      ...(inherited && { inherited }),
-    });
-  }
-  if (promotion?.state === "proposed" && status.parent === undefined) {
-    const { branch, commit, url } = promotion;
-    const summary = `a pull request promotes commit ${shortCommit(commit)} to branch ${branch}`;
-    waits.push({
-      event: "promotion-proposed",
-      commit,
-      summary,
-      details: [],
-      url,
-      next: "merge it",
-    });
-  }
-  return waits;
-}
-
-export function listWaitKeys(status: StackStatus): readonly string[] {
-  return listWaits(status).map(waitKey);
-}
-
-function waitKey({ event, commit }: Change): string {
-  return `${event} ${commit}`;
+  return changes.filter(({ details }) => details.length > 0);
 }
 
 /** An invalid child is given every commit, but only one that changes it is reported as rejected. */

@@ -13,12 +13,7 @@ import {
 } from "../history/children.ts";
 import { describeVersionChange } from "../messages/rollouts.ts";
 import { assess } from "../verdict/assessment.ts";
-import {
-  type FindingsInput,
-  findUnreportedFindings,
-  listFindingKeys,
-  listWaitKeys,
-} from "./findings.ts";
+import { type FindingsInput, findUnreportedFindings, listFindingKeys } from "./findings.ts";
 import {
   findHotfixChanges,
   findRollbackChange,
@@ -28,6 +23,7 @@ import {
 import { FINDINGS_MAX, type Notified } from "./notified.ts";
 import { type AssessedStack, assessObstacles } from "./obstacles.ts";
 import { advanceOutage, describeRecovery, findBlockedEventTime } from "./outage.ts";
+import { listWaits } from "./waits.ts";
 
 const DIGEST_LENGTH = 10;
 
@@ -80,20 +76,17 @@ export class StateChanges {
   restore(notified: Notified | undefined, storedView?: StackView): void {
     this.#notified = notified ?? {};
     if (storedView === undefined) return;
-    if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) {
-      // Earlier releases did not report waits, and an upgrade announces no state that it finds.
-      const waits = listWaitKeys(storedView.status).map(this.#digest);
-      if (waits.length === 0) return;
-      this.#notified = {
-        ...notified,
-        findings: [...new Set([...(notified.findings ?? []), ...waits])],
-      };
-      return;
-    }
+    // Earlier releases did not report waits, and an upgrade announces no state that it finds.
+    this.#reportWaits(storedView);
+    if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) return;
     // The stored findings are missing or may be truncated, so rebuild them from the status. Only
     // `Stalled` objects count as reported stalls here, not every unready object.
     const findings = listFindingKeys(storedView.status, true).map(this.#digest);
-    this.#notified = { ...(notified ?? this.#assumeReported(storedView)), findings };
+    this.#notified = {
+      ...this.#notified,
+      ...(notified === undefined && this.#assumeReported(storedView)),
+      findings,
+    };
   }
 
   #assumeReported(storedView: StackView): Notified {
@@ -135,6 +128,7 @@ export class StateChanges {
       ...(hasCompletePlan ? findHotfixChanges(before.hotfixes, status) : []),
       ...this.trackOutage(view),
       ...this.#reportRevertPullRequest(view),
+      ...this.#reportWaits(view),
     ];
     const rollbackEnd = hasCompletePlan ? this.#reportRollbackEnd(view, changes) : [];
     return [...changes, ...rollbackEnd, ...this.#reportRollout(view, changes)];
@@ -202,6 +196,16 @@ export class StateChanges {
     if (!isEndUnreported || !isFinished) return [];
     const failedRollout = rollouts.find(({ trigger }) => trigger !== "rollback");
     return [describeRecovery(status, nowMs - Date.parse(failedRollout?.start ?? rollback.since))];
+  }
+
+  /** A wait is not forgotten when it ends, because it is also missing for a moment after a restart. */
+  #reportWaits({ status }: StackView): readonly Change[] {
+    const { waits } = this.#notified;
+    const changes = listWaits(status).filter(({ event, summary }) => waits?.[event] !== summary);
+    if (changes.length === 0) return changes;
+    const reported = Object.fromEntries(changes.map(({ event, summary }) => [event, summary]));
+    this.#notified = { ...this.#notified, waits: { ...waits, ...reported } };
+    return changes;
   }
 
   #reportRevertPullRequest({ status, hasOnFailureActed }: StackView): readonly Change[] {

@@ -2,6 +2,7 @@ import { maskedName } from "../../model/base/masking.ts";
 import { escapeInvisibleCharacters } from "../../model/base/text.ts";
 import { formatTime, parseTime } from "../../model/base/time.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
+import { withoutPodId } from "../pods/containers.ts";
 
 /**
  * The fields that may hold an Event's time, in order of preference. Which are set depends on the
@@ -39,7 +40,7 @@ export function listWarnings(
     .toReversed()
     .map((each) => {
       const [reason = "", message = ""] = ["reason", "message"].map((key) =>
-        escapeInvisibleCharacters(maskedName(textAt(each, key)?.trim() ?? "")),
+        escapeInvisibleCharacters(maskedName(withoutPodId(textAt(each, key)?.trim() ?? ""))),
       );
       return { reason, message, at: formatTime(timeOf(each)) };
     });

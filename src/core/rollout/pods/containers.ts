@@ -23,7 +23,7 @@ export interface ContainerState {
 /** A pod's containers, with the init containers first. */
 export function listContainers(pod: JsonObject): readonly ContainerState[] {
   const specs = [...listAt(pod, "spec", "initContainers"), ...listAt(pod, "spec", "containers")];
-  const names = new Set([...statusesOf(pod), ...specs].map((each) => textAt(each, "name") ?? ""));
+  const names = new Set([...specs, ...statusesOf(pod)].map((each) => textAt(each, "name") ?? ""));
   return [...names].map((name) => {
     const status = findNamed(statusesOf(pod), name);
     const exit = lastExitOf(status);
@@ -38,7 +38,7 @@ export function listContainers(pod: JsonObject): readonly ContainerState[] {
       image: textAt(findNamed(specs, name), "image") ?? "",
       isHealthy: hasCompleted || valueAt(status, "ready") === true,
       state: isRunning ? "Running" : reason,
-      waitingMessage: textAt(status, "state", "waiting", "message") ?? "",
+      waitingMessage: withoutPodId(textAt(status, "state", "waiting", "message") ?? ""),
       restarts: numberAt(status, "restartCount") ?? 0,
       lastExit: code === undefined ? undefined : { code, reason: textAt(exit, "reason") ?? "" },
     };
@@ -53,6 +53,11 @@ export function describeExit({ code, reason }: NonNullable<ContainerState["lastE
 /** What a container wrote when it last exited. It is as private as the container's log. */
 export function terminationMessageOf(pod: JsonObject, container: string): string {
   return textAt(lastExitOf(findNamed(statusesOf(pod), container)), "message") ?? "";
+}
+
+/** Removes the kubelet's `pod=<name>_<namespace>(<uid>)` from a message about a known pod. */
+export function withoutPodId(message: string): string {
+  return message.replace(/ (?:in pod |pod=)[\w.-]{1,320}\([\da-f-]{36}\)$/, "");
 }
 
 function statusesOf(pod: JsonObject): readonly Json[] {

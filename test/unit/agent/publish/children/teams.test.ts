@@ -4,14 +4,15 @@ import { REPORT_INTERVAL_MS } from "../../../../support/agent/proposal-fixture.t
 import { PULL_REQUEST, runReportingParent } from "../../../../support/agent/reporting-parent.ts";
 
 function apps(value: string, names = ["pay-api", "pay-web", "search"]): Record<string, string> {
-  return Object.fromEntries(names.map((name) => [`apps/${name}/a.yaml`, configMapText("a", value)]));
+  return Object.fromEntries(
+    names.map((name) => [`apps/${name}/a.yaml`, configMapText("a", value)]),
+  );
 }
 
 function receiver(...stacks: readonly string[]) {
   return { type: "slack", url: "https://chat.example/hook", stacks };
 }
 
-describe("a receiver that selects stacks", () => {
   async function run(settings = {}) {
     const notifications = [receiver("pay-*"), receiver("search"), receiver("*")];
     const agent = await runReportingParent(apps("1"), { notifications, ...settings });
@@ -23,6 +24,7 @@ describe("a receiver that selects stacks", () => {
     return { ...agent, takeMessages };
   }
 
+describe("a receiver that selects stacks", () => {
   test("hears nothing of the other teams' drift, even in the same batch", async () => {
     const { edit, takeMessages } = await run();
     for (const name of ["pay-api", "pay-web", "search"]) edit(`${name}/a`, "edited");
@@ -35,8 +37,9 @@ describe("a receiver that selects stacks", () => {
   });
 
   test("gets its child's rollout, which the others get once, from the parent", async () => {
-    const { push, takeMessages } = await run();
-    const commit = await push(apps("2", ["search"]));
+    const agent = await run();
+    const { takeMessages } = agent;
+    const commit = await agent.push(apps("2", ["search"]));
     expect(await takeMessages()).toMatchObject([
       [],
       [{ event: "rolled-out", stack: "search", commit }],
@@ -46,7 +49,9 @@ describe("a receiver that selects stacks", () => {
 
   test("hears once that the parent's window holds its child", async () => {
     // The fake clock starts at 00:16:40.
-    const agent = await run({ windows: [{ kind: "deny", schedule: "20 0 * * *", duration: "5m" }] });
+    const agent = await run({
+      windows: [{ kind: "deny", schedule: "20 0 * * *", duration: "5m" }],
+    });
     await agent.clock.advance(20 * 60_000 - agent.clock.now());
     await agent.push(apps("2", ["search"]));
     expect(await agent.takeMessages()).toMatchObject([

@@ -172,8 +172,16 @@ test("a child's own window puts its parent on hold, and its sibling's rollout is
   await prod.restart();
   expect(describeState(prod.stack().status).text).toMatch(/^on hold at .* 1 waiting for a window$/);
   expect(prod.takeNotifications()).toMatchObject([
-    { commit, summary: expect.stringContaining("except"), details: ["child db", "not in sync: web"] },
-    { commit, event: "held", summary: expect.stringContaining(`child web: ${commit.slice(0, 7)} waits`) },
+    {
+      commit,
+      summary: expect.stringContaining("except"),
+      details: ["child db", "not in sync: web"],
+    },
+    {
+      commit,
+      event: "held",
+      summary: expect.stringContaining(`child web: ${commit.slice(0, 7)} waits`),
+    },
   ]);
   await prod.advancePastFreeze();
   const [last, ...others] = prod.takeNotifications();
