@@ -42,8 +42,8 @@ export async function runReportingParent(
   const inboxes = listAt(settings, "notifications").map((each) => {
     const received: Notification[] = [];
     async function send(notification: Notification): Promise<boolean> {
-return received.push(notification) > 0;
-}
+      return received.push(notification) > 0;
+    }
     return { ...receiver, stacks: listAt(each, "stacks").map(String), received, send };
   });
   const childPullRequests = new FakePullRequests({

@@ -1,5 +1,5 @@
 // Takes the manual's screenshots from a run of the example, with its repository on a real Gitea:
-// the pull request for a manual edit, and the status page during an upgrade.
+// the pull request for a manual edit, the status page during an upgrade, and a crashing pod.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -38,6 +38,7 @@ try {
   await eventually("in sync", () => output.includes("example: in sync"), WAIT);
   await captureUpgrade();
   await capturePullRequest();
+  await captureCrash();
 } finally {
   agent.kill();
   await Promise.all([agentExited, browser.close(), gitea.stop()]);
@@ -71,7 +72,7 @@ async function writeConfig(): Promise<void> {
 }
 
 async function captureUpgrade(): Promise<void> {
-  const page = await browser.newPage({ viewport: { width: 1400, height: 510 } });
+  const page = await browser.newPage({ viewport: { width: 1400, height: 720 } });
   await page.goto(`http://127.0.0.1:${pagePort}`);
   const upgraded = Object.entries(files).map(
     ([name, text]) =>
@@ -85,6 +86,18 @@ async function captureUpgrade(): Promise<void> {
   });
   output = "";
   await eventually("in sync", () => output.includes("example: in sync"), WAIT);
+}
+
+async function captureCrash(): Promise<void> {
+  const web = files["shop/web.yaml"] ?? "";
+  const crashing = web.replace("@lockstep", "").replace("1.4.0", "crash-1.6.0");
+  await account.commitFiles(repository, { branch: "main", files: { "shop/web.yaml": crashing } });
+  const page = await browser.newPage({ viewport: { width: 1200, height: 640 } });
+  await page.goto(`http://127.0.0.1:${pagePort}`);
+  await page.getByText("Back-off restarting").first().waitFor({ timeout: WAIT.timeoutMs });
+  await page.locator('[data-group="stalled"] .card-link').click();
+  await page.getByRole("heading", { name: "Warning Events" }).waitFor();
+  await page.screenshot({ path: join(ROOT, "docs/images/object-page.png") });
 }
 
 async function capturePullRequest(): Promise<void> {

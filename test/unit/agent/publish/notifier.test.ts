@@ -362,7 +362,15 @@ test("a hot-fix's message waits for the link to its pull request, and is then se
   const stack = agent.stackOf("prod");
   const hotfixes = [{ id: "web" }];
   const status = { ...stack.status, hotfixes };
-  const outbox = new Outbox({ setup: stack.setup, elector: stack.elector, pullRequests: stack.pullRequests, currentStatus: () => status }, () => undefined);
+  const outbox = new Outbox(
+    {
+      setup: stack.setup,
+      elector: stack.elector,
+      pullRequests: stack.pullRequests,
+      currentStatus: () => status,
+    },
+    () => undefined,
+  );
   const time = new Date(agent.clock.now()).toISOString();
   outbox.add([
     { time, event: "hotfix", object: "web" },

@@ -45,8 +45,8 @@ async function runShop(container: JsonObject = CRASHING) {
 
   async function get(page: "object" | "log", search: string, ...kinds: Right["kind"][]) {
     async function may({ kind }: Right): Promise<boolean> {
-return kinds.includes(kind);
-}
+      return kinds.includes(kind);
+    }
     const visitor = { ...manager.view, user: "dev", key: "dev", may };
     const route = objectRoutes().find(({ path }) => path.endsWith(page));
     const query = new URLSearchParams(search);
@@ -57,8 +57,8 @@ return kinds.includes(kind);
     return text(body);
   }
   function status() {
-return agent.statusOf("shop")?.objects.find(({ id }) => id === "Pod/shop/web");
-}
+    return agent.statusOf("shop")?.objects.find(({ id }) => id === "Pod/shop/web");
+  }
   return { ...agent, get, sent, status };
 }
 

@@ -13,16 +13,16 @@ function receiver(...stacks: readonly string[]) {
   return { type: "slack", url: "https://chat.example/hook", stacks };
 }
 
-  async function run(settings = {}) {
-    const notifications = [receiver("pay-*"), receiver("search"), receiver("*")];
-    const agent = await runReportingParent(apps("1"), { notifications, ...settings });
-    async function takeMessages() {
-      await agent.clock.advance(30_000);
-      return agent.inboxes.map(({ received }) => received.splice(0));
-    }
-    await takeMessages();
-    return { ...agent, takeMessages };
+async function run(settings = {}) {
+  const notifications = [receiver("pay-*"), receiver("search"), receiver("*")];
+  const agent = await runReportingParent(apps("1"), { notifications, ...settings });
+  async function takeMessages() {
+    await agent.clock.advance(30_000);
+    return agent.inboxes.map(({ received }) => received.splice(0));
   }
+  await takeMessages();
+  return { ...agent, takeMessages };
+}
 
 describe("a receiver that selects stacks", () => {
   test("hears nothing of the other teams' drift, even in the same batch", async () => {
