@@ -1,6 +1,5 @@
-import { countText } from "../../core/model/base/text.ts";
+import { countText, listText } from "../../core/model/base/text.ts";
 import type { PodGroup, PodSummary } from "../../core/report/inspection.ts";
-import { listNames } from "../../core/report/messages/child-names.ts";
 import { type IconName, icon } from "../html/icon.ts";
 import { type ElementContent, element, joinWith, joinWithSpaces } from "../html/node.ts";
 
@@ -46,7 +45,7 @@ export function renderPodTree(
           owners.join(" › ") || undefined,
         ]),
       ),
-      element("p", { class: "hint" }, listNames([...images].slice(0, IMAGES_MAX), images.size)),
+      element("p", { class: "hint" }, listText([...images], IMAGES_MAX)),
       element(
         "ul",
         {},

@@ -1,10 +1,9 @@
 import { takeFitting } from "../../model/base/encoding.ts";
-import { countText } from "../../model/base/text.ts";
+import { countText, listText } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import { explainUnadopted } from "../../report/messages/adoption.ts";
-import { listNames } from "../../report/messages/child-names.ts";
 import {
   codeOfValue,
   codeOrUnknown,
@@ -55,7 +54,7 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
   const { stack, cluster, adoption } = content;
   const count = adoption.edited.length;
   const children = new Set([...content.proposals.values()].flatMap((each) => each.stack ?? []));
-  const names = listNames([...children].toSorted().slice(0, 3), children.size);
+  const names = listText([...children].toSorted(), 3);
   const where = `stack ${stack}${children.size === 0 ? "" : ` (${names})`}`;
   const title =
     count === 0
