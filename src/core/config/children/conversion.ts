@@ -8,12 +8,13 @@ import type { ObjectId } from "../../model/object/object-id.ts";
 import type { StackConfig, ToolOrigin } from "../agent-config.ts";
 import type { Surroundings } from "../surroundings/model.ts";
 import { argoNamespaceOf } from "../tools/argocd/surroundings.ts";
-import { describeFinding, type FieldFinding } from "../tools/fields.ts";
+import { problemOfFinding } from "../tools/fields.ts";
 import { describeMissingLogin, findMissingLogin } from "../tools/flux/cloud-login.ts";
 import { warnOfSkippedCheck } from "../tools/flux/verification.ts";
 import { sourceKeysOf } from "../tools/repositories.ts";
+import { guardSecrets } from "../tools/secrets.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../tools/tool.ts";
-import { type Declaration, type Declarations } from "./declarations.ts";
+import type { Declaration, Declarations } from "./declarations.ts";
 import { withDefaultBranch } from "./default-branch.ts";
 import { rootNameOf } from "./names.ts";
 import type { ToolObjectIndex } from "./references.ts";
@@ -172,43 +173,28 @@ function convert(
   object: ToolObject,
   context: ConversionContext,
 ): Conversion {
-  const { id, where } = object;
   const { parent, objects } = context;
-  if (dequal(id, parent.parent?.tool?.id)) {
-    return {
-      leftOut: {
-        id,
-        where,
-        reason: `it is stack ${parent.name} itself`,
-        declaresRunningStack: true,
-      },
-      warnings: [],
-    };
+  function leaveOut(details: Omit<LeftOutObject, "id" | "where">): Conversion {
+    return { leftOut: { id: object.id, where: object.where, ...details }, warnings: [] };
+  }
+  if (dequal(object.id, parent.parent?.tool?.id)) {
+    return leaveOut({ reason: `it is stack ${parent.name} itself`, declaresRunningStack: true });
   }
   const result = mapObject(declaration.name, object, context);
   const { mapping } = result;
-  if (mapping.type === "left-out") {
-    return { leftOut: { id, where, reason: mapping.reason }, warnings: [] };
-  }
+  if (mapping.type === "left-out") return leaveOut({ reason: mapping.reason });
   if (mapping.type === "stack" && pointsAtTopLevelFolder(mapping.spec, parent)) {
     const isOwnFolder = parent.parent?.tool === undefined;
-    const reason = `it is stack ${isOwnFolder ? parent.name : rootNameOf(parent)} itself`;
-    // `lockstep init` copies `selfSpec` into a file, so it stays empty if the object contains secrets.
-    const selfSpec = object.secrets === undefined ? mapping.spec : {};
-    const leftOut = { id, where, reason, declaresRunningStack: true, selfSpec } as const;
-    if (!isOwnFolder) return { leftOut, warnings: [] };
-    return {
-      leftOut: {
-        ...leftOut,
-        selfDeclaration: readSelfDeclaration(
-          object,
-          mapping.spec,
-          parent,
-          toolOriginOf(object, mapping),
-        ),
-      },
-      warnings: [],
-    };
+    const origin = toolOriginOf(object, mapping);
+    const selfDeclaration =
+      isOwnFolder && readSelfDeclaration(object, mapping.spec, parent, origin);
+    return leaveOut({
+      reason: `it is stack ${isOwnFolder ? parent.name : rootNameOf(parent)} itself`,
+      declaresRunningStack: true,
+      // `lockstep init` copies `selfSpec` into a file, so it stays empty if the object contains secrets.
+      selfSpec: object.secrets === undefined ? mapping.spec : {},
+      ...(selfDeclaration && { selfDeclaration }),
+    });
   }
   const isWaiting = mapping.type === "invalid" && result.hasMissingReference && !objects.isComplete;
   const markedDeclaration = isWaiting ? { ...declaration, isWaiting } : declaration;
@@ -225,13 +211,12 @@ function buildConversion(
   { mapping, usedObjects, conflicts }: MappingResult,
   { argo, generatedFor, parent }: ConversionContext,
 ): Conversion {
-  const acceptedFields = parent.children?.accept ?? [];
   const [missingLogin] = usedObjects.flatMap((each) => findMissingLogin(each, parent) ?? []);
   const login = missingLogin && describeMissingLogin(missingLogin);
   const findings = usedObjects.flatMap((each) =>
     each.findings
-      .filter(({ field }) => !acceptedFields.includes(field))
-      .map((finding) => ({ ...finding, problem: toProblem(finding, each) })),
+      .filter(({ field }) => parent.children?.accept?.includes(field) !== true)
+      .map((finding) => ({ ...finding, problem: problemOfFinding(finding, each.id, each.where) })),
   );
   const problems = [
     ...declaration.problems,
@@ -250,27 +235,20 @@ function buildConversion(
   // Errors in generated objects must name the file that holds the set's template.
   const isSet = ["applicationSet", "resourceSet"].some((key) => key in spec);
   const file = (isSet ? object.definitionFile : undefined) ?? declaration.file;
-  return {
-    declaration: { ...declaration, file, spec, problems, tool },
-    warnings: [
-      ...findings
-        .filter(({ status }) => status === "warns")
-        .map(({ field, problem }) => ({ where: problem.where, what: problem.what, topic: field })),
-      ...(stackMapping?.warnings ?? []),
-      ...usedObjects.flatMap((each) => warnOfSkippedCheck(each, parent)),
-      ...(login
-        ? [{ where: object.where, what: `${login.what}; expected ${login.expected}` }]
-        : []),
-      ...(tool.suspension === undefined
-        ? []
-        : [
-            {
-              where: object.where,
-              what: `${tool.suspension}, so stack ${declaration.name} and any below it are only observed`,
-            },
-          ]),
-    ],
-  };
+  const warnings: Warning[] = [
+    ...findings
+      .filter(({ status }) => status === "warns")
+      .map(({ field, problem }) => ({ where: problem.where, what: problem.what, topic: field })),
+    ...(stackMapping?.warnings ?? []),
+    ...usedObjects.flatMap((each) => warnOfSkippedCheck(each, parent)),
+  ];
+  const { where } = object;
+  if (login) warnings.push({ where, what: `${login.what}; expected ${login.expected}` });
+  if (tool.suspension !== undefined) {
+    const what = `${tool.suspension}, so stack ${declaration.name} and any below it are only observed`;
+    warnings.push({ where, what });
+  }
+  return { declaration: { ...declaration, file, spec, problems, tool }, warnings };
 }
 
 function toolOriginOf({ id, tool: name }: ToolObject, mapping: Mapping): ToolOrigin {
@@ -319,7 +297,7 @@ function mapObject(
     usedObjects.add(found);
     return found;
   }
-  const mapping = TOOLS[object.tool].map(object, name, {
+  const unguarded = TOOLS[object.tool].map(object, name, {
     parent,
     siblings,
     argo,
@@ -328,13 +306,6 @@ function mapObject(
     peek: (id) => objects.find(id, parent)[0],
     toSourceSettings: (source) => sourceKeysOf(source, parent),
   });
+  const mapping = guardSecrets(unguarded, object, [...usedObjects]);
   return { mapping, usedObjects: [...usedObjects], conflicts, hasMissingReference };
-}
-
-function toProblem(finding: FieldFinding, object: ToolObject): Problem {
-  return {
-    where: finding.where ?? object.where,
-    what: describeFinding(finding, object.id),
-    expected: `the field to be removed, or ${finding.field} in children.accept, in the agent's configuration`,
-  };
 }

@@ -5,14 +5,11 @@ import type { StackConfig } from "../agent-config.ts";
 import { ARGO_CD } from "../tools/argocd/argocd.ts";
 import { checkFields } from "../tools/fields.ts";
 import { FLUX } from "../tools/flux/flux.ts";
-import { findSecretsAndProblems, withSecretGuard } from "../tools/secrets.ts";
+import { findSecretsAndProblems } from "../tools/secrets.ts";
 import type { Tool, ToolObject } from "../tools/tool.ts";
 import type { Declaration } from "./declarations.ts";
 
-export const TOOLS: Readonly<Record<ToolName, Tool>> = {
-  flux: withSecretGuard(FLUX),
-  argocd: withSecretGuard(ARGO_CD),
-};
+export const TOOLS: Readonly<Record<ToolName, Tool>> = { flux: FLUX, argocd: ARGO_CD };
 
 /** The GitOps tools (Flux, Argo CD) that `children.from` lists. */
 export function toolsNamed(from: readonly string[] = []): readonly Tool[] {

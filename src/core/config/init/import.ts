@@ -13,6 +13,7 @@ import { parseConfig } from "../parsing/parser.ts";
 import { sourcesOf } from "../tools/argocd/sources.ts";
 import { combineSurroundings } from "../tools/argocd/surroundings.ts";
 import { describeFinding } from "../tools/fields.ts";
+import { guardSecrets } from "../tools/secrets.ts";
 import type { Tool, ToolObject } from "../tools/tool.ts";
 import { withoutUnset } from "../values/settings.ts";
 import { NAME_LENGTH_MAX, renderDraft, type StackDraft } from "./draft.ts";
@@ -182,7 +183,7 @@ function convert(object: ToolObject, { tool, objects, parent }: ImportContext): 
     peek,
     toSourceSettings: (keys: JsonObject) => keys,
   };
-  const mapping = tool.map(object, name, context);
+  const mapping = guardSecrets(tool.map(object, name, context), object, [...usedObjects]);
   if (mapping.type === "left-out") return mapping.reason;
   if (mapping.type === "invalid") {
     return mapping.problems.map(({ what }) => what).join("; ") || "it is not supported";

@@ -1,3 +1,4 @@
+import type { Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
 import {
   isJsonList,
@@ -46,6 +47,24 @@ export function unsupported(note: string): FieldRule {
   return { status: "unsupported", note };
 }
 
+export function warns(note: string): FieldRule {
+  return { status: "warns", note };
+}
+
+export function noEffect(note: string): FieldRule {
+  return { status: "no-effect", note };
+}
+
+export const NO_EFFECT: FieldRule = { status: "no-effect" };
+
+/**
+ * The same rule for each of the space-separated `fields` below `path`. Other keys below `path` are
+ * then reported as unknown, whereas one rule for `path` would cover them too.
+ */
+export function sameRuleFor(path: string, fields: string, rule = honoured()): FieldTable {
+  return Object.fromEntries(fields.split(" ").map((field) => [`${path}.${field}`, rule]));
+}
+
 /** A field that is set, and that Lockstep does not honour. */
 export interface FieldFinding {
   /** As in `children.accept`: `HelmRelease.spec.chart.spec.verify`. */
@@ -62,6 +81,15 @@ export function describeFinding({ field, status, note }: FieldFinding, id: Objec
   const verdict = { warns: "is ignored", unsupported: "is not supported", unknown: "is unknown" };
   const reason = note === undefined ? "" : `: ${note}`;
   return `${path} of ${id.kind} ${id.namespace}/${id.name} ${verdict[status]}${reason}`;
+}
+
+/** The error for a finding that `children.accept` does not list. */
+export function problemOfFinding(finding: FieldFinding, id: ObjectId, where: string): Problem {
+  return {
+    where: finding.where ?? where,
+    what: describeFinding(finding, id),
+    expected: `the field to be removed, or ${finding.field} in children.accept, in the agent's configuration`,
+  };
 }
 
 /** Checks an object's `spec` against the table of its kind. */

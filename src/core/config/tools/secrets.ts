@@ -3,7 +3,7 @@ import { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
 import type { PathSegment } from "../../model/object/json.ts";
 import type { FieldTable } from "./fields.ts";
-import type { Mapping, MappingContext, Tool, ToolObject } from "./tool.ts";
+import type { Mapping, ToolObject } from "./tool.ts";
 
 const ARGO_CD_INPUTS = [
   "helm.values",
@@ -85,29 +85,21 @@ export function findSecretsAndProblems(
 }
 
 /**
- * Wraps `tool.map` to mask secret values in messages. The result is invalid if the object, or one
- * that it refers to, has problems from `findSecretsAndProblems`.
+ * Masks secret values in the messages of an object's mapping. The result is invalid if the object, or
+ * one that it refers to, has problems from `findSecretsAndProblems`.
  */
-export function withSecretGuard(tool: Tool): Tool {
-  function map(object: ToolObject, name: string, context: MappingContext): Mapping {
-    const usedObjects = new Set([object]);
-    const mapping = tool.map(object, name, {
-      ...context,
-      find(id) {
-        const found = context.find(id);
-        if (found !== undefined) usedObjects.add(found);
-        return found;
-      },
-    });
-    // Return only these problems, because the mapping's own messages may quote the secret value.
-    const problems = [...usedObjects].flatMap((each) => each.problems ?? []);
-    if (problems.length > 0) return { type: "invalid", problems };
-    if (object.secrets === undefined) return mapping;
-    const values = new SecretValues(object.secrets);
-    if (mapping.type !== "stack") return values.maskMessages(mapping);
-    return { ...mapping, warnings: values.maskMessages(mapping.warnings ?? []) };
-  }
-  return { ...tool, map };
+export function guardSecrets(
+  mapping: Mapping,
+  { secrets }: ToolObject,
+  usedObjects: readonly ToolObject[],
+): Mapping {
+  // Return only these problems, because the mapping's own messages may quote the secret value.
+  const problems = usedObjects.flatMap((each) => each.problems ?? []);
+  if (problems.length > 0) return { type: "invalid", problems };
+  if (secrets === undefined) return mapping;
+  const values = new SecretValues(secrets);
+  if (mapping.type !== "stack") return values.maskMessages(mapping);
+  return { ...mapping, warnings: values.maskMessages(mapping.warnings ?? []) };
 }
 
 /** The dotted paths that lead to a field, shortest first and without list indexes. */

@@ -73,6 +73,10 @@ export function folderOf(path: string): string {
   return slash < 0 ? "." : path.slice(0, slash);
 }
 
+export function lastSegmentOf(path: string): string {
+  return path.slice(path.lastIndexOf("/") + 1);
+}
+
 /** The ancestors of a path, from the deepest to `.`. */
 export function ancestorsOf(path: string): readonly string[] {
   const folders: string[] = [];

@@ -305,7 +305,6 @@ function buildDesiredObjects(
   const { rules, digest, memos } = snapshot;
   const { revision } = snapshot.desired;
   const { manifest, applied, live, sharing } = object;
-  const needsSharedMark = sharing?.isMarked === true;
   const appliedBody = applied?.kind === "known" ? applied.manifest.body : undefined;
   const dataWriters = findDataWriters(
     { live, manifestBody: manifest.body, applied: appliedBody },
@@ -313,16 +312,21 @@ function buildDesiredObjects(
   );
   const subject = { id: manifest.id, body: manifest.body, appliedBody, live, dataWriters };
   const unmanaged = findUnmanagedPaths(subject, inputs, memos);
+  function withMarks(
+    desired: DesiredObject,
+    of: Manifest,
+    writers: readonly string[],
+  ): DesiredObject {
+    const withPath = withSourcePath(desired, of, snapshot);
+    return withSharedMark(withDataWriters(withPath, writers), sharing?.isMarked === true);
+  }
   const { desired, warnings, ownsUnmanagedPaths } = withoutUnmanagedPaths(
     manifest,
     { rules, revision, digest, memos },
     { live, unmanaged },
   );
   const fromGit = {
-    wanted: withSharedMark(
-      withDataWriters(withSourcePath(desired, manifest, snapshot), dataWriters),
-      needsSharedMark,
-    ),
+    wanted: withMarks(desired, manifest, dataWriters),
     unmanaged,
     warnings: sharing === undefined ? warnings : [...warnings, ...sharing.warnings],
     ownsUnmanagedPaths,
@@ -336,19 +340,8 @@ function buildDesiredObjects(
     { rules, revision: applied.revision, digest, memos },
     { live, unmanaged: { ...unmanaged, paths: [...unmanaged.paths, ...filledPlaceholders] } },
   );
-  return {
-    lastApplied: {
-      kind: "known",
-      desired: withSharedMark(
-        withDataWriters(
-          withSourcePath(lastAppliedObject.desired, applied.manifest, snapshot),
-          readDataWriters(live),
-        ),
-        needsSharedMark,
-      ),
-    },
-    ...fromGit,
-  };
+  const marked = withMarks(lastAppliedObject.desired, applied.manifest, readDataWriters(live));
+  return { lastApplied: { kind: "known", desired: marked }, ...fromGit };
 }
 
 /**

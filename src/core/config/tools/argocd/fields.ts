@@ -1,17 +1,15 @@
 // Source: manifests/crds in github.com/argoproj/argo-cd, v3.5.1.
 
-import { type FieldRule, type FieldTable, honoured, unsupported } from "../fields.ts";
+import {
+  type FieldTable,
+  honoured,
+  NO_EFFECT,
+  noEffect,
+  sameRuleFor,
+  unsupported,
+  warns,
+} from "../fields.ts";
 import { describeSyncOptions } from "./sync-policy.ts";
-
-const NO_EFFECT: FieldRule = { status: "no-effect" };
-
-/**
- * The same rule for each listed key below `path`. Other keys below `path` are then reported as
- * unknown, whereas one rule for `path` would cover them too.
- */
-function sameRuleFor(path: string, keys: readonly string[], rule: FieldRule): FieldTable {
-  return Object.fromEntries(keys.map((key) => [`${path}.${key}`, rule]));
-}
 
 const JSONNET = unsupported("Lockstep does not run Jsonnet");
 const CHART_CAPABILITIES = unsupported("the charts of a kustomization see the real cluster");
@@ -25,50 +23,47 @@ const SOURCE_FIELDS: FieldTable = {
   ref: honoured("the repository of values files"),
   name: honoured("the name of a further stack"),
   plugin: { ...unsupported("Lockstep runs no plugins"), countsWhenEmpty: true },
-  ...sameRuleFor("directory", ["recurse", "include", "exclude"], honoured("source.directory")),
+  ...sameRuleFor("directory", "recurse include exclude", honoured("source.directory")),
   "directory.jsonnet": JSONNET,
   "helm.apiVersions": honoured("helm.apiVersions"),
-  ...sameRuleFor("helm.fileParameters", ["name", "path"], honoured("helm.fileParameters")),
+  ...sameRuleFor("helm.fileParameters", "name path", honoured("helm.fileParameters")),
   "helm.ignoreMissingValueFiles": honoured("helm.ignoreMissingValuesFiles"),
   "helm.kubeVersion": honoured("helm.kubeVersion"),
   "helm.namespace": honoured("only if it is the destination's"),
-  ...sameRuleFor("helm.parameters", ["name", "value", "forceString"], honoured("helm.parameters")),
-  "helm.passCredentials": { status: "no-effect", note: "credentials go only to their own host" },
+  ...sameRuleFor("helm.parameters", "name value forceString", honoured("helm.parameters")),
+  "helm.passCredentials": noEffect("credentials go only to their own host"),
   "helm.releaseName": honoured("helm.releaseName"),
   "helm.skipCrds": honoured("helm.skipCrds"),
   "helm.skipSchemaValidation": honoured("helm.skipSchemaValidation"),
-  "helm.skipTests": { status: "no-effect", note: "tests never run" },
+  "helm.skipTests": noEffect("tests never run"),
   "helm.valueFiles": honoured("helm.valuesFiles; no URLs or globs"),
-  ...sameRuleFor("helm", ["values", "valuesObject"], honoured("helm.values")),
+  ...sameRuleFor("helm", "values valuesObject", honoured("helm.values")),
   "helm.version": { ...honoured("only v3"), values: ["v3"] },
-  ...sameRuleFor("kustomize", ["apiVersions", "kubeVersion"], CHART_CAPABILITIES),
+  ...sameRuleFor("kustomize", "apiVersions kubeVersion", CHART_CAPABILITIES),
   ...sameRuleFor(
     "kustomize",
-    ["commonAnnotations", "commonAnnotationsEnvsubst"],
+    "commonAnnotations commonAnnotationsEnvsubst",
     honoured("kustomize.commonAnnotations"),
   ),
   ...sameRuleFor(
     "kustomize",
-    ["commonLabels", "labelIncludeTemplates", "labelWithoutSelector"],
+    "commonLabels labelIncludeTemplates labelWithoutSelector",
     honoured("kustomize.labels"),
   ),
-  ...sameRuleFor("kustomize", ["forceCommonAnnotations", "forceCommonLabels"], {
-    status: "no-effect",
-    note: "the Application's value always wins",
-  }),
+  ...sameRuleFor(
+    "kustomize",
+    "forceCommonAnnotations forceCommonLabels",
+    noEffect("the Application's value always wins"),
+  ),
   "kustomize.components": honoured("kustomize.components"),
   "kustomize.ignoreMissingComponents": honoured("kustomize.ignoreMissingComponents"),
   "kustomize.images": honoured("kustomize.images"),
   "kustomize.namePrefix": honoured("kustomize.namePrefix"),
   "kustomize.nameSuffix": honoured("kustomize.nameSuffix"),
   "kustomize.namespace": honoured("kustomize.namespace"),
-  ...sameRuleFor(
-    "kustomize.patches",
-    ["options", "patch", "target"],
-    honoured("kustomize.patches"),
-  ),
+  ...sameRuleFor("kustomize.patches", "options patch target", honoured("kustomize.patches")),
   "kustomize.patches.path": unsupported("only inline patches are read"),
-  ...sameRuleFor("kustomize.replicas", ["name", "count"], honoured("kustomize.replicas")),
+  ...sameRuleFor("kustomize.replicas", "name count", honoured("kustomize.replicas")),
   "kustomize.version": unsupported("Lockstep has one version of kustomize"),
 };
 
@@ -80,10 +75,10 @@ function sourceFieldsAt(path: string): FieldTable {
 
 export const APPLICATION_FIELDS: FieldTable = {
   "spec.destination.namespace": honoured("namespace"),
-  ...sameRuleFor("spec.destination", ["name", "server"], honoured("other clusters are left out")),
+  ...sameRuleFor("spec.destination", "name server", honoured("other clusters are left out")),
   ...sameRuleFor(
     "spec.ignoreDifferences",
-    ["group", "kind", "name", "namespace", "jsonPointers", "managedFieldsManagers"],
+    "group kind name namespace jsonPointers managedFieldsManagers",
     honoured("ignore"),
   ),
   "spec.ignoreDifferences.jqPathExpressions": honoured(
@@ -95,19 +90,16 @@ export const APPLICATION_FIELDS: FieldTable = {
   ...sourceFieldsAt("spec.source"),
   ...sourceFieldsAt("spec.sources"),
   "spec.sourceHydrator": unsupported("Lockstep does not commit rendered manifests"),
-  "spec.syncPolicy.automated.allowEmpty": {
-    status: "warns",
-    note: "pruning every object needs a confirmation",
-  },
+  "spec.syncPolicy.automated.allowEmpty": warns("pruning every object needs a confirmation"),
   "spec.syncPolicy.automated.enabled": honoured("apply.manual"),
   "spec.syncPolicy.automated.prune": honoured("prune.enabled"),
   "spec.syncPolicy.automated.selfHeal": honoured("apply.selfHeal"),
   ...sameRuleFor(
     "spec.syncPolicy.managedNamespaceMetadata",
-    ["labels", "annotations"],
+    "labels annotations",
     honoured("namespaceMetadata"),
   ),
-  "spec.syncPolicy.retry": { status: "warns", note: "Lockstep retries without a limit" },
+  "spec.syncPolicy.retry": warns("Lockstep retries without a limit"),
   "spec.syncPolicy.syncOptions": honoured(describeSyncOptions()),
 };
 
@@ -115,13 +107,13 @@ const PROJECT_LIMIT = honoured("allow.projects");
 const SIGNATURES = unsupported("Lockstep verifies commits only with source.verify");
 
 export const PROJECT_FIELDS: FieldTable = {
-  ...sameRuleFor("spec.clusterResourceBlacklist", ["group", "kind", "name"], PROJECT_LIMIT),
-  ...sameRuleFor("spec.clusterResourceWhitelist", ["group", "kind", "name"], PROJECT_LIMIT),
+  ...sameRuleFor("spec.clusterResourceBlacklist", "group kind name", PROJECT_LIMIT),
+  ...sameRuleFor("spec.clusterResourceWhitelist", "group kind name", PROJECT_LIMIT),
   "spec.description": NO_EFFECT,
   "spec.destinationServiceAccounts": unsupported("it depends on Argo CD's own settings"),
-  ...sameRuleFor("spec.destinations", ["name", "namespace", "server"], PROJECT_LIMIT),
-  ...sameRuleFor("spec.namespaceResourceBlacklist", ["group", "kind"], PROJECT_LIMIT),
-  ...sameRuleFor("spec.namespaceResourceWhitelist", ["group", "kind"], PROJECT_LIMIT),
+  ...sameRuleFor("spec.destinations", "name namespace server", PROJECT_LIMIT),
+  ...sameRuleFor("spec.namespaceResourceBlacklist", "group kind", PROJECT_LIMIT),
+  ...sameRuleFor("spec.namespaceResourceWhitelist", "group kind", PROJECT_LIMIT),
   "spec.orphanedResources": NO_EFFECT,
   "spec.permitOnlyProjectScopedClusters": unsupported("Lockstep manages only one cluster"),
   "spec.roles": NO_EFFECT,
@@ -131,14 +123,10 @@ export const PROJECT_FIELDS: FieldTable = {
   "spec.sourceRepos": honoured("checked for each Application"),
   ...sameRuleFor(
     "spec.syncWindows",
-    ["andOperator", "applications", "clusters", "namespaces"],
+    "andOperator applications clusters namespaces",
     honoured("selects the Applications"),
   ),
-  ...sameRuleFor(
-    "spec.syncWindows",
-    ["duration", "kind", "schedule", "timeZone"],
-    honoured("windows"),
-  ),
+  ...sameRuleFor("spec.syncWindows", "duration kind schedule timeZone", honoured("windows")),
   "spec.syncWindows.description": NO_EFFECT,
   "spec.syncWindows.manualSync": honoured("windows[].allowOverride"),
   "spec.syncWindows.syncOverrun": honoured("a rollout that has begun always finishes"),

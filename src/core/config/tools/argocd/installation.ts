@@ -1,5 +1,5 @@
 import type { ParsedManifest } from "../../../manifests/manifest.ts";
-import { textAt } from "../../../model/object/json.ts";
+import { labelOf } from "../../../model/object/live-object.ts";
 
 const CRD = /^(?:applications|applicationsets|appprojects)\.argoproj\.io$/;
 
@@ -13,13 +13,10 @@ const COMPONENT =
  */
 export function isInstallation({ id, body }: ParsedManifest): boolean {
   if (id.kind === "CustomResourceDefinition") return CRD.test(id.name);
-  function label(key: string): string | undefined {
-    return textAt(body, "metadata", "labels", key);
-  }
   return (
     id.kind !== "Namespace" &&
-    label("app.kubernetes.io/part-of") === "argocd" &&
-    label("argocd.argoproj.io/secret-type") === undefined &&
-    [label("app.kubernetes.io/name") ?? "", id.name].some((each) => COMPONENT.test(each))
+    labelOf(body, "app.kubernetes.io/part-of") === "argocd" &&
+    labelOf(body, "argocd.argoproj.io/secret-type") === undefined &&
+    [labelOf(body, "app.kubernetes.io/name") ?? "", id.name].some((each) => COMPONENT.test(each))
   );
 }

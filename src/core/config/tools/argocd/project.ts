@@ -20,7 +20,7 @@ import {
   permitsAllNamespaces,
   permitsNamespace,
 } from "../../values/project-limits.ts";
-import { checkFields, describeFinding } from "../fields.ts";
+import { checkFields, problemOfFinding } from "../fields.ts";
 import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import { PROJECT_FIELDS } from "./fields.ts";
@@ -58,8 +58,7 @@ export function findProjects(
     const body = { metadata: { namespace: id.namespace }, spec };
     for (const finding of checkFields(id.kind, body, PROJECT_FIELDS)) {
       if (parent.children?.accept?.includes(finding.field) === true) continue;
-      const expected = `the field to be removed, or ${finding.field} in children.accept, in the agent's configuration`;
-      diagnostics.problems.push({ where, what: describeFinding(finding, id), expected });
+      diagnostics.problems.push(problemOfFinding(finding, id, where));
     }
     return { id, body, where };
   }

@@ -1,5 +1,4 @@
 import { dequal } from "dequal";
-import { PROFILES } from "../../../catalogue/profiles/profiles.ts";
 import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import { GIT_PREFIX } from "../../../manifests/render/published-chart.ts";
 import { withoutTrailing } from "../../../model/base/text.ts";
@@ -161,8 +160,7 @@ function chartOf(source: JsonObject): JsonObject {
   const url = withoutTrailing(splitAddress(urlOf(source)).url, "/");
   if (!isPublishedChart(source)) {
     const name = normalizeFolder(textAt(source, "path") ?? "");
-    const version = nonEmptyAt(source, "targetRevision") ?? PROFILES.Application.defaultRef;
-    return { repository: GIT_PREFIX + url, name, version };
+    return { repository: GIT_PREFIX + url, name, version: urlAndRevisionOf(source).revision };
   }
   const revision = nonEmptyAt(source, "targetRevision") ?? "*";
   const version = revision.startsWith("sha256:")

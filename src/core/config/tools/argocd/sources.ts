@@ -1,5 +1,5 @@
 import { PROFILES } from "../../../catalogue/profiles/profiles.ts";
-import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import { lastSegmentOf, normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import {
   isJsonObject,
   type JsonObject,
@@ -40,7 +40,7 @@ export function isPublishedChart(source: JsonObject): boolean {
 }
 
 /** Converts an Argo CD Git source to a stack's `source.url` and `source.revision`. */
-export function urlAndRevisionOf(source: JsonObject): JsonObject {
+export function urlAndRevisionOf(source: JsonObject): Record<"url" | "revision", string> {
   const revision = nonEmptyAt(source, "targetRevision") ?? PROFILES.Application.defaultRef;
   return { url: textAt(source, "repoURL") ?? "", revision };
 }
@@ -134,13 +134,12 @@ function canShareStackWithChart(source: JsonObject, references: readonly JsonObj
 }
 
 function repositoryAndRevisionOf(source: JsonObject): string {
-  const repository = repositoryOrFolderKey(textAt(source, "repoURL") ?? "");
-  return `${repository} ${nonEmptyAt(source, "targetRevision") ?? PROFILES.Application.defaultRef}`;
+  const { url, revision } = urlAndRevisionOf(source);
+  return `${repositoryOrFolderKey(url)} ${revision}`;
 }
 
 function shortNameOf(source: JsonObject): string {
   const path = normalizeFolder(textAt(source, "path") ?? "");
   const location = path === "." ? normalizeFolder(textAt(source, "repoURL") ?? "") : path;
-  const lastPathSegment = location.slice(location.lastIndexOf("/") + 1);
-  return nonEmptyAt(source, "name") ?? nonEmptyAt(source, "chart") ?? lastPathSegment;
+  return nonEmptyAt(source, "name") ?? nonEmptyAt(source, "chart") ?? lastSegmentOf(location);
 }

@@ -14,6 +14,7 @@ import { checkWindowDuration } from "../../values/duration.ts";
 import { parseWindowSchedule } from "../../values/schedule.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import { checkTimeZone } from "../../values/time-zone.ts";
+import { secondsOf } from "../durations.ts";
 import { describeToolObject, type ToolObject } from "../tool.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import type { Project } from "./project.ts";
@@ -85,8 +86,6 @@ function toSchedule(text: string): string {
     .join(" ");
 }
 
-const UNIT_SECONDS: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1 };
-
 /**
  * Converts a Go duration, which may have fractions and units in any order, to Lockstep's. Empty if
  * invalid.
@@ -94,9 +93,5 @@ const UNIT_SECONDS: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1 };
 function toDuration(text: string): string {
   if (text.length > 100 || !/^(?:\d+(?:\.\d+)?[hms])+$/.test(text)) return "";
   if (/^(?:\d+h)?(?:\d+m)?(?:\d+s)?$/.test(text)) return text;
-  const seconds = [...text.matchAll(/([\d.]+)(\D)/g)].reduce(
-    (sum, [, count, unit = ""]) => sum + Number(count) * (UNIT_SECONDS[unit] ?? 0),
-    0,
-  );
-  return `${Math.round(seconds)}s`;
+  return `${Math.round(secondsOf(text))}s`;
 }

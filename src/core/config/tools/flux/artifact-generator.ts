@@ -1,6 +1,11 @@
 // Source: internal/builder/builder.go in github.com/fluxcd/source-watcher.
 
-import { folderOf, isWithin, normalizeFolder } from "../../../manifests/files/source-tree.ts";
+import {
+  folderOf,
+  isWithin,
+  lastSegmentOf,
+  normalizeFolder,
+} from "../../../manifests/files/source-tree.ts";
 import type { Parsed } from "../../../model/base/problem.ts";
 import { listAt, textAt } from "../../../model/object/json.ts";
 import type { ObjectId } from "../../../model/object/object-id.ts";
@@ -74,7 +79,7 @@ function parseCopy(source: string, destination: string): Copy | undefined {
   if (glob !== undefined) return { alias, from, to: normalizeFolder(target) };
   // If neither path ends in a slash, the result depends on whether the source is a file.
   if (!source.endsWith("/") && !destination.endsWith("/")) return undefined;
-  return { alias, from, to: normalizeFolder(`${target}/${baseNameOf(from)}`) };
+  return { alias, from, to: normalizeFolder(`${target}/${lastSegmentOf(from)}`) };
 }
 
 /**
@@ -82,11 +87,7 @@ function parseCopy(source: string, destination: string): Copy | undefined {
  * result keep their folders' relative positions.
  */
 function withoutSharedSuffix({ alias, from, to }: Copy): string {
-  return from !== "." && baseNameOf(from) === baseNameOf(to)
+  return from !== "." && lastSegmentOf(from) === lastSegmentOf(to)
     ? withoutSharedSuffix({ alias, from: folderOf(from), to: folderOf(to) })
     : JSON.stringify([alias, from, to]);
-}
-
-function baseNameOf(path: string): string {
-  return path.slice(path.lastIndexOf("/") + 1);
 }

@@ -3,6 +3,7 @@
 import type { JsonObject } from "../../../model/object/json.ts";
 import { HELM_HISTORY_MAX } from "../../schema/render.ts";
 import { withoutUnset } from "../../values/settings.ts";
+import { secondsOf } from "../durations.ts";
 import { type Mapping, type MappingContext, removalPolicyOf, type ToolObject } from "../tool.ts";
 import { locateChart } from "./charts.ts";
 import {
@@ -12,7 +13,6 @@ import {
   findSuspendingSetting,
   ignoreKeysOf,
   overlayKeysOf,
-  secondsOf,
   toProgressDeadline,
 } from "./deployable.ts";
 import { trueIfAny } from "./keys.ts";

@@ -3,6 +3,7 @@
 import type { JsonObject } from "../../../model/object/json.ts";
 import { groupOf } from "../../../model/object/object-id.ts";
 import { withoutUnset } from "../../values/settings.ts";
+import { secondsOf } from "../durations.ts";
 import {
   type Mapping,
   type MappingContext,
@@ -18,7 +19,6 @@ import {
   findSuspendingSetting,
   ignoreKeysOf,
   overlayKeysOf,
-  secondsOf,
   toProgressDeadline,
 } from "./deployable.ts";
 import { trueIfAny } from "./keys.ts";

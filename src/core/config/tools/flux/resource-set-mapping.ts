@@ -7,6 +7,7 @@ import { type JsonObject, listAt, textAt } from "../../../model/object/json.ts";
 import { annotationOf } from "../../../model/object/live-object.ts";
 import { groupOf, kindKey } from "../../../model/object/object-id.ts";
 import { withoutUnset } from "../../values/settings.ts";
+import { secondsOf } from "../durations.ts";
 import { toStackName } from "../stack-name.ts";
 import { type Mapping, type MappingContext, removalPolicyOf, type ToolObject } from "../tool.ts";
 import {
@@ -14,7 +15,6 @@ import {
   findReasonToKeepObjects,
   findStackName,
   findSuspendingSetting,
-  secondsOf,
   toProgressDeadline,
 } from "./deployable.ts";
 import { refuse, trueIfAny } from "./keys.ts";

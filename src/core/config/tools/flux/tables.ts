@@ -1,13 +1,16 @@
 import { type JsonObject, valueAt } from "../../../model/object/json.ts";
-import { type FieldRule, type FieldTable, honoured, unsupported } from "../fields.ts";
+import {
+  type FieldRule,
+  type FieldTable,
+  honoured,
+  NO_EFFECT,
+  sameRuleFor,
+  unsupported,
+  warns,
+} from "../fields.ts";
 import { CLOUDS } from "./cloud-login.ts";
 import { GROUPS } from "./names.ts";
 import { cosignRule } from "./verification.ts";
-
-/** The same rule for each of the space-separated `fields` below `path`. */
-function sameRuleFor(path: string, fields: string, rule = honoured()): FieldTable {
-  return Object.fromEntries(fields.split(" ").map((field) => [`${path}.${field}`, rule]));
-}
 
 function onlyInOlderVersions(table: FieldTable): FieldTable {
   return Object.fromEntries(
@@ -15,16 +18,12 @@ function onlyInOlderVersions(table: FieldTable): FieldTable {
   );
 }
 
-const NO_EFFECT: FieldRule = { status: "no-effect" };
-const NO_UNINSTALL: FieldRule = { status: "warns", note: "Lockstep retries, and never uninstalls" };
+const NO_UNINSTALL = warns("Lockstep retries, and never uninstalls");
 const VERIFY: FieldRule = {
   ...unsupported("Lockstep cannot check this signature"),
   countsWhenEmpty: true,
 };
-const CLOUD_IDENTITY: FieldRule = {
-  status: "warns",
-  note: "Lockstep does not log in with this cloud identity",
-};
+const CLOUD_IDENTITY = warns("Lockstep does not log in with this cloud identity");
 const PROXY = unsupported("only the agent's own proxy is used");
 const REFERENCE_FIELDS = "apiVersion kind name namespace";
 
@@ -39,11 +38,10 @@ const COMMON_FIELDS: FieldTable = {
     honoured("`health`"),
   ),
   "spec.interval": NO_EFFECT,
-  "spec.kubeConfig": { status: "honoured", note: "the object is left out" },
-  "spec.serviceAccountName": {
-    status: "honoured",
-    note: "`serviceAccount`; the account of one of Flux's controllers stands for the parent's",
-  },
+  "spec.kubeConfig": honoured("the object is left out"),
+  "spec.serviceAccountName": honoured(
+    "`serviceAccount`; the account of one of Flux's controllers stands for the parent's",
+  ),
   "spec.suspend": honoured("`mode: observe`"),
   "spec.timeout": honoured("`gates.progressDeadline`"),
 };
@@ -71,7 +69,7 @@ const KUSTOMIZATION: FieldTable = {
   },
   "spec.retryInterval": NO_EFFECT,
   ...sameRuleFor("spec.sourceRef", REFERENCE_FIELDS, honoured("`source`")),
-  "spec.wait": { status: "honoured", note: "dependents always wait for every object" },
+  "spec.wait": honoured("dependents always wait for every object"),
   ...onlyInOlderVersions({
     ...sameRuleFor("spec", "patchesJson6902 patchesStrategicMerge", honoured("`kustomize`")),
     "spec.validation": NO_EFFECT,
@@ -93,7 +91,7 @@ function installOrUpgradeFields(path: string): FieldTable {
     [`${path}.disableSchemaValidation`]: honoured("`helm.skipSchemaValidation`"),
     [`${path}.disableTakeOwnership`]: unsupported("Lockstep adopts objects that exist"),
     [`${path}.disableWait`]: honoured("`helm.wait`"),
-    [`${path}.disableWaitForJobs`]: { status: "warns", note: "Lockstep always waits for Jobs" },
+    [`${path}.disableWaitForJobs`]: warns("Lockstep always waits for Jobs"),
     [`${path}.disableOpenAPIValidation`]: NO_EFFECT,
     [`${path}.serverSideApply`]: honoured("`helm.crds`"),
   };
@@ -108,18 +106,14 @@ const HELM_RELEASE: FieldTable = {
     "ignoreMissingValuesFiles valuesFiles",
     honoured("`helm.valuesFiles`"),
   ),
-  "spec.chart.spec.reconcileStrategy": {
-    status: "honoured",
-    note: "`helm.versionSuffix`; a change to a chart in Git applies even without a new version",
-  },
+  "spec.chart.spec.reconcileStrategy": honoured(
+    "`helm.versionSuffix`; a change to a chart in Git applies even without a new version",
+  ),
   ...sameRuleFor("spec.chart.spec.sourceRef", REFERENCE_FIELDS, honoured("`helm.chart`")),
   "spec.chart.spec.verify": cosignRule("`helm.chart.verify`", "chart", "spec", "verify"),
   ...sameRuleFor("spec.chartRef", REFERENCE_FIELDS, honoured("`helm.chart`")),
   ...sameRuleFor("spec.driftDetection.ignore", "paths target", honoured("`ignore`")),
-  "spec.driftDetection.mode": {
-    status: "honoured",
-    note: "`apply.selfHeal`; if it is not set, drift is reverted",
-  },
+  "spec.driftDetection.mode": honoured("`apply.selfHeal`; if it is not set, drift is reverted"),
   ...installOrUpgradeFields("spec.install"),
   "spec.install.timeout": honoured("`gates.progressDeadline`"),
   ...sameRuleFor("spec.install", "remediation strategy", NO_UNINSTALL),
@@ -135,39 +129,36 @@ const HELM_RELEASE: FieldTable = {
     honoured("`helm.postRenderers`"),
   ),
   "spec.releaseName": honoured("`helm.releaseName`"),
-  "spec.rollback": {
-    status: "warns",
-    note: "a rollback has the settings of an upgrade, and runs no hooks",
-  },
+  "spec.rollback": warns("a rollback has the settings of an upgrade, and runs no hooks"),
   "spec.storageNamespace": honoured("`helm.storageNamespace`"),
   "spec.targetNamespace": honoured("`namespace`"),
-  "spec.test": { status: "warns", note: "Lockstep runs no Helm tests" },
-  "spec.uninstall.deletionPropagation": { status: "honoured", note: "`orphan` deletes nothing" },
+  "spec.test": warns("Lockstep runs no Helm tests"),
+  "spec.uninstall.deletionPropagation": honoured("`orphan` deletes nothing"),
   ...sameRuleFor("spec.uninstall", "disableHooks disableWait keepHistory timeout", NO_EFFECT),
   ...installOrUpgradeFields("spec.upgrade"),
-  ...sameRuleFor("spec", "timeout upgrade.timeout", {
-    status: "honoured",
-    note: "`gates.progressDeadline`; with a rollback remediation, also `onFailure.after` (5m by default, at most 24h)",
-  }),
+  ...sameRuleFor(
+    "spec",
+    "timeout upgrade.timeout",
+    honoured(
+      "`gates.progressDeadline`; with a rollback remediation, also `onFailure.after` (5m by default, at most 24h)",
+    ),
+  ),
   "spec.upgrade.chartNameChangeStrategy": {
     status: "warns",
     note: "Lockstep always updates in place",
     values: ["InPlaceUpdate"],
   },
-  "spec.upgrade.cleanupOnFail": {
-    status: "warns",
-    note: "only a rollback prunes what a failed upgrade created",
-  },
-  ...sameRuleFor("spec.upgrade.remediation", "remediateLastFailure retries", {
-    status: "honoured",
-    note: "`onFailure.rollback`, if Flux would leave the release rolled back; the upgrade is not tried again",
-  }),
+  "spec.upgrade.cleanupOnFail": warns("only a rollback prunes what a failed upgrade created"),
+  ...sameRuleFor(
+    "spec.upgrade.remediation",
+    "remediateLastFailure retries",
+    honoured(
+      "`onFailure.rollback`, if Flux would leave the release rolled back; the upgrade is not tried again",
+    ),
+  ),
   "spec.upgrade.remediation.ignoreTestFailures": NO_EFFECT,
   "spec.upgrade.remediation.strategy": { ...NO_UNINSTALL, values: ["rollback"] },
-  "spec.upgrade.strategy.name": {
-    status: "honoured",
-    note: "`RetryOnFailure` turns the remediation off",
-  },
+  "spec.upgrade.strategy.name": honoured("`RetryOnFailure` turns the remediation off"),
   "spec.upgrade.strategy.retryInterval": NO_EFFECT,
   "spec.upgrade.force": NO_EFFECT,
   "spec.upgrade.preserveValues": unsupported("the values of earlier releases are not in Git"),
@@ -212,7 +203,7 @@ const HELM_REPOSITORY: FieldTable = {
   ...SOURCE,
   "spec.accessFrom": NO_EFFECT,
   ...sameRuleFor("spec", "certSecretRef.name insecure"),
-  "spec.passCredentials": { status: "warns", note: "credentials go only to the repository's host" },
+  "spec.passCredentials": warns("credentials go only to the repository's host"),
   "spec.type": honoured(),
 };
 
@@ -252,13 +243,12 @@ const RESOURCE_SET: FieldTable = {
   "spec.inputStrategy.includeEmptyProviders": unsupported("a static provider is never empty"),
   ...sameRuleFor("spec", "inputStrategy.name inputs resources resourcesTemplate"),
   ...sameRuleFor("spec.inputsFrom", "apiVersion kind name"),
-  "spec.inputsFrom.selector": {
-    status: "warns",
-    note: "for providers in other stacks; it selects only those beside the set",
-  },
+  "spec.inputsFrom.selector": warns(
+    "for providers in other stacks; it selects only those beside the set",
+  ),
   "spec.serviceAccountName": honoured("`serviceAccount`"),
   "spec.steps": unsupported("use several sets with dependsOn"),
-  "spec.wait": { status: "honoured", note: "dependents always wait for every object" },
+  "spec.wait": honoured("dependents always wait for every object"),
 };
 
 const INPUT_PROVIDER: FieldTable = {

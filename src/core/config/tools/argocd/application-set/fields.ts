@@ -1,59 +1,48 @@
 import { listAt, textsAt } from "../../../../model/object/json.ts";
-import type { FieldRule, FieldTable } from "../../fields.ts";
+import { type FieldRule, type FieldTable, honoured, noEffect } from "../../fields.ts";
 
-const HONOURED: FieldRule = { status: "honoured" };
 const NEEDS_EXTERNAL_SERVICE: FieldRule = {
   status: "unsupported",
   note: "this generator needs a service other than Git",
   countsWhenEmpty: true,
 };
-const NESTED: FieldRule = { status: "honoured", note: "as spec.generators" };
-const TEMPLATE: FieldRule = { status: "honoured", note: "overrides spec.template" };
-const NO_LIVE_APPLICATION: FieldRule = {
-  status: "no-effect",
-  note: "no Application exists in the cluster",
-};
+const NESTED = honoured("as spec.generators");
+const TEMPLATE = honoured("overrides spec.template");
+const NO_LIVE_APPLICATION = noEffect("no Application exists in the cluster");
 
 export const APPLICATION_SET_FIELDS: FieldTable = {
-  "spec.applyNestedSelectors": { status: "no-effect", note: "nested selectors always apply" },
+  "spec.applyNestedSelectors": noEffect("nested selectors always apply"),
   "spec.generators.clusterDecisionResource": NEEDS_EXTERNAL_SERVICE,
-  "spec.generators.clusters.flatList": HONOURED,
-  "spec.generators.clusters.selector": {
-    status: "honoured",
-    note: "matched against cluster.labels",
-  },
+  "spec.generators.clusters.flatList": honoured(),
+  "spec.generators.clusters.selector": honoured("matched against cluster.labels"),
   "spec.generators.clusters.template": TEMPLATE,
-  "spec.generators.clusters.values": HONOURED,
-  "spec.generators.git.directories.exclude": HONOURED,
-  "spec.generators.git.directories.path": HONOURED,
-  "spec.generators.git.files.exclude": HONOURED,
-  "spec.generators.git.files.path": {
-    status: "honoured",
-    note: "with the default globbing, in which * matches slashes",
-  },
-  "spec.generators.git.pathParamPrefix": HONOURED,
-  "spec.generators.git.repoURL": { status: "honoured", note: "source.url; one for each set" },
-  "spec.generators.git.requeueAfterSeconds": {
-    status: "no-effect",
-    note: "each commit runs the generators",
-  },
-  "spec.generators.git.revision": { status: "honoured", note: "source.revision; one for each set" },
+  "spec.generators.clusters.values": honoured(),
+  "spec.generators.git.directories.exclude": honoured(),
+  "spec.generators.git.directories.path": honoured(),
+  "spec.generators.git.files.exclude": honoured(),
+  "spec.generators.git.files.path": honoured(
+    "with the default globbing, in which * matches slashes",
+  ),
+  "spec.generators.git.pathParamPrefix": honoured(),
+  "spec.generators.git.repoURL": honoured("source.url; one for each set"),
+  "spec.generators.git.requeueAfterSeconds": noEffect("each commit runs the generators"),
+  "spec.generators.git.revision": honoured("source.revision; one for each set"),
   "spec.generators.git.template": TEMPLATE,
-  "spec.generators.git.values": HONOURED,
-  "spec.generators.list.elements": HONOURED,
-  "spec.generators.list.elementsYaml": HONOURED,
+  "spec.generators.git.values": honoured(),
+  "spec.generators.list.elements": honoured(),
+  "spec.generators.list.elementsYaml": honoured(),
   "spec.generators.list.template": TEMPLATE,
   "spec.generators.matrix.generators": NESTED,
   "spec.generators.matrix.template": TEMPLATE,
   "spec.generators.merge.generators": NESTED,
-  "spec.generators.merge.mergeKeys": HONOURED,
+  "spec.generators.merge.mergeKeys": honoured(),
   "spec.generators.merge.template": TEMPLATE,
   "spec.generators.plugin": NEEDS_EXTERNAL_SERVICE,
   "spec.generators.pullRequest": NEEDS_EXTERNAL_SERVICE,
   "spec.generators.scmProvider": NEEDS_EXTERNAL_SERVICE,
-  "spec.generators.selector": HONOURED,
-  "spec.goTemplate": { status: "honoured", note: "needs the helm program" },
-  "spec.goTemplateOptions": HONOURED,
+  "spec.generators.selector": honoured(),
+  "spec.goTemplate": honoured("needs the helm program"),
+  "spec.goTemplateOptions": honoured(),
   "spec.ignoreApplicationDifferences": {
     status: "unsupported",
     note: "edits of the Applications in the cluster are not read; rules for only labels and annotations just warn",
@@ -67,8 +56,8 @@ export const APPLICATION_SET_FIELDS: FieldTable = {
       ),
   },
   "spec.preservedFields": NO_LIVE_APPLICATION,
-  "spec.strategy.deletionOrder": { status: "no-effect", note: "it applies only to RollingSync" },
-  "spec.strategy.rollingSync": { status: "no-effect", note: "it applies only to RollingSync" },
+  "spec.strategy.deletionOrder": noEffect("it applies only to RollingSync"),
+  "spec.strategy.rollingSync": noEffect("it applies only to RollingSync"),
   "spec.strategy.type": {
     status: "honoured",
     values: ["AllAtOnce"],
@@ -79,12 +68,12 @@ export const APPLICATION_SET_FIELDS: FieldTable = {
     values: ["sync", "create-update"],
     note: "an Application always follows the template; with create-update, a removed one deletes nothing",
   },
-  "spec.syncPolicy.preserveResourcesOnDeletion": HONOURED,
-  "spec.template.metadata.annotations": HONOURED,
-  "spec.template.metadata.finalizers": HONOURED,
-  "spec.template.metadata.labels": HONOURED,
-  "spec.template.metadata.name": HONOURED,
-  "spec.template.metadata.namespace": { status: "no-effect", note: "it is always the set's" },
-  "spec.template.spec": { status: "honoured", note: "checked in each generated Application" },
-  "spec.templatePatch": HONOURED,
+  "spec.syncPolicy.preserveResourcesOnDeletion": honoured(),
+  "spec.template.metadata.annotations": honoured(),
+  "spec.template.metadata.finalizers": honoured(),
+  "spec.template.metadata.labels": honoured(),
+  "spec.template.metadata.name": honoured(),
+  "spec.template.metadata.namespace": noEffect("it is always the set's"),
+  "spec.template.spec": honoured("checked in each generated Application"),
+  "spec.templatePatch": honoured(),
 };

@@ -4,6 +4,7 @@ import {
   ancestorsOf,
   folderOf,
   isWithin,
+  lastSegmentOf,
   normalizeFolder,
   type TreeEntry,
 } from "../../../../manifests/files/source-tree.ts";
@@ -79,7 +80,11 @@ export class GitGenerators {
       .toSorted((a, b) => (a.path < b.path ? -1 : 1));
     const results: Parameters[] = [];
     for (const file of files) {
-      const pathParameters = this.#pathParameters(prefix, folderOf(file.path), baseName(file.path));
+      const pathParameters = this.#pathParameters(
+        prefix,
+        folderOf(file.path),
+        lastSegmentOf(file.path),
+      );
       for (const each of await this.#readParameterFile(file)) {
         results.push({ ...(this.#usesGoTemplates ? each : flatten(each)), ...pathParameters });
       }
@@ -119,7 +124,7 @@ export class GitGenerators {
   }
 
   #pathParameters(prefix: string, folder: string, filename?: string): Parameters {
-    const basename = baseName(folder);
+    const basename = lastSegmentOf(folder);
     const names = {
       basename,
       basenameNormalized: normalizeName(basename),
@@ -137,10 +142,6 @@ export class GitGenerators {
       ...Object.fromEntries(segments.map((each, index) => [`${key}[${index}]`, each])),
     };
   }
-}
-
-function baseName(path: string): string {
-  return path.slice(path.lastIndexOf("/") + 1);
 }
 
 /** Matches like Go's `path.Match`: `*` does not match slashes. */
