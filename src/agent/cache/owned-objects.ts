@@ -13,7 +13,7 @@ import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { isNewer, kindKeyOf, selectionKey } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
-import type { Change, WorkQueue } from "../runtime/work-queue.ts";
+import type { QueuedChange, WorkQueue } from "../runtime/work-queue.ts";
 import { type ListFailure, toOwnedResources } from "./owned-lists.ts";
 import { Watches } from "./watches.ts";
 
@@ -158,7 +158,7 @@ export class OwnedObjects {
     this.#watches.set([]);
   }
 
-  #onChange(key: ObjectKey, change?: Change): void {
+  #onChange(key: ObjectKey, change?: QueuedChange): void {
     const object = this.#watches
       .covering(key)
       .map((each) => each.state().objects.get(key))

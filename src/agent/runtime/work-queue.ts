@@ -2,7 +2,7 @@ import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import { Trigger } from "./trigger.ts";
 
 /** What has changed: only the status of an object or of its pods, or anything. */
-export type Change = "status" | "object";
+export type QueuedChange = "status" | "object";
 
 /** The objects to reconcile in the next pass. A key that is added twice is handled once. */
 export class WorkQueue {
@@ -18,7 +18,7 @@ export class WorkQueue {
     return this.#keys.has(key);
   }
 
-  add(key: ObjectKey, change: Change = "object"): void {
+  add(key: ObjectKey, change: QueuedChange = "object"): void {
     this.#keys.add(key);
     if (change === "status") this.#trigger.fire();
     else this.requestPass();
