@@ -1,12 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
-import type { WatchedHistory } from "../../core/drift/watched-edits.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { setMembership, setOrDelete } from "../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { haveSameItems, Memos } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import { idOf, labelOf, resourceVersionOf } from "../../core/model/object/live-object.ts";
+import { idOf, labelOf } from "../../core/model/object/live-object.ts";
 import {
   apiVersionOf,
   kindKey,
@@ -54,6 +53,7 @@ import { ReferencedObjects } from "./referenced-objects.ts";
 import { RelatedObjects } from "./related-objects.ts";
 import { ResponseCache } from "./response-cache.ts";
 import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-index.ts";
+import { WatchedPast } from "./watched-past.ts";
 import { Watches } from "./watches.ts";
 
 /**
@@ -130,8 +130,7 @@ export class ClusterCache {
   readonly #observations = new Map<ObjectKey, Observation>();
   readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
   readonly #referringKeys = new Set<ObjectKey>();
-  readonly #deletedJobs = new Map<ObjectKey, JsonObject>();
-  readonly #editHistories = new Map<ObjectKey, WatchedHistory>();
+  readonly #past = new WatchedPast();
   readonly #members = new Set<ObjectKey>();
   readonly #orphans = new Set<ObjectKey>();
   readonly #kindFacts: KindFactsCache;
@@ -139,8 +138,8 @@ export class ClusterCache {
    * Keys to refresh at the next observation. Unlike the work queue, adding a key requests no pass.
    */
   readonly #dirtyKeys = new Set<ObjectKey>();
-  /** The keys that were refreshed between two observations. */
-  readonly #absorbedKeys = new Set<ObjectKey>();
+  /** The keys whose entries have changed since the last observation. */
+  #changedKeys = new Set<ObjectKey>();
   #namedRefs: ReadonlyMap<ObjectKey, ObjectRef> = new Map();
   #revision: { readonly desired: DesiredState; readonly index: RevisionIndex } | undefined;
   #needsFullRefresh = true;
@@ -211,7 +210,7 @@ export class ClusterCache {
         ? undefined
         : await this.#digestKeys.read(this.#agentWatches, options.mayWrite);
     // A refresh follows every `await` below, so the result is consistent.
-    const changedKeys = this.#refresh(index);
+    this.#refresh(index);
     if (this.#relatedObjects.needsNewWatch) {
       // The related objects to watch depend on the live objects, so their watches start only now.
       this.watches.set([
@@ -219,7 +218,7 @@ export class ClusterCache {
         ...this.#relatedObjects.selections,
       ]);
       await this.watches.waitForInitialLists();
-      for (const key of this.#refresh(index)) changedKeys.add(key);
+      this.#refresh(index);
       if (this.#relatedObjects.needsNewWatch) this.#queue.requestPass();
     }
     for (
@@ -228,11 +227,11 @@ export class ClusterCache {
       depth += 1
     ) {
       await this.#ownedObjects.updateWatches();
-      for (const key of this.#refresh(index)) changedKeys.add(key);
+      this.#refresh(index);
     }
     if (this.#ownedObjects.needsWatchUpdate) this.#queue.requestPass();
-    for (const key of this.#absorbedKeys) changedKeys.add(key);
-    this.#absorbedKeys.clear();
+    const changedKeys = this.#changedKeys;
+    this.#changedKeys = new Set();
     if (changedKeys.size > 0 || this.#version === 0) this.#version += 1;
     const { unservedKinds, ...listFailures } = this.kinds.findListFailures();
     return {
@@ -240,8 +239,8 @@ export class ClusterCache {
       changedKeys,
       observations: this.#observations,
       rollouts: this.#rolloutStatuses,
-      deletedJobs: this.#deletedJobs,
-      edits: this.#editHistories,
+      deletedJobs: this.#past.deletedJobs,
+      edits: this.#past.edits,
       members: this.#members,
       autoscalers: {
         ...this.#autoscalers.read(),
@@ -261,7 +260,6 @@ export class ClusterCache {
     const { health, versionPaths } = this.#setup.rules;
     const replaced = new Map<ObjectKey, RolloutStatus | undefined>();
     for (const key of this.#refresh(this.#revision.index, replaced)) {
-      this.#absorbedKeys.add(key);
       const [before, after] = [replaced.get(key), this.#rolloutStatuses.get(key)];
       const rule = after && health.get(kindKey(idOf(after.object)));
       const isSame =
@@ -486,7 +484,7 @@ export class ClusterCache {
     const keySets: Iterable<ObjectKey>[] = [
       this.#dirtyKeys,
       writtenObjects.keys(),
-      this.#deletedJobs.keys(),
+      this.#past.deletedJobs.keys(),
       this.#referencedObjects.expiringKeys,
       this.#ownedObjects.takeResync(),
     ];
@@ -495,7 +493,7 @@ export class ClusterCache {
         index.refs.keys(),
         this.#namedRefs.keys(),
         this.#observations.keys(),
-        this.#editHistories.keys(),
+        this.#past.edits.keys(),
         this.#podIndex.keys,
         this.#referencedObjects.keys,
       );
@@ -518,13 +516,14 @@ export class ClusterCache {
         this.#referencedObjects.update(key, writtenObjects.get(key)),
         this.#refreshObject(key, index.refs.get(key), watches),
         this.#refreshRolloutStatus(key),
-        this.#refreshDeletedJobAndEdits(key, watches),
+        this.#past.update(key, watches),
       ];
       if (!changes.includes(true)) keys.delete(key);
     }
     // Refresh the custom resources that take their pod template from a changed workload. The loop
     // above may have refreshed such a resource before its workload.
     for (const key of keys) {
+      this.#changedKeys.add(key);
       for (const dependent of this.#ownedObjects.dependentsOf(key)) {
         if (this.#refreshRolloutStatus(dependent)) keys.add(dependent);
       }
@@ -618,28 +617,6 @@ export class ClusterCache {
       freshness: "cache",
     });
     return true;
-  }
-
-  /**
-   * Copies the data that only a watch provides: the last state of a deleted Job, and what each write
-   * to the object changed.
-   */
-  #refreshDeletedJobAndEdits(key: ObjectKey, watches: readonly ResourceWatch[]): boolean {
-    let deletedJob: JsonObject | undefined;
-    let history: WatchedHistory | undefined;
-    for (const watch of watches) {
-      const state = watch.state();
-      const edits = state.edits?.get(key);
-      deletedJob ??= state.deletedJobs.get(key);
-      history ??= edits && {
-        resourceVersion: resourceVersionOf(state.objects.get(key) ?? {}),
-        edits,
-      };
-    }
-    return [
-      setOrDelete(this.#deletedJobs, key, deletedJob),
-      setOrDelete(this.#editHistories, key, reuseIfEqual(this.#editHistories.get(key), history)),
-    ].includes(true);
   }
 }
 
