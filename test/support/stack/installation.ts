@@ -155,7 +155,8 @@ export class Installation {
     const content = { stack, desired, ...orphanSearch };
     if (newDesired) this.#contentsByStack.set(stack.name, content);
     const contents = [content, ...this.#contentsByStack.values()];
-    const resources = await findApiResources(contents, inspector, { log: SILENT_LOG });
+    const context = { inspect: async () => inspector, log: SILENT_LOG };
+    const resources = await findApiResources(contents, { context });
     this.#installedStacks.set(key, stack);
     const permissions = [...this.#installedStacks.values()].flatMap((installedStack) => {
       const latest = {
