@@ -19,7 +19,8 @@ export function createSystemClock(): ClockPort {
   };
 }
 
-function after(delayMs: number, callback: () => void): () => void {
+/** Calls back after a delay, without keeping the process alive. @returns a function that cancels it. */
+export function after(delayMs: number, callback: () => void): () => void {
   let timer: NodeJS.Timeout | undefined;
   function startTimer(remainingMs: number): void {
     const stepMs = Math.min(Math.max(remainingMs, 0), DELAY_MAX_MS);

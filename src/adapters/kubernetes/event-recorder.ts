@@ -1,11 +1,11 @@
-import { createHash, randomUUID } from "node:crypto";
+import { hash, randomUUID } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { formatTime } from "../../core/model/base/time.ts";
 import { type JsonObject, numberAt } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import { sha256Hex } from "../digest/digests.ts";
-import { translateApiError } from "./http/api-errors.ts";
+import { throwOnError } from "./http/api-errors.ts";
 import type { ApiClient, ApiResponse } from "./http/client.ts";
 
 /** An event that repeats within this time of its last occurrence increments the same Event. */
@@ -44,7 +44,10 @@ export class EventRecorder {
     const previousWrite = this.#series.get(key);
     // Writes to one series are chained, so that no count is lost and no duplicate is created.
     const write =
-      previousWrite === undefined ? this.#create(event) : this.#increment(event, previousWrite);
+      previousWrite?.then(
+        async (series) => this.#increment(event, series),
+        async () => this.#create(event),
+      ) ?? this.#create(event);
     this.#series.set(key, write, { ttl: event.isSeries === true ? LONG_SERIES_MS : SERIES_MS });
     try {
       await write;
@@ -70,7 +73,7 @@ export class EventRecorder {
     if (response.status === 409 && event.isSeries === true) {
       return this.#resumeSeries(event, eventPath);
     }
-    throwOnError(response, event);
+    throwOnError(response, describe(event));
     return { path: eventPath, count: 1 };
   }
 
@@ -90,22 +93,17 @@ export class EventRecorder {
    */
   async #resumeSeries(event: ClusterEvent, path: string): Promise<Series> {
     const response = await this.#patch(event, path, { lastTimestamp: now() });
-    throwOnError(response, event);
-    return this.#increment(
-      event,
-      Promise.resolve({ path, count: numberAt(response.body, "count") ?? 0 }),
-    );
+    throwOnError(response, describe(event));
+    return this.#increment(event, { path, count: numberAt(response.body, "count") ?? 0 });
   }
 
-  async #increment(event: ClusterEvent, previousWrite: Promise<Series>): Promise<Series> {
-    const series = await previousWrite.catch(() => undefined);
-    if (series === undefined) return this.#create(event);
+  async #increment(event: ClusterEvent, series: Series): Promise<Series> {
     const count = series.count + 1;
     const body = { count, lastTimestamp: now(), message: messageOf(event) };
     const response = await this.#patch(event, series.path, body);
     // Events are deleted after an hour, or with their namespace.
     if (response.status === 404) return this.#create(event);
-    throwOnError(response, event);
+    throwOnError(response, describe(event));
     return { path: series.path, count };
   }
 
@@ -144,27 +142,21 @@ export class EventRecorder {
   }
 }
 
-function messageOf({ note }: ClusterEvent): string {
-  return truncateBytes(note, MESSAGE_BYTES_MAX);
-}
-
 function seriesKey({ regarding, type, reason, note, isSeries }: ClusterEvent): string {
   const message = isSeries === true ? "" : note;
   const parts = [objectKey(regarding.id), regarding.uid, type, reason, message];
-  return createHash("sha256").update(JSON.stringify(parts)).digest("base64");
+  return hash("sha256", JSON.stringify(parts), "base64");
 }
 
-function throwOnError(response: ApiResponse, event: ClusterEvent): void {
-  if (response.status < 400) return;
-  const what = `event ${event.reason} of ${objectKey(event.regarding.id)}`;
-  throw translateApiError(response, { what, isSecret: false });
+function describe({ reason, regarding }: ClusterEvent): string {
+  return `event ${reason} of ${objectKey(regarding.id)}`;
 }
 
 /** Truncates at a character boundary, to keep the text valid UTF-8. */
-function truncateBytes(text: string, sizeBytes: number): string {
-  if (Buffer.byteLength(text) <= sizeBytes) return text;
+function messageOf({ note: text }: ClusterEvent): string {
+  if (Buffer.byteLength(text) <= MESSAGE_BYTES_MAX) return text;
   const ellipsis = "…";
-  const availableBytes = sizeBytes - Buffer.byteLength(ellipsis);
+  const availableBytes = MESSAGE_BYTES_MAX - Buffer.byteLength(ellipsis);
   const truncatedText = Buffer.from(text).subarray(0, availableBytes).toString("utf8");
   return truncatedText.replace(/\uFFFD+$/, "") + ellipsis;
 }

@@ -1,7 +1,7 @@
 import type { ForeignPatch } from "../../ports/demo-environment.ts";
 import { CredentialCache } from "./credentials/cache.ts";
 import { loadCredentials } from "./credentials/credentials.ts";
-import { translateApiError } from "./http/api-errors.ts";
+import { throwOnError } from "./http/api-errors.ts";
 import { ApiClient } from "./http/client.ts";
 import { resourcePath } from "./resources/paths.ts";
 
@@ -23,7 +23,7 @@ export async function patchAs({ kubeconfig, manager, target, patch }: ForeignPat
       body: patch,
       contentType: "application/strategic-merge-patch+json",
     });
-    if (response.status >= 400) throw translateApiError(response, { what: path, isSecret: false });
+    throwOnError(response, path);
   } finally {
     await client.close();
   }

@@ -4,7 +4,7 @@ import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { Heartbeat, LeasePort, LeaseState } from "../../ports/lease-port.ts";
 import { sha256Hex } from "../digest/digests.ts";
-import { translateApiError } from "./http/api-errors.ts";
+import { throwOnError } from "./http/api-errors.ts";
 import type { ApiClient, ApiRequest, ApiResponse } from "./http/client.ts";
 
 /** The Lease expires this long after its last renewal. */
@@ -202,11 +202,9 @@ export class KubernetesLease implements LeasePort {
   }
 
   #nextSpec(lease: JsonObject): JsonObject {
-    const isRenewal = holderOf(lease) === this.#options.holder;
-    const spec = { ...this.#acquisitionSpec(), renewTime: this.#nowAsMicroTime() };
-    if (!isRenewal) {
-      const transitions = numberAt(lease, "spec", "leaseTransitions") ?? 0;
-      return { ...spec, leaseTransitions: transitions + 1 };
+    const spec = this.#acquisitionSpec();
+    if (holderOf(lease) !== this.#options.holder) {
+      return { ...spec, leaseTransitions: (numberAt(lease, "spec", "leaseTransitions") ?? 0) + 1 };
     }
     const acquireTime = textAt(lease, "spec", "acquireTime");
     return acquireTime === undefined ? spec : { ...spec, acquireTime };
@@ -217,11 +215,13 @@ export class KubernetesLease implements LeasePort {
   }
 
   #acquisitionSpec(): JsonObject {
+    // A `metav1.MicroTime` requires exactly six fractional digits.
+    const now = new Date(this.#options.clock.now()).toISOString().replace("Z", "000Z");
     return {
       holderIdentity: this.#options.holder,
       leaseDurationSeconds: DURATION_SECONDS,
-      acquireTime: this.#nowAsMicroTime(),
-      renewTime: this.#nowAsMicroTime(),
+      acquireTime: now,
+      renewTime: now,
     };
   }
 
@@ -309,8 +309,7 @@ export class KubernetesLease implements LeasePort {
   }
 
   #throwOnError(response: ApiResponse, name: string): void {
-    if (response.status < 400) return;
-    throw translateApiError(response, { what: this.#describe(name), isSecret: false });
+    throwOnError(response, this.#describe(name));
   }
 
   #describe(name: string): string {
@@ -325,11 +324,6 @@ export class KubernetesLease implements LeasePort {
 
   #withFieldManager(path: string): string {
     return `${path}?fieldManager=${encodeURIComponent(this.#options.manager)}`;
-  }
-
-  /** The current time as a `metav1.MicroTime`, which requires exactly six fractional digits. */
-  #nowAsMicroTime(): string {
-    return new Date(this.#options.clock.now()).toISOString().replace("Z", "000Z");
   }
 }
 

@@ -11,7 +11,7 @@ interface CacheEntry {
   readonly promise: Promise<Credentials>;
   expiresAtMs: number;
   /** Set when the load has succeeded. */
-  credentials: Credentials | undefined;
+  credentials?: Credentials;
 }
 
 /**
@@ -29,11 +29,7 @@ export class CredentialCache {
 
   async get(): Promise<Credentials> {
     if (this.#current === undefined || Date.now() > this.#current.expiresAtMs) {
-      this.#current = {
-        promise: this.#load(this.#closeController.signal),
-        expiresAtMs: Infinity,
-        credentials: undefined,
-      };
+      this.#current = { promise: this.#load(this.#closeController.signal), expiresAtMs: Infinity };
     }
     const entry = this.#current;
     if (entry.credentials !== undefined) return entry.credentials;

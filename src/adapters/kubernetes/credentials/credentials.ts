@@ -1,11 +1,4 @@
 import { join, resolve } from "node:path";
-// A deep import, because the package's entry point takes most of a second to load.
-import {
-  type Cluster,
-  newClusters,
-  newUsers,
-  type User,
-} from "@kubernetes/client-node/dist/config_types.js";
 import type { ClusterConfig } from "../../../core/config/agent-config.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
@@ -74,22 +67,20 @@ export async function loadCredentials(
     source.kind === "in-cluster"
       ? await readPodContext(env)
       : await readKubeContext(source.files, source.context);
-  const cluster = parseCluster(context);
-  const { user } = context;
+  const server = readServer(context);
+  const { cluster, user } = context;
   const token = await readToken(user);
   const baseCredentials: Credentials = {
-    server: withoutTrailing(cluster.server, "/"),
+    server: withoutTrailing(server, "/"),
     context: context.name,
     namespace: context.namespace,
     tls: {},
     headers: { ...bearerHeader(token), ...impersonationHeaders(user.fields) },
-    proxyUrl:
-      textAt(context.cluster.fields, "proxy-url") ||
-      proxyFromEnvironment(new URL(cluster.server), env),
+    proxyUrl: textAt(cluster.fields, "proxy-url") || proxyFromEnvironment(new URL(server), env),
   };
   // Plain HTTP, as with `kubectl proxy`, uses no certificates, plugins or basic authentication.
-  if (cluster.server.startsWith("http:")) return baseCredentials;
-  const ca = await readPem(context.cluster, "certificate-authority");
+  if (server.startsWith("http:")) return baseCredentials;
+  const ca = await readPem(cluster, "certificate-authority");
   const configuredCertificate = {
     cert: await readPem(user, "client-certificate"),
     key: await readPem(user, "client-key"),
@@ -97,6 +88,7 @@ export async function loadCredentials(
   const pluginCredential = token === undefined ? await runPlugin(context, ca, options) : {};
   const { cert, key } =
     configuredCertificate.cert === undefined ? pluginCredential : configuredCertificate;
+  const servername = textAt(cluster.fields, "tls-server-name");
   return {
     ...baseCredentials,
     expiresAtMs: pluginCredential.expiresAtMs,
@@ -109,8 +101,8 @@ export async function loadCredentials(
     tls: {
       ...(ca === undefined ? {} : { ca }),
       ...(cert === undefined || key === undefined ? {} : { cert, key }),
-      ...(typeof cluster.tlsServerName === "string" ? { servername: cluster.tlsServerName } : {}),
-      ...(cluster.skipTLSVerify ? { rejectUnauthorized: false } : {}),
+      ...(servername === undefined ? {} : { servername }),
+      ...(cluster.fields["insecure-skip-tls-verify"] === true && { rejectUnauthorized: false }),
     },
   };
 }
@@ -127,11 +119,9 @@ function proxyFromEnvironment(server: URL, env: Readonly<NodeJS.ProcessEnv>): st
   return isLoopback(server.hostname) || bypassesProxy(server, noProxy) ? undefined : proxy;
 }
 
-function parseCluster({ cluster: { fields }, where }: KubeContext): Cluster {
+function readServer({ cluster: { fields }, where }: KubeContext): string {
   const server = textAt(fields, "server") ?? "";
-  const isValid = /^https?:\/\/[^/]/.test(server) && URL.canParse(server);
-  const [cluster] = isValid ? newClusters([{ name: "chosen", cluster: fields }]) : [];
-  if (cluster !== undefined) return cluster;
+  if (/^https?:\/\/[^/]/.test(server) && URL.canParse(server)) return server;
   throw new ClusterError(
     "no-cluster",
     `${where}: invalid API server URL ("${server}"); correct clusters[].cluster.server in it`,
@@ -146,21 +136,13 @@ async function runPlugin(
   const { fields } = context.user;
   try {
     if (objectAt(fields, "exec") !== undefined) return await runExecPlugin(context, ca, options);
-    if (objectAt(fields, "auth-provider") === undefined) return {};
-    return await runAuthProvider(
-      parseCluster(context),
-      newUsers([{ name: "chosen", user: fields }]),
-    );
+    const authProvider = objectAt(fields, "auth-provider");
+    return authProvider ? await runAuthProvider(readServer(context), authProvider) : {};
   } catch (cause) {
     const reason =
       cause instanceof Error ? cause.message.trim().split("\n", 1)[0] : "unknown error";
-    throw new ClusterError(
-      "unauthorized",
-      `${context.where}: cannot obtain credentials: ${reason}`,
-      {
-        cause,
-      },
-    );
+    const message = `${context.where}: cannot obtain credentials: ${reason}`;
+    throw new ClusterError("unauthorized", message, { cause });
   }
 }
 
@@ -169,15 +151,13 @@ async function runPlugin(
  * to load and is needed only here, so it is imported on demand.
  */
 async function runAuthProvider(
-  { name, server }: Cluster,
-  [user]: readonly User[],
+  server: string,
+  authProvider: JsonObject,
 ): Promise<IssuedCredential> {
   const { KubeConfig } = await import("@kubernetes/client-node");
   const config = new KubeConfig();
-  config.loadFromClusterAndUser(
-    { name, server, skipTLSVerify: false },
-    { name, authProvider: user?.authProvider as unknown },
-  );
+  const name = "chosen";
+  config.loadFromClusterAndUser({ name, server, skipTLSVerify: false }, { name, authProvider });
   const headers: Record<string, string> = {};
   await config.applyToHTTPSOptions({ headers });
   return { token: headers["Authorization"]?.replace(/^Bearer /, "") };

@@ -139,13 +139,8 @@ async function run(
       timer = setTimeout(fail, timeoutMs, `did not finish within ${timeoutMs / 1000}s`);
       child.on("error", (error) => {
         if (error.name === "AbortError") fail("was stopped before it finished");
-        else {
-          reject(
-            installHint === undefined
-              ? error
-              : new Error(`${error.message}; ${installHint.replaceAll(/\s+/g, " ")}`),
-          );
-        }
+        else if (installHint === undefined) reject(error);
+        else reject(new Error(`${error.message}; ${installHint.replaceAll(/\s+/g, " ")}`));
       });
       child.on("close", (code, killedBy) => {
         if (code === 0) resolve(Buffer.concat(chunks).toString());

@@ -40,7 +40,7 @@ interface DiscoveryResult {
   readonly apiVersions: readonly string[];
   /** The discovery error of each group that failed. */
   readonly failures: ReadonlyMap<string, ClusterError>;
-  /** Groups whose aggregated API server is down, so their kinds are unknown. */
+  /** Groups whose kinds are unknown: those in `failures`, and those whose aggregated API server is down. */
   readonly unavailableGroups: readonly string[];
 }
 
@@ -73,11 +73,14 @@ export class Discovery {
    */
   async find(query: KindQuery): Promise<DiscoveredKind | undefined> {
     this.#cachedResult ??= this.#load();
-    const discovered = await this.#cachedResult;
+    let discovered = await this.#cachedResult;
     const cachedKind = findInIndex(discovered.index, query);
     if (cachedKind !== undefined) return cachedKind;
-    if (!this.#claimReloadForMiss(query)) return findInIndexOrThrow(discovered, query);
-    return findInIndexOrThrow(await this.#reloadShared(), query);
+    if (this.#claimReloadForMiss(query)) discovered = await this.#reloadShared();
+    const kind = findInIndex(discovered.index, query);
+    const failure = discovered.failures.get(query.group);
+    if (kind === undefined && failure !== undefined) throw failure;
+    return kind;
   }
 
   /**
@@ -88,9 +91,9 @@ export class Discovery {
   async all(): Promise<AllKinds> {
     this.#cachedResult ??= this.#load();
     let discovered = await this.#cachedResult;
-    if (unavailableGroupsOf(discovered).length > 0) discovered = await this.#reloadShared();
+    if (discovered.unavailableGroups.length > 0) discovered = await this.#reloadShared();
     const kinds = [...discovered.index.values()].flatMap(([preferred]) => preferred ?? []);
-    return { kinds, unavailableGroups: unavailableGroupsOf(discovered) };
+    return { kinds, unavailableGroups: discovered.unavailableGroups };
   }
 
   /** @throws {ClusterError} */
@@ -98,15 +101,11 @@ export class Discovery {
     if (bypassesCache || this.#serverVersion === undefined) {
       this.#serverVersion = textAt(await this.#get("/version"), "gitVersion") ?? "";
     }
-    const discovered = await (bypassesCache || this.#cachedResult === undefined
+    const { apiVersions, unavailableGroups } = await (bypassesCache ||
+    this.#cachedResult === undefined
       ? this.#reloadShared()
       : this.#cachedResult);
-
-    return {
-      kubeVersion: this.#serverVersion,
-      apiVersions: discovered.apiVersions,
-      unavailableGroups: unavailableGroupsOf(discovered),
-    };
+    return { kubeVersion: this.#serverVersion, apiVersions, unavailableGroups };
   }
 
   invalidate(): void {
@@ -137,13 +136,14 @@ export class Discovery {
 
   async #load(): Promise<DiscoveryResult> {
     const failures = new Map<string, ClusterError>();
-    const unavailableGroups: string[] = [];
+    const downGroups: string[] = [];
     try {
       const [core, groups] = await Promise.all([
         this.#readCoreGroup(failures),
-        this.#readGroups(failures, unavailableGroups),
+        this.#readGroups(failures, downGroups),
       ]);
       const index = indexKinds([...core, ...groups]);
+      const unavailableGroups = [...new Set([...failures.keys(), ...downGroups])];
       return { index, apiVersions: listApiVersions(index), failures, unavailableGroups };
     } catch (error) {
       // Failures are not cached, so the next call tries again.
@@ -159,12 +159,12 @@ export class Discovery {
 
   async #readGroups(
     failures: Map<string, ClusterError>,
-    unavailableGroups: string[],
+    downGroups: string[],
   ): Promise<readonly DiscoveredKind[]> {
     const body = await this.#get("/apis");
     const aggregated = parseAggregated(body);
     if (aggregated !== undefined) {
-      unavailableGroups.push(...findUnavailableGroups(body));
+      downGroups.push(...findUnavailableGroups(body));
       return aggregated;
     }
     const versions = await Promise.all(
@@ -174,7 +174,7 @@ export class Discovery {
     // been recorded as a failure. Report it as unavailable instead, as aggregated discovery does,
     // so that it does not stop a whole stack.
     for (const group of failures.size === 0 ? [] : await this.#listDownGroups()) {
-      if (failures.delete(group)) unavailableGroups.push(group);
+      if (failures.delete(group)) downGroups.push(group);
     }
     return versions.flat();
   }
@@ -225,20 +225,6 @@ function listApiVersions(index: KindIndex): readonly string[] {
     .flat()
     .flatMap((kind) => [apiVersionOf(kind), `${apiVersionOf(kind)}/${kind.kind}`]);
   return [...new Set(names)].toSorted();
-}
-
-function unavailableGroupsOf({ failures, unavailableGroups }: DiscoveryResult): readonly string[] {
-  return [...new Set([...failures.keys(), ...unavailableGroups])];
-}
-
-function findInIndexOrThrow(
-  { index, failures }: DiscoveryResult,
-  query: KindQuery,
-): DiscoveredKind | undefined {
-  const kind = findInIndex(index, query);
-  const failure = kind === undefined ? failures.get(query.group) : undefined;
-  if (failure !== undefined) throw failure;
-  return kind;
 }
 
 function findInIndex(index: KindIndex, query: KindQuery): DiscoveredKind | undefined {

@@ -83,10 +83,8 @@ export class KindFactsReader {
     // A 404 means that the kind has no CRD, as when an aggregated API serves it.
     if (response.status === 404 || response.status === 403) return factsWithoutCrd;
     if (response.status !== 200) {
-      throw translateApiError(response, {
-        what: `CustomResourceDefinition.apiextensions.k8s.io/${name}`,
-        isSecret: false,
-      });
+      const what = `CustomResourceDefinition.apiextensions.k8s.io/${name}`;
+      throw translateApiError(response, { what, isSecret: false });
     }
     const version = listAt(response.body, "spec", "versions").find(
       (each) => textAt(each, "name") === kind.version,

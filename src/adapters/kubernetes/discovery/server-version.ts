@@ -1,5 +1,5 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { ClusterError } from "../../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
 import { textAt } from "../../../core/model/object/json.ts";
 import type { ApiClient } from "../http/client.ts";
 
@@ -57,13 +57,10 @@ export class ServerVersion {
   }
 
   async #request(): Promise<void> {
-    try {
-      const { status, body } = await this.#client.send({ method: "GET", path: "/version" });
-      if (status === 200) this.#gitVersion = textAt(body, "gitVersion");
-    } catch (error) {
-      // The next request reports a broken connection or missing credentials.
-      if (!(error instanceof ClusterError)) throw error;
-    }
+    const request = this.#client.send({ method: "GET", path: "/version" });
+    // The next request reports a broken connection or missing credentials.
+    const response = await request.catch(tolerate(ClusterError));
+    if (response?.status === 200) this.#gitVersion = textAt(response.body, "gitVersion");
   }
 
   #throwIfTooOld(): void {

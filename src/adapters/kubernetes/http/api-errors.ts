@@ -17,6 +17,7 @@ export interface ErrorSubject {
 /** One item of `details.causes`. */
 interface Cause {
   readonly field: string;
+  readonly reason: string | undefined;
   readonly message: string;
 }
 
@@ -69,6 +70,11 @@ export function translateApiError(response: ApiResponse, subject: ErrorSubject):
   });
 }
 
+/** @throws {ClusterError} for an error status. The subject must not be a Secret. */
+export function throwOnError(response: ApiResponse, what: string): void {
+  if (response.status >= 400) throw translateApiError(response, { what, isSecret: false });
+}
+
 /** A denial by an admission webhook or policy, which may use any status. */
 const ADMISSION_DENIAL =
   /^admission webhook "[^"]*" denied the request|ValidatingAdmissionPolicy '[^']*' with binding '[^']*' denied request/;
@@ -95,10 +101,7 @@ function codeOf(response: ApiResponse): ClusterErrorCode {
 }
 
 function codeOfForbidden(body: JsonObject, message: string): ClusterErrorCode {
-  const isTerminating = listAt(body, "details", "causes").some(
-    (cause) => textAt(cause, "reason") === "NamespaceTerminating",
-  );
-  if (isTerminating) return "terminating";
+  if (causesOf(body).some(({ reason }) => reason === "NamespaceTerminating")) return "terminating";
   if (/exceeded quota|failed quota/.test(message)) return "quota";
   // Pod Security and LimitRange violations also have status 403.
   return /violates PodSecurity|: (?:maximum|minimum) .* is /.test(message)
@@ -117,9 +120,7 @@ function codeOfNotFound(body: JsonObject): ClusterErrorCode {
 function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
   const causes = causesOf(body);
   // An invalid uid or resource version means that the object was replaced or changed meanwhile.
-  if (
-    causes.some(({ field }) => field === "metadata.uid" || field === "metadata.resourceVersion")
-  ) {
+  if (causes.some(({ field }) => ["metadata.uid", "metadata.resourceVersion"].includes(field))) {
     return "conflict";
   }
   // This generic message is the response to a JSON patch that no longer applies.
@@ -162,6 +163,8 @@ function describeError(
   code: ClusterErrorCode,
   subject: ErrorSubject,
 ): string {
+  // The server's own message is terse.
+  if (code === "unauthorized") return "the API server rejected the credentials";
   if (subject.isSecret && CODES_THAT_MAY_ECHO_VALUES.has(code)) {
     return describeWithoutValues(response.body, code);
   }
@@ -171,13 +174,7 @@ function describeError(
     response.status === 422 && causes.length > 0
       ? joinCauses(causes)
       : message.replace(TYPED_PATCH_ERROR, "");
-  return truncateLine(replaceUnhelpfulMessage(text, response.status, code));
-}
-
-/** Replaces a terse or empty server message with a useful one. */
-function replaceUnhelpfulMessage(text: string, status: number, code: ClusterErrorCode): string {
-  if (code === "unauthorized") return "the API server rejected the credentials";
-  return text === "" ? `the server returned HTTP ${status}` : text;
+  return truncateLine(text || `the server returned HTTP ${response.status}`);
 }
 
 function joinCauses(causes: readonly Cause[]): string {
@@ -214,6 +211,7 @@ function causesOf(body: JsonObject): readonly Cause[] {
     .filter(isJsonObject)
     .map((cause) => ({
       field: textAt(cause, "field") ?? "",
+      reason: textAt(cause, "reason"),
       message: textAt(cause, "message") ?? "",
     }));
 }

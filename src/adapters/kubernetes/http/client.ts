@@ -1,9 +1,10 @@
 import { setMaxListeners } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { LRUCache } from "lru-cache";
-import pLimit, { type LimitFunction } from "p-limit";
 import { ClusterError } from "../../../core/model/base/errors.ts";
+import { Slots } from "../../../core/model/base/slots.ts";
 import type { Json } from "../../../core/model/object/json.ts";
+import { after } from "../../clock/system-clock.ts";
 import type { CredentialCache } from "../credentials/cache.ts";
 import type { Credentials } from "../credentials/credentials.ts";
 import { RestartGuard } from "./restart-guard.ts";
@@ -24,7 +25,7 @@ export interface ApiRequest extends SendOptions {
   readonly path: string;
   readonly body?: Json;
   readonly contentType?: string;
-  readonly accept?: string;
+  readonly accept?: string | undefined;
 }
 
 interface WatchRequest {
@@ -48,14 +49,14 @@ interface SharedConnection {
   readonly counts: { reads: number; writes: number; watches: number };
   readonly closeController: AbortController;
   readonly restartGuard: RestartGuard;
-  readonly watchSlots: RequestSlots;
+  readonly watchSlots: Slots;
   transport?: ApiTransport;
 }
 
 /** What `impersonating` and `forLeases` pass to the client that they create. */
 interface DerivedOptions {
   readonly connection: SharedConnection;
-  readonly slots?: RequestSlots;
+  readonly slots?: Slots;
   readonly user?: string;
   readonly retriesWritesLikeReads?: boolean;
 }
@@ -82,7 +83,7 @@ const OPENING_WATCHES_MAX = 8;
 export class ApiClient {
   readonly #options: ApiClientOptions;
   readonly #connection: SharedConnection;
-  readonly #slots: RequestSlots;
+  readonly #slots: Slots;
   readonly #impersonatedUser: string | undefined;
   readonly #retriesWritesLikeReads: boolean;
   /**
@@ -100,9 +101,9 @@ export class ApiClient {
       counts: { reads: 0, writes: 0, watches: 0 },
       closeController: new AbortController(),
       restartGuard: new RestartGuard(),
-      watchSlots: new RequestSlots(OPENING_WATCHES_MAX),
+      watchSlots: createSlots(OPENING_WATCHES_MAX),
     };
-    this.#slots = derivedOptions?.slots ?? new RequestSlots(options.concurrency);
+    this.#slots = derivedOptions?.slots ?? createSlots(options.concurrency);
     this.#impersonatedUser = derivedOptions?.user;
     this.#retriesWritesLikeReads = derivedOptions?.retriesWritesLikeReads ?? false;
     setMaxListeners(0, this.#connection.closeController.signal);
@@ -137,9 +138,10 @@ export class ApiClient {
     const key = `${request.method} ${request.path}`;
     const throttledResponse = this.#throttledResponses.get(key);
     if (throttledResponse !== undefined) {
+      const { status, body } = throttledResponse;
       return {
-        status: throttledResponse.status,
-        body: throttledResponse.body,
+        status,
+        body,
         retryAfterMs: Math.ceil(this.#throttledResponses.getRemainingTTL(key)),
       };
     }
@@ -282,34 +284,6 @@ const SLOW_MS = 1_000;
 const SLOW_REQUESTS_MAX = 128;
 
 /** Limits concurrent requests. A slow request gives up its slot, so that hanging requests do not block the others. */
-class RequestSlots {
-  readonly #limit: LimitFunction;
-  readonly #concurrency: number;
-  #slowCount = 0;
-
-  constructor(concurrency: number) {
-    this.#concurrency = concurrency;
-    this.#limit = pLimit(concurrency);
-  }
-
-  async run<Result>(send: () => Promise<Result>): Promise<Result> {
-    return this.#limit(async () => {
-      let isSlow = false;
-      const timer = setTimeout(() => {
-        isSlow = true;
-        this.#adjustSlowCount(1);
-      }, SLOW_MS).unref();
-      try {
-        return await send();
-      } finally {
-        clearTimeout(timer);
-        if (isSlow) this.#adjustSlowCount(-1);
-      }
-    });
-  }
-
-  #adjustSlowCount(change: number): void {
-    this.#slowCount += change;
-    this.#limit.concurrency = this.#concurrency + Math.min(this.#slowCount, SLOW_REQUESTS_MAX);
-  }
+function createSlots(count: number): Slots {
+  return new Slots({ count, slowMs: SLOW_MS, slowMax: SLOW_REQUESTS_MAX }, after);
 }

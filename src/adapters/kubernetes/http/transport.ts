@@ -1,6 +1,6 @@
 import { createSecureContext } from "node:tls";
 import type { Dispatcher } from "undici";
-import { ClusterError } from "../../../core/model/base/errors.ts";
+import { ClusterError, type ClusterErrorCode } from "../../../core/model/base/errors.ts";
 import { isJsonObject, type JsonObject, parseJson } from "../../../core/model/object/json.ts";
 import { isConnectError } from "../../http/network-errors.ts";
 import { openPool } from "../../http/proxy.ts";
@@ -104,12 +104,12 @@ export class ApiTransport {
       let retryAfterMs: number | undefined;
       let activeController: Dispatcher.DispatchController | undefined;
       let failure: Error | undefined;
-      const timer = setTimeout(
-        () => fail(new ClusterError("unreachable", `${server}: the request timed out`)),
-        timeoutMs,
-      ).unref();
+      function giveUp(code: ClusterErrorCode, reason: string): void {
+        fail(new ClusterError(code, `${server}: ${reason}`));
+      }
+      const timer = setTimeout(giveUp, timeoutMs, "unreachable", "the request timed out").unref();
       function cancel(): void {
-        fail(new ClusterError("unreachable", `${server}: the request was cancelled`));
+        giveUp("unreachable", "the request was cancelled");
       }
       function cleanUp(): void {
         clearTimeout(timer);
@@ -127,12 +127,7 @@ export class ApiTransport {
           activeController = controller;
           if (failure !== undefined) controller.abort(failure);
           else if (mayWrite?.() === false) {
-            fail(
-              new ClusterError(
-                "conflict",
-                `${server}: the write became obsolete before it was sent`,
-              ),
-            );
+            giveUp("conflict", "the write became obsolete before it was sent");
           }
         },
         onResponseStart(_, statusCode, headers) {
@@ -142,9 +137,7 @@ export class ApiTransport {
         onResponseData(_, chunk) {
           sizeBytes += chunk.length;
           if (sizeBytes <= RESPONSE_BYTES_MAX) chunks.push(chunk);
-          else {
-            fail(new ClusterError("too-large", `${server}: the response is larger than 256 MiB`));
-          }
+          else giveUp("too-large", "the response is larger than 256 MiB");
         },
         onResponseEnd() {
           cleanUp();
@@ -161,30 +154,23 @@ export class ApiTransport {
   /** Starts a watch. It fails when no data arrives for `idleMs`. */
   async openWatch(request: HttpRequest, signal: AbortSignal, idleMs: number): Promise<ApiStream> {
     try {
-      const {
-        statusCode: status,
-        headers,
-        body,
-      } = await this.#watchPool.request({
+      const { statusCode, headers, body } = await this.#watchPool.request({
         ...this.#withServerUrl(request),
         signal,
         bodyTimeout: idleMs,
         headersTimeout: REQUEST_TIMEOUT_MS,
       });
       const chunks = readChunks(body, this.#server);
-      if (status === 200) return { kind: "open", chunks };
+      if (statusCode === 200) return { kind: "open", chunks };
       let text = "";
       for await (const chunk of chunks) {
         text += chunk.toString();
         if (text.length > RESPONSE_BYTES_MAX) break;
       }
+      const retryAfterMs = parseRetryAfter(headers["retry-after"]);
       return {
         kind: "refused",
-        response: {
-          status,
-          body: parseBody(text),
-          retryAfterMs: parseRetryAfter(headers["retry-after"]),
-        },
+        response: new LazilyParsedResponse(statusCode, text, retryAfterMs),
       };
     } catch (error) {
       throw translateConnectionError(error, this.#server) ?? error;

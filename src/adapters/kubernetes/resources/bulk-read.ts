@@ -1,5 +1,5 @@
 import pLimit from "p-limit";
-import { ClusterError } from "../../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
 import { type Observation, unreadable } from "../../../core/model/object/observation.ts";
@@ -42,7 +42,8 @@ export async function readMany(
     const isListCheaper =
       group.length >= LIST_THRESHOLD ||
       (await namespaceReads.get(sample.id.namespace))?.kind === "absent";
-    return isListCheaper ? limit(async () => findNames(sample, reader)) : undefined;
+    if (!isListCheaper) return undefined;
+    return limit(async () => reader.listNames(sample)).catch(tolerate(ClusterError));
   }
   const groups = groupBy(refs, ({ apiVersion, id }) => `${apiVersion} ${id.kind} ${id.namespace}`);
   // Namespaces have no namespace of their own, so their group's key ends in a space.
@@ -65,12 +66,3 @@ export async function readMany(
 
 /** `undefined` if the names are unknown, so that each object needs a GET. */
 type ExistingNames = ReadonlySet<string> | undefined;
-
-async function findNames(sample: ObjectRef, reader: BulkReader): Promise<ExistingNames> {
-  try {
-    return await reader.listNames(sample);
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    return undefined;
-  }
-}

@@ -1,5 +1,6 @@
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
+import { resourceVersionOf } from "../../../core/model/object/live-object.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import type { ApiClient } from "../http/client.ts";
 
@@ -43,40 +44,26 @@ const ATTEMPTS_MAX = 3;
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#retrieving-large-results-sets-in-chunks
  */
 export async function listAllObjects(client: ApiClient, request: ListRequest): Promise<ListResult> {
-  for (let attempt = 1; ; attempt += 1) {
-    const result = await readAllPages(client, request);
-    if (result !== "expired") return result;
-    if (attempt === ATTEMPTS_MAX) {
-      throw new ClusterError(
-        "unreachable",
-        `${request.what}: the continue token keeps expiring before the list is complete`,
-      );
+  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
+    const items: JsonObject[] = [];
+    let continueToken = "";
+    request.onStart?.();
+    for (let page = 1; ; page += 1) {
+      const body = await getPage(client, request, continueToken);
+      if (body === "expired") break;
+      for (const item of listAt(body, "items")) {
+        if (isJsonObject(item)) items.push(request.transform(item));
+      }
+      continueToken = textAt(body, "metadata", "continue") ?? "";
+      if (continueToken === "") return { items, resourceVersion: resourceVersionOf(body) };
+      if (page === PAGES_MAX) {
+        const message = `${request.what}: more than ${PAGE_SIZE * PAGES_MAX} objects`;
+        throw new ClusterError("too-large", message);
+      }
     }
   }
-}
-
-async function readAllPages(
-  client: ApiClient,
-  request: ListRequest,
-): Promise<ListResult | "expired"> {
-  const items: JsonObject[] = [];
-  let continueToken = "";
-  request.onStart?.();
-  for (let page = 0; page < PAGES_MAX; page += 1) {
-    const body = await getPage(client, request, continueToken);
-    if (body === "expired") return "expired";
-    for (const item of listAt(body, "items")) {
-      if (isJsonObject(item)) items.push(request.transform(item));
-    }
-    continueToken = textAt(body, "metadata", "continue") ?? "";
-    if (continueToken === "") {
-      return { items, resourceVersion: textAt(body, "metadata", "resourceVersion") ?? "" };
-    }
-  }
-  throw new ClusterError(
-    "too-large",
-    `${request.what}: more than ${PAGE_SIZE * PAGES_MAX} objects`,
-  );
+  const message = `${request.what}: the continue token keeps expiring before the list is complete`;
+  throw new ClusterError("unreachable", message);
 }
 
 async function getPage(
@@ -91,7 +78,7 @@ async function getPage(
     path: `${request.path}?${query.toString()}`,
     signal: request.signal,
     timeoutMs: request.timeoutMs,
-    ...(request.accept === undefined ? {} : { accept: request.accept }),
+    accept: request.accept,
   });
   if (response.status === 410 && continueToken !== "") return "expired";
   if (response.status !== 200) {

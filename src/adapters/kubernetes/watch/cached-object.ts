@@ -18,12 +18,8 @@ export function trimForCache(item: JsonObject, selection: ObjectSelection): Json
   const isUnfiltered = labelSelector === "" && name === "";
   if (isUnfiltered && kind === "Pod" && apiVersion === "v1") return trimPod(item);
   if (isUnfiltered && apiVersion === "apps/v1") {
-    return {
-      apiVersion,
-      kind,
-      ...item,
-      metadata: pick(objectAt(item, "metadata"), KEPT_METADATA_FIELDS),
-    };
+    const metadata = pick(objectAt(item, "metadata"), KEPT_METADATA_FIELDS);
+    return { apiVersion, kind, ...item, metadata };
   }
   // List items of built-in kinds have no apiVersion or kind.
   return { apiVersion, kind, ...item };
@@ -126,9 +122,7 @@ function trimContainer(container: Json): JsonObject {
 
 function pick(value: Json | undefined, keys: readonly string[]): JsonObject {
   if (!isJsonObject(value)) return {};
-  const picked = keys.flatMap((key) => {
-    const fieldValue = value[key];
-    return fieldValue === undefined ? [] : [[key, fieldValue] as const];
-  });
-  return Object.fromEntries(picked);
+  return Object.fromEntries(
+    keys.flatMap((key) => (value[key] === undefined ? [] : [[key, value[key]]])),
+  );
 }

@@ -67,7 +67,11 @@ export class Informer implements ResourceWatch {
   readonly #times: WatchTimes;
   readonly #objects = new Map<ObjectKey, JsonObject>();
   readonly #deletedJobs = new Map<ObjectKey, JsonObject>();
-  readonly #edits = new EditHistory();
+  /**
+   * Which fields each write removed or applied, for the objects of one uninterrupted watch. The object
+   * itself cannot tell, because a later write can erase that evidence.
+   */
+  readonly #edits = new Map<ObjectKey, readonly WatchedEdit[]>();
   #state: WatchState;
   #resourceVersion = "";
   /**
@@ -103,7 +107,7 @@ export class Informer implements ResourceWatch {
       reason: "the initial list has not completed",
       objects: this.#objects,
       deletedJobs: this.#deletedJobs,
-      edits: this.#edits.all(),
+      edits: this.#edits,
       resourceVersion: "",
       version: 0,
       changedAtMs: Date.now(),
@@ -228,7 +232,8 @@ export class Informer implements ResourceWatch {
     if (!hasChanges) return;
     this.#objects.clear();
     for (const [key, object] of objects) this.#objects.set(key, object);
-    this.#edits.forgetAll();
+    // The history is unreliable once events may have been missed.
+    this.#edits.clear();
     // After a failure, only an open watch makes the cache synced again, because listing may be
     // allowed while watching is forbidden.
     this.#updateState(this.#state.kind === "unreadable" ? {} : SYNCED);
@@ -283,14 +288,14 @@ export class Informer implements ResourceWatch {
     const current = this.#objects.get(key);
     if (isSelected && type !== "DELETED") {
       const cachedObject = this.#compactForCache(object, key);
-      this.#edits.record(key, type === "MODIFIED" ? current : undefined, cachedObject);
+      this.#recordEdit(key, type === "MODIFIED" ? current : undefined, cachedObject);
       this.#objects.set(key, cachedObject);
     } else {
       if (isSelected) this.#rememberDeletedJob(key, object);
       // Ignore the deletion of an earlier object with the same name.
       if (current === undefined || uidOf(current) !== uidOf(object)) return;
       this.#objects.delete(key);
-      this.#edits.forget(key);
+      this.#edits.delete(key);
     }
     this.#updateState({}, key, current);
   }
@@ -306,11 +311,17 @@ export class Informer implements ResourceWatch {
   #rememberDeletedJob(key: ObjectKey, object: JsonObject): void {
     const { apiVersion, kind } = this.selection;
     if (kind !== "Job" || apiVersion !== "batch/v1") return;
-    this.#deletedJobs.delete(key);
-    this.#deletedJobs.set(key, object);
-    const [oldest] = this.#deletedJobs.keys();
-    if (this.#deletedJobs.size > DELETED_JOBS_MAX && oldest !== undefined) {
-      this.#deletedJobs.delete(oldest);
+    setNewest(this.#deletedJobs, key, object, DELETED_JOBS_MAX);
+  }
+
+  /** Records the edit between two consecutive versions of an object. */
+  #recordEdit(key: ObjectKey, before: JsonObject | undefined, after: JsonObject): void {
+    if (before === undefined || uidOf(before) !== uidOf(after)) this.#edits.delete(key);
+    else if (!hasSameContent(before, after)) {
+      const previousEdits = this.#edits.get(key) ?? [];
+      const edits = recordEdits(previousEdits, before, after);
+      if (edits.length === 0) this.#edits.delete(key);
+      else if (edits !== previousEdits) setNewest(this.#edits, key, edits, EDITED_OBJECTS_MAX);
     }
   }
 
@@ -396,43 +407,11 @@ function stackOf(error: unknown): string {
 /** Edits are kept for this many objects. The least recently edited one is evicted. */
 const EDITED_OBJECTS_MAX = 1_000;
 
-/**
- * Records which fields each write removed or applied, for the objects of one uninterrupted watch.
- * The object itself cannot tell, because a later write can erase that evidence.
- */
-class EditHistory {
-  readonly #editsByKey = new Map<ObjectKey, readonly WatchedEdit[]>();
-
-  all(): ReadonlyMap<ObjectKey, readonly WatchedEdit[]> {
-    return this.#editsByKey;
-  }
-
-  /** Records the edit between two consecutive versions of an object. */
-  record(key: ObjectKey, before: JsonObject | undefined, after: JsonObject): void {
-    if (before === undefined || uidOf(before) !== uidOf(after)) {
-      this.forget(key);
-      return;
-    }
-    if (hasSameContent(before, after)) return;
-    const previousEdits = this.#editsByKey.get(key) ?? [];
-    const next = recordEdits(previousEdits, before, after);
-    if (next === previousEdits) return;
-    this.#editsByKey.delete(key);
-    if (next.length > 0) this.#editsByKey.set(key, next);
-    const [oldest] = this.#editsByKey.keys();
-    if (this.#editsByKey.size > EDITED_OBJECTS_MAX && oldest !== undefined) {
-      this.#editsByKey.delete(oldest);
-    }
-  }
-
-  forget(key: ObjectKey): void {
-    this.#editsByKey.delete(key);
-  }
-
-  /** Clears the history, which is unreliable once events may have been missed. */
-  forgetAll(): void {
-    this.#editsByKey.clear();
-  }
+/** Sets an entry, and evicts the one that was set longest ago if there are too many. */
+function setNewest<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, max: number): void {
+  map.delete(key);
+  const [oldest] = map.set(key, value).keys();
+  if (map.size > max && oldest !== undefined) map.delete(oldest);
 }
 
 /**

@@ -33,16 +33,11 @@ export class SharedList {
   set(object: JsonObject): void {
     const partition = partitionValueOf(object, this.#partitionBy);
     if (this.#objectsByPartition === undefined || this.#takenPartitions.has(partition)) return;
-    const cachedObject = shareEqualParts(
-      trimForCache(object, this.#sampleSelection),
-      this.#lastCached,
-    );
+    const trimmedObject = trimForCache(object, this.#sampleSelection);
+    this.#lastCached = shareEqualParts(trimmedObject, this.#lastCached);
     const objects = this.#objectsByPartition.get(partition) ?? new Map<ObjectKey, JsonObject>();
-    this.#objectsByPartition.set(
-      partition,
-      objects.set(objectKey(idOf(cachedObject)), cachedObject),
-    );
-    this.#lastCached = cachedObject;
+    objects.set(objectKey(idOf(trimmedObject)), this.#lastCached);
+    this.#objectsByPartition.set(partition, objects);
   }
 
   delete(partition: string, key: ObjectKey): void {

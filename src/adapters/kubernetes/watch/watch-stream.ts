@@ -4,6 +4,7 @@ import {
   type JsonObject,
   numberAt,
   objectAt,
+  parseJson,
   textAt,
 } from "../../../core/model/object/json.ts";
 import { idOf, resourceVersionOf } from "../../../core/model/object/live-object.ts";
@@ -70,10 +71,6 @@ export class WatchStream {
   constructor(target: WatchTarget, resourceVersion: string) {
     this.#target = target;
     this.#resourceVersion = resourceVersion;
-  }
-
-  get resourceVersion(): string {
-    return this.#resourceVersion;
   }
 
   /**
@@ -153,10 +150,8 @@ export class WatchStream {
   #handleErrorResponse(response: ApiResponse): void {
     this.#needsNewList = response.status !== 429;
     if (response.status === 410) return;
-    throw translateApiError(response, {
-      what: describeSelection(this.#target.selection),
-      isSecret: false,
-    });
+    const what = describeSelection(this.#target.selection);
+    throw translateApiError(response, { what, isSecret: false });
   }
 }
 
@@ -212,10 +207,7 @@ export class JsonLines {
 }
 
 function parseLine(line: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch (cause) {
-    if (!(cause instanceof SyntaxError)) throw cause;
-    throw new ClusterError("unreachable", "a watch event is not valid JSON", { cause });
-  }
+  const value = parseJson(line);
+  if (value === undefined) throw new ClusterError("unreachable", "a watch event is not valid JSON");
+  return value;
 }

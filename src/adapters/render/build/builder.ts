@@ -10,6 +10,7 @@ import {
   type EnvironmentVariables,
   findProgram,
   type Host,
+  isolatedVariables,
   type Program,
   type ProgramResult,
   runProgram,
@@ -84,9 +85,9 @@ export interface ClusterConnection {
 
 /** A build with its files loaded. */
 interface LoadedBuild extends Build {
-  /** The files as they are stored in Git, still encrypted. */
+  /** The files as the program gets them. */
   readonly files: Files;
-  readonly decrypted: Files;
+  readonly hasPlaintext: boolean;
   readonly connection?: ClusterConnection | undefined;
 }
 
@@ -111,9 +112,12 @@ export class Builder {
 
   async build(build: Build): Promise<RenderedFile> {
     return this.#limitBuilds(async () => {
-      const { lfsPointers, ...loaded } = await this.#load(build);
+      const { lfsPointers, ...loaded } = await build.inputs.load(this.#sops);
+      if (build.editFiles !== undefined) loaded.files = await build.editFiles(loaded.files);
+      const files = new Map([...loaded.files, ...loaded.decrypted]);
+      const hasPlaintext = loaded.decrypted.size > 0;
       const { results, connection } = await this.#runWithClusterAccess(
-        { ...build, ...loaded },
+        { ...build, files, hasPlaintext },
         false,
       );
       if (connection?.error !== undefined) throw connection.error;
@@ -137,7 +141,7 @@ export class Builder {
         hasExternalInputs: secretUsage !== undefined || build.hasTemplates,
         ...(file.pinnedTexts && {
           hashInputs: findHashInputs(
-            new Map([...loaded.files, ...loaded.decrypted]),
+            files,
             secretUsage?.areSecretsGenerated === true ? [] : (secretUsage?.secrets ?? []),
             file.text,
           ),
@@ -145,11 +149,6 @@ export class Builder {
         ...secretUsage,
       };
     });
-  }
-
-  async #load({ inputs, editFiles }: Build): ReturnType<BuildInputs["load"]> {
-    const loaded = await inputs.load(this.#sops);
-    return editFiles === undefined ? loaded : { ...loaded, files: await editFiles(loaded.files) };
   }
 
   /**
@@ -160,13 +159,7 @@ export class Builder {
     const args = build.args.map((each) =>
       each.startsWith("--set") ? build.inputs.withoutSecrets(each) : each,
     );
-    const buildWithoutSecrets = {
-      ...build,
-      args,
-      hasTemplates: false,
-      files,
-      decrypted: new Map(),
-    };
+    const buildWithoutSecrets = { ...build, args, hasTemplates: false, files, hasPlaintext: false };
     const [result] = (await this.#runWithClusterAccess(buildWithoutSecrets, true)).results;
     return result?.ok === false && result.stderr === message;
   }
@@ -175,10 +168,9 @@ export class Builder {
     build: LoadedBuild,
     hidesSecrets: boolean,
   ): Promise<Pick<LoadedBuild, "connection"> & { readonly results: readonly ProgramResult[] }> {
-    const files = new Map([...build.files, ...build.decrypted]);
     const { buildSlots } = memoryBudgetFor(this.#host.variables[BUDGET_VARIABLE]);
     return buildSlots.run(async () => {
-      const connection = await build.connect?.(files, hidesSecrets);
+      const connection = await build.connect?.(build.files, hidesSecrets);
       try {
         return { results: await this.#runInScratchFolder({ ...build, connection }), connection };
       } finally {
@@ -188,11 +180,10 @@ export class Builder {
   }
 
   async #runInScratchFolder(build: LoadedBuild): Promise<readonly ProgramResult[]> {
-    const { decrypted } = build;
+    const { files, hasPlaintext } = build;
     const { secretScratchParents, scratchParents } = this.#host;
-    const files = new Map([...build.files, ...decrypted]);
     return withScratchFolder(
-      decrypted.size > 0 || build.holdsSecrets === true ? secretScratchParents : scratchParents,
+      hasPlaintext || build.holdsSecrets === true ? secretScratchParents : scratchParents,
       async (folder) => {
         await build.inputs.write(folder, files);
         await mkdir(join(folder, "home"));
@@ -200,7 +191,7 @@ export class Builder {
         const needsPinning =
           result.ok && build.hasTemplates && (build.args.some(mayCallRandom) || mayBeRandom(files));
         if (!needsPinning) return [result];
-        return [result, ...(await this.#runPinned(build, folder, files, result.output))];
+        return [result, ...(await this.#runPinned(build, folder, result.output))];
       },
     );
   }
@@ -214,9 +205,9 @@ export class Builder {
   async #runPinned(
     build: LoadedBuild,
     folder: string,
-    files: Files,
     firstOutput: Buffer,
   ): Promise<readonly ProgramResult[]> {
+    const { files } = build;
     build.connection?.freeze();
     const results: ProgramResult[] = [];
     let writtenFiles = files;
@@ -236,31 +227,14 @@ export class Builder {
   }
 
   async #run(build: LoadedBuild, cwd: string): Promise<ProgramResult> {
-    const { program, args, where, connection } = build;
-    const home = join(cwd, "home");
+    const { program: path, where, connection } = build;
     const bytes = [...build.files.values()].reduce((sum, { length }) => sum + length, 0);
-    const env = {
-      PATH: home,
-      HOME: home,
-      TMPDIR: home,
-      TZ: "UTC",
-      HTTP_PROXY: UNREACHABLE_PROXY,
-      HTTPS_PROXY: UNREACHABLE_PROXY,
-      ...connection?.env,
-    };
-    const result = await runProgram(
-      {
-        path: program,
-        args: [...args, ...(connection?.args ?? [])],
-        cwd,
-        env,
-        where,
-        timeoutMs: this.#host.timeoutMs,
-        purpose: "build",
-        isSmall: build.hasTemplates && bytes <= SMALL_CHART_BYTES_MAX,
-      },
-      this.#host,
-    );
+    const isSmall = build.hasTemplates && bytes <= SMALL_CHART_BYTES_MAX;
+    const args = [...build.args, ...(connection?.args ?? [])];
+    const home = join(cwd, "home");
+    const env = { ...isolatedVariables(home, UNREACHABLE_PROXY), TZ: "UTC", ...connection?.env };
+    const invocation = { path, args, cwd, env, where, timeoutMs: this.#host.timeoutMs, isSmall };
+    const result = await runProgram({ ...invocation, purpose: "build" }, this.#host);
     return result.ok ? result : { ok: false, stderr: normalizeStderr(result.stderr, cwd) };
   }
 }

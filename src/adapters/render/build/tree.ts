@@ -60,19 +60,16 @@ export class CommitFileSystem {
    */
   readonly accessedPaths = new Set<string>();
   readonly #blobs: Blobs;
-  readonly #entriesByPath: Index["entriesByPath"];
-  readonly #namesByFolder: Index["namesByFolder"];
+  readonly #index: Index;
 
   constructor(entries: readonly TreeEntry[], blobs: Blobs) {
-    const index = CommitFileSystem.#indexOf(entries);
+    this.#index = CommitFileSystem.#indexOf(entries);
     this.#blobs = blobs;
-    this.#entriesByPath = index.entriesByPath;
-    this.#namesByFolder = index.namesByFolder;
   }
 
   namesIn(folder: string): readonly string[] {
     this.accessedPaths.add(folder);
-    return [...(this.#namesByFolder.get(folder) ?? [])];
+    return [...(this.#index.namesByFolder.get(folder) ?? [])];
   }
 
   /**
@@ -86,14 +83,10 @@ export class CommitFileSystem {
     where: string,
   ): Promise<ResolvedTreePath | undefined> {
     const links = new Map<string, string>();
-    const path = await this.#walk(folder, posix.normalize(requestedPath), {
-      where,
-      requestedPath,
-      links,
-      symlinkCount: 0,
-    });
+    const lookup = { where, requestedPath, links, symlinkCount: 0 };
+    const path = await this.#walk(folder, posix.normalize(requestedPath), lookup);
     if (path === undefined) return undefined;
-    const id = this.#entriesByPath.get(path)?.oid;
+    const id = this.#index.entriesByPath.get(path)?.oid;
     const file = id === undefined ? undefined : { path, id, read: async () => this.#read(id) };
     return { path, file, links };
   }
@@ -124,9 +117,9 @@ export class CommitFileSystem {
     for (const name of relative.split("/")) {
       path = posix.join(path, name);
       if (path === "..") throw invalidPathError(lookup, "leaves the repository");
-      const entry = this.#entriesByPath.get(path);
-      if (!this.#namesByFolder.has(path)) this.accessedPaths.add(path);
-      if (entry === undefined && !this.#namesByFolder.has(path)) return undefined;
+      const entry = this.#index.entriesByPath.get(path);
+      if (!this.#index.namesByFolder.has(path)) this.accessedPaths.add(path);
+      if (entry === undefined && !this.#index.namesByFolder.has(path)) return undefined;
       if (entry?.kind === "submodule") {
         throw invalidPathError(lookup, "is in a Git submodule, which is not fetched");
       }

@@ -2,10 +2,12 @@
 
 import { mergeValues, parseValues } from "../../../core/manifests/inputs/values/merge.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
+import { parseYaml } from "../../../core/manifests/yaml/parser.ts";
 import { isJsonObject, type JsonObject, listAt } from "../../../core/model/object/json.ts";
 import type { ChartContent } from "../../../ports/renderer.ts";
 import { readMappings } from "../build/document.ts";
 import type { Files } from "../build/inputs.ts";
+import { type ChartBuild } from "./template.ts";
 
 /** Dependencies, which Helm does not record, files with a field of their own, and Lockstep's template. */
 const NOT_RECORDED =
@@ -14,10 +16,7 @@ const NOT_RECORDED =
 /** A chart and its values, from the files of its build. */
 export function toChartContent(
   files: Files,
-  {
-    buildPath,
-    valuesPaths,
-  }: { readonly buildPath: string; readonly valuesPaths: readonly string[] },
+  { buildPath, valuesPaths }: ChartBuild,
   { parameters = [], fileParameters = [] }: HelmSettings,
 ): ChartContent {
   function textOf(path: string): string {
@@ -30,6 +29,9 @@ export function toChartContent(
     .map(({ name, bytes }) => ({ name, data: bytes.toString("base64") }));
   const [metadata = {}] = readMappings("Chart.yaml", textOf(`${buildPath}/Chart.yaml`));
   const dependencies = listAt(metadata, "dependencies").filter(isJsonObject);
+  const documents = valuesPaths.flatMap((path) =>
+    Array.from(parseYaml(textOf(path)), ({ value }) => value),
+  );
   return {
     chart: {
       metadata: {
@@ -42,7 +44,7 @@ export function toChartContent(
       schema: files.get(`${buildPath}/values.schema.json`)?.toString("base64") ?? null,
       files: others.filter(({ name }) => !name.startsWith("templates/")),
     },
-    config: mergeValues(valuesPaths.map(textOf), [
+    config: mergeValues(documents.filter(isJsonObject), [
       // Helm applies `--set` before `--set-string`.
       ...parameters.toSorted((a, b) => Number(a.forceString ?? 0) - Number(b.forceString ?? 0)),
       ...fileParameters.map(({ name }, index) => ({ name, text: textOf(`values/file-${index}`) })),

@@ -24,12 +24,6 @@ import { resolveRange } from "./ranges.ts";
 import { chartFileOf, withVersionSuffix } from "./version-suffix.ts";
 
 /**
- * Returns the downloader for a chart repository. For a top-level stack, the repository's host is
- * allowed in addition to `source.allowHosts`.
- */
-type DownloadsFrom = (repository: string) => Downloads;
-
-/**
  * Adds the host of a published chart (`helm.chart`) to the allowed hosts. The administrator
  * configured that host only for this chart, so do not use the result for URLs from a commit.
  */
@@ -40,7 +34,11 @@ export function withRepositoryHost(remotes: RemoteSettings, repository: string):
 
 /** Where published charts and their dependencies come from. */
 export interface ChartSources extends RemoteTools {
-  readonly downloadsFrom: DownloadsFrom;
+  /**
+   * Returns the downloader for a chart repository. For a top-level stack, the repository's host is
+   * allowed in addition to `source.allowHosts`.
+   */
+  readonly downloadsFrom: (repository: string) => Downloads;
   readonly profile: Profile;
   /** From the present `helm.chart`. It also judges the charts of earlier revisions. */
   readonly verifier: SignatureVerifier | undefined;
@@ -72,11 +70,8 @@ export async function verifyChart(
   const expected = "a chart in a registry that a trusted key or identity has signed";
   const { digest } = splitDigest(chart.version);
   if (digest === undefined) {
-    throw new RenderError({
-      where,
-      what: `${chart.name} ${chart.version} has no digest`,
-      expected,
-    });
+    const what = `${chart.name} ${chart.version} has no digest`;
+    throw new RenderError({ where, what, expected });
   }
   try {
     const downloads = downloadsFrom(chart.repository);

@@ -62,11 +62,8 @@ async function prepare(
   const where = published === undefined ? chartPath : PUBLISHED_CHART_FOLDER;
   if (context.helm.needsReleaseName === true) {
     const what = "the stack was renamed, and a new release name would replace the chart's objects";
-    throw new RenderError({
-      where,
-      what,
-      expected: "helm.releaseName, set to the name of the installed release",
-    });
+    const expected = "helm.releaseName, set to the name of the installed release";
+    throw new RenderError({ where, what, expected });
   }
   const tree = new CommitFileSystem(await context.entries(), context.source);
   const inputs = new BuildInputs(where, context.secrets, context.isDeferrable);
@@ -123,6 +120,7 @@ async function prepare(
     where,
     inputs,
     buildPath: chartBuildPath,
+    valuesPaths: values.paths,
     args,
     capabilities,
     isOffline: clusterCapabilities === undefined,
@@ -141,20 +139,19 @@ async function prepare(
     // If the chart's version contains the commit, the output depends on the whole repository.
     accessedPaths: context.helm.versionSuffix === "commit" ? new Set(["."]) : tree.accessedPaths,
     run: async (release = { revision: 1 }) => render(build, release, context.helm, tools),
-    readChart: async (release) => readChart({ ...build, ...values }, release, context.helm, tools),
+    readChart: async (release) => readChart(build, release, context.helm, tools),
   };
 }
 
 async function readChart(
-  build: ChartBuild & { readonly paths: readonly string[] },
+  build: ChartBuild,
   release: Release,
   settings: HelmSettings,
   { sops }: Tools,
 ): Promise<ChartContent> {
-  if (settings.versionCounter === true) addVersionCounter(build, release.counter ?? 1, settings);
+  addVersionCounter(build, release, settings);
   const { files, decrypted } = await build.inputs.load(sops);
-  const paths = { buildPath: build.buildPath, valuesPaths: build.paths };
-  return toChartContent(new Map([...files, ...decrypted]), paths, settings);
+  return toChartContent(new Map([...files, ...decrypted]), build, settings);
 }
 
 function argumentsOf(
@@ -212,7 +209,7 @@ async function render(
   tools: Tools & TemplateTools,
 ): Promise<readonly RenderedFile[]> {
   // The counter is the 4 in `1.2.3+4`, kept from the last release that Flux made.
-  if (settings.versionCounter === true) addVersionCounter(build, release.counter ?? 1, settings);
+  addVersionCounter(build, release, settings);
   const crdPolicy = chooseCrdPolicy(release, settings);
   const args = build.args.filter((each) => each !== "--include-crds" || crdPolicy !== "skip");
   // When Helm is connected to a server for `lookup`, it also takes the API versions from there. So

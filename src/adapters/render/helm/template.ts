@@ -6,7 +6,7 @@ import type { Release } from "../../../ports/renderer.ts";
 import { unpackDependencyArchives } from "../build/archive.ts";
 import { type Builder, type ClusterConnection, RemoteSchemaError } from "../build/builder.ts";
 import type { BuildInputs, Files } from "../build/inputs.ts";
-import { LimitError } from "../process/limit-error.ts";
+import { LimitError } from "../process/program.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import { HelmApiServer } from "./api-server.ts";
 import type { CrdApis } from "./crds.ts";
@@ -38,6 +38,7 @@ export interface ChartBuild {
   readonly inputs: BuildInputs;
   /** The chart's folder in the build. */
   readonly buildPath: string;
+  readonly valuesPaths: readonly string[];
   /** The arguments of `helm`, without those that describe the cluster or the revision. */
   readonly args: readonly string[];
   readonly capabilities: Capabilities;

@@ -1,8 +1,8 @@
 import { posix } from "node:path";
+import { mergeValues, parseValues } from "../../../core/manifests/inputs/values/merge.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
-import { parseYaml } from "../../../core/manifests/yaml/parser.ts";
-import { isJsonObject, type JsonObject } from "../../../core/model/object/json.ts";
+import { type JsonObject } from "../../../core/model/object/json.ts";
 import { unpackChart } from "../build/archive.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import type { CommitFileSystem, TreeFile } from "../build/tree.ts";
@@ -108,9 +108,9 @@ function fileInArchive(
  */
 function mergeFiles(files: readonly TreeFile[]): TreeFile {
   async function read(): Promise<Buffer> {
-    let merged: JsonObject = {};
-    for (const file of files) merged = merge(merged, await readValues(file));
-    return Buffer.from(JSON.stringify(merged));
+    const values: JsonObject[] = [];
+    for (const file of files) values.push(await readValues(file));
+    return Buffer.from(JSON.stringify(mergeValues(values, [])));
   }
   const id = JSON.stringify(files.map((each) => [each.path, each.id]));
   return { path: "helm.valuesFiles", id, read };
@@ -118,24 +118,8 @@ function mergeFiles(files: readonly TreeFile[]): TreeFile {
 
 async function readValues(file: TreeFile): Promise<JsonObject> {
   const text = String(await file.read());
-  const [document] = parseYaml(text);
-  const values = document?.value ?? {};
-  const isValid = (document?.problems ?? []).every(
-    ({ isHarmless, repeatedKey }) => isHarmless === true || repeatedKey !== undefined,
-  );
-  if (isValid && isJsonObject(values) && !text.includes("ENC[AES256_GCM,")) return values;
+  const values = parseValues(text);
+  if (values !== undefined && !text.includes("ENC[AES256_GCM,")) return values;
   const what = "the file cannot replace the chart's default values";
   throw new RenderError({ where: file.path, what, expected: "an unencrypted YAML mapping" });
-}
-
-function merge(base: JsonObject, override: JsonObject): JsonObject {
-  const merged = new Map(Object.entries(base));
-  for (const [key, value] of Object.entries(override)) {
-    const baseValue = merged.get(key);
-    merged.set(
-      key,
-      isJsonObject(value) && isJsonObject(baseValue) ? merge(baseValue, value) : value,
-    );
-  }
-  return Object.fromEntries(merged);
 }

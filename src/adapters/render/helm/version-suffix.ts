@@ -4,7 +4,7 @@ import { RenderError } from "../../../core/manifests/render/error.ts";
 import { PUBLISHED_CHART_FOLDER } from "../../../core/manifests/render/published-chart.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
-import type { RenderContext } from "../../../ports/renderer.ts";
+import { type Release, type RenderContext } from "../../../ports/renderer.ts";
 import { unpackChart } from "../build/archive.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import type { CommitFileSystem, TreeFile } from "../build/tree.ts";
@@ -49,9 +49,10 @@ export function withVersionSuffix(file: TreeFile, hash: string): TreeFile {
  */
 export function addVersionCounter(
   { inputs, buildPath }: { readonly inputs: BuildInputs; readonly buildPath: string },
-  counter: number,
-  { versionSuffix }: HelmSettings,
+  { counter = 1 }: Release,
+  { versionCounter, versionSuffix }: HelmSettings,
 ): void {
+  if (versionCounter !== true) return;
   const path = posix.join(buildPath, "Chart.yaml");
   const archive = inputs.fileAt(buildPath);
   const file = inputs.fileAt(path) ?? (archive && chartFileOf(archive));

@@ -1,7 +1,7 @@
 import { availableParallelism } from "node:os";
 import pLimit from "p-limit";
 import { Slots } from "../../../core/model/base/slots.ts";
-import { createSystemClock } from "../../clock/system-clock.ts";
+import { after } from "../../clock/system-clock.ts";
 import { readContainerLimitBytes, readTreeBytes } from "./memory-use.ts";
 
 export const BUDGET_VARIABLE = "LOCKSTEP_RENDER_MEMORY_MIB";
@@ -58,9 +58,7 @@ export class MemoryBudget {
   constructor({ budgetBytes, readRoomBytes }: Limits) {
     this.bytes = budgetBytes;
     const count = countBuildSlots(budgetBytes, availableParallelism());
-    this.buildSlots = new Slots({ count, slowMs: 5_000, slowMax: 5 }, (...timer) =>
-      createSystemClock().after(...timer),
-    );
+    this.buildSlots = new Slots({ count, slowMs: 5_000, slowMax: 5 }, after);
     this.#readRoomBytes = readRoomBytes;
   }
 

@@ -4,11 +4,15 @@ import { kill as sendSignal } from "node:process";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { Slots } from "../../../core/model/base/slots.ts";
-import { createSystemClock } from "../../clock/system-clock.ts";
+import { after } from "../../clock/system-clock.ts";
 import { findExecutable } from "../../files/executable.ts";
 import { onAbortRenders } from "./exit-handlers.ts";
-import { memoryError, outputError, slowBuildError } from "./limit-error.ts";
-import { BUDGET_VARIABLE, type MemoryBudget, memoryBudgetFor } from "./memory-budget.ts";
+import {
+  BUDGET_VARIABLE,
+  type MemoryBudget,
+  memoryBudgetFor,
+  type Shortage,
+} from "./memory-budget.ts";
 import { readTreeBytes } from "./memory-use.ts";
 
 const OUTPUT_MIB_MAX = 64;
@@ -22,9 +26,7 @@ const SMALL_BUILD_VARIABLES = { GOGC: "400", GOMAXPROCS: "1" };
  * Limits the downloads and decryptions of all stacks together, so that memory does not grow with
  * the number of stacks. One that waits for a slow server gives up its slot.
  */
-const FETCH_SLOTS = new Slots({ count: 3, slowMs: 2_000, slowMax: 32 }, (...timer) =>
-  createSystemClock().after(...timer),
-);
+const FETCH_SLOTS = new Slots({ count: 3, slowMs: 2_000, slowMax: 32 }, after);
 
 export type EnvironmentVariables = Readonly<Record<string, string | undefined>>;
 
@@ -76,6 +78,11 @@ export async function findProgram(
   throw new RenderError({ where, what, expected }, { isTransient: true });
 }
 
+/** The environment of a program that may use only one folder, and reach the network only by a proxy. */
+export function isolatedVariables(home: string, proxy: string): EnvironmentVariables {
+  return { PATH: home, HOME: home, TMPDIR: home, HTTP_PROXY: proxy, HTTPS_PROXY: proxy };
+}
+
 /**
  * Runs a program without a shell. If it exceeds the limit on time, memory or output, it is killed
  * with its children. It may be started twice, if other programs need its memory, or if it was
@@ -96,6 +103,9 @@ export async function runProgram(
   }
   return invocation.purpose === "fetch" ? FETCH_SLOTS.run(run) : run();
 }
+
+/** A program was stopped at a limit on its time, memory or output. Other arguments would not help. */
+export class LimitError extends RenderError {}
 
 class DisplacedError extends Error {}
 
@@ -149,7 +159,9 @@ async function runOnce(
   child.stdout.on("data", (chunk: Buffer) => {
     output.push(chunk);
     outputBytes += chunk.length;
-    if (outputBytes > OUTPUT_MIB_MAX * 2 ** 20) stop(outputError(invocation, OUTPUT_MIB_MAX));
+    if (outputBytes <= OUTPUT_MIB_MAX * 2 ** 20) return;
+    const what = `${name} printed more than ${OUTPUT_MIB_MAX} MiB`;
+    stop(new LimitError({ where, what, expected: "several smaller builds" }));
   });
   child.stderr.setEncoding("utf8").on("data", (chunk: string) => {
     // Keep the end, because programs print their warnings first and the error last.
@@ -166,11 +178,24 @@ async function runOnce(
   return child.exitCode === 0 ? { ok: true, output: Buffer.concat(output) } : { ok: false, stderr };
 }
 
-function timeoutError(invocation: Invocation): Error {
-  const { path, where, timeoutMs, purpose } = invocation;
-  if (purpose === "build") return slowBuildError(invocation, timeoutMs);
+function timeoutError({ path, where, timeoutMs, purpose }: Invocation): Error {
   const what = `${basename(path)} timed out after ${timeoutMs / 1000}s`;
-  return new SourceError("timed-out", `${where}: ${what}`);
+  if (purpose !== "build") return new SourceError("timed-out", `${where}: ${what}`);
+  const expected =
+    "a chart or kustomization that renders faster; look for a long loop in a template";
+  // It is transient, because a sound build can time out on a busy machine.
+  return new LimitError({ where, what, expected }, { isTransient: true });
+}
+
+function memoryError(
+  { path, where }: Invocation,
+  { kind, bytes }: Exclude<Shortage, { kind: "displaced" }>,
+): LimitError {
+  const isTransient = kind === "no-room";
+  const limit = isTransient ? "that the agent has free" : "that renders may use";
+  const what = `${basename(path)} needs more than the ${Math.floor(bytes / 2 ** 20)} MiB of memory ${limit}`;
+  const expected = `a smaller build, or a higher memory limit for the container${isTransient ? "" : ` or in ${BUDGET_VARIABLE}`}`;
+  return new LimitError({ where, what, expected }, { isTransient });
 }
 
 /** What programs need from the machine that runs them. */

@@ -1,6 +1,13 @@
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { findProgram, type Host, type Program, runProgram } from "../process/program.ts";
+import { sha256Hex } from "../../digest/digests.ts";
+import {
+  findProgram,
+  type Host,
+  isolatedVariables,
+  type Program,
+  runProgram,
+} from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";
 import type { RemoteAccess } from "./access.ts";
 import { PROXIED_HOST, type ProxyRequest, type ProxyResponse, withProxy } from "./chart-proxy.ts";
@@ -11,7 +18,6 @@ import {
   downloadError,
   resolveLink,
 } from "./downloader.ts";
-import { checkDigest, filterIndex } from "./index-filter.ts";
 import { type IndexEntry, IndexReader } from "./index-reader.ts";
 import { Registry } from "./registry.ts";
 
@@ -99,12 +105,12 @@ export class ChartPuller {
   async #chooseIndexEntry(chart: RemoteChart): Promise<{ entry: IndexEntry; via: readonly URL[] }> {
     const { name, version, where } = chart;
     const download = { url: new URL("index.yaml", chart.url), where };
-    const { entries: originalEntries, via } = await this.readIndex(chart);
+    const { entries, via } = await this.readIndex(chart);
     const unlisted = `it does not list ${name} ${version}`;
-    if (originalEntries.length === 0) throw downloadError(download, unlisted);
-    const index = filterIndex(originalEntries, name);
-    const pullResult = await this.#runHelmPull(chart, index.text);
-    const entry = pullResult.ok ? index.entries.get(String(pullResult.file)) : undefined;
+    if (entries.length === 0) throw downloadError(download, unlisted);
+    const pullResult = await this.#runHelmPull(chart, filterIndex(entries, name));
+    const savedPath = pullResult.ok ? String(pullResult.file) : undefined;
+    const entry = entries.find((_, position) => pathOf(position) === savedPath);
     if (entry !== undefined) return { entry, via };
     const isUnlisted = pullResult.ok || pullResult.message.includes("not found");
     throw downloadError(download, isUnlisted ? unlisted : pullResult.message);
@@ -129,26 +135,45 @@ export class ChartPuller {
     return withScratchFolder(scratchParents, async (home) => {
       const cwd = join(home, "pulled");
       await mkdir(cwd);
-      const result = await withProxy(relay, async (proxy) =>
-        runProgram(
-          {
-            path,
-            args,
-            cwd,
-            env: { PATH: home, HOME: home, TMPDIR: home, HTTP_PROXY: proxy, HTTPS_PROXY: proxy },
-            timeoutMs: TIMEOUT_MS,
-            where,
-            purpose: "fetch",
-          },
-          this.#programHost,
-        ),
-      );
+      const result = await withProxy(relay, async (proxy) => {
+        const env = isolatedVariables(home, proxy);
+        const invocation = { path, args, cwd, env, timeoutMs: TIMEOUT_MS, where };
+        return runProgram({ ...invocation, purpose: "fetch" }, { variables });
+      });
       if (!result.ok) return { ok: false, message: describeFailure(result.stderr) };
       const [name] = await readdir(cwd);
       if (name === undefined) return { ok: false, message: "helm saved no file" };
       return { ok: true, file: await readFile(join(cwd, name)) };
     });
   }
+}
+
+/**
+ * Builds an index of one chart, whose links lead to the proxy. It is built from parsed entries, so
+ * that no original address can reach Helm.
+ */
+function filterIndex(entries: readonly IndexEntry[], name: string): string {
+  const versions = entries.map(({ version, link }, position) => ({
+    name,
+    version,
+    urls: link === "" ? [] : [`http://${PROXIED_HOST}${pathOf(position)}`],
+  }));
+  return JSON.stringify({ apiVersion: "v1", entries: { [name]: versions } });
+}
+
+function pathOf(position: number): string {
+  return `/${position}.tgz`;
+}
+
+/** Compares an archive with its digest in the index, which Helm does not do. */
+function checkDigest(archive: Buffer, { digest }: IndexEntry, download: Download): void {
+  const actual = sha256Hex(archive);
+  if (digest === "" || digest.toLowerCase() === actual) return;
+  throw downloadError(
+    download,
+    `the content does not match its published digest: index.yaml has ${digest.slice(0, 128)}, the archive has ${actual}; ` +
+      "ask the publisher to run helm repo index, or check the archive and commit it to charts/",
+  );
 }
 
 /** Helm's error on one line, without the warnings before it. */

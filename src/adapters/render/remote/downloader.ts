@@ -221,21 +221,14 @@ export function bodyOf(response: DownloadResponse, where: string): Buffer {
 
 /** Throws unless the status is 200. */
 export function checkStatus(response: DownloadResponse, where: string): void {
-  const { url, status } = response;
+  const { url, status, secretDescription = "source.credentials" } = response;
   if (status === 200) return;
   if (status === 429 || status >= 500) {
     throw new SourceError("unreachable", `${where}: ${describeFailure(url, `HTTP ${status}`)}`);
   }
-  throw statusError(response, where);
-}
-
-function statusError(
-  { url, status, secretDescription = "source.credentials" }: DownloadResponse,
-  where: string,
-): RenderError {
   const advice =
     status === 401 || status === 403 ? `; check ${secretDescription} for ${url.host}` : "";
-  return downloadError({ url, where }, `HTTP ${status}${advice}`);
+  throw downloadError({ url, where }, `HTTP ${status}${advice}`);
 }
 
 /**

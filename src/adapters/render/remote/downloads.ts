@@ -5,6 +5,7 @@ import {
   isExactVersion,
   splitDigest,
 } from "../../../core/manifests/render/published-chart.ts";
+import { type PublishedChart } from "../../../core/manifests/render/settings.ts";
 import { UnpinnedError } from "../../../core/manifests/render/unpinned.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { TreeFile } from "../build/tree.ts";
@@ -19,12 +20,7 @@ const CONCURRENT_PULLS_MAX = 4;
 /** Matches a version number or a commit id in a URL, as a sign that its content is fixed. */
 const PINNED_VERSION = /\d\.\d|\b[0-9a-f]{40}\b/;
 
-interface ChartReference {
-  readonly repository: string;
-  readonly name: string;
-  readonly version: string;
-  readonly followTag?: boolean | undefined;
-}
+type ChartReference = Pick<PublishedChart, "repository" | "name" | "version" | "followTag">;
 
 /**
  * Provides charts and files at fixed versions. Each is downloaded and cached when a build first

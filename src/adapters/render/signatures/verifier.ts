@@ -3,7 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TrustedSigners } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import { type EnvironmentVariables, findProgram, runProgram } from "../process/program.ts";
+import {
+  type EnvironmentVariables,
+  findProgram,
+  isolatedVariables,
+  runProgram,
+} from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";
 import { DownloadCache } from "../remote/cache.ts";
 import { PROXIED_HOST, withProxy } from "../remote/chart-proxy.ts";
@@ -93,7 +98,7 @@ export class SignatureVerifier {
     const result = await withScratchFolder([tmpdir(), join(workDir, "render")], async (cwd) => {
       await writeFile(join(cwd, TRUSTED_FILE), signer.fileText);
       return withProxy(registry.relayAs(REPOSITORY), async (proxy) => {
-        const env = { PATH: cwd, HOME: cwd, TMPDIR: cwd, HTTP_PROXY: proxy, HTTPS_PROXY: proxy };
+        const env = isolatedVariables(cwd, proxy);
         const invocation = { path, args, cwd, env, timeoutMs: TIMEOUT_MS, where };
         return runProgram({ ...invocation, purpose: "fetch" }, { variables });
       });

@@ -24,14 +24,11 @@ export async function readAgeKeys(
     .flatMap(([, text]) => text.split("\n"));
   const identities = lines
     .filter((line) => !line.trimStart().startsWith("#"))
-    .flatMap(identitiesIn);
+    .flatMap((line) => line.split(/\s+/))
+    .filter((word) => IDENTITY.test(word));
   if (identities.length > 0) return identities.join("\n");
   throw new SourceError(
     "not-found",
     `${describeSecretUse(secretUse)} has no age key in an entry named *.agekey; PGP keys and credentials for Vault or a KMS are not read from a Secret`,
   );
-}
-
-function identitiesIn(line: string): readonly string[] {
-  return line.split(/\s+/).filter((each) => IDENTITY.test(each));
 }

@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { devNull } from "node:os";
 import { join } from "node:path";
@@ -7,6 +6,7 @@ import pLimit from "p-limit";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { withSecretErrors } from "../../../core/manifests/render/secret-errors.ts";
 import type { DecryptionSettings } from "../../../core/manifests/render/settings.ts";
+import { sha256Hex } from "../../digest/digests.ts";
 import type { SecretOptions } from "../../http/server-secrets.ts";
 import { findProgram, type Host, type Program, runProgram } from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";
@@ -69,7 +69,7 @@ export class Sops {
   async decrypt(path: string, encrypted: Buffer): Promise<Decrypted | undefined> {
     const format = detectFormat(path, encrypted);
     if (format === undefined) return undefined;
-    const cacheKey = createHash("sha256").update(format).update(encrypted).digest("hex");
+    const cacheKey = `${format} ${sha256Hex(encrypted)}`;
     const cached = this.#cache.get(cacheKey);
     if (cached !== undefined) return cached;
     const { onMissingKey } = this.#options;
@@ -109,9 +109,7 @@ export class Sops {
       ]),
     ]);
     if (keys.status === "rejected") return undefined;
-    return createHash("sha256")
-      .update(JSON.stringify([keys.value, SOPS_AGE_KEY]))
-      .digest("hex");
+    return sha256Hex(JSON.stringify([keys.value, SOPS_AGE_KEY]));
   }
 
   /**
@@ -145,17 +143,18 @@ export class Sops {
   ): Promise<Buffer | undefined> {
     const { variables, scratchParents, timeoutMs } = this.#host;
     const path = await findProgram(SOPS, variables, where);
-    const env = Object.fromEntries(
+    const passedEnv = Object.fromEntries(
       Object.entries(variables).filter(([name]) => PASSED_VARIABLE.test(name)),
     );
-    if (ageKeys !== undefined) env["SOPS_AGE_KEY"] = `${env["SOPS_AGE_KEY"] ?? ""}\n${ageKeys}`;
+    const { SOPS_AGE_KEY: ownKeys = "" } = passedEnv;
+    if (ageKeys !== undefined) passedEnv["SOPS_AGE_KEY"] = `${ownKeys}\n${ageKeys}`;
     const keyFile = this.#settings?.ageKeyFile;
     if (keyFile !== undefined) {
       const keys = await readFile(keyFile, "utf8").catch(() => {
         throw decryptionError(where, `cannot read the key file ${keyFile}`);
       });
       this.#options.recordCredentials?.([keys]);
-      env["SOPS_AGE_KEY_FILE"] = keyFile;
+      passedEnv["SOPS_AGE_KEY_FILE"] = keyFile;
     }
     const result = await withScratchFolder(scratchParents, async (cwd) => {
       await writeFile(join(cwd, "input"), encrypted);
@@ -163,19 +162,8 @@ export class Sops {
       const mac = this.#settings?.ignoreMac === true ? ["--ignore-mac"] : [];
       const args = [`--config=${devNull}`, "--decrypt", ...types, ...mac, "input"];
       const isolatedEnv = { SOPS_AGE_KEY: ageKeys, HOME: cwd, PATH: cwd, ...UNREACHABLE_SERVICES };
-      const isIsolated = this.#settings?.hasOnlySecret === true;
-      return runProgram(
-        {
-          path,
-          args,
-          cwd,
-          env: isIsolated ? isolatedEnv : env,
-          timeoutMs,
-          where,
-          purpose: "fetch",
-        },
-        this.#host,
-      );
+      const env = this.#settings?.hasOnlySecret === true ? isolatedEnv : passedEnv;
+      return runProgram({ path, args, cwd, env, timeoutMs, where, purpose: "fetch" }, this.#host);
     });
     if (result.ok) return result.output;
     const { onUnavailableKey } = this.#options;

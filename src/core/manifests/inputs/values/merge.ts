@@ -61,9 +61,9 @@ export function mergeReferencedValues(
   return { ok: true, value: { ...helm, values, ...(integers.length > 0 && { parameters }) } };
 }
 
-/** Merges values files, and then assignments, as Helm does. `text` stands for `--set-file`. */
+/** Merges the documents of values files, and then assignments, as Helm does. `text` stands for `--set-file`. */
 export function mergeValues(
-  files: readonly string[],
+  documents: readonly JsonObject[],
   parameters: readonly {
     readonly name: string;
     readonly value?: string;
@@ -71,10 +71,7 @@ export function mergeValues(
     readonly forceString?: boolean | undefined;
   }[],
 ): JsonObject {
-  const root = files
-    .flatMap((text) => Array.from(parseYaml(text), ({ value }) => value))
-    .filter(isJsonObject)
-    .reduce<Mapping>((merged, each) => merge(merged, toMapping(each)), new Map());
+  const root = documents.map((each) => toMapping(each)).reduce(merge, new Map());
   for (const { name, value = "", text, forceString = false } of parameters) {
     for (const each of parseAssignments(`${name}=${value}`, forceString) ?? []) {
       const parsed = typeof each.value === "object" && each.value ? [...each.value] : each.value;
