@@ -3,6 +3,8 @@ import type { StackOverlay } from "../../../core/manifests/files/overlay.ts";
 import { isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { UnpinnedError } from "../../../core/manifests/render/unpinned.ts";
+import { shortCommit } from "../../../core/model/base/text.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../../core/model/object/json.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { locateText } from "../build/document.ts";
@@ -227,7 +229,13 @@ export class Collector {
     const { tree, commit } = await this.#remotes.base(base, where);
     const { path } = await tree.get(".", base.folder, where);
     const folder = { tree, mount: `remote/${commit}`, path };
-    await this.#addFolder(folder, where, pluginOwner);
+    await this.#addFolder(folder, where, pluginOwner).catch((error: unknown) => {
+      // The error's path is one of the base, and may exist in the stack's own repository too.
+      const isInBase = error instanceof RenderError && error.problem.where !== where;
+      if (!isInBase || error instanceof UnpinnedError) throw error;
+      const what = `in the base at ${shortCommit(commit)}: ${error.message}`;
+      throw new RenderError({ ...error.problem, where, what }, error);
+    });
     return posix.relative(buildPathOf(referrer.folder), buildPathOf(folder));
   }
 

@@ -203,6 +203,12 @@ function adviseOnDependents(stacks: readonly StackStatus[]): readonly Line[] {
     : [[`  ${dependent.to} depends on the newer version; roll back its stack too`]];
 }
 
+function describeCause({ from, to }: RollbackDocument["rollback"]): string {
+  return from === to
+    ? "the chart, base or other input that changed"
+    : `${shortCommit(from)} in Git`;
+}
+
 function explainOutcome(document: RollbackDocument): string {
   const { name, outcome, rollback, stacks, unappliedCommit } = document;
   const subject = `the rollback to ${shortCommit(rollback.to)}`;
@@ -212,7 +218,7 @@ function explainOutcome(document: RollbackDocument): string {
         return `${subject} is complete; "lockstep resume ${name}" ends it once ${shortCommit(unappliedCommit)} is fixed in Git`;
       }
       return stacks[0]?.window === undefined
-        ? `${subject} is complete; now fix or revert ${shortCommit(rollback.from)} in Git`
+        ? `${subject} is complete; now fix or revert ${describeCause(rollback)}`
         : `${subject} is complete, and ends when the window opens; if the held change is not a fix, push one before then`;
     case "failed":
       return `${subject} makes no progress; it continues once the cause above is fixed, or "lockstep resume ${name}" ends it`;

@@ -147,6 +147,26 @@ test.each([
   expect(errors).toEqual([expect.stringMatching(`^app/kustomization.yaml:2: .*${reason}$`)]);
 });
 
+test("an error in a base names the entry that leads to it, and the base's commit", async () => {
+  const files = { "web/kustomization.yaml": "resources: [none.yaml]" };
+  const broken = await commitFiles(repository, { files });
+  const { errors } = await renderOnce(
+    overlay(`${server.url}/bases.git//web?ref=${broken}`),
+    options,
+  );
+  expect(errors).toEqual([
+    `app/kustomization.yaml:2: in the base at ${broken.slice(0, 7)}: web/kustomization.yaml:1: "none.yaml" does not exist`,
+  ]);
+});
+
+test.each(["bases.git//web", "latest/install.yaml"])(
+  "reports that %s is not pinned although no host is allowed, as with --offline",
+  async (path) => {
+    const { errors } = await renderOnce(overlay(`${server.url}/${path}`));
+    expect(errors).toEqual([expect.stringContaining("is not pinned")]);
+  },
+);
+
 test("with allowUnpinned, follows a branch, HEAD and a file, and still reads a tag as a tag", async () => {
   await git(repository, ["branch", "1.x", "main"]);
   server.intercept = ({ url }, response) =>

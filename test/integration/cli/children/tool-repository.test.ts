@@ -85,3 +85,18 @@ test.concurrent("init writes the settings for a cloud KMS and for image automati
   ]);
   expect(stdout).toMatch(/labels:\n +env: prod\n +argocd:\n +name: east\n[^]* decryption: \{\} #/);
 });
+
+test.concurrent("init notes a root chart with its default values, and writes those of --values", async (context) => {
+  const files = {
+    "cluster/Chart.yaml": "{ apiVersion: v2, name: root, version: 1.0.0 }",
+    "cluster/prod.yaml": "{}",
+  };
+  const [plain, withValues] = await Promise.all(
+    ["", " --values prod.yaml"].map(async (flag) => run(context, `init --dry-run${flag}`, files)),
+  );
+  expect([plain, withValues].map(({ stderr }) => stderr.includes("default values"))).toEqual([
+    true,
+    false,
+  ]);
+  expect(parse(withValues.stdout).stacks[0].helm).toEqual({ valuesFiles: ["prod.yaml"] });
+});

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
-import { list, matrix } from "../../../support/agent/application-sets.ts";
+import { applicationSet, list, matrix } from "../../../support/agent/application-sets.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 import { fluxObject, kustomization } from "../../../support/stack/flux-objects.ts";
@@ -238,4 +238,13 @@ test.each([
     "web/a.yaml": configMapText("web", "1"),
   });
   expect(stdout).toContain(summary);
+});
+
+test("the last line counts a set that yields nothing", async () => {
+  const fake = openFakeStack();
+  const clusters = { selector: { matchLabels: { env: "prod" } } };
+  fake.source.commit({ "set.yaml": applicationSet({ generators: [{ clusters }] }) });
+  const config = ["children: { from: [argocd] }"];
+  const { stdout } = await runFakeCommand(fake, "validate", { config });
+  expect(stdout).toMatch(/^0 of 0 applications can run; 1 set yielded nothing\n$/m);
 });
