@@ -1,7 +1,7 @@
 import type { AgentConfig } from "../../core/config/agent-config.ts";
 import { CONFIG_KEY, CONFIG_MAP_SUFFIX } from "../../core/config/install/manifests.ts";
 import { parseConfig } from "../../core/config/parsing/parser.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import { textAt } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
@@ -123,19 +123,14 @@ async function listInstallations(
   { cluster }: ClusterInspector,
   namespace: string,
 ): Promise<readonly Installation[] | undefined> {
-  try {
-    const selection = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "" };
-    const configMaps = await cluster.list({ ...selection, labelSelector: LABEL_SELECTOR });
-    return configMaps.flatMap((live) => {
-      const id = idOf(live);
-      const text = textAt(live, "data", CONFIG_KEY);
-      if (text === undefined || !id.name.endsWith(CONFIG_MAP_SUFFIX)) return [];
-      return { namespace: id.namespace, name: id.name.slice(0, -CONFIG_MAP_SUFFIX.length), text };
-    });
-  } catch (error) {
-    if (error instanceof ClusterError && error.code === "forbidden") return undefined;
-    throw error;
-  }
+  const selection = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "" };
+  const listing = cluster.list({ ...selection, labelSelector: LABEL_SELECTOR });
+  return (await listing.catch(tolerate(ClusterError, "forbidden")))?.flatMap((live) => {
+    const id = idOf(live);
+    const text = textAt(live, "data", CONFIG_KEY);
+    if (text === undefined || !id.name.endsWith(CONFIG_MAP_SUFFIX)) return [];
+    return { namespace: id.namespace, name: id.name.slice(0, -CONFIG_MAP_SUFFIX.length), text };
+  });
 }
 
 function listChoices(found: readonly Installation[]): string {

@@ -64,12 +64,6 @@ function truncateRows(lines: readonly Line[], rows: number): readonly Line[] {
   return rows <= 1 ? lines.slice(0, 1) : [...lines.slice(0, rows - 1), [`  … ${omittedText}`]];
 }
 
-interface TierRows {
-  readonly row: Line;
-  readonly isSettled: boolean;
-  readonly details: readonly Line[];
-}
-
 /**
  * The frame's lines for one stack. If they do not fit, settled tiers (all objects ready, done or
  * skipped) are dropped first.
@@ -82,21 +76,14 @@ function stackLinesOf(stack: StackStatus, view: FrameView): readonly Line[] {
   const head = [summarizeStack(stack), ...standbyLines, ...listErrorsAndCycles(stack)];
   if (isStackOff(stack) || stack.notEnforcing !== undefined) return head;
   const deniedIds = findDeniedObjects(stack);
-  const tiers = groupByTier(stack.objects).map(([tier, objects]) => ({
-    row: tierRow(tier, objects),
-    isSettled: objects.every(isSettled),
-    details: objects
-      .filter(({ id }) => !deniedIds.has(id))
-      .flatMap((object) => detailsOf(object, name, view.nowMs)),
-  }));
-  const tierLines = linesOf(tiers);
-  if (head.length + tierLines.length <= view.rows) return [...head, ...tierLines];
-  const unsettledTiers = tiers.filter((tier) => !tier.isSettled);
-  return [...head, ...linesOf(unsettledTiers)];
-}
-
-function linesOf(tiers: readonly TierRows[]): readonly Line[] {
-  return tiers.flatMap(({ row, details }) => [row, ...details]);
+  const tiers = groupByTier(stack.objects).map(([tier, objects]) => {
+    const shown = objects.filter(({ id }) => !deniedIds.has(id));
+    const details = shown.flatMap((object) => detailsOf(object, name, view.nowMs));
+    return { isSettled: objects.every(isSettled), lines: [tierRow(tier, objects), ...details] };
+  });
+  const all = [...head, ...tiers.flatMap(({ lines }) => lines)];
+  if (all.length <= view.rows) return all;
+  return [...head, ...tiers.flatMap((tier) => (tier.isSettled ? [] : tier.lines))];
 }
 
 function tierRow(tier: number, objects: readonly ObjectStatus[]): Line {

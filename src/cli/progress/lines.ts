@@ -168,11 +168,10 @@ function chartLines({ previous, next: { chart } }: StatusTransition): readonly s
 }
 
 function errorLines({ previous, next }: StatusTransition): readonly string[] {
-  return findNew(
-    listErrorsAndCycles(next),
-    previous && listErrorsAndCycles(previous),
-    plainText,
-  ).map(plainText);
+  const [lines = [], printed] = [next, previous].map(
+    (each) => each && listErrorsAndCycles(each).map(plainText),
+  );
+  return findNew(lines, printed, String);
 }
 
 /**
@@ -180,9 +179,16 @@ function errorLines({ previous, next }: StatusTransition): readonly string[] {
  * `next`) is omitted here. The full status shows it together with the cause.
  */
 function incidentLines({ previous, next }: StatusTransition): readonly string[] {
-  return findNew(listIncidentNotes(next), previous && listIncidentNotes(previous), noteText)
-    .filter(({ label }) => label !== "next")
-    .map((note) => `${note.label}: ${noteText(note)}`);
+  return describeNewIncidents(previous, next).filter((text) => !text.startsWith("next: "));
+}
+
+/** Incident notes describe rollbacks, deployment windows, hot-fixes and the like. */
+export function describeNewIncidents(
+  previous: StackStatus | undefined,
+  next: StackStatus,
+): readonly string[] {
+  const notes = findNew(listIncidentNotes(next), previous && listIncidentNotes(previous), noteText);
+  return notes.map((note) => `${note.label}: ${noteText(note)}`);
 }
 
 function plainText(line: Parameters<typeof paintLine>[0]): string {
@@ -370,7 +376,7 @@ function orphanLines({ previous, next, name }: StatusTransition): readonly strin
  * A key for an orphan. It omits the reason, which may change often, so that only a new action
  * prints a new line.
  */
-function orphanKey({ id, action }: OrphanStatus): string {
+export function orphanKey({ id, action }: OrphanStatus): string {
   return JSON.stringify([id, action]);
 }
 

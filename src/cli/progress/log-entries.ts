@@ -4,7 +4,6 @@ import { findChangedObjects } from "../../core/report/documents/status-predicate
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import { explainDriftWithoutValues } from "../../core/report/messages/drift.ts";
 import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
-import { listIncidentNotes, noteText } from "../../core/report/messages/incidents.ts";
 import { explainDataLoss } from "../../core/report/messages/outcomes.ts";
 import {
   describeMissingPermissions,
@@ -14,7 +13,7 @@ import { findNewRequiredActions } from "../../core/report/status/required-action
 import type { LogPort } from "../../ports/log-port.ts";
 import { findNew } from "../status/descriptions.ts";
 import { findDeniedObjects } from "../status/summary.ts";
-import { findNewDrift, type ProgressTimes } from "./lines.ts";
+import { describeNewIncidents, findNewDrift, orphanKey, type ProgressTimes } from "./lines.ts";
 
 interface StatusChange {
   /** `undefined` when this agent has just become the leader. */
@@ -63,14 +62,7 @@ export function logPass(
   logRejection(log, pass);
   logFindings(log, pass);
   logObjects(log, pass, deniedIds);
-  // Incident notes describe rollbacks, deployment windows, hot-fixes and the like.
-  for (const note of findNew(
-    listIncidentNotes(next),
-    previous && listIncidentNotes(previous),
-    noteText,
-  )) {
-    log.info(`${note.label}: ${noteText(note)}`, logFields);
-  }
+  for (const text of describeNewIncidents(previous, next)) log.info(text, logFields);
   const wasInSync = previous?.inSync === true && previous.revision === next.revision;
   if (next.inSync && !wasInSync) log.info("the stack is in sync", logFields);
 }
@@ -95,14 +87,11 @@ function logFindings(log: LogPort, { previous, next }: StatusChange): void {
   const [errors = [], loggedErrors = []] = [next, previous].map((status) =>
     status?.refusals.filter(({ id }) => id !== ""),
   );
-  const missingPermissionTexts = describeMissingPermissions(errors);
-  for (const text of findNew(
-    missingPermissionTexts,
-    describeMissingPermissions(loggedErrors),
-    String,
-  )) {
+  const [denials = [], loggedDenials] = [errors, loggedErrors].map((each) =>
+    describeMissingPermissions(each),
+  );
+  for (const text of findNew(denials, loggedDenials, String))
     log.error(text, { stack, code: "forbidden" });
-  }
   for (const error of findNew(errors, loggedErrors, describeApiError)) {
     if (!isMissingPermission(error.message)) {
       log.error(describeApiError(error), { stack, object: error.id, code: error.code });
@@ -111,11 +100,7 @@ function logFindings(log: LogPort, { previous, next }: StatusChange): void {
   for (const objects of findNew(next.cycles, previous?.cycles, String)) {
     log.error("dependency cycle", { stack, objects });
   }
-  for (const orphan of findNew(
-    next.orphans,
-    previous?.orphans,
-    ({ id, action }) => `${id} ${action}`,
-  )) {
+  for (const orphan of findNew(next.orphans, previous?.orphans, orphanKey)) {
     const { id: object, action, reason, dataLoss } = orphan;
     const message = `orphan: ${reason}${explainDataLoss(orphan)}`;
     log[dataLoss === undefined ? "info" : "warn"](message, { stack, object, action });

@@ -1,3 +1,4 @@
+import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
 import type {
@@ -58,7 +59,7 @@ export function renderPlan(
   showsContent = false,
 ): string {
   const sections = withoutUnchangedChildren(stacks).map((stack) =>
-    listPlan(markDeletedObjectsAsNew(withoutRepeatedErrors(stack)), { nowMs, showsContent, ref }),
+    listPlan(markDeletedObjectsAsNew(withoutRepeatedErrors(stack)), nowMs, showsContent, ref),
   );
   return paintSections(sections, palette);
 }
@@ -111,11 +112,9 @@ function markDeletedObjectsAsNew(stack: StackStatus): StackStatus {
 
 function listPlan(
   stack: StackStatus,
-  {
-    nowMs,
-    showsContent,
-    ref,
-  }: Pick<PlanView, "nowMs" | "showsContent"> & { readonly ref: string | undefined },
+  nowMs: number,
+  showsContent: boolean,
+  ref: string | undefined,
 ): readonly Line[] {
   const changed = stack.objects.filter((object) => verbOf(object) !== undefined);
   const takenOverObjects = changed.filter(isTakenOver);
@@ -297,21 +296,20 @@ function restartText({ action, restartsPods, takesOver = [] }: ObjectStatus): st
 
 function countsText(stack: StackStatus): string {
   const { objects } = stack;
-  const objectVerbs = objects.flatMap((object) => {
-    const verb = verbOf(object);
-    return verb === undefined
-      ? []
-      : [isSuppressedByObserveMode(object) ? `${verb}, observed` : verb];
+  const orphanCount = findOrphansToDelete(stack).length;
+  const byVerb = groupBy(objects, verbOf);
+  const counts = VERBS.flatMap((verb) => {
+    const members = byVerb.get(verb) ?? [];
+    const observedCount = members.filter(isSuppressedByObserveMode).length;
+    const count = members.length - observedCount + (verb === "delete" ? orphanCount : 0);
+    return [
+      { count, label: verb === "skip" ? "skipped" : `to ${verb}` },
+      { count: observedCount, label: `to ${verb} (observed only)` },
+    ];
   });
-  const unchangedCount = objects.length - objectVerbs.length;
-  const verbs = [...objectVerbs, ...findOrphansToDelete(stack).map(() => "delete")];
-  const parts = [
-    ...VERBS.flatMap((verb) => [
-      verbCountText(verbs, verb, verb === "skip" ? "skipped" : `to ${verb}`),
-      verbCountText(verbs, `${verb}, observed`, `to ${verb} (observed only)`),
-    ]).flatMap((each) => each ?? []),
-    ...(unchangedCount === 0 ? [] : [`${unchangedCount} unchanged`]),
-  ];
+  const parts = [...counts, { count: byVerb.get(undefined)?.length ?? 0, label: "unchanged" }]
+    .filter(({ count }) => count > 0)
+    .map(({ count, label }) => `${count} ${label}`);
   return parts.length === 0 ? "nothing to do" : parts.join(", ");
 }
 
@@ -323,9 +321,4 @@ function findOrphansToDelete({ orphans, suspended }: StackStatus): StackStatus["
   return orphans.filter(
     ({ action, writes }) => action === "prune" && (writes !== undefined || suspended !== undefined),
   );
-}
-
-function verbCountText(verbs: readonly string[], verb: string, label: string): string | undefined {
-  const count = verbs.filter((each) => each === verb).length;
-  return count === 0 ? undefined : `${count} ${label}`;
 }

@@ -64,20 +64,12 @@ export function adviseOnUnwatched(watches: readonly StackStatus["watch"][]): str
 
 /** Warns if no agent keeps the status current, or if that is unknown. */
 function listUnwatchedWarning({ watch }: Pick<StackStatus, "watch">): readonly Line[] {
-  switch (watch?.state) {
-    case undefined:
-    case "watched":
-      return [];
-    case "unwatched": {
-      const text = `no agent holds the stack's Lease: this status may be stale, and drift is not being reverted; ${adviseOnUnwatched([watch])}`;
-      return [findingLine("unwatched", text, "wait")];
-    }
-    case "unknown": {
-      const text =
-        "cannot read the stack's Lease, so this status may be stale; check your access to Leases";
-      return [findingLine("unwatched", text, "wait")];
-    }
-  }
+  if (watch === undefined || watch.state === "watched") return [];
+  const text =
+    watch.state === "unwatched"
+      ? `no agent holds the stack's Lease: this status may be stale, and drift is not being reverted; ${adviseOnUnwatched([watch])}`
+      : "cannot read the stack's Lease, so this status may be stale; check your access to Leases";
+  return [findingLine("unwatched", text, "wait")];
 }
 
 /**

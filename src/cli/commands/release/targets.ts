@@ -196,19 +196,18 @@ async function findObject(id: ObjectId, lookup: LookupContext): Promise<Parsed<R
   }
   const ref = { id, apiVersion: apiVersionOf(servedKind) };
   const observed = await readAsAnyStack(ref, lookup);
-  const nothingToRelease = { kind: "nothing", id: objectKey(id) } as const;
-  switch (observed.kind) {
-    case "unreadable":
-      return {
-        ok: true,
-        value: { ...nothingToRelease, outcome: "refused", message: observed.reason },
-      };
-    case "absent":
-    case "not-served":
-      return resolveAbsentObject(id, lookup);
-    case "present":
-      return resolveLiveObject(ref, observed.object, lookup);
-  }
+  if (observed.kind === "unreadable") return nothingToRelease(id, "refused", observed.reason);
+  return observed.kind === "present"
+    ? resolveLiveObject(ref, observed.object, lookup)
+    : resolveAbsentObject(id, lookup);
+}
+
+function nothingToRelease(
+  id: ObjectId,
+  outcome: ReleasedObject["outcome"],
+  message: string,
+): Parsed<ReleaseTarget> {
+  return { ok: true, value: { kind: "nothing", id: objectKey(id), outcome, message } };
 }
 
 /**
@@ -220,27 +219,24 @@ async function resolveAbsentObject(
   lookup: LookupContext,
 ): Promise<Parsed<ReleaseTarget>> {
   const { config } = lookup.loaded;
-  const absentOutcome = { outcome: "gone", message: "not found in the cluster" } as const;
-  const nothingToRelease = { kind: "nothing", id: objectKey(id), ...absentOutcome } as const;
+  const gone = nothingToRelease(id, "gone", "not found in the cluster");
   const checkouts = await checkOutAllOffline(config.stacks, config, lookup.context, lookup.loaded);
   const knownIds: ObjectId[] = [];
   for (const [index, each] of checkouts.entries()) {
     const stack = config.stacks[index];
     // Accept the id if Git cannot be read, because the object may be there.
-    if (stack === undefined || !each.ok) return { ok: true, value: nothingToRelease };
+    if (stack === undefined || !each.ok) return gone;
     const { manifests } = each.value.desired;
     const manifest = manifests.find((candidate) => isSameObject(candidate.id, id));
     if (manifest !== undefined) {
-      return modeInStack(manifest, stack) === "off"
-        ? { ok: true, value: nothingToRelease }
-        : stillInGitError(manifest, id);
+      return modeInStack(manifest, stack) === "off" ? gone : stillInGitError(manifest, id);
     }
     knownIds.push(...manifests.map((candidate) => candidate.id));
   }
   const storedKeys = await Promise.all(
     config.stacks.map(async ({ name }) => listStoredKeys(stackToRelease(name, lookup))),
   );
-  if (storedKeys.flat().includes(objectKey(id))) return { ok: true, value: nothingToRelease };
+  if (storedKeys.flat().includes(objectKey(id))) return gone;
   const storedIds = storedKeys.flat().flatMap((text) => parseObjectId(text) ?? []);
   return unknownObjectError(id, [...knownIds, ...storedIds]);
 }
@@ -251,21 +247,16 @@ async function resolveLiveObject(
   lookup: LookupContext,
 ): Promise<Parsed<ReleaseTarget>> {
   const owner = findLiveOwner(live, lookup);
-  const id = objectKey(ref.id);
-  if (owner.kind === "none") {
-    const message = "not managed by Lockstep";
-    return { ok: true, value: { kind: "nothing", id, outcome: "not-ours", message } };
-  }
+  if (owner.kind === "none") return nothingToRelease(ref.id, "not-ours", "not managed by Lockstep");
   if (owner.kind === "other-agent") {
     const what = `it belongs to ${owner.name}, which another agent syncs`;
-    return invalid(id, what, "the configuration of that agent (--config)");
+    return invalid(objectKey(ref.id), what, "the configuration of that agent (--config)");
   }
   const stack = stackToRelease(owner.name, lookup);
   const config = lookup.loaded.config.stacks.find((each) => each.name === owner.name);
-  if (config === undefined || config.mode === "off") {
-    return { ok: true, value: { kind: "object", stack, ref, revision: undefined } };
-  }
-  return checkAgainstGit({ kind: "object", stack, ref, revision: undefined }, config, lookup);
+  const target = { kind: "object", stack, ref, revision: undefined } as const;
+  if (config === undefined || config.mode === "off") return { ok: true, value: target };
+  return checkAgainstGit(target, config, lookup);
 }
 
 /** Who manages a live object: no agent, a stack of this agent, or a stack of another agent. */

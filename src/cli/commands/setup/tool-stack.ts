@@ -12,7 +12,7 @@ import {
 import type { Tool } from "../../../core/config/tools/tool.ts";
 import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
-import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
+import { ClusterError, SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import { invariant } from "../../../core/model/base/invariant.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import { type JsonObject, objectAt, textAt } from "../../../core/model/object/json.ts";
@@ -101,14 +101,10 @@ async function resolveRevision(
   const revision = textAt(ref, "revision");
   if (revision === undefined) return ref;
   const name = revision === "HEAD" ? undefined : revision.replace(/^refs\/heads\//, "");
-  try {
-    return (await context.locateSource({ ...source, ref: name }, "committed")).ref ?? ref;
-  } catch (error) {
-    // Keep a `revision` that does not resolve, such as a version range. If the repository is
-    // unreadable, the next request reports that.
-    if (error instanceof SourceError) return ref;
-    throw error;
-  }
+  // Keep a `revision` that does not resolve, such as a version range. If the repository is
+  // unreadable, the next request reports that.
+  const located = context.locateSource({ ...source, ref: name }, "committed");
+  return (await located.catch(tolerate(SourceError)))?.ref ?? ref;
 }
 
 /** Builds the stack with the root's ref and settings. `--ref` and `--namespace` override them. */

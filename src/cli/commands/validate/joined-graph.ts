@@ -1,7 +1,7 @@
 import type { CheckOutResult } from "../../../agent/source/checkout.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
+import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import { type JoinedGraph, joinGraphs } from "../../../core/plan/stacks/graph/graph.ts";
 import { checkOutOffline, describeUnreadClusterInputs } from "../../context/checkouts.ts";
 import type { CommandContext } from "../../context/command-context.ts";
@@ -25,12 +25,8 @@ export async function readJoinedGraph(
   const offline = withoutDownloads(context, new Set());
   async function read(stack: StackConfig): Promise<CheckOutResult | undefined> {
     if (selected.has(stack.name) || !roots.has(rootNameOf(stack))) return selected.get(stack.name);
-    return checkOutOffline(stack, config, offline, { preview, apiVersions }).catch(
-      (error: unknown) => {
-        if (error instanceof SourceError) return undefined;
-        throw error;
-      },
-    );
+    const checkout = checkOutOffline(stack, config, offline, { preview, apiVersions });
+    return checkout.catch(tolerate(SourceError));
   }
   const results = await Promise.all(config.stacks.map(read));
   const rendered = config.stacks.flatMap((stack, index) => {

@@ -34,36 +34,22 @@ export function describeIssue(
     const allowed = decodeIssueData(issue.message)?.split(", ") ?? [];
     return issue.keys.map((key) => describeUnknownKey(key, { path, name }, allowed, yaml));
   }
-  if (!yaml.has(path)) {
-    return [
-      {
-        where: yaml.keyLocation(path),
-        what: `${name} is missing`,
-        expected: describeExpectedValue(issue),
-      },
-    ];
-  }
+  const expected = describeExpectedValue(issue);
+  if (!yaml.has(path))
+    return [{ where: yaml.keyLocation(path), what: `${name} is missing`, expected }];
   const where = yaml.valueLocation(path);
-  const suggestion =
-    issue.code === "invalid_value" ? suggestValue(issue.values, path, yaml) : undefined;
-  if (suggestion !== undefined) {
-    const what = `${name} has the unsupported value ${quoteTruncated(suggestion.written)}`;
-    return [{ where, what, ...didYouMean(suggestion.allowed) }];
-  }
-  return [
-    { where, what: `${name} ${describeIssueCause(issue)}`, expected: describeExpectedValue(issue) },
-  ];
-}
-
-/** The allowed value that the written one is probably a typo of. */
-function suggestValue(
-  values: readonly unknown[],
-  path: readonly PathSegment[],
-  yaml: LocatedYaml,
-): { readonly written: string; readonly allowed: string } | undefined {
+  if (issue.code === "custom") return [{ where, what: `${name} ${issue.message}`, expected }];
+  if (issue.code === "invalid_type")
+    return [{ where, what: `${name} has the wrong type`, expected }];
+  // The allowed value that the written one is probably a typo of.
   const written = textAt(yaml.json, ...path);
-  const allowed = written === undefined ? undefined : suggestKey(written, values.map(String));
-  return written === undefined || allowed === undefined ? undefined : { written, allowed };
+  const allowed = issue.code === "invalid_value" ? issue.values.map(String) : [];
+  const suggestion = written === undefined ? undefined : suggestKey(written, allowed);
+  if (written === undefined || suggestion === undefined) {
+    return [{ where, what: `${name} has an unsupported value`, expected }];
+  }
+  const what = `${name} has the unsupported value ${quoteTruncated(written)}`;
+  return [{ where, what, ...didYouMean(suggestion) }];
 }
 
 function describeUnknownKey(
@@ -91,11 +77,6 @@ function describeUnknownKey(
   }
   const expected = allowed.length === 0 ? "the key to be removed" : `one of ${allowed.join(", ")}`;
   return { where, what, expected };
-}
-
-function describeIssueCause(issue: z.core.$ZodIssue): string {
-  if (issue.code === "custom") return issue.message;
-  return issue.code === "invalid_type" ? "has the wrong type" : "has an unsupported value";
 }
 
 function describeExpectedValue(issue: z.core.$ZodIssue): string {

@@ -5,7 +5,7 @@ import { compareUtf16, quoted } from "../../model/base/text.ts";
 import { objectAt, textAt } from "../../model/object/json.ts";
 import { CLUSTER_SCOPED_KINDS } from "../../model/object/kind-family.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
-import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { expandHooks } from "../hooks/expansion.ts";
 import {
   formatLocation,
@@ -196,13 +196,14 @@ function validateManifest(
 ): readonly Problem[] {
   const { id, location } = manifest;
   const key = objectKey(id);
+  const reservedText = `this ${id.kind} is reserved for Lockstep's own state`;
   const errors = [
     ...findDuplicateItems(manifest).map((what) => ({ what, expected: "each item once" })),
     ...findReservedKeys(manifest).map((reservedKey) => ({
       what: `${reservedKey} is reserved for Lockstep`,
       expected: "a manifest without it",
     })),
-    ...(ownObjects.has(key) ? [reservedObjectError(id)] : []),
+    ...(ownObjects.has(key) ? [{ what: reservedText, expected: "another name or namespace" }] : []),
   ];
   return errors.map(({ what, expected }) => ({
     where: formatLocation(location),
@@ -222,13 +223,6 @@ function findReservedKeys({ body }: Manifest): readonly string[] {
       ? []
       : [`annotation ${CONTROL_KEYS.revision}`]),
   ];
-}
-
-function reservedObjectError(id: ObjectId): { readonly what: string; readonly expected: string } {
-  return {
-    what: `this ${id.kind} is reserved for Lockstep's own state`,
-    expected: "another name or namespace",
-  };
 }
 
 /** The error for exceeding `OBJECTS_MAX`. It gives no total, because reading stops at the limit. */

@@ -3,7 +3,7 @@ import type { Problem } from "../../model/base/problem.ts";
 import { isJsonList, type Json, textAt } from "../../model/object/json.ts";
 import { explainUnreadDocument, findLfsPointer, isCompleteObject } from "../files/unread-input.ts";
 import type { Variables } from "../inputs/variables/substitution.ts";
-import type { ParsedFile, SkippedInput, SourceFile, Warning } from "../manifest.ts";
+import type { ParsedFile, SkippedInput, SourceFile } from "../manifest.ts";
 import { parseManifestYaml } from "../yaml/common-subset.ts";
 import type { TextPosition, YamlDocument, YamlProblem } from "../yaml/document.ts";
 import { OBJECTS_MAX, tooManyObjects } from "./assembly.ts";
@@ -44,7 +44,11 @@ export function* parseFileInSteps(
   const looksLikeManifest = containsManifestKey(text);
   const controlCharacterError = findControlCharacter(text);
   if (controlCharacterError !== undefined) {
-    return rejectOrSkip(controlCharacterError, file, looksLikeManifest);
+    // The file cannot be parsed. That is an error if it looks like a manifest. Otherwise the file is
+    // skipped and blocks pruning.
+    const problem = problemOf(controlCharacterError, file, null);
+    if (!looksLikeManifest) return skipFile({ where: problem.where, fault: problem.what });
+    return { ok: false, problems: [problem], readableManifests: [] };
   }
   const shouldParse = looksLikeManifest || text.length <= NON_MANIFEST_LENGTH_MAX;
   if (!shouldParse) return skipFile({ where: path, fault: explainUnreadDocument(text) ?? null });
@@ -120,20 +124,6 @@ function skipFile(input: SkippedInput): ParsedFile {
   return { ok: true, value: { manifests: [], warnings: [], skippedInputs: [input] } };
 }
 
-/**
- * Handles a file that cannot be parsed. It is an error if the file looks like a manifest. Otherwise
- * the file is skipped and blocks pruning.
- */
-function rejectOrSkip(
-  fault: YamlProblem,
-  file: SourceFile,
-  looksLikeManifest: boolean,
-): ParsedFile {
-  const problem = problemOf(fault, file, null);
-  if (!looksLikeManifest) return skipFile({ where: problem.where, fault: problem.what });
-  return { ok: false, problems: [problem], readableManifests: [] };
-}
-
 interface DocumentResult extends ParsedObjects {
   readonly isNonObject: boolean;
   /** Set if the document was not understood but is not an error. It then blocks pruning. */
@@ -158,7 +148,10 @@ function readDocument(
   looksLikeManifest: boolean,
   variables: Variables | undefined,
 ): DocumentResult {
-  const problems = documentProblems(document, file);
+  function select(test: (issue: YamlProblem) => boolean): readonly Problem[] {
+    return document.problems.filter(test).map((each) => problemOf(each, file, document.value));
+  }
+  const problems = select((each) => !isWarning(each, file));
   if (document.isBroken) {
     const [first] = problems;
     if (looksLikeManifest || first === undefined) return { ...NON_OBJECT, problems };
@@ -176,12 +169,14 @@ function readDocument(
   });
   // If the object is invalid, invisible characters from pasted text are the likely cause. They are
   // then reported in place of the object's own errors.
-  const pasteIssues = document.problems.filter(({ isPasted }) => isPasted === true);
-  const pasteErrors =
-    objects.problems.length > 0 ? pasteIssues.map((each) => problemOf(each, file, value)) : [];
+  const pasteErrors = select(({ isPasted }) => isPasted === true && objects.problems.length > 0);
+  const warnings = select((each) => isWarning(each, file)).map(({ where, what }) => ({
+    where,
+    what,
+  }));
   return {
     ...objects,
-    warnings: [...documentWarnings(document, file), ...objects.warnings],
+    warnings: [...warnings, ...objects.warnings],
     // Drop the objects after a YAML error: invalid values became null, which would cause
     // misleading errors later.
     manifests: problems.length === 0 ? objects.manifests : [],
@@ -197,24 +192,12 @@ function isWarning({ isHarmless, repeatedKey }: YamlProblem, file: SourceFile): 
   return isHarmless === true || (isOverride && file.allowsRepeatedKeys === true);
 }
 
-function documentProblems(document: YamlDocument, file: SourceFile): readonly Problem[] {
-  return document.problems
-    .filter((each) => !isWarning(each, file))
-    .map((each) => problemOf(each, file, document.value));
-}
-
 function problemOf(
   { what, expected, ...position }: YamlProblem,
   file: SourceFile,
   value: Json,
 ): Problem {
   return { where: whereOf(file, position, value), what, expected };
-}
-
-function documentWarnings(document: YamlDocument, file: SourceFile): readonly Warning[] {
-  return document.problems
-    .filter((each) => isWarning(each, file))
-    .map((each) => ({ where: whereOf(file, each, document.value), what: each.what }));
 }
 
 function readNonObject({ value, positionOf }: YamlDocument, file: SourceFile): DocumentResult {

@@ -10,6 +10,7 @@ import {
   type JsonObject,
   objectAt,
   type PathSegment,
+  textAt,
   valueAt,
 } from "../../model/object/json.ts";
 import { isSecret, workloadFamilyOf } from "../../model/object/kind-family.ts";
@@ -97,7 +98,7 @@ const STRIPPED_PREFIXES: readonly {
 export function stripManifest(body: JsonObject, profile?: Profile): StrippedManifest {
   const serverPaths = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
   const strippedKeys = findStrippedKeys(body);
-  const stripped = withoutKeys(serverPaths.reduce(withoutPath, body), strippedKeys);
+  const stripped = strippedKeys.reduce(withoutKey, serverPaths.reduce(withoutPath, body));
   const warnings = [
     ...serverPaths
       .filter((path) => !isZeroValue(valueAt(body, ...path) ?? null))
@@ -184,25 +185,12 @@ function findStrippedKeys(body: JsonObject): readonly StrippedKey[] {
 }
 
 /**
- * Removes the keys, and any map that becomes empty, because Lockstep would own an empty map as a
+ * Removes the key, and its map if that becomes empty, because Lockstep would own an empty map as a
  * field.
  */
-function withoutKeys(body: JsonObject, strippedKeys: readonly StrippedKey[]): JsonObject {
-  const stripped = strippedKeys.reduce(
-    (partlyStripped, { field, key }) => withoutPath(partlyStripped, [...field, key]),
-    body,
-  );
-  return strippedKeys.reduce(
-    (partlyStripped, { field }) => withoutEmpty(partlyStripped, field),
-    stripped,
-  );
-}
-
-function withoutEmpty(body: JsonObject, path: readonly string[]): JsonObject {
-  const remainingMap = objectAt(body, ...path);
-  return remainingMap !== undefined && Object.keys(remainingMap).length === 0
-    ? withoutPath(body, path)
-    : body;
+function withoutKey(body: JsonObject, { field, key }: StrippedKey): JsonObject {
+  const hasOtherKeys = Object.keys(objectAt(body, ...field) ?? {}).some((each) => each !== key);
+  return withoutPath(body, hasOtherKeys ? [...field, key] : field);
 }
 
 /**
@@ -214,12 +202,11 @@ function withMergedStringData(secret: JsonObject): StrippedManifest {
   const stringData = secret["stringData"] ?? {};
   const data = secret["data"] ?? {};
   const stripped = withoutPath(secret, ["stringData"]);
-  const typeErrors = [
-    ...(isJsonObject(data) ? [] : [notAMapError("data")]),
-    ...(isJsonObject(stringData) ? [] : [notAMapError("stringData")]),
-  ];
   if (!isJsonObject(data) || !isJsonObject(stringData)) {
-    return { body: stripped, warnings: [], problems: typeErrors };
+    const problems = Object.entries({ data, stringData })
+      .filter(([, value]) => !isJsonObject(value))
+      .map(([key]) => ({ path: [key], what: `${key} is not a map`, expected: "a map of strings" }));
+    return { body: stripped, warnings: [], problems };
   }
   const problems = Object.entries(stringData)
     .filter(([, value]) => value !== null && typeof value !== "string")
@@ -234,19 +221,11 @@ function withMergedStringData(secret: JsonObject): StrippedManifest {
       path: ["stringData", key],
       what: `key ${quoted(key)} is in data and in stringData: stringData wins`,
     }));
+  // The server treats a null value as the empty string.
   const encoded = Object.fromEntries(
-    Object.entries(stringData).map(([key, value]) => [key, base64Of(textOf(value))]),
+    Object.entries(stringData).map(([key, value]) => [key, base64Of(textAt(value) ?? "")]),
   );
   return { body: { ...stripped, data: { ...data, ...encoded } }, warnings, problems };
-}
-
-function notAMapError(field: string): PathProblem {
-  return { path: [field], what: `${field} is not a map`, expected: "a map of strings" };
-}
-
-/** The server treats a null value as the empty string. */
-function textOf(value: Json): string {
-  return typeof value === "string" ? value : "";
 }
 
 const PREFIX = "lockstep.dev/";

@@ -45,6 +45,8 @@ interface ParseContext {
   readonly positionOf: (steps: readonly PathSegment[]) => TextPosition;
 }
 
+type Path = readonly PathSegment[];
+
 const NO_OBJECTS: ParsedObjects = { manifests: [], warnings: [], problems: [] };
 
 /** Whether a document is meant to be a Kubernetes object. Only those are validated. */
@@ -64,7 +66,7 @@ export function isObjectLike(value: Json): value is JsonObject {
 function hasIdentityKeys(value: JsonObject): boolean {
   if (IDENTITY_KEYS.some((key) => Object.hasOwn(value, key))) return true;
   const { typos } = correctKeys(value);
-  return typos.size > 1 || isSameKey(typos.get("apiVersion") ?? "", "apiVersion");
+  return typos.size > 1 || normalizeKey(typos.get("apiVersion") ?? "") === "apiversion";
 }
 
 /**
@@ -80,7 +82,11 @@ export function parseObject(written: JsonObject, outerContext: ParseContext): Pa
   if (typos.size === 0) return parseObjectOrList(value, context);
   const parsed = parseObjectOrList(value, {
     ...context,
-    positionOf: (steps) => context.positionOf(toMisspeltPath(steps, typos)),
+    // Map a path back to the misspelt key that is in the file.
+    positionOf: (steps) =>
+      context.positionOf(
+        steps.map((step, depth) => (depth === 0 && typos.get(String(step))) || step),
+      ),
   });
   const problems = [...typos].map(([correct, typo]) => ({
     where: whereOf(context, [typo]),
@@ -104,22 +110,18 @@ export function describeObject(value: Json): string {
   );
 }
 
-/** Maps a path back to the misspelt key that is in the file. */
-function toMisspeltPath(
-  steps: readonly PathSegment[],
-  typos: ReadonlyMap<string, string>,
-): readonly PathSegment[] {
-  const [first, ...remainingSteps] = steps;
-  return first === undefined ? steps : [typos.get(String(first)) ?? first, ...remainingSteps];
-}
-
 function parseObjectOrList(value: JsonObject, context: ParseContext): ParsedObjects {
   const items = itemsOf(value);
   if (items === undefined) return substituteAndParse(value, context);
   if (!isJsonList(items)) return listError(context, ["items"], "items is not a list");
   const error = Object.hasOwn(value, "items") ? undefined : findMisplacedItems(value, context);
   if (error !== undefined) return error;
-  const parsed = items.map((item, index) => parseItem(item, value, itemContext(context, index)));
+  const parsed = items.map((item, index) =>
+    parseItem(item, value, {
+      ...context,
+      positionOf: (steps) => context.positionOf(["items", index, ...steps]),
+    }),
+  );
   return {
     manifests: parsed.flatMap((each) => each.manifests),
     warnings: parsed.flatMap((each) => each.warnings),
@@ -156,18 +158,11 @@ function itemsOf(value: JsonObject): Json | undefined {
 
 function parseItem(item: Json, list: JsonObject, context: ParseContext): ParsedObjects {
   if (!isJsonObject(item)) return listError(context, [], "a list item is not an object");
-  return parseObject(withKindOfList(item, list), context);
-}
-
-/** Items of a typed list such as `ConfigMapList` may omit `apiVersion` and `kind`. */
-function withKindOfList(item: JsonObject, list: JsonObject): JsonObject {
+  // Items of a typed list such as `ConfigMapList` may omit `apiVersion` and `kind`.
   const kind = (textAt(list, "kind") ?? "").replace(/List$/, "");
-  if (kind === "" || item["kind"] !== undefined || item["apiVersion"] !== undefined) return item;
-  return { ...item, apiVersion: list["apiVersion"] ?? null, kind };
-}
-
-function itemContext(context: ParseContext, index: number): ParseContext {
-  return { ...context, positionOf: (steps) => context.positionOf(["items", index, ...steps]) };
+  const hasOwnKind = kind === "" || item["kind"] !== undefined || item["apiVersion"] !== undefined;
+  const apiVersion = list["apiVersion"] ?? null;
+  return parseObject(hasOwnKind ? item : { ...item, apiVersion, kind }, context);
 }
 
 function substituteAndParse(written: JsonObject, context: ParseContext): ParsedObjects {
@@ -182,10 +177,7 @@ function substituteAndParse(written: JsonObject, context: ParseContext): ParsedO
     context.variables,
     context.profile,
   );
-  const problems = errors.map(({ path, ...error }) => ({
-    where: whereOf(context, path),
-    ...error,
-  }));
+  const problems = locate(context, errors);
   const mayBeLeftOut = context.declaresFluxChildren === true && resemblesToolObject(written);
   if (problems.length > 0) {
     const { manifests } = mayBeLeftOut ? toManifest(written, context) : NO_OBJECTS;
@@ -203,14 +195,10 @@ function substituteAndParse(written: JsonObject, context: ParseContext): ParsedO
     substituted: findSubstituted(written, value),
     ...affectedFields,
   };
-  const locatedWarnings = (mayBeLeftOut ? [] : warnings).map(({ path, what }) => ({
-    where: whereOf(context, path),
-    what,
-  }));
   return {
     ...parsed,
     manifests: parsed.manifests.map((each) => ({ ...each, rendering })),
-    warnings: [...parsed.warnings, ...locatedWarnings],
+    warnings: [...parsed.warnings, ...locate(context, mayBeLeftOut ? [] : warnings)],
   };
 }
 
@@ -239,22 +227,18 @@ function toManifest(value: JsonObject, context: ParseContext): ParsedObjects {
   if (ciphertextPath !== undefined) {
     const what = `${pathText(ciphertextPath)} is encrypted with SOPS`;
     const expected = "a complete SOPS file, and its key in the stack's decryption.ageKeyFile";
-    return {
-      ...NO_OBJECTS,
-      problems: [{ where: whereOf(context, ciphertextPath), what, expected }],
-    };
+    return reject(context, [{ path: ciphertextPath, what, expected }]);
   }
   const stripped = stripManifest(value, context.profile);
-  const problems = [...findIdentityProblems(value, context.profile), ...stripped.problems].map(
-    ({ path, what, expected }) => ({ where: whereOf(context, path), what, expected }),
-  );
-  if (problems.length > 0) return { ...NO_OBJECTS, problems };
+  const problems = [...findIdentityProblems(value, context.profile), ...stripped.problems];
+  if (problems.length > 0) return reject(context, problems);
+
   const apiVersion = textAt(value, "apiVersion") ?? "";
   const name = textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName") ?? "";
   const id = { ...idOf(value), name };
   return {
     manifests: [{ id, apiVersion, body: stripped.body, location: locationOf(context, []) }],
-    warnings: stripped.warnings.map(({ path, what }) => ({ where: whereOf(context, path), what })),
+    warnings: locate(context, stripped.warnings),
     problems: [],
   };
 }
@@ -269,13 +253,20 @@ function isLocalConfig(value: JsonObject, { yaml }: Profile): boolean {
   return yaml === "kustomize" ? (annotation ?? "false") !== "false" : annotation === "true";
 }
 
-function listError(
+function listError(context: ParseContext, path: Path, what: string): ParsedObjects {
+  return reject(context, [{ path, what, expected: "a list of Kubernetes objects" }]);
+}
+
+function reject(context: ParseContext, problems: readonly PathProblem[]): ParsedObjects {
+  return { ...NO_OBJECTS, problems: locate(context, problems) };
+}
+
+/** Replaces the path of each warning or error with its location in the file. */
+function locate<Item extends { readonly path: Path }>(
   context: ParseContext,
-  path: readonly PathSegment[],
-  what: string,
-): ParsedObjects {
-  const expected = "a list of Kubernetes objects";
-  return { ...NO_OBJECTS, problems: [{ where: whereOf(context, path), what, expected }] };
+  items: readonly Item[],
+) {
+  return items.map(({ path, ...rest }) => ({ where: whereOf(context, path), ...rest }));
 }
 
 function whereOf(context: ParseContext, path: readonly PathSegment[]): string {
@@ -317,11 +308,6 @@ function correctKeys(value: JsonObject): CorrectedObject {
     ([key, member]) => [correctKeyByTypo.get(key) ?? key, member] as const,
   );
   return { value: Object.fromEntries(corrected), typos };
-}
-
-/** Whether two keys differ only in case, dashes and underscores. */
-function isSameKey(written: string, correct: string): boolean {
-  return normalizeKey(written) === normalizeKey(correct);
 }
 
 /**
@@ -386,15 +372,12 @@ function findIdentityProblems(body: JsonObject, profile: Profile): readonly Path
     return [{ path: ["metadata"], what: "metadata is not a map", expected: "a map with a name" }];
   }
   const hasGenerateName = (metadata["generateName"] ?? "") !== "";
-  const problems = IDENTITY_FIELDS.flatMap((field) => fieldProblems(field, body));
-  if (!hasGenerateName) return problems;
   // Only a hook may use `generateName`.
-  if (hookEventsOf(body, profile).length > 0) {
-    const name = metadata["name"] ?? metadata["generateName"] ?? null;
-    return IDENTITY_FIELDS.flatMap((field) =>
-      fieldProblems(field, { ...body, metadata: { ...metadata, name } }),
-    );
-  }
+  const isNamedHook = hasGenerateName && hookEventsOf(body, profile).length > 0;
+  const name = metadata["name"] ?? metadata["generateName"] ?? null;
+  const named = isNamedHook ? { ...body, metadata: { ...metadata, name } } : body;
+  const problems = IDENTITY_FIELDS.flatMap((field) => fieldProblems(field, named));
+  if (!hasGenerateName || isNamedHook) return problems;
   return [
     {
       path: ["metadata", "generateName"],

@@ -1,17 +1,10 @@
 import { durationText } from "../../model/base/text.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 
-const OUTCOME_NAMES: Readonly<Record<RolloutRecord["outcome"], string>> = {
-  "in-progress": "in progress",
-  succeeded: "succeeded",
-  failed: "failed",
-  superseded: "superseded",
-};
-
 /** `failed`, `rollback in progress`, and so on. */
 export function describeOutcome({ outcome, trigger }: RolloutRecord): string {
   if (trigger === "found") return "found in sync";
-  return `${trigger === "rollback" ? "rollback " : ""}${OUTCOME_NAMES[outcome]}`;
+  return `${trigger === "rollback" ? "rollback " : ""}${outcome.replace("-", " ")}`;
 }
 
 /** Who caused a rollout. The author of a rollback's commit did not. */
