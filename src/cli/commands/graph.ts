@@ -1,9 +1,7 @@
 import type { CheckOutResult } from "../../agent/source/checkout.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Manifest } from "../../core/manifests/manifest.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
-import type { Mode } from "../../core/model/base/mode.ts";
-import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
 import { isInvalidInput, problemsOf } from "../../core/plan/stacks/graph/finding.ts";
 import type { JoinedGraph } from "../../core/plan/stacks/graph/graph.ts";
 import { renderStackGraphs } from "../../core/rollout/graph/diagram.ts";
@@ -16,19 +14,6 @@ import { renderJson } from "../output/document.ts";
 import { renderValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { readJoinedGraph } from "./validate/joined-graph.ts";
-
-/** The mode (such as `observe`) of each object whose mode is not `enforce`. */
-function findNonEnforceModes(
-  manifests: readonly Manifest[],
-  stack: StackConfig,
-): ReadonlyMap<ObjectKey, Mode> {
-  return new Map(
-    manifests.flatMap((manifest): [ObjectKey, Mode][] => {
-      const mode = modeInStack(manifest, stack);
-      return mode === "enforce" ? [] : [[objectKey(manifest.id), mode]];
-    }),
-  );
-}
 
 export async function showGraph(invocation: InvocationOf<"graph">): Promise<number> {
   const { command, loaded, context } = invocation;
@@ -101,7 +86,9 @@ function describeStacks(
     const stackByTarget = new Map(
       outgoing.get(name)?.map(({ edge, targetStack }) => [objectKey(edge.target), targetStack]),
     );
-    const modes = findNonEnforceModes(manifests, stack);
+    // The mode (such as `observe`) of each object whose mode is not `enforce`.
+    const allModes = manifests.map((one) => [objectKey(one.id), modeInStack(one, stack)] as const);
+    const modes = new Map(allModes.filter(([, mode]) => mode !== "enforce"));
     const document = describeGraph({ ...graph, cycles }, modes, stackByTarget);
     return { name, revision, ...document, ...(dependsOn && { dependsOn }) };
   });

@@ -1,6 +1,5 @@
 import { countText, durationText } from "../../core/model/base/text.ts";
 import type {
-  DeclinedStatus,
   FightStatus,
   RestartStatus,
   StackStatus,
@@ -37,68 +36,48 @@ const DECLINED_MAX = 10;
 /** The most restarts in the text output, newest first. */
 const RESTARTS_MAX = 5;
 
-type Tense = "done" | "planned";
-
 /**
  * The lines for a stack's chart, Helm revision, drift, fights, restarts, pull request, promotion,
  * declined proposals, orphans and manifest warnings (`lints`).
  */
 export function listFindings(
   stack: StackStatus,
-  view: { readonly nowMs: number; readonly tense: Tense },
+  { nowMs, tense }: { readonly nowMs: number; readonly tense: "done" | "planned" },
 ): readonly Line[] {
+  const { chart, helmRevision, promotion, pullRequest } = stack;
+  const { declined = [], drift, fights, restarts = [], unpinned = [] } = stack;
   const name = createObjectNamer(stack);
+  const view = { name, nowMs, tense };
+  const lines: Line[] = [];
+  function add(label: string, tone: Tone, ...texts: readonly string[]): void {
+    for (const text of texts) lines.push(findingLine(label, text, tone));
+  }
+  if (chart) add("chart", "faint", describeChart(chart));
+  add("input", "faint", ...unpinned.map(describeChart));
+  if (helmRevision !== undefined) add("release", "faint", `Helm revision ${helmRevision}`);
+  for (const each of drift.slice(0, DRIFTS_MAX)) add("drift", "wait", describeDrift(each, view));
+  add("drift", "wait", ...overflowNotice(drift.length - DRIFTS_MAX));
+  for (const fight of fights.slice(0, FIGHTS_MAX)) {
+    // A fight that is `in-budget` still has every change reverted at once, so it is labelled drift.
+    const label = fight.state === "in-budget" ? "drift" : "fight";
+    add(label, fight.contested ? "bad" : "faint", describeFight(fight, view));
+    // The `ownership.allow` entries that would end the fight.
+    lines.push(...(fight.allow ?? []).map((entry) => [`    ${ALLOW_HINT}${entry}`]));
+  }
+  const latestRestarts = restarts.slice(0, RESTARTS_MAX);
+  add("restart", "faint", ...latestRestarts.map((each) => describeRestart(each, view)));
+  if (pullRequest) add("proposed", "wait", explainPullRequest(pullRequest));
+  const promotionTone = promotion?.state === "failed" ? "bad" : "faint";
+  if (promotion) add("promotion", promotionTone, explainPromotion(promotion));
+  const declinedTexts = declined.slice(0, DECLINED_MAX).map((each) => explainDeclined(each, name));
+  add("declined", "faint", ...declinedTexts, ...overflowNotice(declined.length - DECLINED_MAX));
   return [
-    ...(stack.chart === undefined
-      ? []
-      : [findingLine("chart", describeChart(stack.chart), "faint")]),
-    ...(stack.unpinned ?? []).map((each) => findingLine("input", describeChart(each), "faint")),
-    ...(stack.helmRevision === undefined
-      ? []
-      : [findingLine("release", `Helm revision ${stack.helmRevision}`, "faint")]),
-    ...stack.drift
-      .slice(0, DRIFTS_MAX)
-      .map((each) => findingLine("drift", describeDrift(each, { ...view, name }), "wait")),
-    ...overflowNotice(stack.drift.length - DRIFTS_MAX).map((text) =>
-      findingLine("drift", text, "wait"),
-    ),
-    ...stack.fights.slice(0, FIGHTS_MAX).flatMap((each) => [
-      // A fight that is `in-budget` still has every change reverted at once, so it is labelled
-      // drift.
-      findingLine(
-        each.state === "in-budget" ? "drift" : "fight",
-        describeFight(each, { ...view, name }),
-        fightTone(each),
-      ),
-      // The `ownership.allow` entries that would end the fight.
-      ...(each.allow ?? []).map((entry) => [`    ${ALLOW_HINT}${entry}`]),
-    ]),
-    ...(stack.restarts ?? [])
-      .slice(0, RESTARTS_MAX)
-      .map((each) => findingLine("restart", describeRestart(each, { ...view, name }), "faint")),
-    ...(stack.pullRequest === undefined
-      ? []
-      : [findingLine("proposed", explainPullRequest(stack.pullRequest), "wait")]),
-    ...listPromotion(stack),
-    ...listDeclined(stack.declined ?? [], name),
-    ...groupOrphans(stack, view.tense).flatMap((each) => listOrphanGroup(each, name)),
+    ...lines,
+    ...groupOrphans(stack, tense).flatMap((each) => listOrphanGroup(each, name)),
     ...stack.lints.map(({ where, what }) =>
       findingLine("warning", where === "" ? what : `${where}: ${what}`, "faint"),
     ),
   ];
-}
-
-function listPromotion({ promotion }: StackStatus): readonly Line[] {
-  if (promotion === undefined) return [];
-  const tone = promotion.state === "failed" ? "bad" : "faint";
-  return [findingLine("promotion", explainPromotion(promotion), tone)];
-}
-
-function listDeclined(declined: readonly DeclinedStatus[], name: ObjectNamer): readonly Line[] {
-  const shownLines = declined.slice(0, DECLINED_MAX).map((each) => explainDeclined(each, name));
-  return [...shownLines, ...overflowNotice(declined.length - DECLINED_MAX)].map((text) =>
-    findingLine("declined", text, "faint"),
-  );
 }
 
 /** A single orphan is named on the line of its explanation. Several are listed below it. */
@@ -124,10 +103,6 @@ function nextRevertSuffix({ nextRevertAt = "" }: FightStatus, nowMs: number): st
 function describeRestart(restart: RestartStatus, { name, nowMs }: TextOptions): string {
   const consumers = restart.consumers.map((id) => name(id)).join(", ");
   return `${explainRestart(restart)} ${ageText(restart.at, nowMs)} ago: ${consumers}`;
-}
-
-function fightTone({ contested }: FightStatus): Tone {
-  return contested ? "bad" : "faint";
 }
 
 export function overflowNotice(count: number): readonly string[] {

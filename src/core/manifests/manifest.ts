@@ -51,7 +51,7 @@ export function fileAndLine({ file, line, object }: ManifestLocation): string {
 export type CrdPolicy = "create" | "replace" | "skip";
 
 /** Extra facts about a manifest that depends on more than its commit, such as on variables. */
-interface Rendering {
+interface Rendering extends ChartOrigin {
   /** The fields that a chart generates differently in each render, such as random passwords. */
   readonly generated: readonly GeneratedField[];
   /** Whether it holds decrypted values or variables from Secrets. */
@@ -66,6 +66,10 @@ interface Rendering {
   readonly decrypted?: DecryptedValues;
   /** Whether it is renderer output, and so does not appear as text in its file. */
   readonly isBuilt?: boolean;
+}
+
+/** The place of rendered output in a chart. */
+export interface ChartOrigin {
   /** Whether it is part of the stack's Helm release. */
   readonly isInRelease?: boolean;
   /** Whether it comes from the `crds/` folder of a chart. */
@@ -149,17 +153,12 @@ export type ScopeOf = (kind: {
 }) => "namespaced" | "cluster" | undefined;
 
 /** One object of a file, before the rest of the revision is known. */
-export interface ParsedManifest {
+export interface ParsedManifest
+  extends Pick<Manifest, "apiVersion" | "body" | "location" | "rendering" | "isImplicit"> {
   /** Set if the object is not substituted, because that fails. These are errors unless it is left out. */
   readonly variableProblems?: readonly Problem[];
   /** The namespace is as written, and empty if the manifest has none. */
   readonly id: ObjectId;
-  readonly apiVersion: string;
-  /** Without the fields that `stripManifest` removes. */
-  readonly body: JsonObject;
-  readonly location: ManifestLocation;
-  readonly rendering?: Rendering;
-  readonly isImplicit?: true;
 }
 
 /** The parsed content of one file. */
@@ -170,8 +169,10 @@ interface FileContent {
 }
 
 /** A file's content, or its validation errors. */
-export type ParsedFile =
-  | { readonly ok: true; readonly value: FileContent }
+export type ParsedFile = ManifestResult<FileContent, ParsedManifest>;
+
+export type ManifestResult<Value, Readable> =
+  | { readonly ok: true; readonly value: Value }
   | {
       readonly ok: false;
       readonly problems: readonly Problem[];
@@ -179,5 +180,5 @@ export type ParsedFile =
        * The manifests that could still be read. They are used to find more errors, and never
        * applied.
        */
-      readonly readableManifests: readonly ParsedManifest[];
+      readonly readableManifests: readonly Readable[];
     };

@@ -11,6 +11,7 @@ import {
   formatLocation,
   type Manifest,
   type ManifestLocation,
+  type ManifestResult,
   type ParsedManifest,
   type ScopeOf,
   type Warning,
@@ -58,13 +59,7 @@ export interface AssembledManifests {
  * The assembled manifests, or validation errors. `readableManifests` has the first definition of
  * each object. These are used to find more errors, and never applied.
  */
-export type Assembly =
-  | { readonly ok: true; readonly value: AssembledManifests }
-  | {
-      readonly ok: false;
-      readonly problems: readonly Problem[];
-      readonly readableManifests: readonly Manifest[];
-    };
+export type Assembly = ManifestResult<AssembledManifests, Manifest>;
 
 /**
  * Combines the parsed files into a revision's desired state: fills in namespaces and finds

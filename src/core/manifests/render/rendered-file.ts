@@ -1,8 +1,8 @@
 import type { HashInput } from "../inputs/generated/generated-fields.ts";
-import type { CrdPolicy, SourceFile } from "../manifest.ts";
+import type { ChartOrigin, SourceFile } from "../manifest.ts";
 
 /** Manifest text that a renderer produced. `path` is the file that messages point to. */
-export interface RenderedFile extends SourceFile {
+export interface RenderedFile extends SourceFile, ChartOrigin {
   /** The text depends on more than the commit: configuration, the cluster's version, a registry or a key. */
   readonly hasExternalInputs?: boolean;
   /**
@@ -15,12 +15,6 @@ export interface RenderedFile extends SourceFile {
   readonly hashInputs?: readonly HashInput[] | undefined;
   /** Whether the file at `path` is itself encrypted, so that all of its objects are sensitive. */
   readonly isEncrypted?: boolean;
-  /** Whether it is part of the stack's Helm release. */
-  readonly isInRelease?: boolean;
-  /** Whether it comes from the `crds/` folder of a chart. */
-  readonly isChartCrd?: boolean;
-  /** With `isChartCrd`: the `helm.crds` policy for this install or upgrade, if one is set. */
-  readonly crdPolicy?: CrdPolicy;
   /** With `isChartCrd`: whether the file's objects other than CRDs are left out. */
   readonly skipsNonCrds?: boolean;
   /** The decrypted and looked-up secret values that went into the render, if there are any. */

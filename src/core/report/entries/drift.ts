@@ -54,15 +54,10 @@ export function describeFights(
   },
 ): readonly FightStatus[] {
   return [...fights]
-    .flatMap(([id, each]) =>
-      listFights(each, {
-        ...context,
-        unenforced: context.unenforced.get(id) ?? NONE_UNENFORCED,
-      }).map((fight) => ({
-        id,
-        fight,
-      })),
-    )
+    .flatMap(([id, each]) => {
+      const unenforced = context.unenforced.get(id) ?? NONE_UNENFORCED;
+      return listFights(each, { ...context, unenforced }).map((fight) => ({ id, fight }));
+    })
     .toSorted(
       (a, b) =>
         Number(b.fight.isContested) - Number(a.fight.isContested) ||
