@@ -134,8 +134,9 @@ function requireNamedStack<Options extends RunnableCommand>(
 ): Parsed<Options> {
   const { name, stack, namespace = "" } = command;
   const isSelected = stack === undefined || stacks.some((each) => each.name === stack);
-  if (isSelected || !["suspend", "resume", "rollback"].includes(name))
+  if (isSelected || !["suspend", "resume", "rollback"].includes(name)) {
     return { ok: true, value: command };
+  }
   const what = `the stack ${stack} does not have the namespace ${namespace}`;
   return invalid("--namespace", what, "no --namespace, or the name of a child in that namespace");
 }

@@ -49,7 +49,7 @@ export async function suspendOrResumeAll(
     throw failure.reason;
   }
   if (request === undefined) results.push(...findSuspendedOrRolledBackChildren(invocation, nowMs));
-  const stacks = results.map(({ text: _, ...state }) => state);
+  const stacks = results.map(({ text: _text, ...state }) => state);
   invocation.show({ stacks }, () => renderLines(results));
   return EXIT_CODES.success;
 }

@@ -90,8 +90,9 @@ function logFindings(log: LogPort, { previous, next }: StatusChange): void {
   const [denials = [], loggedDenials] = [errors, loggedErrors].map((each) =>
     describeMissingPermissions(each),
   );
-  for (const text of findNew(denials, loggedDenials, String))
+  for (const text of findNew(denials, loggedDenials, String)) {
     log.error(text, { stack, code: "forbidden" });
+  }
   for (const error of findNew(errors, loggedErrors, describeApiError)) {
     if (!isMissingPermission(error.message)) {
       log.error(describeApiError(error), { stack, object: error.id, code: error.code });

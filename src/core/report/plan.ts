@@ -181,7 +181,7 @@ function listHeldObjects({ objects }: ReportInput["status"]): readonly HeldObjec
       const deadlock = conditions.find(({ type }) => type === "Deadlock");
       // The drift report stores only a blocker's text fields, without its flags.
       const texts = blockers.map(
-        ({ denied: _, anyVersion: __, unreportedVersion: ___, ...rest }) => rest,
+        ({ denied: _denied, anyVersion: _any, unreportedVersion: _unreported, ...rest }) => rest,
       );
       return { id, tier, blockers: texts, ...(deadlock && { deadlock: deadlock.message }) };
     })

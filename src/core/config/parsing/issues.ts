@@ -35,12 +35,14 @@ export function describeIssue(
     return issue.keys.map((key) => describeUnknownKey(key, { path, name }, allowed, yaml));
   }
   const expected = describeExpectedValue(issue);
-  if (!yaml.has(path))
+  if (!yaml.has(path)) {
     return [{ where: yaml.keyLocation(path), what: `${name} is missing`, expected }];
+  }
   const where = yaml.valueLocation(path);
   if (issue.code === "custom") return [{ where, what: `${name} ${issue.message}`, expected }];
-  if (issue.code === "invalid_type")
+  if (issue.code === "invalid_type") {
     return [{ where, what: `${name} has the wrong type`, expected }];
+  }
   // The allowed value that the written one is probably a typo of.
   const written = textAt(yaml.json, ...path);
   const allowed = issue.code === "invalid_value" ? issue.values.map(String) : [];

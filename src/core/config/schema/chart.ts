@@ -68,8 +68,9 @@ export const chartConfig = section({
     if (repository.startsWith("oci:")) return;
     const params = { expected: "an oci:// URL in repository" };
     for (const [key, value] of Object.entries({ digest, followTag, verify })) {
-      if (value)
+      if (value) {
         context.addIssue({ code: "custom", path: [key], message: "needs a registry", params });
+      }
     }
   })
   .transform(({ repository, name, version = "", digest, ...connectionKeys }) => ({

@@ -174,8 +174,9 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
     context.dialect,
   );
   const hasRequiredMarker = !context.needsStartMarker || document.directives.docStart === true;
-  if (!hasRequiredMarker && value !== null)
+  if (!hasRequiredMarker && value !== null) {
     return brokenDocument({ ...start, ...DROPPED_DOCUMENT });
+  }
   return {
     value,
     isBroken: false,
