@@ -5,16 +5,10 @@ type Retry = "after-wait" | "after-change" | "never";
  * An expected failure of an external system, such as the API server or a Git remote. Bugs use
  * `invariant`, and invalid user input is returned as a value.
  */
-export abstract class AgentError<Code extends string = string> extends Error {
+export abstract class AgentError extends Error {
   /** A stable code for logs, metrics and tests. Messages may change, but codes may not. */
-  readonly code: Code;
-  readonly retry: Retry;
-
-  constructor(code: Code, retry: Retry, message: string, cause: unknown) {
-    super(message, { cause });
-    this.code = code;
-    this.retry = retry;
-  }
+  abstract readonly code: string;
+  abstract readonly retry: Retry;
 }
 
 /**
@@ -73,8 +67,10 @@ export type ClusterErrorCode = keyof typeof CLUSTER_RETRY;
  * An error from the API server. `message` is one sentence, and starts with the object's id if there
  * is one.
  */
-export class ClusterError extends AgentError<ClusterErrorCode> {
+export class ClusterError extends AgentError {
   override readonly name = "ClusterError";
+  readonly code: ClusterErrorCode;
+  readonly retry: Retry;
   /** The server's Retry-After, in milliseconds. */
   readonly retryAfterMs: number | undefined;
   /** The stack's access policy forbids the read, so no request was sent. */
@@ -89,7 +85,9 @@ export class ClusterError extends AgentError<ClusterErrorCode> {
       readonly isPolicyDenial?: true;
     } = {},
   ) {
-    super(code, CLUSTER_RETRY[code], message, details.cause);
+    super(message, { cause: details.cause });
+    this.code = code;
+    this.retry = CLUSTER_RETRY[code];
     this.retryAfterMs = details.retryAfterMs;
     this.isPolicyDenial = details.isPolicyDenial === true;
   }
@@ -141,11 +139,15 @@ export type SourceErrorCode = keyof typeof SOURCE_RETRY;
  * An error from a Git repository or another input of a stack, such as a registry, a folder or a
  * Secret. `message` is one sentence without credentials.
  */
-export class SourceError extends AgentError<SourceErrorCode> {
+export class SourceError extends AgentError {
   override readonly name = "SourceError";
+  readonly code: SourceErrorCode;
+  readonly retry: Retry;
 
   constructor(code: SourceErrorCode, message: string, cause?: unknown) {
-    super(code, SOURCE_RETRY[code], message, cause);
+    super(message, { cause });
+    this.code = code;
+    this.retry = SOURCE_RETRY[code];
   }
 }
 
@@ -175,8 +177,10 @@ export type ForgeErrorCode = keyof typeof FORGE_RETRY;
 /**
  * An error from a forge. `message` is one sentence with the user's next step, without credentials.
  */
-export class ForgeError extends AgentError<ForgeErrorCode> {
+export class ForgeError extends AgentError {
   override readonly name = "ForgeError";
+  readonly code: ForgeErrorCode;
+  readonly retry: Retry;
   /** The earliest time for a retry, in epoch milliseconds. */
   readonly retryAtMs: number | undefined;
   readonly httpStatus: number | undefined;
@@ -190,7 +194,9 @@ export class ForgeError extends AgentError<ForgeErrorCode> {
       readonly httpStatus?: number;
     } = {},
   ) {
-    super(code, FORGE_RETRY[code], message, details.cause);
+    super(message, { cause: details.cause });
+    this.code = code;
+    this.retry = FORGE_RETRY[code];
     this.retryAtMs = details.retryAtMs;
     this.httpStatus = details.httpStatus;
   }
@@ -208,10 +214,14 @@ const LISTEN_RETRY = {
 export type ListenErrorCode = keyof typeof LISTEN_RETRY;
 
 /** A failure to listen on an address. `message` names the address and its configuration key. */
-export class ListenError extends AgentError<ListenErrorCode> {
+export class ListenError extends AgentError {
   override readonly name = "ListenError";
+  readonly code: ListenErrorCode;
+  readonly retry: Retry;
 
   constructor(code: ListenErrorCode, message: string, cause?: unknown) {
-    super(code, LISTEN_RETRY[code], message, cause);
+    super(message, { cause });
+    this.code = code;
+    this.retry = LISTEN_RETRY[code];
   }
 }

@@ -201,38 +201,29 @@ function isDeferred(plan: ObjectPlan, pass: PassSummaryInput): boolean {
 }
 
 function summarizeOrphan(orphan: OrphanPlan, pass: PassSummaryInput): OrphanStatus {
-  const { ref, action, reason, confirm, ownMode } = orphan;
+  const { ref, action, reason, confirm, dataLoss, ownMode } = orphan;
   const id = objectKey(ref.id);
-  const mode = ownMode === undefined || ownMode === "none" ? {} : { mode: ownMode };
-  const hook = orphan.hook === true ? { hook: orphan.hook } : {};
-  const dataLossField = orphan.dataLoss === undefined ? {} : { dataLoss: orphan.dataLoss };
+  const facts = {
+    ...(ownMode !== undefined && ownMode !== "none" && { mode: ownMode }),
+    ...(orphan.hook === true && { hook: orphan.hook }),
+    ...(dataLoss !== undefined && { dataLoss }),
+  };
   const result = pass.results.get(id);
-  if (result?.kind !== "refused") {
-    const writes = describeWrites(orphan, pass);
-    const confirmation = confirm === undefined ? {} : { confirm };
-    return {
-      id,
-      action,
-      ...writes,
-      reason,
-      ...(orphan.terminating && { terminating: true }),
-      ...confirmation,
-      ...mode,
-      ...hook,
-      ...dataLossField,
-      ...unappliedProtectionOf(orphan),
-      ...(orphan.movingTo !== undefined && { movingTo: orphan.movingTo }),
-      ...(orphan.endsByItself === true && { endsByItself: true }),
-      ...(orphan.isActiveHook === true && { activeHook: true }),
-    };
+  if (result?.kind === "refused") {
+    return { id, action: "hold", reason: result.error.message, ...facts };
   }
   return {
     id,
-    action: "hold",
-    reason: result.error.message,
-    ...mode,
-    ...hook,
-    ...dataLossField,
+    action,
+    ...describeWrites(orphan, pass),
+    reason,
+    ...(orphan.terminating && { terminating: true }),
+    ...(confirm !== undefined && { confirm }),
+    ...facts,
+    ...unappliedProtectionOf(orphan),
+    ...(orphan.movingTo !== undefined && { movingTo: orphan.movingTo }),
+    ...(orphan.endsByItself === true && { endsByItself: true }),
+    ...(orphan.isActiveHook === true && { activeHook: true }),
   };
 }
 
@@ -253,32 +244,23 @@ function describeWrites(
   { results, suspension }: PassSummaryInput,
 ): Pick<ObjectStatus, "writes"> {
   const isPending = suspension === undefined && !results.has(objectKey(plan.ref.id));
-  const acknowledgementWrites: readonly PlannedWrite[] =
-    "acknowledge" in plan && plan.acknowledge !== undefined ? ["answer"] : [];
-  const writes = [
-    ...(plan.step === undefined ? [] : listWrites(plan.step)),
-    ...acknowledgementWrites,
-  ];
+  const writes: PlannedWrite[] = plan.step === undefined ? [] : [...listWrites(plan.step)];
+  if ("acknowledge" in plan && plan.acknowledge !== undefined) writes.push("answer");
   return writes.length > 0 && isPending ? { writes } : {};
 }
 
-/** Whether the change restarts pods. Only a preview runs the dry run that shows this. */
-function describeRestart(
-  { restartsPods }: ObjectPlan,
+/** The diff of a held change, and whether a change restarts pods. Only a preview runs the dry run that shows that. */
+function describeChange(
+  plan: ObjectPlan,
   { isPreview }: PassSummaryInput,
-): Pick<ObjectStatus, "restartsPods"> {
-  return isPreview === true && restartsPods !== undefined ? { restartsPods } : {};
-}
-
-function describeHeldDiff({
-  ref,
-  pending,
-  blockers,
-  error,
-}: ObjectPlan): Pick<ObjectStatus, "diff"> {
-  const isHeld = blockers.length > 0 || error !== undefined;
+): Pick<ObjectStatus, "restartsPods" | "diff"> {
+  const { ref, pending, restartsPods } = plan;
+  const isHeld = plan.blockers.length > 0 || plan.error !== undefined;
   const diff = isHeld && pending !== undefined ? diffManifests(ref.id, pending) : undefined;
-  return diff === undefined ? {} : { diff };
+  return {
+    ...(isPreview === true && restartsPods !== undefined && { restartsPods }),
+    ...(diff && { diff }),
+  };
 }
 
 function summarizeObject(
@@ -295,8 +277,7 @@ function summarizeObject(
     ...(plan.isActiveHook && { activeHook: true }),
     action: plan.action,
     ...describeWrites(plan, pass),
-    ...describeRestart(plan, pass),
-    ...describeHeldDiff(plan),
+    ...describeChange(plan, pass),
     conditions: plan.conditions.map((each) => toConditionStatus(each, before, pass.now)),
     version: { ...plan.version, declared: plan.version.declared ?? null },
     blockers: plan.blockers.map((each) => toBlockerStatus(each, before, pass.now)),
