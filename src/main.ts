@@ -72,6 +72,7 @@ import {
   type PullRequestConfig,
   type StackConfig,
 } from "./core/config/agent-config.ts";
+import { urlOfListener } from "./core/config/values/network.ts";
 import { AgentError } from "./core/model/base/errors.ts";
 import type { Problem } from "./core/model/base/problem.ts";
 import { KnownCredentials } from "./core/model/masking/known-credentials.ts";
@@ -262,16 +263,7 @@ function createCommandContext(): CommandContext {
       const folder = await temporaryFolder(process, "lockstep-demo-");
       return runDemoActs(options, openDemoEnvironment(folder), context);
     },
-    // Starts the HTTP servers for probes, the status page and webhooks.
-    serve: async ({ agent }, liveState) => {
-      const readSecret = openWebhookSecret(agent.hooks, {
-        configFolder,
-        read: (variable) => process.env[variable],
-        recordCredentials,
-      });
-      metrics.observeStacks(liveState.readHealth);
-      return serveAgent(agent, { ...liveState, metrics, log, now: () => clock.now(), readSecret });
-    },
+    serve,
     schedule: cronSchedule,
     log,
     redirectLog: screen.log === undefined ? logSink.redirect : () => () => undefined,
@@ -282,6 +274,41 @@ function createCommandContext(): CommandContext {
     signal: shutdown.signal,
   };
   return context;
+}
+
+/** Starts the HTTP servers for probes, the status page and webhooks. */
+async function serve(...[config, liveState]: Parameters<CommandContext["serve"]>) {
+  const { agent } = config;
+  const { configFolder } = invocation;
+  const secretOptions = {
+    configFolder,
+    read: (name: string) => process.env[name],
+    recordCredentials,
+  };
+  const readSecret = openWebhookSecret(agent.hooks, secretOptions);
+  const provider =
+    agent.auth?.oidc &&
+    (await import("./adapters/oidc/provider.ts")).openIdentityProvider(agent.auth.oidc, {
+      ...environment,
+      ...secretOptions,
+      pageUrl: agent.pageUrl ?? urlOfListener(agent.page),
+    });
+  const login = agent.auth && {
+    ...(await connectOnce(config)),
+    config: agent.auth,
+    agent,
+    provider,
+    log,
+  };
+  metrics.observeStacks(liveState.readHealth);
+  return serveAgent(agent, {
+    ...liveState,
+    metrics,
+    log,
+    now: () => clock.now(),
+    readSecret,
+    login,
+  });
 }
 
 async function createExample(config: AgentConfig, stack: StackConfig): Promise<string | undefined> {

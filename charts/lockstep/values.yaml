@@ -21,6 +21,17 @@ rbac:
   # Rules of the Role in each namespace. The namespaces must exist.
   namespaces: {}
 
+# An Ingress for the host of agent.pageUrl. It needs agent.auth.
+ingress:
+  enabled: false
+  className: ""
+  annotations: {}
+  # The Secret with the certificate. If empty, <name>-tls.
+  tlsSecretName: ""
+
+# The volume of agent.workDir, such as a persistentVolumeClaim or an ephemeral volume. If empty, an emptyDir of 2Gi.
+workVolume: {}
+
 # If unset, one replica, and `kubectl scale` survives an upgrade.
 replicas: null
 resources:

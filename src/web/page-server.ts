@@ -1,18 +1,17 @@
 import type { LiveView } from "../agent/manager/live-view.ts";
 import type { ListenAddress } from "../core/config/agent-config.ts";
 import { isLoopback } from "../core/config/values/network.ts";
+import type { StackActions } from "../ports/stack-actions.ts";
+import { guardWithLogin, guardWithoutLogin } from "./access/guard.ts";
+import { listLoginRoutes } from "./access/login-routes.ts";
+import { type LoginOptions, Logins } from "./access/logins.ts";
+import { listActionRoutes } from "./actions/routes.ts";
 import type { PageAsset } from "./assets.ts";
-import type { HubLimits } from "./events/hub.ts";
+import { DEFAULT_LIMITS, type HubLimits } from "./events/hub.ts";
 import { EventHubPool } from "./events/hub-pool.ts";
 import type { RunningServer } from "./http/listener.ts";
 import { jsonResponse, textResponse } from "./http/response.ts";
-import {
-  matchPath,
-  type Reply,
-  type RouteEntry,
-  type Visit,
-  type Visitor,
-} from "./http/route-table.ts";
+import { matchPath, type Reply, type RouteEntry, type Visit } from "./http/route-table.ts";
 import { type Request, startServer } from "./http/server.ts";
 import { objectRoutes } from "./objects/routes.ts";
 import { renderDocument } from "./views/document.ts";
@@ -41,6 +40,9 @@ const PAGE_HEADERS = {
   "Cross-Origin-Opener-Policy": "same-origin",
 };
 
+/** With a login, the page serves whole teams, and a token may list many groups. */
+const LOGIN_LIMITS = { connectionsMax: 500, readersMax: 300, headerBytes: 32 * 1024 } as const;
+
 export interface PageOptions {
   readonly view: LiveView;
   /** The static files, by URL path. */
@@ -49,35 +51,33 @@ export interface PageOptions {
   readonly now: () => number;
   /** `agent.pageUrl`. */
   readonly url?: string | undefined;
+  /** Set with `agent.auth`. */
+  readonly login?: LoginOptions | undefined;
+  readonly actions?: StackActions | undefined;
   readonly timing?: Partial<HubLimits>;
 }
 
 /**
- * Serves the read-only status at `agent.page`: HTML pages, their live updates at `/events`, and
+ * Serves the status at `agent.page`: HTML pages, their live updates at `/events`, and
  * `/status.json`. Throws `ListenError`.
  */
 export async function startPageServer(
   listen: ListenAddress,
   options: PageOptions,
 ): Promise<RunningServer> {
-  const { view, now, url, timing = {} } = options;
-  const hubs = new EventHubPool(now, timing);
-  const routes = listRoutes(hubs, options);
-  const visitor: Visitor = {
-    ...view,
-    user: undefined,
-    key: "",
-    may: async (right) => right.kind === "stack" && right.verb === "get",
-  };
+  const { view, now, url, login, timing = {} } = options;
+  const hubs = new EventHubPool(now, { ...(login && LOGIN_LIMITS), ...timing });
+  const logins = login && new Logins({ ...login, view, now, url });
+  const routes = listRoutes(hubs, options, logins);
+  const guard = logins
+    ? guardWithLogin(logins, timing.checkMs ?? DEFAULT_LIMITS.checkMs)
+    : guardWithoutLogin(view);
+  // Under `no-referrer`, a browser sends `Origin: null` with a form.
+  const headers = { ...PAGE_HEADERS, ...(login && { "Referrer-Policy": "same-origin" }) };
   async function dispatch(request: Request): Promise<Reply> {
-    for (const { method, path, needs, handle } of routes) {
-      const params = method === request.method ? matchPath(path, request.path) : undefined;
-      if (params === undefined) continue;
-      const visit = { request, params, query: request.query, visitor, nowMs: now() };
-      for (const right of typeof needs === "string" ? [] : needs(visit)) {
-        if (!(await visitor.may(right))) return textResponse(403, "This needs agent.auth.");
-      }
-      return handle(visit);
+    for (const route of routes) {
+      const params = route.method === request.method && matchPath(route.path, request.path);
+      if (params) return guard(route, { request, params, query: request.query, nowMs: now() });
     }
     return NOT_FOUND;
   }
@@ -85,11 +85,15 @@ export async function startPageServer(
     const server = await startServer({
       listen,
       key: "agent.page",
+      ...(login && { ...LOGIN_LIMITS, acceptsPost: true }),
       async handle(request) {
         const reply = isAllowedHost(request.headers.host ?? "", listen, url)
           ? await dispatch(request)
-          : textResponse(421, "Host name not allowed. Open this page by its IP address.");
-        return { ...reply, headers: { ...PAGE_HEADERS, ...reply.headers } };
+          : textResponse(
+              421,
+              "Host name not allowed. Open this page by its IP address, or set agent.pageUrl.",
+            );
+        return { ...reply, headers: { ...headers, ...reply.headers } };
       },
     });
     return {
@@ -111,14 +115,21 @@ const NOT_FOUND = textResponse(
 );
 
 /** Every route of the page. */
-export function listRoutes(hubs: EventHubPool, { assets }: PageOptions): readonly RouteEntry[] {
+export function listRoutes(
+  hubs: EventHubPool,
+  { actions, assets }: PageOptions,
+  logins: Logins | undefined,
+): readonly RouteEntry[] {
   return [
+    ...(logins ? listLoginRoutes(logins) : []),
+    ...(logins && actions ? listActionRoutes(actions) : []),
     // A stack that the visitor may not see is missing from their document.
     ...["/", "/stacks", "/stacks/:stack", "/search"].map(
       (path): RouteEntry => ({
         method: "GET",
         path,
         needs: "login",
+        hasButtons: true,
         handle: (visit) => showPage(visit, hubs),
       }),
     ),

@@ -1,14 +1,15 @@
-import type { LiveView } from "../agent/manager/live-view.ts";
 import type { AgentConfig, ListenAddress } from "../core/config/agent-config.ts";
 import { readPageAssets } from "./assets.ts";
 import type { RunningServer } from "./http/listener.ts";
 import { textResponse, type WebResponse } from "./http/response.ts";
 import { startServer } from "./http/server.ts";
-import { startPageServer } from "./page-server.ts";
+import { type PageOptions, startPageServer } from "./page-server.ts";
 import { startWebhookServer, type WebhookOptions } from "./webhooks/server.ts";
 
-interface ServerInputs extends Probes, Omit<WebhookOptions, "readSecret"> {
-  readonly view: LiveView;
+interface ServerInputs
+  extends Probes,
+    Omit<WebhookOptions, "readSecret">,
+    Omit<PageOptions, "assets" | "now"> {
   readonly metrics: Probes["metrics"] & WebhookOptions["metrics"];
   /** Reads the webhook secret. `undefined` if webhooks are not configured. */
   readonly readSecret: (() => Promise<string>) | undefined;

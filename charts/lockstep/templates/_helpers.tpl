@@ -13,3 +13,7 @@ namespace: {{ .Release.Namespace | quote }}
 {{- define "lockstep.hasHooks" -}}
 {{ if dig "agent" "hooks" false (fromYaml .Values.config) }}true{{ end }}
 {{- end }}
+
+{{- define "lockstep.hasAuth" -}}
+{{ if kindIs "map" (dig "agent" "auth" false (fromYaml .Values.config)) }}true{{ end }}
+{{- end }}

@@ -53,6 +53,10 @@ spec:
             - name: hooks
               containerPort: 8082
             {{- end }}
+            {{- if include "lockstep.hasAuth" . }}
+            - name: page
+              containerPort: 8080
+            {{- end }}
           livenessProbe:
             httpGet: { path: /healthz, port: probes }
             timeoutSeconds: 10
@@ -79,8 +83,7 @@ spec:
           configMap:
             name: {{ .Values.name }}-agent.config
         - name: work
-          emptyDir:
-            sizeLimit: 2Gi
+          {{- toYaml (.Values.workVolume | default (dict "emptyDir" (dict "sizeLimit" "2Gi"))) | nindent 10 }}
         {{- if $secret }}
         - name: credentials
           secret:

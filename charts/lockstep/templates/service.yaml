@@ -12,3 +12,7 @@ spec:
     - name: hooks
       port: 8082
     {{- end }}
+    {{- if include "lockstep.hasAuth" . }}
+    - name: page
+      port: 8080
+    {{- end }}

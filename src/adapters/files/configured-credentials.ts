@@ -48,12 +48,12 @@ export class ConfiguredCredentials implements CredentialsPort {
   addConfig(config: AgentConfig, configFolder: string): void {
     if (config === this.#lastConfig) return;
     this.#lastConfig = config;
-    const { hooks } = config.agent;
-    const settings = [hooks, ...config.stacks.flatMap(credentialSettingsOf)];
+    const { auth, hooks } = config.agent;
+    const settings = [hooks, auth?.oidc, ...config.stacks.flatMap(credentialSettingsOf)];
     for (const [key, value] of settings.flatMap((each) => Object.entries(each ?? {}))) {
       if (typeof value !== "string") continue;
-      if (/^(?:token|secret|url)Env$/.test(key)) this.readToken({ tokenEnv: value });
-      if (/^(?:token|secret|url|\w+Key)File$/.test(key)) {
+      if (/^(?:token|secret|clientSecret|url)Env$/.test(key)) this.readToken({ tokenEnv: value });
+      if (/^(?:token|secret|clientSecret|url|\w+Key)File$/.test(key)) {
         this.#addFile(resolve(configFolder, value));
       }
     }

@@ -5,6 +5,7 @@ import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
+import type { AccessReviews } from "../../ports/login-ports.ts";
 import type { RecordingOptions } from "../files/secrets.ts";
 import { reviewAccess } from "./access-review.ts";
 import { KubernetesCluster } from "./cluster.ts";
@@ -20,6 +21,7 @@ import { Discovery } from "./discovery/discovery.ts";
 import { ServerVersion } from "./discovery/server-version.ts";
 import { ApiClient } from "./http/client.ts";
 import { KubernetesLease } from "./lease.ts";
+import { openAccessReviews } from "./user-reviews.ts";
 
 export interface ConnectOptions extends RecordingOptions {
   readonly credentials: CredentialSource;
@@ -54,6 +56,7 @@ export function connectKubernetes(options: ConnectOptions): {
   /** Returns a cluster port that impersonates the service account, if one is given. */
   readonly clusterAs: ClusterInspector["clusterAs"];
   readonly lease: LeasePort;
+  readonly reviews: AccessReviews;
   readonly inspector: ClusterInspector;
   /** The selected context and server, with credentials in the URL masked. @throws {ClusterError} */
   readonly findServerAndContext: ClusterInspector["findServerAndContext"];
@@ -101,6 +104,8 @@ export function connectKubernetes(options: ConnectOptions): {
     ...connection,
     inspector: createInspector(client, version, connection),
     lease: new KubernetesLease({ client: client.forLeases(), manager, namespace, holder, clock }),
+    // Like the Leases, reviews get request slots of their own.
+    reviews: openAccessReviews(client.forLeases()),
     findServer: async () => (await credentials.get()).server,
   };
 }

@@ -39,7 +39,11 @@ export interface LiveViewStore {
   update(stack: Reconciler, outcome: PassOutcome | undefined): void;
 }
 
-export function openLiveViewStore(cluster: string, mask: OutputMask): LiveViewStore {
+export function openLiveViewStore(
+  cluster: string,
+  mask: OutputMask,
+  agentNamespace: string,
+): LiveViewStore {
   let views = new Map<string, PageStack>();
   let configs: ReadonlyMap<string, StackConfig> = new Map();
   const inspector = new ObjectInspector();
@@ -51,7 +55,7 @@ export function openLiveViewStore(cluster: string, mask: OutputMask): LiveViewSt
   function viewOf(config: StackConfig, root: StackConfig): PageStack {
     const previous = views.get(config.name);
     if (previous !== undefined && configs.get(config.name) === config) return previous;
-    return { ...initialView(config, root, mask), passes: previous?.passes ?? [] };
+    return { ...initialView(config, root, mask, agentNamespace), passes: previous?.passes ?? [] };
   }
   return {
     view: {
@@ -84,7 +88,7 @@ export function openLiveViewStore(cluster: string, mask: OutputMask): LiveViewSt
     },
     update(stack, outcome) {
       const { config } = stack.setup;
-      const previous = views.get(config.name) ?? initialView(config, config, mask);
+      const previous = views.get(config.name) ?? initialView(config, config, mask, agentNamespace);
       views.set(config.name, {
         ...previous,
         status: stack.status,
@@ -107,10 +111,16 @@ function initialStatus({ name, parent }: Pick<StackConfig, "name" | "parent">): 
   return { ...emptyStatus(name), ...(parent && { parent: parent.name }) };
 }
 
-function initialView(config: StackConfig, root: StackConfig, mask: OutputMask): PageStack {
+function initialView(
+  config: StackConfig,
+  root: StackConfig,
+  mask: OutputMask,
+  agentNamespace: string,
+): PageStack {
   const { mode, source } = config;
   return {
     status: mask.apply(initialStatus(config)),
+    namespace: config.lacksNamespace ? agentNamespace : config.namespace,
     forge: linksOf(config, root).forge,
     mode,
     source: {

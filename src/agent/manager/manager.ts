@@ -74,7 +74,7 @@ export class StackManager {
     this.#options = options;
     this.#signal = AbortSignal.any([options.signal, this.#internalError.signal]);
     this.#allStacks = new ConfiguredStacks([], options.refresh);
-    this.#liveView = openLiveViewStore(options.clusterName, options.mask);
+    this.#liveView = openLiveViewStore(options.clusterName, options.mask, options.agentNamespace);
     this.#replica = new Replica({
       ...options,
       countReadableSources: () =>

@@ -1,6 +1,13 @@
+import { uidOf } from "../../core/model/object/live-object.ts";
 import { type Suspension, withRevision } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
+import {
+  ACTIONS_MAX,
+  describeAction,
+  parseActions,
+  type StackAction,
+} from "../../core/report/documents/actions.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
@@ -18,6 +25,23 @@ export async function suspendStack(
   await stack.state.write(() => ({
     suspension: suspension === undefined ? undefined : { ...suspension, since },
   }));
+}
+
+/** Records who acted, in the state ConfigMap and in an Event about it. @throws {ClusterError} */
+export async function recordAction(
+  { setup, state }: Reconciler,
+  action: StackAction,
+): Promise<void> {
+  await state.write(({ actions }) => ({
+    actions: JSON.stringify([action, ...(parseActions(actions) ?? [])].slice(0, ACTIONS_MAX)),
+  }));
+  const { live = {} } = await state.read();
+  await setup.ports.agentCluster.recordEvent({
+    regarding: { ...state.ref, uid: uidOf(live) },
+    type: "Normal",
+    reason: "ActionRequested",
+    note: setup.mask.apply(`stack ${setup.config.name}: ${describeAction(action)}`),
+  });
 }
 
 /**
@@ -44,14 +68,18 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
 /**
  * Records that a stack with `apply.manual` may apply its tip once. Nothing is recorded for a
  * suspended stack, because the request would take effect when the stack is resumed.
+ * @param plannedTip The commit whose plan the user has seen.
  * @throws {ClusterError}
  */
-export async function requestSync({ setup, source, state }: Reconciler): Promise<void> {
+export async function requestSync(
+  { setup, source, state }: Reconciler,
+  plannedTip?: string,
+): Promise<void> {
   if (setup.config.apply.manual !== true) return;
-  await source.fetch();
+  if (plannedTip === undefined) await source.fetch();
   await state.read();
   if (source.tip === "" || state.suspension !== undefined) return;
-  await state.write(() => ({ requestedSync: source.tip }));
+  await state.write(() => ({ requestedSync: plannedTip ?? source.tip }));
 }
 
 /**

@@ -5,6 +5,7 @@ import {
   parseRollouts,
   ROLLOUTS_MAX,
 } from "../../core/plan/inventory/rollout-history.ts";
+import { parseActions } from "../../core/report/documents/actions.ts";
 import type { ListedRollout, StackHistory } from "../../core/report/documents/history-document.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { mergeRollouts } from "../../core/report/history/branch-files.ts";
@@ -34,7 +35,9 @@ export async function readHistory(
   request: HistoryRequest,
 ): Promise<StackHistory> {
   const { config, stacks } = setup;
-  const stored = parseRollouts((await state.read()).content.rollouts);
+  const { content } = await state.read();
+  const stored = parseRollouts(content.rollouts);
+  const actions = parseActions(content.actions);
   const { records: older, ...incompleteness } = await readOlder(setup, stored, request);
   const records = older.length === 0 ? stored : mergeRollouts([...older, ...stored]);
   const links = linksOf(config, stacks.current.get(rootNameOf(config)) ?? config);
@@ -49,6 +52,7 @@ export async function readHistory(
     name: config.name,
     ...(lastGood && { lastGood: withLinks(lastGood, records.indexOf(lastGood)) }),
     rollouts: records.slice(0, request.limit).map(withLinks),
+    ...(actions && { actions }),
     ...incompleteness,
   };
 }

@@ -3,6 +3,7 @@ import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { withHotfixes } from "../../core/plan/hotfixes/lifecycle.ts";
 import { lastWriteTimeOf } from "../../core/plan/inventory/agent-liveness.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import { parseActions } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeFights } from "../../core/report/entries/drift.ts";
 import { CONFIG_REJECTED, explainListForbidden } from "../../core/report/messages/errors.ts";
@@ -110,15 +111,19 @@ export class StatusTracker {
   }
 
   #updateWithFamily(): StackStatus {
-    const { setup } = this.#deps;
+    const { setup, state } = this.#deps;
     const own = this.#own;
+    const actions = state.current
+      ? parseActions(state.current.content.actions)
+      : (this.#withFamily?.status ?? own).actions;
+    const withActions = actions === undefined ? own : { ...own, actions };
     const { parent } = setup.config;
     const summary = this.#children.summarize(setup.config);
     const lastChange = this.#deps.rollouts.lastChange.status;
     const statusWithParent =
       parent === undefined
-        ? own
-        : { ...own, parent: parent.name, ...(lastChange && { lastChange }) };
+        ? withActions
+        : { ...withActions, parent: parent.name, ...(lastChange && { lastChange }) };
     const statusWithChildren =
       summary === undefined ? statusWithParent : withChildren(statusWithParent, summary);
     const status =

@@ -361,10 +361,12 @@ export const COMMANDS = {
     options: [
       ["--image <image>", "the agent's container image"],
       ["--rbac <roles>", "derived: what the manifests need; cluster: everything, once", "derived"],
+      ["--ingress <class>", "add an Ingress of this class for agent.pageUrl; needs agent.auth"],
       EXTRA_REFS,
     ],
     read: (line) => ({
       image: line.text("image"),
+      ingressClass: line.text("ingress"),
       format: String(line.text("output")),
       rbac: line.text("rbac") === "cluster" ? ("cluster" as const) : ("derived" as const),
       refs: line.list("ref"),

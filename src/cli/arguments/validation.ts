@@ -32,7 +32,7 @@ export function findProblems(line: CommandLine, stack: string | undefined): read
     ...validateAgent(line),
     ...line.check("until", {
       noun: "duration or time",
-      test: (value) => (parseDuration(value) ?? 0) > 0 || isTimestamp(value),
+      test: isEndTime,
       expected:
         "a positive duration such as 2h or 7d (days), or a time such as 2030-01-31T12:00:00Z",
     }),
@@ -90,7 +90,9 @@ function validateCommit(line: CommandLine): readonly Problem[] {
   });
 }
 
-function isTimestamp(text: string): boolean {
+/** Whether the text is a positive duration or a time. */
+export function isEndTime(text: string): boolean {
+  if ((parseDuration(text) ?? 0) > 0) return true;
   return /^\d{4}-\d\d-\d\dT/.test(text) && !Number.isNaN(Date.parse(text));
 }
 

@@ -67,6 +67,9 @@ async function runAgent(
   const manager = await openManager(watcher, { ...context, signal }, options);
   const stopServers = await context.serve(config, {
     view: manager.view,
+    actions:
+      config.agent.auth &&
+      (await (await import("./page-actions.ts")).openStackActions(config, context)),
     findStuck: () => manager.stuckLoops,
     readHealth: () => manager.health,
     isReady: () => manager.isReady,

@@ -45,7 +45,7 @@ export async function suspendOrResumeStack(
  * Ends the stack's suspension or, if it is not suspended, its rollback. It never ends both: a user who
  * resumes a stack so that its rollback can begin must not get the bad commit applied again.
  */
-async function resume(
+export async function resume(
   stack: Reconciler,
 ): Promise<Pick<SuspensionResult, "inherited" | "rollback">> {
   const { content } = await stack.state.read();

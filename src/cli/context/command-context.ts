@@ -18,6 +18,7 @@ import type { Renderer } from "../../ports/renderer.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { SourceLocator } from "../../ports/source-locator.ts";
 import type { LocalPath, SourcePort } from "../../ports/source-port.ts";
+import type { StackActions } from "../../ports/stack-actions.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { PreviewSource } from "../arguments/command.ts";
 import type { Palette } from "../terminal/palette.ts";
@@ -154,6 +155,8 @@ export interface RunningEmbedded {
 /** What the HTTP servers read from the running agent. */
 interface ServerCallbacks {
   readonly view: LiveView;
+  /** Set with `agent.auth`. */
+  readonly actions: StackActions | undefined;
   readonly readHealth: () => readonly StackHealth[];
   readonly isReady: () => boolean;
   /** Names the loops that have stopped making progress, for the liveness probe. */

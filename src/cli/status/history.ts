@@ -1,4 +1,5 @@
 import { durationText, shortCommit, truncate } from "../../core/model/base/text.ts";
+import { describeAction } from "../../core/report/documents/actions.ts";
 import type {
   HistoryDocument,
   ListedRollout,
@@ -38,6 +39,7 @@ export function renderHistory({ stacks }: HistoryDocument, { nowMs, palette }: V
       ? []
       : [warningLine(`only the cluster's records are shown; ${stack.incomplete.message}`)]),
     ...(stack.rollouts.length === 0 ? [] : [[], ...listTable(stack)]),
+    ...(stack.actions ? [[], ...stack.actions.map((each) => [`  ${describeAction(each)}`])] : []),
   ]);
   return paintSections(sections, palette);
 }

@@ -49,6 +49,9 @@ export interface AgentConfig extends Without<ConfigFile, "cluster" | "stacks"> {
 /** The listener for Git webhooks. Exactly one of `secretFile` and `secretEnv` is set. */
 export type WebhooksConfig = NonNullable<AgentConfig["agent"]["hooks"]>;
 
+export type AuthConfig = NonNullable<AgentConfig["agent"]["auth"]>;
+export type OidcConfig = NonNullable<AuthConfig["oidc"]>;
+
 export type ExternalHost = RemoteHost;
 
 export interface ClusterConfig extends Without<ConfigFile["cluster"], "argocd" | "embedded"> {
@@ -88,6 +91,8 @@ export interface StackConfig
 interface NormalisedStackKeys {
   /** Set for a child stack. Apart from the parent's `name`, its fields describe the child. */
   readonly parent?: ChildInfo;
+  /** With `agent.auth`: set if `namespace` is only the default, so that rights apply in the agent's. */
+  readonly lacksNamespace?: true | undefined;
   /** Set for a parent and the stacks below it, if the cluster has labels or annotations. */
   readonly clusterMetadata?: ClusterMetadata;
   /** `cluster.name`. Set if the stack reads Argo CD Applications, to match `destination.name`. */

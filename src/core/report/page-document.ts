@@ -1,3 +1,4 @@
+import type { ActionVerb } from "../config/access/verbs.ts";
 import type { SourceRef } from "../config/git/ref.ts";
 import type { ForgeAddress } from "../config/values/forge-address.ts";
 import type { Mode } from "../model/base/mode.ts";
@@ -18,6 +19,10 @@ export interface PageDocument {
 
 export interface PageStack {
   readonly status: Masked<StackStatus>;
+  /** Where RBAC grants rights on the stack. */
+  readonly namespace: string;
+  /** What the visitor may do with it. */
+  readonly verbs?: readonly ActionVerb[] | undefined;
   readonly mode: Mode;
   readonly source: SourceRef & { readonly url: string; readonly path: string };
   /** The configured forge, for links. Without it, the forge is inferred from `source.url`. */

@@ -8,6 +8,8 @@ export const DEFAULT_LIMITS = {
   coalesceMs: 250,
   /** The interval between heartbeats. Clients treat a longer silence as a lost connection. */
   heartbeatMs: 10_000,
+  /** With a login: how often the session and rights of a stream are checked, and how long that may take. */
+  checkMs: 5_000,
   streamLifetimeMs: 15 * 60_000,
   /** The most browsers (readers) that may be connected at once, over all pages. */
   readersMax: 20,

@@ -9,6 +9,7 @@ export interface ListenerOptions {
   /** The configuration key that sets the address, for error messages: `agent.page`. */
   readonly key: string;
   readonly connectionsMax?: number;
+  readonly headerBytes?: number;
   /** The time limit for receiving a whole request. */
   readonly requestMs?: number;
   readonly respond: (request: IncomingMessage, response: ServerResponse) => Promise<void>;
@@ -37,7 +38,7 @@ export async function startListener(options: ListenerOptions): Promise<RunningSe
   const { requestMs = LIMITS.requestMs, connectionsMax = LIMITS.connections, respond } = options;
   const server = createServer(
     {
-      maxHeaderSize: LIMITS.headerBytes,
+      maxHeaderSize: options.headerBytes ?? LIMITS.headerBytes,
       headersTimeout: Math.min(LIMITS.headersMs, requestMs),
       requestTimeout: requestMs,
       keepAliveTimeout: LIMITS.idleMs,

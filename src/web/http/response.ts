@@ -21,6 +21,11 @@ export function jsonResponse(status: number, document: object): WebResponse {
   return { status, contentType: "application/json; charset=utf-8", body };
 }
 
+export function redirect(location: string, cookie?: string): WebResponse {
+  const headers = { Location: location, ...(cookie && { "Set-Cookie": cookie }) };
+  return { ...textResponse(303, "See other."), headers };
+}
+
 /** Writes the status and headers of a response whose length is known. */
 export function writeHead(response: ServerResponse, reply: WebResponse): void {
   response.writeHead(reply.status, {

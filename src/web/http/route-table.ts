@@ -15,6 +15,8 @@ export interface Visitor extends Pick<LiveView, "read" | "watch"> {
   readonly user: string | undefined;
   /** Visitors with the same key see the same pages. */
   readonly key: string;
+  /** Removes the names of the stacks and objects that they may not see. */
+  conceal(text: string): string;
   /** @throws {ClusterError} if the review cannot be made. */
   may(right: Right): Promise<boolean>;
 }
@@ -41,6 +43,8 @@ export interface RouteEntry {
   readonly path: string;
   /** A list of rights implies a login. A route that needs `nothing` gets a visitor who sees no stack. */
   readonly needs: "nothing" | "login" | ((route: RouteArguments) => readonly Right[]);
+  /** Whether the page shows the buttons of actions, for which more rights are reviewed. */
+  readonly hasButtons?: true;
   readonly handle: (visit: Visit) => Reply | Promise<Reply>;
 }
 

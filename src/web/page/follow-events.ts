@@ -62,7 +62,13 @@ export function watchEvents({
       markAlive(readMessage(event).nowMs);
     });
     source.addEventListener("error", () => {
-      if (source?.readyState === EventSource.CLOSED) retryTimer = setTimeout(connect, RETRY_MS);
+      if (source?.readyState !== EventSource.CLOSED) return;
+      retryTimer = setTimeout(connect, RETRY_MS);
+      // After the session has ended, a reload shows the login page.
+      void fetch("/events", { method: "HEAD" }).then(
+        ({ status }) => status === 401 && location.reload(),
+        () => undefined,
+      );
     });
   }
   function checkConnection(): void {

@@ -30,7 +30,7 @@ export function renderDocument(
         element(
           "p",
           {},
-          user === undefined ? "This page is read-only. " : "",
+          user === undefined && cluster !== "" ? "This page is read-only. " : "",
           "To change the cluster, commit to Git. ",
         ),
         statusLink(),

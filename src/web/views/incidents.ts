@@ -11,6 +11,7 @@ const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
   revert: "Revert",
   hook: "Hook",
   next: "Next step",
+  action: "Action",
 };
 
 /**

@@ -1,9 +1,23 @@
+import { STATUS_CODES } from "node:http";
 import { type ElementContent, element } from "../html/node.ts";
-import type { WebResponse } from "../http/response.ts";
+import { jsonResponse, type WebResponse } from "../http/response.ts";
 import type { Visit } from "../http/route-table.ts";
 import { renderDocument } from "./document.ts";
 
 export const HTML_TYPE = "text/html; charset=utf-8";
+
+export function wantsHtml({ request }: Visit): boolean {
+  return request.headers.accept?.includes("text/html") === true;
+}
+
+/** A page for a browser, and JSON for a program. */
+export function errorReply(visit: Visit, status: number, message: string): WebResponse {
+  if (!wantsHtml(visit)) return jsonResponse(status, { message });
+  const title = STATUS_CODES[status] ?? "Error";
+  const home = element("p", {}, element("a", { href: "/" }, "All stacks"));
+  const content = [element("h2", {}, title), element("p", {}, message), home];
+  return htmlReply(visit, { title, status }, element("section", { class: "empty" }, content));
+}
 
 /** A page without live updates. */
 export function htmlReply(

@@ -124,7 +124,10 @@ function renderFacts({ record, previous }: Entry, stack: PageStack): PageNode {
   return entryDetails(
     element("span", { class: "tag" }, describeOutcome(record)),
     element("span", {}, timeElement(start), " ago"),
-    author === "" ? undefined : element("span", {}, `by ${author}`),
+    // A reason from the page already names the user.
+    author === "" || reason?.startsWith(`by ${author}`)
+      ? undefined
+      : element("span", {}, `by ${author}`),
     reason === undefined ? undefined : element("span", {}, reason),
     duration === "" ? undefined : element("span", {}, `took ${duration}`),
     comparison &&

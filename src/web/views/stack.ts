@@ -14,6 +14,7 @@ import {
   joinWithSpaces,
   type PageNode,
 } from "../html/node.ts";
+import { renderActionHistory, renderButtons } from "./actions.ts";
 import { renderBoard } from "./board.ts";
 import { renderFindings } from "./findings.ts";
 import { commitLink } from "./forge-links.ts";
@@ -73,6 +74,7 @@ export function renderStack(
       { class: "stack-head" },
       element("h2", { id: headingId }, name),
       stateLine(stack),
+      renderButtons(stack),
       renderFacts(stack),
     ),
     renderErrors(context),
@@ -84,7 +86,7 @@ export function renderStack(
       "div",
       { class: "columns" },
       element("div", { class: "column" }, renderFindings(context), renderRollouts(context)),
-      element("div", { class: "column" }, renderPasses(context)),
+      element("div", { class: "column" }, renderActionHistory(stack), renderPasses(context)),
     ),
   );
 }

@@ -35,6 +35,12 @@ const FULL_INSTALL = {
   rules: new Map(["", "gitops", "123"].map((namespace) => [namespace, RULES])),
 };
 
+const LOGIN_INSTALL = {
+  ...MINIMAL_INSTALL,
+  config: { agent: { namespace: "gitops", auth: {}, pageUrl: "https://lockstep.example:8443" } },
+  ingress: { host: "lockstep.example", className: "nginx" },
+};
+
 const CLUSTER_WIDE_INSTALL = { ...MINIMAL_INSTALL, rules: rulesByNamespace([EVERY_PERMISSION]) };
 
 describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
@@ -47,7 +53,7 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
     return { objects: parseAllDocuments(stdout).map((each) => each.toJS()), stderr };
   }
 
-  test.each([MINIMAL_INSTALL, FULL_INSTALL, CLUSTER_WIDE_INSTALL])(
+  test.each([MINIMAL_INSTALL, FULL_INSTALL, CLUSTER_WIDE_INSTALL, LOGIN_INSTALL])(
     "renders the same objects as lockstep install",
     (install) => {
       expect(new Set(template(helmValuesOf(install)).objects)).toEqual(
@@ -64,6 +70,13 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
       replicas: 0,
       template: { spec: { ...pod, containers: [{ env }] } },
     });
+  });
+
+  test("exposes the page only with a login", () => {
+    const config = { agent: { namespace: "gitops", pageUrl: "https://lockstep.example" } };
+    expect(template(helmValuesOf({ ...LOGIN_INSTALL, config })).stderr).toContain(
+      "needs agent.auth",
+    );
   });
 
   test("rejects missing values, and a namespace other than the configuration's", () => {

@@ -9,21 +9,32 @@ import { pathWith } from "../real/programs.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
 import { lockstep, MAIN, type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
-import { type ConfigChange, openWorkspace } from "./workspace.ts";
+import { type ConfigChange, openWorkspace, type Workspace } from "./workspace.ts";
+
+type AgentChange = ConfigChange & { readonly env?: Readonly<Record<string, string>> };
 
 /**
  * An agent with the roles that `lockstep install` generates, and a Git server that can fail. Like a
  * rescheduled pod, each start has an empty work directory. The caller must close it.
  */
-export async function openInstalledAgent({ source, stack }: ConfigChange) {
+export async function openInstalledAgent(
+  change: AgentChange | ((workspace: Workspace) => Promise<AgentChange>),
+) {
   const workspace = await openWorkspace();
+  const { source, stack, ...extras } =
+    typeof change === "function" ? await change(workspace) : change;
   const { folder, namespace, agentNamespace } = workspace;
   const server = await startGitServer({ root: folder, token: "t0ken" });
   const workDir = join(folder, "work");
   const kubeconfig = join(folder, "agent.kubeconfig");
-  const env = { GIT_TOKEN: "t0ken", NODE_EXTRA_CA_CERTS: server.caFile, PATH: pathWith("helm") };
+  const env = {
+    GIT_TOKEN: "t0ken",
+    NODE_EXTRA_CA_CERTS: server.caFile,
+    PATH: pathWith("helm"),
+    ...extras.env,
+  };
   const config = {
-    agent: { workDir },
+    agent: { workDir, ...extras.agent },
     source: { url: `${server.url}/repository.git`, tokenEnv: "GIT_TOKEN", ...source },
     stack: { schedule: "* * * * * *", ...stack },
   };

@@ -15,6 +15,7 @@ export function pageOf(...stacks: readonly PageStack[]): PageDocument {
 export function pageStack(status: StackStatus, overrides: Partial<PageStack> = {}): PageStack {
   return {
     status,
+    namespace: status.name,
     mode: "enforce",
     source: { url: "https://git.example/team/stack", branch: "main", path: "." },
     lastPassAt: ago(4),

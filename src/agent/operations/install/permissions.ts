@@ -3,6 +3,7 @@ import type { AgentConfig, StackConfig } from "../../../core/config/agent-config
 import { ownAndInheritedTools } from "../../../core/config/children/tools.ts";
 import { listHealthCheckRefs } from "../../../core/config/health-checks.ts";
 import { inputSourcesOf } from "../../../core/config/input-sources.ts";
+import { loginPermissions, withPodDetails } from "../../../core/config/install/page.ts";
 import { type Permission, RBAC_GROUP } from "../../../core/config/install/rbac.ts";
 import { autoscalerKindsOf } from "../../../core/drift/unmanaged/autoscalers.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
@@ -117,18 +118,17 @@ export function permissionsOf(
     ...chartAccess(stack, content),
     ...tenantSecretAccess(stack, otherStacks),
   ];
+  const forObjects = withPodDetails(toPermissions(objectRules, resources), agent);
+  const forAgent = [...toPermissions(agentRules, resources), ...loginPermissions(agent)];
   if (stack.serviceAccount === undefined) {
-    return { agent: toPermissions([...agentRules, ...objectRules], resources), tenant: [] };
+    return { agent: [...forAgent, ...forObjects], tenant: [] };
   }
-  agentRules.push({
+  const account = {
     ...parseKind("ServiceAccount"),
     ...stack.serviceAccount,
     verbs: ["impersonate"],
-  });
-  return {
-    agent: toPermissions(agentRules, resources),
-    tenant: toPermissions(objectRules, resources),
   };
+  return { agent: [...forAgent, ...toPermissions([account], resources)], tenant: forObjects };
 }
 
 /**

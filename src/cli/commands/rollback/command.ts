@@ -11,12 +11,13 @@ import {
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { withDeadline } from "../../../agent/runtime/timers.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
-import type { Problem } from "../../../core/model/base/problem.ts";
+import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import {
   type ChosenRollback,
   chooseRollback,
   explainNamespaceOrPathChange,
   type RollbackChoice,
+  type RollbackRequest,
 } from "../../../core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import {
@@ -51,12 +52,25 @@ export async function rollBackStack(invocation: InvocationOf<"rollback">): Promi
   return exitCode;
 }
 
-async function rollBack(stack: Reconciler, invocation: InvocationOf<"rollback">): Promise<number> {
-  const { command, loaded, context } = invocation;
+interface PreparedRollback {
+  readonly request: RollbackRequest;
+  readonly choice: Exclude<RollbackChoice, { kind: "refused" }>;
+  readonly planned: RollbackDocument;
+  /** `planned`, with the hooks that are active now. */
+  readonly preview: RollbackDocument;
+}
+
+/** Chooses and plans a rollback, and writes nothing. @throws {AgentError} */
+export async function prepareRollback(
+  stack: Reconciler,
+  invocation: InvocationOf<"rollback">,
+  requestedBy: string | undefined,
+): Promise<Parsed<PreparedRollback>> {
+  const { command, context } = invocation;
   await requireStackInCluster([identityOfStack(stack.setup)]);
   const storedStatus = await stack.state.readStatus();
   const rollbackProblem = findRollbackProblem(stack, storedStatus);
-  if (rollbackProblem !== undefined) return invocation.reject([rollbackProblem]);
+  if (rollbackProblem !== undefined) return { ok: false, problems: [rollbackProblem] };
   const { content } = await stack.state.read();
   const { name } = stack.setup.config;
   const request = {
@@ -65,30 +79,36 @@ async function rollBack(stack: Reconciler, invocation: InvocationOf<"rollback">)
     current: parseRollback(content.rollback),
     to: command.to,
     reason: command.reason,
-    requestedBy: command.isDryRun
-      ? undefined
-      : await (await context.inspect(loaded.config)).findUser(),
+    requestedBy,
     nowMs: context.now(),
     comparesContent: !declaresChildren(stack.setup.config),
   };
   const choice = chooseRollback(request);
   if (choice.kind === "refused") {
     const where = command.to === undefined ? "" : "--to";
-    return invocation.reject([{ where, what: choice.message, expected: "" }]);
+    return { ok: false, problems: [{ where, what: choice.message, expected: "" }] };
   }
   const targetProblem =
     choice.kind === "chosen" ? findTargetProblem(stack, choice, storedStatus) : undefined;
-  if (targetProblem !== undefined) return invocation.reject([targetProblem]);
+  if (targetProblem !== undefined) return { ok: false, problems: [targetProblem] };
+  const planned = await describeRollback(stack, choice, storedStatus, invocation);
+  const preview = { ...planned, ...describeActiveHooks(planned.plan ?? storedStatus) };
+  return { ok: true, value: { request, choice, planned, preview } };
+}
+
+async function rollBack(stack: Reconciler, invocation: InvocationOf<"rollback">): Promise<number> {
+  const { command, loaded, context } = invocation;
+  const user = command.isDryRun
+    ? undefined
+    : await (await context.inspect(loaded.config)).findUser();
+  const prepared = await prepareRollback(stack, invocation, user);
+  if (!prepared.ok) return invocation.reject(prepared.problems);
+  const { request, choice, planned: plannedDocument, preview } = prepared.value;
   const { rollback } = choice;
   async function readChildren(): Promise<Pick<RollbackDocument, "children">> {
     const states = await readDescendantStates(stack.setup.config, invocation);
     return findChildrenToRollBack(stack.setup.config, plannedDocument, states);
   }
-  const plannedDocument = await describeRollback(stack, choice, storedStatus, invocation);
-  const preview = {
-    ...plannedDocument,
-    ...describeActiveHooks(plannedDocument.plan ?? storedStatus),
-  };
   if (command.isDryRun || command.output === "text") invocation.show(preview, renderPreview);
   if (command.isDryRun) return EXIT_CODES.success;
   if (context.signal.aborted) return EXIT_CODES.notInSync;

@@ -8,6 +8,7 @@ import {
   installationManifestsOf,
   installName,
 } from "../../../core/config/install/manifests.ts";
+import { ingressSettingsOf } from "../../../core/config/install/page.ts";
 import { findPodProblems, podConfigOf } from "../../../core/config/install/pod-config.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
@@ -34,6 +35,8 @@ export async function printInstall(
   loaded: LoadedConfig,
   commandContext: CommandContext,
 ): Promise<number> {
+  const ingress = ingressSettingsOf(loaded.config, command.ingressClass);
+  if (!ingress.ok) return showValidationErrors(command, ingress.problems, commandContext);
   const podProblems = findPodProblems(loaded.config);
   if (podProblems.length > 0) return showValidationErrors(command, podProblems, commandContext);
   const configFileResult = await commandContext.readConfig(command.config);
@@ -55,6 +58,7 @@ export async function printInstall(
     namespace: config.agent.namespace,
     image: command.image ?? `lockstep:${commandContext.version}`,
     rules: roles.value.rules,
+    ingress: ingress.value,
   };
   const missingNamespaces = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
   commandContext.stdout(render(command, installation, missingNamespaces));

@@ -2,7 +2,11 @@ import { isSameDataObject } from "../../manifests/inputs/data-objects.ts";
 import { formatLocation, type Manifest } from "../../manifests/manifest.ts";
 import { haveSameItems, memoizeScan } from "../../model/base/memoize.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { isRevisionSecretName, stackObjectName } from "../../model/base/stack-object-name.ts";
+import {
+  isRevisionSecretName,
+  sessionsSecretName,
+  stackObjectName,
+} from "../../model/base/stack-object-name.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { AgentConfig, StackConfig } from "../agent-config.ts";
 import { isGroupLeaseName } from "../children/lease-name.ts";
@@ -52,7 +56,7 @@ export class AccessPolicy {
    * that are not in Git, such as pods.
    */
   denyRead(id: ObjectId): string | undefined {
-    if (this.#isRevisionSecret(id)) return RESERVED;
+    if (this.#isRevisionSecret(id) || isSessionsSecret(id)) return RESERVED;
     if (!isTenant(this.#stack)) return undefined;
     // The ConfigMaps and Secrets of `substitute.from` and `helm.valuesFrom` may be in any namespace.
     const isInputSource =
@@ -155,6 +159,7 @@ export class AccessPolicy {
    */
   #isReserved(id: ObjectId): boolean {
     const { agent, stacks } = this.#config;
+    if (isSessionsSecret(id)) return true;
     if (id.namespace !== agent.namespace) return false;
     if (this.#isRevisionSecret(id)) return true;
     if (id.kind === "Lease" && isGroupLeaseName(id.name)) return true;
@@ -192,6 +197,11 @@ export function mayOverlap(stack: StackConfig, other: StackConfig): boolean {
     otherNamespaces.length === 0 ||
     namespaces.some((each) => otherNamespaces.includes(each))
   );
+}
+
+/** Whoever writes the sessions of any agent's page can log in as anyone. */
+function isSessionsSecret(id: ObjectId): boolean {
+  return kindKey(id) === "Secret" && id.name.startsWith(sessionsSecretName(""));
 }
 
 function isTenant({ serviceAccount, allow }: StackConfig): boolean {

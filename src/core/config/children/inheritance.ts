@@ -69,6 +69,7 @@ export function inherit(configuredParent: StackConfig, declared: ParsedDeclarati
     },
     ...mergeDecryption(inherited, own),
     namespace,
+    lacksNamespace: setsKey(declared, "namespace") ? undefined : inherited.lacksNamespace,
     createNamespace: ownOrInherited("createNamespace"),
     namespaceMetadata: own.namespaceMetadata,
     helm: own.helm,

@@ -2,6 +2,7 @@ import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { dnsLabelOf } from "../../model/object/resource-names.ts";
 import type { AgentConfig } from "../agent-config.ts";
 import { stringifyConfig } from "../parsing/helm-values.ts";
+import { type IngressSettings, ingressOf, userRolesOf } from "./page.ts";
 import { CREDENTIALS_FOLDER, POD_PORTS, type PodConfig } from "./pod-config.ts";
 import { grantsEverything, RBAC_GROUP } from "./rbac.ts";
 
@@ -12,6 +13,8 @@ export interface Installation extends PodConfig {
   readonly image: string;
   /** The RBAC rules by namespace. The empty namespace holds the rules of the ClusterRole. */
   readonly rules: ReadonlyMap<string, readonly JsonObject[]>;
+  /** Only with `agent.auth`. */
+  readonly ingress?: IngressSettings | undefined;
 }
 
 /** Commands find an installed agent by these two names, so they must not change. */
@@ -52,6 +55,8 @@ export function installationManifestsOf(install: Installation): readonly JsonObj
       data: { [CONFIG_KEY]: stringifyConfig(config) },
     },
     { apiVersion: "v1", kind: "Service", metadata, spec: { selector, ports } },
+    ...(objectAt(config, "agent", "auth") ? userRolesOf(name, metadata.labels) : []),
+    ...(install.ingress ? [ingressOf(metadata, install.ingress)] : []),
     {
       apiVersion: "apps/v1",
       kind: "Deployment",
@@ -78,6 +83,7 @@ export function helmValuesOf(install: Installation): JsonObject {
       ...(grantsEverything(clusterRules) ? { clusterWide: true } : { cluster: clusterRules }),
       namespaces: Object.fromEntries([...rules].filter(([roleNamespace]) => roleNamespace !== "")),
     },
+    ...(install.ingress && { ingress: { enabled: true, className: install.ingress.className } }),
     // The configuration is passed as a string, because Helm drops null values and rounds large
     // numbers.
     config: stringifyConfig(config),
@@ -93,10 +99,12 @@ function envNamesOf({ credentials }: Installation): readonly string[] {
 }
 
 function portsOf({ config }: Installation): readonly { name: string; port: number }[] {
-  const probes = { name: "probes", port: POD_PORTS.probes };
-  return objectAt(config, "agent", "hooks") === undefined
-    ? [probes]
-    : [probes, { name: "hooks", port: POD_PORTS.hooks }];
+  const names = [
+    "probes" as const,
+    ...(objectAt(config, "agent", "hooks") ? (["hooks"] as const) : []),
+    ...(objectAt(config, "agent", "auth") ? (["page"] as const) : []),
+  ];
+  return names.map((name) => ({ name, port: POD_PORTS[name] }));
 }
 
 function roleAndBindingOf(

@@ -61,7 +61,7 @@ export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodC
       ...objectAt(rewrittenConfig, "agent"),
       namespace: agent.namespace,
       workDir: "/work",
-      page: `127.0.0.1:${POD_PORTS.page}`,
+      page: `${agent.auth ? "0.0.0.0" : "127.0.0.1"}:${POD_PORTS.page}`,
       probes: `0.0.0.0:${POD_PORTS.probes}`,
       ...(hooks && { hooks: { ...hooks, listen: `0.0.0.0:${POD_PORTS.hooks}` } }),
     },

@@ -3,6 +3,7 @@ import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import type { Warning } from "../../manifests/manifest.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
+import { valueAt } from "../../model/object/json.ts";
 import { expandReference } from "../../rollout/graph/associations/association-index.ts";
 import type {
   AgentConfig,
@@ -51,7 +52,7 @@ export function parseConfig(
     ...warnAboutAlias(input.data, yaml.value),
     ...warnAboutSlowRegexes(input.data.stacks, yaml.value),
   ];
-  return { ok: true, value: { config: normalise(input.data), warnings } };
+  return { ok: true, value: { config: normalise(input.data, yaml.value), warnings } };
 }
 
 /** Warns about `prune.protected`, an alias of `allowKinds` whose name suggests the opposite. */
@@ -66,15 +67,17 @@ function warnAboutAlias({ stacks }: ConfigFile, yaml: LocatedYaml): readonly War
   );
 }
 
-function normalise(input: ConfigFile): AgentConfig {
+function normalise(input: ConfigFile, { json }: LocatedYaml): AgentConfig {
   const { podStart, ...embedded } = input.cluster.embedded;
   const { labels, annotations, argocd } = input.cluster;
   const clusterMetadata = (labels ?? annotations) && { labels, annotations };
   return {
     cluster: { ...input.cluster, embedded: { ...embedded, podStartMs: podStart } },
     agent: input.agent,
-    stacks: input.stacks.map((stack) => ({
+    stacks: input.stacks.map((stack, index) => ({
       ...normaliseStack(stack, input.cluster.name),
+      ...(input.agent.auth &&
+        !valueAt(json, "stacks", index, "namespace") && { lacksNamespace: true }),
       ...(stack.children && clusterMetadata && { clusterMetadata }),
       ...(stack.children && argocd && { argocd }),
       ...(stack.children?.from.includes("argocd") && { clusterName: input.cluster.name }),

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { DEFAULTS } from "../values/defaults.ts";
 import { checkDuration } from "../values/duration.ts";
-import { checkPageUrl } from "../values/network.ts";
+import { checkIssuerUrl, checkPageUrl } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { argoClusterConfig } from "./argocd.ts";
 import { section, text, wholeNumber } from "./fields.ts";
@@ -54,6 +54,35 @@ const webhooks = section({
   secretEnv: plainString.optional().describe("Environment variable with the webhook secret."),
 });
 
+const oidc = section({
+  issuer: text(checkIssuerUrl).describe("URL of the OpenID provider."),
+  clientId: plainString.describe(
+    "Client ID. Its redirect URL is `<agent.pageUrl>/login/callback`.",
+  ),
+  clientSecretFile: plainString
+    .optional()
+    .describe("File with the client secret. A public client has none."),
+  clientSecretEnv: plainString.optional().describe("Environment variable with the client secret."),
+  caFile: plainString.optional().describe("PEM file with more CA certificates for the provider."),
+  scopes: z.array(plainString).default(["profile", "email"]).describe("Scopes besides `openid`."),
+  usernameClaim: plainString.default("sub").describe("Claim with the user's name."),
+  usernamePrefix: z.string().default("oidc:").describe("Prefix of that name in role bindings."),
+  groupsClaim: plainString.default("groups").describe("Claim with the user's groups."),
+  groupsPrefix: z.string().default("oidc:").describe("Prefix of those groups in role bindings."),
+}).refine((each) => each.clientSecretFile === undefined || each.clientSecretEnv === undefined, {
+  message: "has two client secrets",
+  params: { expected: "clientSecretFile or clientSecretEnv" },
+});
+
+/** `agent.auth`. Even an empty section makes the page ask for a login. */
+const auth = section({
+  audiences: z
+    .array(plainString)
+    .default([])
+    .describe("A Kubernetes token must have one of these audiences. If empty, the API server's."),
+  oidc: oidc.optional(),
+});
+
 /** `agent`. */
 export const agentConfig = section({
   name: dnsLabel.default("lockstep").describe("Field manager of all writes."),
@@ -73,6 +102,7 @@ export const agentConfig = section({
   pageUrl: text(checkPageUrl)
     .optional()
     .describe("URL at which users open the status page, for links. If unset, `agent.page`."),
+  auth: auth.optional(),
   probes: listenAddress(DEFAULTS.probes).describe(
     "Address of `/healthz`, `/readyz` and `/metrics`.",
   ),

@@ -96,6 +96,11 @@ export function checkPageUrl(text: string): Checked<string> {
     : invalid("is not a valid address", "a URL without a path, such as https://lockstep.example");
 }
 
+export function checkIssuerUrl(text: string): Checked<string> {
+  const checked = checkReceiverUrl(text);
+  return checked.ok ? checked : invalid("is not a valid issuer", checked.expected);
+}
+
 export function urlOfListener({ host, port }: ListenAddress): string {
   return `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
 }

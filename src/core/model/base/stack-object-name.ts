@@ -11,6 +11,11 @@ export function revisionIndexName(stack: string): string {
   return `${stackObjectName(stack)}.revisions`;
 }
 
+/** The name of the Secret with the sessions of an agent's page. */
+export function sessionsSecretName(agent: string): string {
+  return `lockstep.sessions.${agent}`;
+}
+
 /** Whether the name is that of any stack's revision index, or of one of its parts. */
 export function isRevisionSecretName(name: string): boolean {
   return /^lockstep-[a-z\d-]+\.revisions(?:\.|$)/.test(name);

@@ -103,6 +103,8 @@ export interface StoredState {
   readonly failure?: string | undefined;
   /** The stack's hot-fixes (`parseHotfixes`). */
   readonly hotfixes?: string | undefined;
+  /** Who acted on the page (`parseActions`). */
+  readonly actions?: string | undefined;
   /** What notifications have already reported, so that no message is sent twice. */
   readonly notified?: string | undefined;
   /** What an upgrade of the agent holds (`parseUpgrade`). */
@@ -226,6 +228,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     rollouts: { ...optionalText("rollouts"), damage: "tolerated" },
     reportedRollouts: { ...optionalText("reportedRollouts"), damage: "tolerated" },
     failure: { ...optionalText("failure"), damage: "tolerated" },
+    actions: { ...optionalText("actions"), damage: "tolerated" },
     notified: { ...optionalText("notified"), damage: "tolerated" },
   };
 

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { actionsSchema } from "./actions.ts";
 import { rolloutRecordSchema } from "./rollout-record.ts";
 import type { ReadonlyOutput } from "./schema-types.ts";
 
@@ -16,6 +17,7 @@ const stackHistory = z.object({
   lastGood: rollout.exactOptional(),
   /** Newest first. */
   rollouts: z.array(rollout),
+  actions: actionsSchema.exactOptional(),
   /** Why older rollouts that were asked for are missing. */
   incomplete: z.object({ code: z.string(), message: z.string() }).exactOptional(),
 });

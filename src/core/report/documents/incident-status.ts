@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { actionsSchema } from "./actions.ts";
 import type { ReadonlyOutput } from "./schema-types.ts";
 
 const pullRequestLink = z.object({ number: z.int(), url: z.string() });
@@ -67,6 +68,7 @@ export const endedHotfixSchema = hotfixSchema
 
 /** The fields of a stack's status for rollbacks, windows, hot-fixes and `onFailure`. */
 export const incidentFields = {
+  actions: actionsSchema.exactOptional(),
   rollback: rollbackSchema.exactOptional(),
   /** Set while a window holds a change. */
   window: windowHoldSchema.exactOptional(),

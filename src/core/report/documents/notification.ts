@@ -15,6 +15,7 @@ export const NOTIFICATION_EVENTS = [
   "hotfix-ended",
   "rollback",
   "revert-proposed",
+  "action",
   "held",
   "promotion-proposed",
 ] as const;

@@ -1,6 +1,7 @@
 import { WINDOW_TRAILER } from "../../config/windows/calendar.ts";
 import { durationText, shortCommit } from "../../model/base/text.ts";
 import { parseObjectId } from "../../model/object/object-id.ts";
+import { describeAction } from "../documents/actions.ts";
 import { type ChildrenStatus, HOLDS, type Hold } from "../documents/children-status.ts";
 import type {
   HotfixStatus,
@@ -13,7 +14,7 @@ import { createObjectNamer } from "./objects.ts";
 
 /** A line below a stack's state. */
 export interface IncidentNote {
-  readonly label: "rollback" | "window" | "hot-fix" | "revert" | "hook" | "next";
+  readonly label: "rollback" | "window" | "hot-fix" | "revert" | "hook" | "next" | "action";
   /** Commands and commit trailers are `code` parts, which the status page formats as code. */
   readonly parts: readonly (string | { readonly code: string })[];
   /** A pull request to link to at the end of the note. */
@@ -22,6 +23,7 @@ export interface IncidentNote {
 
 /** The maximum number of hot-fixes that get a note. The stack's state counts all of them. */
 const HOTFIXES_MAX = 20;
+const ACTION_NOTE_MS = 86_400_000;
 
 /**
  * Explains a stack's rollback, leftover hooks, window, hot-fixes, revert pull request and
@@ -31,6 +33,7 @@ const HOTFIXES_MAX = 20;
  */
 export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly IncidentNote[] {
   const { hotfixes = [], revertPullRequest, rollback, window } = stack;
+  const [lastAction] = stack.actions ?? [];
   const nameOf = createObjectNamer(stack);
   const notes: readonly (IncidentNote | undefined)[] = [
     rollback && noteRollback(rollback, stack.name, window !== undefined),
@@ -51,6 +54,10 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
     },
     ...noteOnFailure(stack.onFailure, nowMs),
     noteStall(stack),
+    // The page, which gives no time, lists all actions.
+    lastAction && (nowMs ?? Infinity) - Date.parse(lastAction.at) < ACTION_NOTE_MS
+      ? { label: "action", parts: [describeAction(lastAction)] }
+      : undefined,
   ];
   return notes.filter((each) => each !== undefined);
 }

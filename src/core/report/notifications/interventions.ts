@@ -1,4 +1,5 @@
 import { shortCommit } from "../../model/base/text.ts";
+import { describeActor } from "../documents/actions.ts";
 import type { HotfixStatus } from "../documents/incident-status.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
@@ -6,7 +7,7 @@ import { explainWindow, warnOfSecrets } from "../messages/incidents.ts";
 import type { Notified } from "./notified.ts";
 
 /** The states that people, or `onFailure`, put a stack in. */
-export type Interventions = Pick<Notified, "suspension" | "rollback" | "hotfixes">;
+export type Interventions = Pick<Notified, "suspension" | "rollback" | "hotfixes" | "actionAt">;
 
 type NotifiedHotfix = NonNullable<Notified["hotfixes"]>[number];
 
@@ -15,12 +16,13 @@ type NotifiedHotfix = NonNullable<Notified["hotfixes"]>[number];
  * @param suspension The stack's own suspension. An inherited one is reported by the ancestor.
  */
 export function listInterventions(
-  { rollback, hotfixes = [], reconciling, tip }: StackStatus,
+  { actions, rollback, hotfixes = [], reconciling, tip }: StackStatus,
   suspension: SuspensionStatus | undefined,
   notifiedHotfixes: Notified["hotfixes"] = [],
 ): Interventions {
   const hasOwnRollback = rollback !== undefined && rollback.inheritedFrom === undefined;
   return {
+    actionAt: actions?.[0]?.at,
     suspension: suspension && { since: suspension.since, until: suspension.until },
     // While `reconciling`, the tip may be a new commit that is about to end the rollback.
     rollback: hasOwnRollback
@@ -50,6 +52,26 @@ function needsAnnouncement(hotfix: HotfixStatus, before: NotifiedHotfix | undefi
   return (["until", "reason", "pullRequest"] as const).some(
     (key) => before[key] !== undefined && before[key] !== current[key],
   );
+}
+
+/** Says who acted on the page. The reason of a suspension, rollback or new hot-fix already does. */
+export function findActionChanges(
+  seenAt: string | undefined,
+  { actions = [] }: StackStatus,
+): readonly Change[] {
+  const seenIndex = actions.findIndex(({ at }) => at === seenAt);
+  return actions
+    .slice(0, seenIndex === -1 ? undefined : seenIndex)
+    .filter(({ end, verb }) => end === true || ["resume", "sync", "confirm"].includes(verb))
+    .map(
+      (each): Change => ({
+        event: "action",
+        summary: `a user asked to ${each.end ? "end a hot-fix" : each.verb}`,
+        object: each.object,
+        details: [describeActor(each)],
+      }),
+    )
+    .toReversed();
 }
 
 export function findSuspensionChange(

@@ -39,6 +39,8 @@ const notifiedSchema = z.object({
    */
   findings: z.array(z.string()).readonly().optional(),
   outage: outageSchema.optional(),
+  /** The time of the newest action that was seen. */
+  actionAt: z.string().optional(),
   suspension: z.object({ since: z.string(), until: z.string() }).optional(),
   /** `tip` is the source's newest commit that was seen while the rollback was still in effect. */
   rollback: z.object({ since: z.string(), tip: z.string() }).optional(),

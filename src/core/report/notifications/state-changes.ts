@@ -15,6 +15,7 @@ import { describeVersionChange } from "../messages/rollouts.ts";
 import { assess } from "../verdict/assessment.ts";
 import { type FindingsInput, findUnreportedFindings, listFindingKeys } from "./findings.ts";
 import {
+  findActionChanges,
   findHotfixChanges,
   findRollbackChange,
   findSuspensionChange,
@@ -120,6 +121,7 @@ export class StateChanges {
     };
     const rollbackChange = hasCompletePlan ? findRollbackChange(before.rollback, status) : [];
     const changes = [
+      ...(hasCompletePlan ? findActionChanges(before.actionAt, status) : []),
       ...findSuspensionChange(before.suspension, suspension, { status, nowMs }),
       // Causes come first: the end of a rollback can cause a stall, and a stall can start a rollback.
       ...rollbackChange.filter(({ event }) => event === "resumed"),

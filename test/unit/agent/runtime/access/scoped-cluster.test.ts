@@ -38,6 +38,14 @@ function policyOf(settings: string, parent?: object): AccessPolicy {
   return new AccessPolicy(config, { ...config.stacks[0], parent });
 }
 
+test("no stack reads, writes or looks up the sessions of any agent's page", () => {
+  const policy = policyOf("namespace: agents");
+  const id = { group: "", kind: "Secret", namespace: "other", name: "lockstep.sessions.lockstep" };
+  for (const denial of [policy.denyRead(id), policy.denyWrite(id), policy.denyLookup(id, true)]) {
+    expect(denial).toBe("the name is reserved for the agent");
+  }
+});
+
 test.each([
   ["allow: { namespaces: [shop] }", "Secret/shop/a", true],
   ["allow: { namespaces: [shop] }", "Secret/bank/a", false],

@@ -1,0 +1,272 @@
+import pLimit from "p-limit";
+import {
+  confirmPrune,
+  confirmReset,
+  recordAction,
+  requestSync,
+  suspendStack,
+} from "../../agent/operations/controls.ts";
+import { requestHotfix, waitForHotfix } from "../../agent/operations/hotfix.ts";
+import { previewStack } from "../../agent/operations/preview.ts";
+import { requestRollback } from "../../agent/operations/rollback.ts";
+import { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import { withDeadline } from "../../agent/runtime/timers.ts";
+import { StackRegistry } from "../../agent/stacks/registry.ts";
+import type { ActionVerb } from "../../core/config/access/verbs.ts";
+import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { parseDuration } from "../../core/config/values/duration.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { maskCredentials } from "../../core/model/base/masking.ts";
+import { escapeInvisibleCharacters, shortCommit } from "../../core/model/base/text.ts";
+import { formatTime } from "../../core/model/base/time.ts";
+import { activeSuspension } from "../../core/plan/inventory/state-config-map.ts";
+import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
+import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { ActionRequest, ActionResult, StackActions } from "../../ports/stack-actions.ts";
+import { isEndTime } from "../arguments/validation.ts";
+import type { CommandContext } from "../context/command-context.ts";
+import { Invocation } from "../invocation/invocation.ts";
+import { renderPlan } from "../status/plan.ts";
+import { PLAIN } from "../terminal/palette.ts";
+import { prepareRollback } from "./rollback/command.ts";
+import { renderPreview } from "./rollback/output.ts";
+import { renderSuspension, resume, suspensionOf } from "./suspend.ts";
+
+const LIMITS = { concurrency: 2, queued: 20, timeoutMs: 45_000 } as const;
+
+interface ActionRun {
+  /** Opened like a command's, so that the running stack sees only writes to its state. */
+  readonly stack: Reconciler;
+  readonly request: ActionRequest;
+  /** The stacks that the agent runs. */
+  readonly running: StackRegistry;
+  readonly config: AgentConfig;
+  readonly context: CommandContext;
+}
+
+/** Runs the page's actions with the code of the commands. It does not wait for a rollout. */
+export async function openStackActions(
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<StackActions> {
+  const { mask, registry: running } = await context.openManagerPorts(config);
+  const queue = pLimit(LIMITS.concurrency);
+  async function act(request: ActionRequest): Promise<ActionResult> {
+    const { setup } = running.get(request.stack) ?? {};
+    if (setup === undefined) {
+      throw new ClusterError("no-such-stack", `stack ${request.stack} is not running`);
+    }
+    const ownSetup = { ...setup.readOnlySetupOf(setup.config), config: setup.config };
+    const stack = new Reconciler(ownSetup, new StackRegistry());
+    try {
+      const result = await ACTIONS[request.verb]({ stack, request, running, config, context });
+      if (result.outcome === "done") {
+        const { verb, user, reason, object, end } = request;
+        const fields = { stack: request.stack, verb, user, reason };
+        context.log.info("a user acted on the page", fields);
+        // The action has taken effect, so a failure here must not be reported as its own.
+        await recordAction(stack, {
+          verb,
+          user,
+          reason,
+          object,
+          end,
+          at: formatTime(context.now()),
+        }).catch((error: unknown) => {
+          if (!(error instanceof ClusterError)) throw error;
+          context.log.warn(`cannot record who acted: ${error.message}`, fields);
+        });
+      }
+      return mask.apply(result);
+    } finally {
+      await stack.close();
+    }
+  }
+  return async (request) => {
+    if (queue.pendingCount >= LIMITS.queued) {
+      throw new ClusterError("throttled", "too many actions are waiting");
+    }
+    return queue(act, {
+      ...request,
+      reason: escapeInvisibleCharacters(maskCredentials(mask.apply(request.reason))),
+    });
+  };
+}
+
+const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionResult>>> = {
+  async suspend({ stack, request, context }) {
+    if (request.until !== undefined && !isEndTime(request.until)) {
+      return {
+        outcome: "invalid",
+        message: "until: expected a duration such as 2h, or an RFC 3339 time",
+      };
+    }
+    const suspension = suspensionOf(
+      { ...commandOf(request), name: "suspend", until: request.until },
+      context.now(),
+    );
+    if (Date.parse(suspension?.until ?? "") <= context.now())
+      return { outcome: "invalid", message: "until: is in the past" };
+    await suspendStack(stack, suspension);
+    return done(renderSuspension({ stack: request.stack, suspension }, "text"));
+  },
+
+  async resume({ stack, request, context }) {
+    const { content } = await stack.state.read();
+    if (activeSuspension(content, context.now()) === undefined && !content.rollback) {
+      return refuse(`${request.stack} has no suspension or rollback of its own`);
+    }
+    const result = { stack: request.stack, suspension: undefined, ...(await resume(stack)) };
+    return done(renderSuspension(result, "text"));
+  },
+
+  async hotfix({ stack, request, context: { signal } }) {
+    const { object: id = "" } = request;
+    const afterMs = parseDuration(request.for ?? "2h") ?? 0;
+    if (afterMs === 0 || afterMs > HOTFIX_MS_MAX) {
+      return { outcome: "invalid", message: "for: expected a duration of up to 7d, such as 2h" };
+    }
+    const end = request.end === true ? undefined : { afterMs };
+    if (end && !stack.setup.config.allowSkip) {
+      return refuse("the stack allows no hot-fixes (allowSkip: false)");
+    }
+    const change = await requestHotfix(stack, { id, end, reason: describeActor(request) });
+    if (change.kind === "refused") return refuse(change.refusal);
+    if (change.kind === "none") return refuse(`${id} has no hot-fix`);
+    if (change.kind === "ended") {
+      return done(`ended the hot-fix of ${id}; the agent reverts its edits`);
+    }
+    const seen = await waitForHotfix(stack, change.record, { signal, timeoutMs: LIMITS.timeoutMs });
+    return done(
+      seen === undefined
+        ? "the hot-fix is stored, but edits may be reverted until the status lists it"
+        : `${change.kind} a hot-fix; edits of ${id} stay live until ${formatTime(change.record.untilMs)}`,
+    );
+  },
+
+  async rollback(run) {
+    const { stack, request, config, context } = run;
+    const command = {
+      ...commandOf(request),
+      name: "rollback",
+      to: request.to,
+      isDryRun: false,
+    } as const;
+    const invocation = new Invocation(command, { config, stacks: [stack.setup.config] }, context);
+    const prepared = await prepareRollback(stack, invocation, request.user);
+    if (!prepared.ok) return refuse(prepared.problems.map(({ what }) => what).join("\n"));
+    const { choice, preview } = prepared.value;
+    const text = renderPreview(preview, { nowMs: context.now(), palette: PLAIN });
+    if (choice.kind !== "chosen") return refuse(text);
+    const rollouts = [choice.target, ...choice.undone].map(({ number }) => number);
+    const content = [
+      rollouts,
+      preview.children?.map(({ name, versions }) => [name, versions]),
+      changesOf(preview.plan),
+    ];
+    return ifPlanIsSeen(run, { text, content }, async () => {
+      await requestRollback(stack, prepared.value.request, choice.rollback);
+      return done(`${request.stack}: rolling back to ${shortCommit(choice.rollback.to)}`);
+    });
+  },
+
+  sync: async (run) =>
+    withPlan(run, async ({ tip }) => {
+      if (run.stack.state.suspension !== undefined) {
+        return refuse("the stack is suspended; resume it first");
+      }
+      await requestSync(run.stack, tip);
+      return done(`${run.request.stack}: syncing ${shortCommit(tip)}`);
+    }),
+
+  async confirm(run) {
+    const { stack, request } = run;
+    const status = await stack.state.readStatus();
+    const { kind, commit } = (status && findConfirmation(status)) ?? {};
+    if (commit === undefined) return refuse("nothing waits for a confirmation");
+    const question = `confirms the ${kind} at ${shortCommit(commit)}\n`;
+    return withPlan(
+      run,
+      async () =>
+        (await (kind === "prune" ? confirmPrune : confirmReset)(stack, commit))
+          ? done(`${request.stack}: confirmed the ${kind} at ${shortCommit(commit)}`)
+          : refuse(`${shortCommit(commit)} is no longer the newest commit`),
+      question,
+    );
+  },
+};
+
+/** The options that the commands share. The reason names the user wherever it is shown. */
+function commandOf(request: ActionRequest) {
+  const { timeoutMs } = LIMITS;
+  return {
+    config: "",
+    output: "text",
+    stack: request.stack,
+    reason: describeActor(request),
+    timeoutMs,
+  } as const;
+}
+
+function done(message: string): ActionResult {
+  return { outcome: "done", message: message.trimEnd() };
+}
+
+function refuse(message: string): ActionResult {
+  return { outcome: "refused", message };
+}
+
+/** Plans the newest commit. There may be thousands of descendants, so their plans are the agent's. */
+async function withPlan(
+  run: ActionRun,
+  act: (plan: StackStatus) => Promise<ActionResult>,
+  heading = "",
+): Promise<ActionResult> {
+  const { stack, running, context } = run;
+  const { config, ports, stacks } = stack.setup;
+  for (const name of [...(config.parent?.lineage ?? []), config.name]) {
+    running.get(name)?.source.fetchTrigger.fire();
+  }
+  const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
+  const plan = await withDeadline(ports.clock, limit, async () =>
+    previewStack(stack, { hasDiffs: true }),
+  );
+  if (plan === undefined) return refuse("planning took too long");
+  const descendants = stacks.current.all
+    .filter(({ parent }) => parent?.lineage.includes(config.name))
+    .map(({ name }) => running.get(name)?.status);
+  const isBehind =
+    descendants.length > 0 &&
+    (running.get(config.name)?.status.tip !== plan.tip ||
+      descendants.some((each) => each?.reconciling ?? !each));
+  if (isBehind) {
+    return refuse(`the agent is still planning ${shortCommit(plan.tip)}; try again in a moment`);
+  }
+  const plans = [plan, ...descendants.flatMap((each) => (each?.inSync === false ? each : []))];
+  const text = heading + renderPlan({ stacks: plans }, { nowMs: context.now(), palette: PLAIN });
+  if (plan.revision === "" || plan.problems.length > 0) return refuse(text);
+  return ifPlanIsSeen(run, { text, content: [heading, plans.map(changesOf)] }, async () =>
+    act(plan),
+  );
+}
+
+/** Acts only if the request has the digest of this plan's content. */
+async function ifPlanIsSeen(
+  { request, context }: ActionRun,
+  { text, content }: { readonly text: string; readonly content: unknown },
+  act: () => Promise<ActionResult>,
+): Promise<ActionResult> {
+  const plan = context.sha256(JSON.stringify([request.stack, request.verb, content]));
+  if (request.plan === plan) return act();
+  return { outcome: request.plan === undefined ? "planned" : "plan-changed", plan, message: text };
+}
+
+/** What a plan would write, without the times and phases that change by themselves. */
+function changesOf(plan: StackStatus | undefined): unknown {
+  if (plan === undefined) return undefined;
+  const changes = plan.objects.flatMap(({ id, diff }) =>
+    diff === undefined ? [] : [[id, diff.fields]],
+  );
+  return [plan.name, plan.tip, plan.revision, changes, plan.orphans.map(({ id }) => id)];
+}

@@ -1,0 +1,53 @@
+import { z } from "zod";
+import { parseJson } from "../../model/object/json.ts";
+
+/** How many actions a stack remembers. */
+export const ACTIONS_MAX = 10;
+
+/** What users asked for on the page or through its API, newest first. */
+export const actionsSchema = z.array(
+  z.object({
+    /** `sync`, `rollback`, `suspend`, `resume`, `hotfix` or `confirm`. */
+    verb: z.string(),
+    user: z.string(),
+    reason: z.string(),
+    /** The object of a hot-fix, and whether the user ended it. */
+    object: z.string().optional(),
+    end: z.boolean().optional(),
+    /** RFC 3339. */
+    at: z.string(),
+  }),
+);
+export type StackAction = Readonly<z.output<typeof actionsSchema>[number]>;
+
+/** `undefined` if none is stored, or the text is damaged. */
+export function parseActions(text = ""): StackAction[] | undefined {
+  return text === "" ? undefined : actionsSchema.safeParse(parseJson(text)).data;
+}
+
+/** `by oidc:ada: the database is down`. */
+export function describeActor({ user, reason }: Pick<StackAction, "user" | "reason">): string {
+  return reason === "" ? `by ${user}` : `by ${user}: ${reason}`;
+}
+
+/** `suspend`, or `end of hotfix Deployment.apps/shop/web`. */
+export function nameAction({ end, object, verb }: StackAction): string {
+  return `${end === true ? "end of " : ""}${verb}${object === undefined ? "" : ` ${object}`}`;
+}
+
+export function describeAction(action: StackAction): string {
+  return `${nameAction(action)} at ${action.at.replace(/\.\d+Z$/, "Z")} ${describeActor(action)}`;
+}
+
+/** What a stack's status asks a user to confirm: an older commit, or a prune above the limit. */
+export function findConfirmation(status: {
+  readonly tip: string;
+  readonly orphans: readonly { readonly confirm?: string }[];
+  readonly refusals: readonly { readonly code: string }[];
+}): { readonly kind: "reset" | "prune"; readonly commit: string } | undefined {
+  if (status.refusals.some(({ code }) => code === "behind-cluster")) {
+    return { kind: "reset", commit: status.tip };
+  }
+  const commit = status.orphans.find(({ confirm }) => confirm !== undefined)?.confirm;
+  return commit === undefined ? undefined : { kind: "prune", commit };
+}

@@ -1,0 +1,29 @@
+import type { Permission } from "../core/config/install/rbac.ts";
+
+/** A user, as in the `userInfo` of a TokenReview. */
+export interface UserIdentity {
+  readonly username: string;
+  readonly groups: readonly string[];
+  readonly uid?: string | undefined;
+  readonly extra?: Readonly<Record<string, readonly string[]>> | undefined;
+}
+
+/** Asks the API server about other users. Methods throw `ClusterError` if it gives no answer. */
+export interface AccessReviews {
+  /** `undefined` if the token is invalid, or has none of the audiences. */
+  reviewToken(token: string, audiences: readonly string[]): Promise<UserIdentity | undefined>;
+  isAllowed(identity: UserIdentity, permission: Permission): Promise<boolean>;
+}
+
+export interface VerifiedLogin {
+  readonly identity: UserIdentity;
+  /** When its token expires, in epoch milliseconds. */
+  readonly endsAtMs: number;
+}
+
+/** The authorization code flow of an OpenID provider. Methods throw `SourceError`. */
+export interface IdentityProvider {
+  /** Where to send the browser, and a secret that only this browser may keep until it returns. */
+  begin(): Promise<{ readonly url: string; readonly secret: string }>;
+  finish(query: URLSearchParams, secret: string): Promise<VerifiedLogin>;
+}

@@ -1,0 +1,28 @@
+import type { ActionVerb } from "../core/config/access/verbs.ts";
+
+/** A request whose user has the rights for it. */
+export interface ActionRequest {
+  readonly stack: string;
+  readonly verb: ActionVerb;
+  readonly user: string;
+  readonly reason: string;
+  readonly to?: string | undefined;
+  readonly until?: string | undefined;
+  /** The full id of one of the stack's objects. */
+  readonly object?: string | undefined;
+  readonly for?: string | undefined;
+  readonly end?: boolean | undefined;
+  /** The digest of the plan that the user has seen. */
+  readonly plan?: string | undefined;
+}
+
+export interface ActionResult {
+  /** Only `done` changes anything. `plan-changed` comes with the new plan. */
+  readonly outcome: "done" | "planned" | "plan-changed" | "invalid" | "refused";
+  /** What the command of the same name would print. */
+  readonly message: string;
+  readonly plan?: string;
+}
+
+/** @throws {AgentError} */
+export type StackActions = (request: ActionRequest) => Promise<ActionResult>;

@@ -1,0 +1,140 @@
+import { Index } from "../../core/model/base/collections.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { childStateOf, summarizeChildren } from "../../core/report/status/children.ts";
+
+/** Which stacks exist, and which have an object. All visitors share it. */
+export class StackOwners {
+  readonly #statuses = new Map<string, StackStatus>();
+  readonly #stacksById = new Index<string>();
+
+  update(stacks: readonly PageStack[]): void {
+    for (const { status } of stacks) {
+      const previous = this.#statuses.get(status.name);
+      if (previous?.objects === status.objects && previous.orphans === status.orphans) continue;
+      for (const id of previous ? idsOf(previous) : []) this.#stacksById.delete(id, status.name);
+      for (const id of idsOf(status)) this.#stacksById.add(id, status.name);
+      this.#statuses.set(status.name, status);
+    }
+  }
+
+  /** A removed stack still counts, because a history may name it. */
+  hasStack(name: string): boolean {
+    return this.#statuses.has(name);
+  }
+
+  stacksOf(id: string): ReadonlySet<string> {
+    return this.#stacksById.get(withoutGroup(id));
+  }
+}
+
+function idsOf({ objects, orphans }: StackStatus): readonly string[] {
+  return [...objects, ...orphans].map(({ id }) => withoutGroup(id));
+}
+
+/** Messages often write `Deployment/shop/web` for `Deployment.apps/shop/web`. */
+export function withoutGroup(id: string): string {
+  return id.replace(/^([^./]+)[^/]*/, "$1");
+}
+
+const HIDDEN = "(hidden)";
+const OBJECT_ID = /\b[A-Z][\w.-]*(?:\/[\w.:-]*\w){1,2}/g;
+/** The ways in which messages name a stack. After a colon comes that stack's own state. */
+const STACK_NAME =
+  /(?<=\b[Ss]tacks?[ /]|\bstacks \S+ and |\blockstep [a-z]+ |\/lockstep-|dependsOn:? )([a-z\d-]+)(: .*)?/g;
+const NAME_FIELDS: ReadonlySet<string> = new Set(["movingTo", "inheritedFrom", "ignoredOverride"]);
+/** Parts of the stack's own objects. */
+const VALUE_FIELDS: ReadonlySet<string> = new Set(["live", "desired", "before", "after"]);
+
+/** Removes from a stack what it says about the stacks that a visitor may not see, and their objects. */
+export class Concealment {
+  readonly #owners: StackOwners;
+  readonly #visible: ReadonlySet<string>;
+  readonly #results = new WeakMap<object, unknown>();
+
+  constructor(owners: StackOwners, visible: ReadonlySet<string>) {
+    this.#owners = owners;
+    this.#visible = visible;
+  }
+
+  text(text: string): string {
+    return text
+      .replaceAll(OBJECT_ID, (id) => (this.#hidesObject(id) ? HIDDEN : id))
+      .replaceAll(STACK_NAME, (match, name: string, rest = "") =>
+        this.#hidesStack(name) ? HIDDEN : match.slice(0, name.length) + this.text(String(rest)),
+      );
+  }
+
+  /** @param children The stack's children, including hidden ones. */
+  stack(stack: PageStack, children: readonly PageStack[]): PageStack {
+    const { parent, children: summary, ...own } = stack.status;
+    const shown = children.filter(({ status }) => this.#visible.has(status.name));
+    const states = shown.map(({ status }) => childStateOf(status.name, status));
+    // A rejected declaration may be any team's.
+    const counted =
+      summary && shown.length < children.length ? summarizeChildren(states, []) : summary;
+    const notInSync = (counted?.notInSync ?? []).map(({ below = [], ...child }) => ({
+      ...child,
+      below: below.filter((name) => this.#visible.has(name)),
+    }));
+    const status = {
+      ...own,
+      ...(parent !== undefined && this.#visible.has(parent) && { parent }),
+      ...(counted && { children: { ...counted, notInSync } }),
+    };
+    const rollouts = parseRollouts(stack.rollouts)
+      .map((each) => JSON.stringify(this.#members(each)))
+      .join("\n");
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- strings are replaced and items removed
+    const concealed = this.#data({ status, edges: stack.edges, passes: stack.passes }) as PageStack;
+    return { ...stack, ...concealed, rollouts };
+  }
+
+  #hidesStack(name: string): boolean {
+    return !this.#visible.has(name) && this.#owners.hasStack(name);
+  }
+
+  #hidesObject(id: string): boolean {
+    const stacks = [...this.#owners.stacksOf(id)];
+    return stacks.length > 0 && !stacks.some((name) => this.#visible.has(name));
+  }
+
+  #data(data: unknown, field = ""): unknown {
+    if (VALUE_FIELDS.has(field)) return data;
+    if (typeof data === "string") {
+      return NAME_FIELDS.has(field) && this.#hidesStack(data) ? HIDDEN : this.text(data);
+    }
+    if (typeof data !== "object" || data === null) return data;
+    const result = this.#results.get(data) ?? this.#members(data);
+    this.#results.set(data, result);
+    return result;
+  }
+
+  #members(data: object): unknown {
+    if (Array.isArray(data)) {
+      return data.map((item) => this.#data(item)).filter((item) => !isAboutHidden(item));
+    }
+    const fields = Object.entries(data).map(
+      ([key, value]) => [key, this.#data(value, key)] as const,
+    );
+    // A blocker or a health check stays, because it explains a wait, but not what it found.
+    const waitsForHidden = fields.some(
+      ([key, value]) => (key === "to" || key === "target") && String(value).includes(HIDDEN),
+    );
+    return Object.fromEntries(
+      fields.map(([key, value]) =>
+        waitsForHidden && ["have", "want", "note", "message"].includes(key)
+          ? [key, HIDDEN]
+          : [key, value],
+      ),
+    );
+  }
+}
+
+/** Whether a list's item is a hidden object, an entry for one, or an edge that has one at an end. */
+function isAboutHidden(item: unknown): boolean {
+  if (typeof item !== "object" || item === null) return item === HIDDEN;
+  if ("from" in item && "to" in item) return item.from === HIDDEN || item.to === HIDDEN;
+  return "id" in item && item.id === HIDDEN;
+}

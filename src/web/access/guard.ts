@@ -1,0 +1,156 @@
+import type { Writable } from "node:stream";
+import { setTimeout as delay } from "node:timers/promises";
+import type { LiveView } from "../../agent/manager/live-view.ts";
+import { AgentError } from "../../core/model/base/errors.ts";
+import type { WebResponse } from "../http/response.ts";
+import type { Reply, Right, RouteEntry, Visit, Visitor } from "../http/route-table.ts";
+import type { Request } from "../http/server.ts";
+import { errorReply, wantsHtml } from "../views/reply.ts";
+import { showLogin } from "./login-routes.ts";
+import type { Logins } from "./logins.ts";
+
+const STREAMS_PER_USER_MAX = 20;
+
+/** Gets a request's route and arguments, and calls the handler only for a visitor with its rights. */
+export type RouteGuard = (route: RouteEntry, visit: Omit<Visit, "visitor">) => Promise<Reply>;
+
+/** Without `agent.auth`, everyone sees every stack, and may do nothing else. */
+export function guardWithoutLogin(view: LiveView): RouteGuard {
+  const visitor = anonymous(view, (right) => right.kind === "stack" && right.verb === "get");
+  return async (route, target) => {
+    const visit = { ...target, visitor };
+    return (await findDenial(route, visit)) ?? route.handle(visit);
+  };
+}
+
+function anonymous(
+  view: Pick<LiveView, "read" | "watch">,
+  may: (right: Right) => boolean,
+): Visitor {
+  return {
+    ...view,
+    user: undefined,
+    key: "",
+    conceal: (text) => text,
+    may: async (right) => may(right),
+  };
+}
+
+const NOBODY = anonymous(
+  { read: () => ({ cluster: "", stacks: [] }), watch: () => () => undefined },
+  () => false,
+);
+
+export function guardWithLogin(logins: Logins, checkMs: number): RouteGuard {
+  const streams = new Map<Writable, string>();
+  async function serve(route: RouteEntry, stranger: Visit): Promise<Reply> {
+    const { request } = stranger;
+    if (isForged(request, logins.options.url)) {
+      return errorReply(stranger, 403, "A request with a cookie must come from this page.");
+    }
+    if (route.needs === "nothing") return route.handle(stranger);
+    const identity = await logins.identify(request);
+    if (identity === undefined) return askForLogin(stranger, logins);
+    const visitor = logins.viewOf(identity);
+    const visit = { ...stranger, visitor };
+    const { stack } = visit.params;
+    // Asking for the stack itself first makes a link to it work as soon as the right is granted.
+    if (stack !== undefined) await visitor.may({ kind: "stack", verb: "get", stack });
+    await visitor.refresh();
+    const denial = await findDenial(route, visit);
+    if (denial !== undefined) return denial;
+    if (route.hasButtons === true) await visitor.refreshVerbs(stack);
+    const reply = await route.handle(visit);
+    if (!("open" in reply)) return reply;
+    if (
+      [...streams.values()].filter((user) => user === visitor.user).length >= STREAMS_PER_USER_MAX
+    ) {
+      return errorReply(visit, 429, "You have too many open pages. Close another tab and retry.");
+    }
+    async function isStillAllowed(): Promise<boolean> {
+      const [current] = await Promise.all([logins.identify(request), visitor.refresh()]);
+      return current !== undefined && (await findDenial(route, visit)) === undefined;
+    }
+    return {
+      ...reply,
+      open(body) {
+        streams.set(body, visitor.user);
+        body.on("close", () => streams.delete(body));
+        void closeUnless(isStillAllowed, body, checkMs);
+        reply.open(body);
+      },
+    };
+  }
+  return async (route, target) => {
+    const stranger = { ...target, visitor: NOBODY };
+    return serve(route, stranger).catch((error: unknown) => {
+      if (!(error instanceof AgentError)) throw error;
+      // The message may name any stack, and the visitor may be anyone.
+      logins.options.log.warn(`the page cannot answer: ${error.message}`, { code: error.code });
+      const text = `The request cannot be checked or answered (${error.code}). The agent's log says why.`;
+      return errorReply(stranger, 503, text);
+    });
+  };
+}
+
+async function closeUnless(
+  check: () => Promise<boolean>,
+  body: Writable,
+  checkMs: number,
+): Promise<void> {
+  async function pause(): Promise<boolean> {
+    return delay(checkMs, false, { ref: false });
+  }
+  do await pause();
+  while (!body.destroyed && (await Promise.race([check().catch(() => false), pause()])));
+  body.destroy();
+}
+
+async function findDenial({ needs }: RouteEntry, visit: Visit): Promise<WebResponse | undefined> {
+  for (const right of typeof needs === "string" ? [] : needs(visit)) {
+    if (!(await visit.visitor.may(right))) return denyRight(visit, right);
+  }
+  return undefined;
+}
+
+/** The reply is the same whether or not the stack exists. */
+export function denyRight(visit: Visit, right: Right): WebResponse {
+  const { user } = visit.visitor;
+  if (user === undefined) {
+    return errorReply(visit, 403, "This needs a login, which agent.auth turns on.");
+  }
+  if (right.kind === "object") return errorReply(visit, 403, `${user} may not get ${right.id}.`);
+  if (right.kind === "log") {
+    return errorReply(visit, 403, `${user} may not get pods/log in namespace ${right.namespace}.`);
+  }
+  const { stack, verb } = right;
+  return verb === "get" && visit.request.method === "GET"
+    ? errorReply(visit, 404, "No such stack.")
+    : errorReply(
+        visit,
+        403,
+        `${user} lacks the verb ${verb} on stack ${stack}, or on one below it.`,
+      );
+}
+
+function askForLogin(visit: Visit, logins: Logins): WebResponse {
+  const { method, path, query } = visit.request;
+  const next = method === "GET" ? `${path}?${query.toString()}`.replace(/\?$/, "") : "/";
+  const reply = wantsHtml(visit)
+    ? showLogin(visit, logins, next)
+    : errorReply(
+        visit,
+        401,
+        "Send a valid Kubernetes token as a bearer token, or log in at /login.",
+      );
+  return { ...reply, headers: { "WWW-Authenticate": 'Bearer realm="lockstep"' } };
+}
+
+/** Whether a browser may have sent a POST for another site. It never adds a bearer token by itself. */
+function isForged({ method, headers }: Request, pageUrl: string | undefined): boolean {
+  if (method === "GET" || /^Bearer /i.test(headers.authorization ?? "")) return false;
+  const { origin, host, cookie, "sec-fetch-site": site } = headers;
+  if (site !== undefined && site !== "same-origin") return true;
+  if (origin === undefined) return site === undefined && cookie !== undefined;
+  return ![`http://${host}`, `https://${host}`, pageUrl].includes(origin);
+}

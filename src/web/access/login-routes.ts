@@ -1,0 +1,105 @@
+import { SourceError } from "../../core/model/base/errors.ts";
+import type { IdentityProvider } from "../../ports/login-ports.ts";
+import { element } from "../html/node.ts";
+import { redirect, type WebResponse } from "../http/response.ts";
+import type { RouteEntry, Visit } from "../http/route-table.ts";
+import { htmlReply } from "../views/reply.ts";
+import type { Logins } from "./logins.ts";
+
+/** How long a user may take at the OpenID provider. */
+const FLOW_MS = 10 * 60_000;
+
+function route(method: "GET" | "POST", path: string, handle: RouteEntry["handle"]): RouteEntry {
+  return { method, path, needs: "nothing", handle };
+}
+
+export function listLoginRoutes(logins: Logins): readonly RouteEntry[] {
+  const { provider } = logins.options;
+  return [
+    route("GET", "/login", (visit) => ({ ...showLogin(visit, logins, "/"), status: 200 })),
+    route("POST", "/login", async (visit) => {
+      const form = new URLSearchParams(visit.request.body);
+      const next = localPath(form.get("next"));
+      const login = await logins.reviewToken(form.get("token")?.trim() ?? "");
+      return login === undefined
+        ? showLogin(visit, logins, next, "The cluster does not accept this token for this page.")
+        : redirect(next, await logins.beginSession(login));
+    }),
+    route("POST", "/logout", async ({ request }) =>
+      redirect("/login", await logins.endSession(request)),
+    ),
+    ...(provider === undefined
+      ? []
+      : [
+          route("GET", "/login/oidc", withProvider(beginFlow, logins, provider)),
+          route("GET", "/login/callback", withProvider(finishFlow, logins, provider)),
+        ]),
+  ];
+}
+
+function withProvider(step: typeof beginFlow, logins: Logins, provider: IdentityProvider) {
+  return async (visit: Visit): Promise<WebResponse> =>
+    step(visit, logins, provider).catch((error: unknown) => {
+      if (!(error instanceof SourceError)) throw error;
+      logins.options.log.warn(`a login failed: ${error.message}`);
+      return showLogin(visit, logins, "/", `The login failed: ${error.message}`);
+    });
+}
+
+async function beginFlow(
+  { query }: Visit,
+  logins: Logins,
+  provider: IdentityProvider,
+): Promise<WebResponse> {
+  const { url, secret } = await provider.begin();
+  const next = Buffer.from(localPath(query.get("next"))).toString("base64url");
+  return redirect(url, logins.cookie("login", `${secret}.${next}`, FLOW_MS));
+}
+
+async function finishFlow(
+  visit: Visit,
+  logins: Logins,
+  provider: IdentityProvider,
+): Promise<WebResponse> {
+  const [secret = "", next = ""] = logins.readCookie(visit.request, "login").split(".");
+  if (secret === "") {
+    return showLogin(visit, logins, "/", "The login took too long, or began at another address.");
+  }
+  const cookie = await logins.beginSession(await provider.finish(visit.query, secret));
+  return redirect(localPath(Buffer.from(next, "base64url").toString()), cookie);
+}
+
+/** Keeps a login from ending at another site. */
+function localPath(path: string | null): string {
+  return path !== null && /^\/(?![/\\])[!-~]{0,2000}$/.test(path) ? path : "/";
+}
+
+/** The login page, with status 401. @param next The path to open afterwards. */
+export function showLogin(
+  visit: Visit,
+  logins: Logins,
+  next: string,
+  problem?: string,
+): WebResponse {
+  const { config, provider, url = "" } = logins.options;
+  const [audience] = config.audiences;
+  const command = `kubectl create token <account>${audience ? ` --audience ${audience}` : ""}`;
+  const href = `${url}/login/oidc?${new URLSearchParams({ next }).toString()}`;
+  const form = element(
+    "form",
+    { class: "form", method: "post", action: "/login" },
+    element("h2", { class: "title" }, "Log in"),
+    problem && element("p", { class: "problem", role: "alert" }, problem),
+    provider && element("a", { class: "button primary", href }, "Log in with single sign-on"),
+    element("input", { type: "hidden", name: "next", value: next }),
+    element(
+      "label",
+      {},
+      provider ? "Or paste a Kubernetes token" : "Kubernetes token",
+      element("input", { type: "password", name: "token", required: "", autocomplete: "off" }),
+    ),
+    element("p", { class: "hint" }, "For example, from ", element("code", {}, command), "."),
+    element("button", { class: provider ? "button" : "button primary" }, "Log in with the token"),
+  );
+  return htmlReply(visit, { title: "Log in", status: 401 }, form);
+}

@@ -1,0 +1,132 @@
+import { createHash } from "node:crypto";
+import { LRUCache } from "lru-cache";
+import type { AuthConfig } from "../../core/config/agent-config.ts";
+import { sessionsSecretName } from "../../core/model/base/stack-object-name.ts";
+import { numberAt, parseJson } from "../../core/model/object/json.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
+import type { IdentityProvider, UserIdentity, VerifiedLogin } from "../../ports/login-ports.ts";
+import type { Request } from "../http/server.ts";
+import { StackOwners } from "./concealment.ts";
+import { SessionStore } from "./sessions.ts";
+import { UserView, type UserViewDeps } from "./user-view.ts";
+
+const LIMITS = {
+  /** How long the review of a bearer token counts. */
+  tokenMs: 15_000,
+  sessionMs: 12 * 3_600_000,
+  /** For a token that does not say when it expires. */
+  opaqueSessionMs: 3_600_000,
+  users: 500,
+} as const;
+
+export interface LoginOptions extends Pick<UserViewDeps, "reviews"> {
+  readonly config: AuthConfig;
+  readonly cluster: Pick<ClusterPort, "findKind" | "read" | "apply">;
+  readonly agent: { readonly name: string; readonly namespace: string };
+  readonly provider: IdentityProvider | undefined;
+  readonly log: LogPort;
+}
+
+type PageFacts = Pick<UserViewDeps, "view" | "now"> & { readonly url?: string | undefined };
+
+/** Finds out who sent a request, by its bearer token or its cookie. Methods throw `ClusterError`. */
+export class Logins {
+  readonly options: LoginOptions & PageFacts;
+  readonly #sessions: SessionStore;
+  readonly #owners = new StackOwners();
+  /** By the token's hash. */
+  readonly #tokens = new LRUCache<string, VerifiedLogin>({ max: LIMITS.users });
+  readonly #views = new LRUCache<string, UserView>({ max: LIMITS.users });
+
+  constructor(options: LoginOptions & PageFacts) {
+    this.options = options;
+    const { name, namespace } = options.agent;
+    const id = { group: "", kind: "Secret", namespace, name: sessionsSecretName(name) };
+    const secret = { id, apiVersion: "v1" };
+    const { audiences, oidc } = options.config;
+    this.#sessions = new SessionStore({
+      ...options,
+      secret,
+      settings: JSON.stringify([audiences, oidc]),
+    });
+  }
+
+  /** A request with an `Authorization` header never counts by its cookie. */
+  async identify(request: Request): Promise<UserIdentity | undefined> {
+    const { authorization } = request.headers;
+    if (authorization === undefined) {
+      const key = this.readCookie(request, "session");
+      return key === "" ? undefined : this.#sessions.find(key);
+    }
+    const token = /^Bearer +(\S+)$/i.exec(authorization)?.[1] ?? "";
+    const hash = createHash("sha256").update(token).digest("base64");
+    const nowMs = this.options.now();
+    const known = this.#tokens.get(hash);
+    if (known !== undefined && known.endsAtMs > nowMs) return known.identity;
+    const login = await this.reviewToken(token);
+    const endsAtMs = Math.min(login?.endsAtMs ?? 0, nowMs + LIMITS.tokenMs);
+    if (login !== undefined) this.#tokens.set(hash, { ...login, endsAtMs });
+    return login?.identity;
+  }
+
+  viewOf(identity: UserIdentity): UserView {
+    const key = keyOf(identity);
+    const view =
+      this.#views.get(key) ?? new UserView(identity, { ...this.options, owners: this.#owners });
+    this.#views.set(key, view);
+    return view;
+  }
+
+  async reviewToken(token: string): Promise<VerifiedLogin | undefined> {
+    const { config, now, reviews } = this.options;
+    const identity = token === "" ? undefined : await reviews.reviewToken(token, config.audiences);
+    const claims = parseJson(Buffer.from(token.split(".")[1] ?? "", "base64url").toString("utf8"));
+    const expiry = numberAt(claims, "exp");
+    const endsAtMs = expiry === undefined ? now() + LIMITS.opaqueSessionMs : expiry * 1000;
+    // The API server accepts a token for a minute after it has expired.
+    return identity !== undefined && endsAtMs > now() ? { identity, endsAtMs } : undefined;
+  }
+
+  /** @returns the `Set-Cookie` header. */
+  async beginSession({ identity, endsAtMs }: VerifiedLogin): Promise<string> {
+    const nowMs = this.options.now();
+    const lifetimeMs = Math.min(endsAtMs - nowMs, LIMITS.sessionMs);
+    const key = await this.#sessions.begin({ identity, endsAtMs: nowMs + lifetimeMs });
+    // Forget the denials, so that a login shows every new right.
+    this.#views.delete(keyOf(identity));
+    this.options.log.info("a user logged in", { user: identity.username });
+    return this.cookie("session", key, lifetimeMs);
+  }
+
+  /** @returns the `Set-Cookie` header. */
+  async endSession(request: Request): Promise<string> {
+    const key = this.readCookie(request, "session");
+    if (key !== "" && (await this.#sessions.find(key))) await this.#sessions.end(key);
+    return this.cookie("session", "", 0);
+  }
+
+  cookie(name: string, value: string, lifetimeMs: number): string {
+    const attributes = `Path=/; Max-Age=${Math.floor(lifetimeMs / 1000)}; HttpOnly; SameSite=Lax`;
+    return `${this.#cookieName(name)}=${value}; ${attributes}${this.#isSecure ? "; Secure" : ""}`;
+  }
+
+  readCookie({ headers: { cookie = "" } }: Request, name: string): string {
+    return (
+      new RegExp(`(?:^|; *)${this.#cookieName(name)}=([\\w.-]+)(?:;|$)`).exec(cookie)?.[1] ?? ""
+    );
+  }
+
+  get #isSecure(): boolean {
+    return /^https:/i.test(this.options.url ?? "");
+  }
+
+  /** With `__Host-`, no other host of the domain can set the cookie. */
+  #cookieName(name: string): string {
+    return `${this.#isSecure ? "__Host-" : ""}lockstep-${name}`;
+  }
+}
+
+function keyOf({ username, groups, uid, extra }: UserIdentity): string {
+  return JSON.stringify([username, groups, uid, extra]);
+}

@@ -1,0 +1,128 @@
+import { createHash, randomBytes } from "node:crypto";
+import pLimit from "p-limit";
+import { z } from "zod";
+import { takeFitting } from "../../core/model/base/encoding.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { type JsonObject, parseJson, textAt } from "../../core/model/object/json.ts";
+import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
+import type { ObjectRef } from "../../core/model/object/object-id.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
+import type { UserIdentity, VerifiedLogin } from "../../ports/login-ports.ts";
+
+/** `cacheMs` is how long another replica may accept a session that has ended. */
+const LIMITS = { perUser: 10, bytes: 700_000, cacheMs: 2_000, writeAttempts: 5 } as const;
+
+const texts = z.array(z.string());
+const sessionsSchema = z.array(
+  z.object({
+    hash: z.string(),
+    endsAtMs: z.number(),
+    identity: z.object({
+      username: z.string(),
+      groups: texts,
+      uid: z.string().optional(),
+      extra: z.record(z.string(), texts).optional(),
+    }),
+  }),
+);
+type StoredSession = VerifiedLogin & { readonly hash: string };
+
+interface SessionOptions {
+  readonly cluster: Pick<ClusterPort, "read" | "apply">;
+  readonly secret: ObjectRef;
+  /** The login settings. A change of them ends every session. */
+  readonly settings: string;
+  readonly now: () => number;
+}
+
+/**
+ * The sessions of all replicas, in one Secret. A cookie is a random key, of which the Secret has only
+ * a hash, so reading the Secret logs nobody in. Methods throw `ClusterError`.
+ */
+export class SessionStore {
+  readonly #options: SessionOptions;
+  /** One request at a time, however many unknown cookies arrive. */
+  readonly #inTurn = pLimit(1);
+  /** Newest first. */
+  #sessions: readonly StoredSession[] = [];
+  #readAtMs = -Infinity;
+  #readCount = 0;
+
+  constructor(options: SessionOptions) {
+    this.#options = options;
+  }
+
+  async find(key: string): Promise<UserIdentity | undefined> {
+    const { now } = this.#options;
+    const hash = this.#hashOf(key);
+    const lookUp = () => this.#sessions.find((each) => each.hash === hash && each.endsAtMs > now());
+    // An unknown session may just have begun on another replica.
+    if (lookUp() === undefined || now() - this.#readAtMs > LIMITS.cacheMs) {
+      const readCount = this.#readCount;
+      await this.#inTurn(async () => readCount === this.#readCount && this.#read());
+    }
+    return lookUp()?.identity;
+  }
+
+  /** Ends the oldest sessions if there are too many. @returns the key for the cookie. */
+  async begin(login: VerifiedLogin): Promise<string> {
+    const key = randomBytes(32).toString("base64url");
+    await this.#change((sessions) => {
+      const own = sessions.filter((each) => each.identity.username === login.identity.username);
+      const surplus = own.slice(LIMITS.perUser - 1);
+      const others = sessions.filter((each) => !surplus.includes(each));
+      return takeFitting([{ ...login, hash: this.#hashOf(key) }, ...others], LIMITS.bytes);
+    });
+    return key;
+  }
+
+  async end(key: string): Promise<void> {
+    await this.#change((sessions) => sessions.filter(({ hash }) => hash !== this.#hashOf(key)));
+  }
+
+  #hashOf(key: string): string {
+    return createHash("sha256").update(`${this.#options.settings} ${key}`).digest("base64url");
+  }
+
+  async #read(): Promise<JsonObject | undefined> {
+    const { cluster, now, secret } = this.#options;
+    const startedAtMs = now();
+    this.#readCount += 1;
+    // A failed read leaves no session, so that those who waited for it are denied too.
+    const observed = await cluster.read(secret).catch((error: unknown) => {
+      this.#sessions = [];
+      throw error;
+    });
+    const live = observed.kind === "present" ? observed.object : undefined;
+    const text = Buffer.from(textAt(live, "data", "sessions") ?? "", "base64").toString("utf8");
+    this.#sessions = sessionsSchema.safeParse(parseJson(text)).data ?? [];
+    this.#readAtMs = startedAtMs;
+    return live;
+  }
+
+  async #change(
+    change: (sessions: readonly StoredSession[]) => readonly StoredSession[],
+    attempt = 1,
+  ): Promise<void> {
+    const { cluster, now, secret: ref } = this.#options;
+    try {
+      await this.#inTurn(async () => {
+        const live = await this.#read();
+        const sessions = change(this.#sessions.filter(({ endsAtMs }) => endsAtMs > now()));
+        const preconditions = live && {
+          uid: uidOf(live),
+          resourceVersion: resourceVersionOf(live),
+        };
+        const metadata = { name: ref.id.name, namespace: ref.id.namespace, ...preconditions };
+        const data = { sessions: Buffer.from(JSON.stringify(sessions)).toString("base64") };
+        const body = { apiVersion: "v1", kind: "Secret", metadata, data };
+        await cluster.apply({ ref, body, isDryRun: false });
+        this.#sessions = sessions;
+      });
+    } catch (error) {
+      const isConflict = error instanceof ClusterError && error.code === "conflict";
+      if (!isConflict || attempt === LIMITS.writeAttempts) throw error;
+      await this.#change(change, attempt + 1);
+    }
+  }
+}

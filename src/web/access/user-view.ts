@@ -1,0 +1,141 @@
+import { randomUUID } from "node:crypto";
+import type { LiveView } from "../../agent/manager/live-view.ts";
+import { ACTION_VERBS, type ActionVerb } from "../../core/config/access/verbs.ts";
+import { groupBy } from "../../core/model/base/group-by.ts";
+import { haveSameItems } from "../../core/model/base/memoize.ts";
+import { parseObjectId } from "../../core/model/object/object-id.ts";
+import { DETAILED_STACKS_MAX } from "../../core/report/messages/overview.ts";
+import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
+import type { AccessReviews, UserIdentity } from "../../ports/login-ports.ts";
+import type { Right, Visitor } from "../http/route-table.ts";
+import { Concealment, type StackOwners } from "./concealment.ts";
+import { UserRights } from "./rights.ts";
+
+export interface UserViewDeps {
+  readonly view: LiveView;
+  readonly owners: StackOwners;
+  readonly reviews: AccessReviews;
+  readonly cluster: Pick<ClusterPort, "findKind">;
+  readonly now: () => number;
+}
+
+/** The page as one user may see it. It is empty until `refresh`. */
+export class UserView implements Visitor {
+  readonly key = randomUUID();
+  readonly user: string;
+  readonly #deps: UserViewDeps;
+  readonly #rights: UserRights;
+  readonly #listeners = new Set<() => void>();
+  /** The namespace in which each visible stack was allowed. A stack that has moved since is hidden. */
+  #visible: ReadonlyMap<string, string> = new Map();
+  #concealment: Concealment;
+  /** For the buttons only. */
+  readonly #verbs = new Map<string, readonly ActionVerb[]>();
+  #last: { readonly shown: readonly PageStack[]; readonly document: PageDocument } | undefined;
+
+  constructor(identity: UserIdentity, deps: UserViewDeps) {
+    this.user = identity.username;
+    this.#deps = deps;
+    this.#rights = new UserRights(async (each) => deps.reviews.isAllowed(identity, each), deps.now);
+    this.#concealment = new Concealment(deps.owners, new Set());
+  }
+
+  read(): PageDocument {
+    const { cluster, stacks } = this.#deps.view.read();
+    const shown = stacks.filter((each) => this.#visible.get(each.status.name) === each.namespace);
+    if (this.#last && haveSameItems(this.#last.shown, shown)) return this.#last.document;
+    const children = groupBy(stacks, ({ status }) => status.parent);
+    this.#deps.owners.update(stacks);
+    const concealed = shown.map((stack) => ({
+      ...(shown.length === stacks.length
+        ? stack
+        : this.#concealment.stack(stack, children.get(stack.status.name) ?? [])),
+      verbs: this.#verbs.get(stack.status.name),
+    }));
+    this.#last = { shown, document: { cluster, stacks: concealed } };
+    return this.#last.document;
+  }
+
+  watch(onChange: () => void): () => void {
+    const stop = this.#deps.view.watch(onChange);
+    this.#listeners.add(onChange);
+    return () => {
+      stop();
+      this.#listeners.delete(onChange);
+    };
+  }
+
+  conceal(text: string): string {
+    this.#deps.owners.update(this.#deps.view.read().stacks);
+    return this.#concealment.text(text);
+  }
+
+  /** Finds out which stacks the user may see. @throws {ClusterError} */
+  async refresh(): Promise<void> {
+    const { stacks } = this.#deps.view.read();
+    const denied = new Set(await this.#rights.findDenied(stacks, "get"));
+    const shown = stacks.filter((each) => !denied.has(each));
+    const isSame = shown.every((each) => this.#visible.get(each.status.name) === each.namespace);
+    if (isSame && shown.length === this.#visible.size) return;
+    this.#visible = new Map(shown.map(({ status, namespace }) => [status.name, namespace]));
+    this.#concealment = new Concealment(this.#deps.owners, new Set(this.#visible.keys()));
+    this.#onChange();
+  }
+
+  /** Finds the buttons of the named stack, or of all if the home page shows them in full. */
+  async refreshVerbs(name: string | undefined): Promise<void> {
+    const isDetailed = name === undefined && this.#visible.size <= DETAILED_STACKS_MAX;
+    const stacks = this.read().stacks.filter(({ status }) => isDetailed || status.name === name);
+    const denials = await Promise.all(
+      ACTION_VERBS.map(async (verb) => this.#rights.findDenied(stacks, verb)),
+    );
+    for (const stack of stacks) {
+      const verbs = ACTION_VERBS.filter((_, index) => denials[index]?.includes(stack) === false);
+      if (haveSameItems(verbs, stack.verbs ?? [])) continue;
+      this.#verbs.set(stack.status.name, verbs);
+      this.#onChange();
+    }
+  }
+
+  async may(right: Right): Promise<boolean> {
+    if (right.kind === "log") {
+      const { namespace, pod: name } = right;
+      return this.#rights.has({ group: "", resource: "pods/log", namespace, name, verb: "get" });
+    }
+    if (right.kind === "stack") return this.#mayOnStack(right);
+    const id = parseObjectId(right.id);
+    const kind = id && (await this.#deps.cluster.findKind({ group: id.group, kind: id.kind }));
+    if (id === undefined || kind === undefined) return false;
+    // The API server authorizes the GET of a Namespace within that namespace.
+    const namespace = id.group === "" && id.kind === "Namespace" ? id.name : id.namespace;
+    return this.#rights.has({ ...id, namespace, resource: kind.plural, verb: "get" });
+  }
+
+  async #mayOnStack({ stack: name, verb }: Extract<Right, { kind: "stack" }>): Promise<boolean> {
+    const { stacks } = this.#deps.view.read();
+    // Only a user with a cluster-wide right learns that a stack does not exist.
+    const stack = stacks.find(({ status }) => status.name === name);
+    const isAllowed = await this.#rights.hasOn(stack ?? { namespace: "", status: { name } }, verb);
+    if (!isAllowed || verb === "get" || verb === "hotfix") return isAllowed;
+    const children = groupBy(stacks, ({ status }) => status.parent);
+    const descendants = new Set(children.get(name));
+    for (const { status } of descendants) {
+      for (const child of children.get(status.name) ?? []) descendants.add(child);
+    }
+    // A plan shows the descendants' changes.
+    const verbs = verb === "suspend" || verb === "resume" ? [verb] : ([verb, "get"] as const);
+    for (const each of verbs) {
+      for (const denied of await this.#rights.findDenied([...descendants], each)) {
+        // The list's denial may be old.
+        if (!(await this.#rights.hasOn(denied, each))) return false;
+      }
+    }
+    return true;
+  }
+
+  #onChange(): void {
+    this.#last = undefined;
+    for (const listener of this.#listeners) listener();
+  }
+}

@@ -1,0 +1,122 @@
+import type { ActionVerb } from "../../core/config/access/verbs.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
+import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { isGoodRollout } from "../../core/report/documents/rollout-record.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import type { ActionRequest, ActionResult } from "../../ports/stack-actions.ts";
+import { type ElementContent, element, type PageNode } from "../html/node.ts";
+import type { WebResponse } from "../http/response.ts";
+import type { Visit } from "../http/route-table.ts";
+import { ACTION_LABELS } from "../views/actions.ts";
+import { htmlReply } from "../views/reply.ts";
+import { stackPath } from "../views/route.ts";
+
+const EFFECTS: Readonly<Record<ActionVerb, string>> = {
+  sync: "Applies the newest commit now.",
+  rollback: "Returns to an earlier commit, until a commit changes the stack or you resume it.",
+  suspend: "Stops all writes to the stack and its children, including reverts of drift.",
+  resume: "Ends the suspension or, if there is none, the rollback.",
+  hotfix: "Lets manual edits of one object stay live for a while.",
+  confirm: "Allows the deletions or the older commit that Lockstep holds back.",
+};
+
+type FormValues = Partial<Pick<ActionRequest, "reason" | "to" | "until" | "object" | "for">>;
+
+/** The page of an action: its plan or result, and the form that asks for it. */
+export function showActionForm(
+  visit: Visit,
+  verb: ActionVerb,
+  values: FormValues,
+  result?: ActionResult,
+): WebResponse {
+  const { stack: name = "" } = visit.params;
+  const stack = visit.visitor.read().stacks.find(({ status }) => status.name === name);
+  const title = `${ACTION_LABELS[verb]} ${name}`;
+  const path = `${stackPath(name)}/${verb}`;
+  const { outcome = "planned", plan, message = "" } = result ?? {};
+  const form = element(
+    "form",
+    { method: "post", action: `/api${path}` },
+    Object.entries({ plan, to: values.to }).map(
+      ([key, value]) => value && element("input", { type: "hidden", name: key, value }),
+    ),
+    verb === "suspend"
+      ? field("Until (such as 2h; empty for no end)", "until", values.until)
+      : undefined,
+    verb === "hotfix" ? renderHotfixFields(stack, values) : undefined,
+    field("Reason", "reason", values.reason),
+    element("button", { class: "button primary" }, title),
+  );
+  const lines = message
+    .trimEnd()
+    .split("\n")
+    .map((line) => element("span", {}, line));
+  return htmlReply(
+    visit,
+    { title },
+    element(
+      "div",
+      { class: "navigation" },
+      element("a", { href: stackPath(name) }, `Back to ${name}`),
+    ),
+    element(
+      "section",
+      { class: "form" },
+      element("h2", { class: "title" }, title),
+      element("p", { class: "hint" }, outcome === "done" ? "Done." : EFFECTS[verb]),
+      verb === "rollback" ? renderTargets(stack, path, values.to) : undefined,
+      outcome === "plan-changed"
+        ? element(
+            "p",
+            { class: "problem", role: "alert" },
+            "Nothing was done, because the plan has changed. This is the new one.",
+          )
+        : undefined,
+      message &&
+        element("pre", { class: plan || outcome === "done" ? "plan" : "plan problem" }, lines),
+      outcome === "done" || outcome === "refused" ? undefined : form,
+    ),
+  );
+}
+
+function field(label: string, name: string, value: string | undefined): PageNode {
+  return element("label", {}, label, element("input", { name, value, maxlength: "500" }));
+}
+
+function renderHotfixFields(stack: PageStack | undefined, values: FormValues): ElementContent {
+  const options = (stack?.status.objects ?? []).map(({ id }) =>
+    element("option", { value: id, selected: id === values.object ? "" : undefined }, id),
+  );
+  return [
+    element("label", {}, "Object", element("select", { name: "object" }, options)),
+    field("For (up to 7d)", "for", values.for ?? "2h"),
+    stack?.status.hotfixes &&
+      element(
+        "label",
+        { class: "check" },
+        element("input", { type: "checkbox", name: "end", value: "true" }),
+        "End its hot-fix instead, which reverts the edits",
+      ),
+  ];
+}
+
+/** Links to the plans for the other good commits. */
+function renderTargets(
+  stack: PageStack | undefined,
+  path: string,
+  to: string | undefined,
+): ElementContent {
+  const links = parseRollouts(stack?.rollouts)
+    .filter((each) => isGoodRollout(each) && ![stack?.status.revision, to].includes(each.commit))
+    .map(({ commit, subject }) =>
+      element(
+        "li",
+        {},
+        element("a", { href: `${path}?to=${commit}` }, `${shortCommit(commit)} ${subject}`),
+      ),
+    );
+  // Without `to`, the first is the one that the plan shows.
+  return links.length <= (to === undefined ? 1 : 0)
+    ? undefined
+    : element("details", {}, element("summary", {}, "Choose the commit"), element("ul", {}, links));
+}

@@ -1,0 +1,135 @@
+import { z } from "zod";
+import { ACTION_VERBS, type ActionVerb } from "../../core/config/access/verbs.ts";
+import { AgentError } from "../../core/model/base/errors.ts";
+import { parseJson } from "../../core/model/object/json.ts";
+import type { ActionRequest, ActionResult, StackActions } from "../../ports/stack-actions.ts";
+import { withoutGroup } from "../access/concealment.ts";
+import { denyRight } from "../access/guard.ts";
+import { jsonResponse, redirect, type WebResponse } from "../http/response.ts";
+import { onStack, type RouteEntry, type Visit } from "../http/route-table.ts";
+import { errorReply, wantsHtml } from "../views/reply.ts";
+import { stackPath } from "../views/route.ts";
+import { showActionForm } from "./form.ts";
+
+const optional = z.string().max(500).optional();
+const reason = z.string().max(500).default("");
+
+const BODIES = {
+  sync: z.strictObject({ reason, plan: optional }),
+  rollback: z.strictObject({ reason, plan: optional, to: optional }),
+  confirm: z.strictObject({ reason, plan: optional }),
+  suspend: z.strictObject({ reason, until: optional }),
+  resume: z.strictObject({ reason }),
+  hotfix: z.strictObject({
+    reason,
+    object: z.string(),
+    for: optional,
+    end: z.union([z.boolean(), z.stringbool()]).optional(),
+  }),
+} satisfies Record<ActionVerb, unknown>;
+
+const STATUS_CODES: Readonly<Record<ActionResult["outcome"], number>> = {
+  done: 200,
+  planned: 200,
+  invalid: 400,
+  "plan-changed": 409,
+  refused: 409,
+};
+
+/** For each verb, a page with a form, and the route that the form and programs post to. */
+export function listActionRoutes(act: StackActions): readonly RouteEntry[] {
+  return ACTION_VERBS.flatMap((verb): readonly RouteEntry[] => [
+    {
+      method: "GET",
+      path: `/stacks/:stack/${verb}`,
+      needs: onStack("get", verb),
+      // Without the digest of a plan, these verbs change nothing.
+      async handle(visit) {
+        const { to, object } = Object.fromEntries(visit.query);
+        return "plan" in BODIES[verb].shape
+          ? perform(visit, verb, to ? { to } : {}, act)
+          : showActionForm(visit, verb, { object });
+      },
+    },
+    {
+      method: "POST",
+      path: `/api/stacks/:stack/${verb}`,
+      needs: verb === "suspend" || verb === "resume" ? onStack(verb) : onStack(verb, "get"),
+      handle: async (visit) => perform(visit, verb, parseBody(visit), act),
+    },
+  ]);
+}
+
+/** JSON, or a browser's form, in which an empty field is unset. */
+function parseBody(visit: Visit): unknown {
+  const { body } = visit.request;
+  if (body.trimStart().startsWith("{") || !wantsHtml(visit)) {
+    return body === "" ? {} : parseJson(body);
+  }
+  return Object.fromEntries([...new URLSearchParams(body)].filter(([, value]) => value !== ""));
+}
+
+async function perform(
+  visit: Visit,
+  verb: ActionVerb,
+  body: unknown,
+  act: StackActions,
+): Promise<WebResponse> {
+  const { visitor } = visit;
+  const { stack = "" } = visit.params;
+  const { data: fields, error } = BODIES[verb].safeParse(body);
+  if (fields === undefined) {
+    const issues = error.issues.map(
+      ({ path, message }) => `${path.join(".") || "JSON body"}: ${message}`,
+    );
+    return errorReply(visit, 400, issues.join("; "));
+  }
+  const typedId = "object" in fields ? String(fields.object) : undefined;
+  const { objects = [] } =
+    visitor.read().stacks.find(({ status }) => status.name === stack)?.status ?? {};
+  const object = objects.find(({ id }) => id === typedId || withoutGroup(id) === typedId)?.id;
+  if (typedId !== undefined) {
+    if (object === undefined) {
+      return errorReply(visit, 400, `object: stack ${stack} has no ${typedId}`);
+    }
+    const right = { kind: "object", id: object } as const;
+    if (!(await visitor.may(right))) return denyRight(visit, right);
+  }
+  const request = { ...fields, object, stack, verb, user: visitor.user ?? "" };
+  const { status, ...result } = await runAction(request, act);
+  return showResult(
+    visit,
+    request,
+    { ...result, message: visitor.conceal(result.message) },
+    status,
+  );
+}
+
+async function runAction(
+  request: ActionRequest,
+  act: StackActions,
+): Promise<ActionResult & { readonly status: number }> {
+  try {
+    const result = await act(request);
+    return { ...result, status: STATUS_CODES[result.outcome] };
+  } catch (error) {
+    if (!(error instanceof AgentError)) throw error;
+    const status = { conflict: 409, "no-such-stack": 404 }[error.code] ?? 503;
+    return { outcome: "refused", message: error.message, status };
+  }
+}
+
+function showResult(
+  visit: Visit,
+  request: ActionRequest,
+  result: ActionResult,
+  status: number,
+): WebResponse {
+  const { stack, verb } = request;
+  if (!wantsHtml(visit)) return jsonResponse(status, result);
+  // After a hot-fix or a resume, the message may have a warning.
+  const isQuiet = result.outcome === "done" && verb !== "hotfix" && verb !== "resume";
+  return isQuiet
+    ? redirect(stackPath(stack))
+    : { ...showActionForm(visit, verb, request, result), status };
+}

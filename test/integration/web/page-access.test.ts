@@ -1,0 +1,293 @@
+import { afterEach, describe, expect, test } from "vitest";
+import type { Permission } from "../../../src/core/config/install/rbac.ts";
+import { ClusterError } from "../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import type { ActionRequest } from "../../../src/ports/stack-actions.ts";
+import { type LoginOptions, Logins } from "../../../src/web/access/logins.ts";
+import { EventHubPool } from "../../../src/web/events/hub-pool.ts";
+import { listRoutes, type PageOptions, startPageServer } from "../../../src/web/page-server.ts";
+import { fakeView } from "../../support/agent/fake-view.ts";
+import { NOW_MS, objectStatus, stackStatus } from "../../support/documents/status-builder.ts";
+import { openEventStream } from "../../support/web/event-stream.ts";
+import { pageOf, pageStack } from "../../support/web/page-builder.ts";
+
+const cleanups: (() => unknown)[] = [];
+afterEach(async () => {
+  await Promise.all(cleanups.splice(0).map((close) => close()));
+});
+
+/** A token is a user's name and its expiry. */
+function tokenOf(user: string, lifetimeMs = 600_000): string {
+  const claims = JSON.stringify({ exp: (NOW_MS + lifetimeMs) / 1000 });
+  return `${user}.${Buffer.from(claims).toString("base64url")}.signature`;
+}
+
+function bearer(user: string) {
+  return { authorization: `Bearer ${tokenOf(user)}` };
+}
+
+function stackOf(name: string, parent?: string, namespace = name) {
+  const objects = [objectStatus(`ConfigMap/${namespace}/${name}-settings`)];
+  return pageStack(stackStatus({ name, objects, ...(parent && { parent }) }), { namespace });
+}
+
+/** A page with the stacks `cart` and `payroll` below `platform`, and a fake API server. */
+function setUp() {
+  const fake = fakeView(
+    pageOf(stackOf("platform"), stackOf("cart", "platform"), stackOf("payroll", "platform")),
+  );
+  const world = {
+    nowMs: NOW_MS,
+    isDown: false,
+    secret: undefined as JsonObject | undefined,
+    reviewed: [] as Permission[],
+    actions: [] as ActionRequest[],
+    rights: {
+      admin: () => true,
+      operator: ({ namespace }) => namespace === "cart",
+      viewer: ({ namespace, verb, resource }) =>
+        namespace === "cart" && verb === "get" && resource === "stacks",
+      other: ({ namespace }) => namespace === "payroll",
+      owner: ({ namespace }) => namespace === "platform" || namespace === "cart",
+    } as Record<string, (permission: Permission) => boolean>,
+  };
+  const login: LoginOptions = {
+    config: { audiences: [] },
+    agent: { name: "lockstep", namespace: "lockstep-system" },
+    log: { debug() {}, info() {}, warn() {}, error() {} },
+    provider: {
+      begin: async () => ({ url: "https://id.example/", secret: "verifier" }),
+      finish: async () => ({
+        identity: { username: "viewer", groups: [] },
+        endsAtMs: NOW_MS + 1000,
+      }),
+    },
+    reviews: {
+      async reviewToken(token) {
+        const [username] = token.split(".");
+        return username in world.rights ? { username, groups: [] } : undefined;
+      },
+      async isAllowed({ username }, permission) {
+        if (world.isDown) throw new ClusterError("unreachable", "no answer");
+        world.reviewed.push(permission);
+        return world.rights[username](permission);
+      },
+    },
+    cluster: {
+      findKind: async () => ({ plural: "configmaps" }),
+      read: async () =>
+        world.secret ? { kind: "present", object: world.secret } : { kind: "absent" },
+      async apply({ body }) {
+        world.secret = body;
+        return { object: body, isCreated: false };
+      },
+    },
+  };
+  const options: PageOptions = {
+    view: fake.view,
+    assets: new Map([["/assets/page.css", { contentType: "text/css", body: "" }]]),
+    now: () => world.nowMs,
+    timing: { checkMs: 50, coalesceMs: 10 },
+    login,
+    async actions(request) {
+      world.actions.push(request);
+      return { outcome: "done", message: "waits for stack payroll" };
+    },
+  };
+  return { ...fake, world, options, logins: new Logins({ ...options, ...login }) };
+}
+
+async function serve(setup = setUp()) {
+  const server = await startPageServer({ host: "127.0.0.1", port: 0 }, setup.options);
+  cleanups.push(async () => server.close());
+  const origin = `http://127.0.0.1:${server.port}`;
+  async function send(line: string, headers: Record<string, string> = {}, body = "{}") {
+    const [method, path] = line.split(" ");
+    const init = {
+      method,
+      headers,
+      redirect: "manual",
+      ...(method === "POST" && { body }),
+    } as const;
+    const response = await fetch(origin + path, init);
+    // An event stream does not end, so read only its start.
+    const reader = response.body?.getReader();
+    const text = Buffer.from((await reader?.read())?.value ?? []).toString();
+    await reader?.cancel();
+    return { status: response.status, headers: response.headers, text };
+  }
+  async function logIn(user: string) {
+    const { headers } = await send("POST /login", { origin }, `token=${tokenOf(user)}`);
+    return { cookie: headers.get("set-cookie")?.split(";")[0] ?? "", origin };
+  }
+  return { ...setup, port: server.port, send, logIn };
+}
+
+const { options: tableOptions, logins: tableLogins } = setUp();
+const ROUTES = listRoutes(new EventHubPool(Date.now, {}), tableOptions, tableLogins);
+const QUERY = "?q=cart&state=in-sync&id=ConfigMap/cart/cart-settings&namespace=cart&pod=web";
+
+function linesOf(routes: typeof ROUTES): string[] {
+  return routes.map(({ method, path }) => `${method} ${path.replace(":stack", "cart")}${QUERY}`);
+}
+
+test("only the login and the static files are open to everyone", () => {
+  const open = ROUTES.filter(({ needs }) => needs === "nothing");
+  expect(open.map(({ method, path }) => `${method} ${path}`)).toEqual([
+    "GET /login",
+    "POST /login",
+    "POST /logout",
+    "GET /login/oidc",
+    "GET /login/callback",
+    "GET /assets/page.css",
+  ]);
+});
+
+describe.each(linesOf(ROUTES.filter(({ needs }) => needs !== "nothing")))("%s", (line) => {
+  const isAction =
+    /\/(sync|rollback|suspend|resume|hotfix|confirm|log)\?/.test(line) || line.startsWith("POST");
+
+  test("is refused without a login, another team's rights, the verb or a review", async () => {
+    const { send, logIn, world } = await serve();
+    const session = await logIn("operator");
+    const forged = { ...session, cookie: `${session.cookie.slice(0, -4)}AAAA` };
+    for (const headers of [{}, bearer("nobody"), forged, { ...session, ...bearer("nobody") }]) {
+      expect((await send(line, headers)).status).toBe(401);
+    }
+    const other = await send(line, { ...bearer("other"), accept: "text/html" });
+    expect(other.text).not.toMatch(/cart-settings|platform/);
+    const denial = line.startsWith("GET") ? 404 : 403;
+    expect(other.status).toBe(line.includes("/stacks/cart") ? denial : 200);
+    expect((await send(line, bearer("viewer"))).status === 403).toBe(isAction);
+    world.isDown = true;
+    expect((await send(line, bearer("admin"))).status).toBe(503);
+    world.isDown = false;
+    world.nowMs += 600_000;
+    for (const expired of [session, bearer("other")]) {
+      expect((await send(line, expired)).status).toBe(401);
+    }
+    expect(world.actions).toEqual([]);
+  });
+
+  test("is open to the team, and names no other stack", async () => {
+    const { send, logIn } = await serve();
+    for (const headers of [bearer("operator"), await logIn("operator")]) {
+      const { status, text } = await send(line, headers);
+      expect([401, 403, 503]).not.toContain(status);
+      expect(text).not.toMatch(/payroll|platform/);
+    }
+  });
+});
+
+test.each(linesOf(ROUTES.filter(({ method }) => method === "POST")))(
+  "%s is refused with a cookie from another site",
+  async (line) => {
+    const { send, logIn } = await serve();
+    const { cookie, origin } = await logIn("admin");
+    for (const headers of [
+      {},
+      { origin: "null" },
+      { origin: "http://127.0.0.1:1" },
+      { origin, "sec-fetch-site": "same-site" },
+    ]) {
+      expect((await send(line, { cookie, ...headers })).status).toBe(403);
+    }
+  },
+);
+
+describe("an action", () => {
+  test("needs its verb on every descendant", async () => {
+    const { send, world } = await serve();
+    expect((await send("POST /api/stacks/platform/suspend", bearer("owner"))).status).toBe(403);
+    await send("POST /api/stacks/platform/suspend", bearer("admin"), '{"reason":"why"}');
+    expect(world.actions).toEqual([
+      { stack: "platform", verb: "suspend", user: "admin", reason: "why" },
+    ]);
+  });
+
+  test.each([
+    ["suspend", "{", 400],
+    ["suspend", '{"to":"abc"}', 400],
+    ["suspend", JSON.stringify({ reason: "x".repeat(501) }), 400],
+    ["suspend", "x".repeat(33_000), 413],
+    ["hotfix", '{"object":"ConfigMap/payroll/payroll-settings"}', 400],
+  ])("%s with a bad body (%#) is refused", async (verb, body, status) => {
+    const { send, world } = await serve();
+    const response = await send(`POST /api/stacks/cart/${verb}`, bearer("admin"), body);
+    expect([response.status, world.actions]).toEqual([status, []]);
+  });
+});
+
+describe("a session", () => {
+  test("works on another replica until it is ended there, and stores neither token nor cookie", async () => {
+    const first = await serve();
+    const second = await serve(first);
+    const session = await first.logIn("viewer");
+    const { cookie } = session;
+    expect((await second.send("GET /", { cookie })).status).toBe(200);
+    const stored = atob(first.world.secret?.data.sessions);
+    for (const secret of [cookie.split("=")[1], "signature"]) expect(stored).not.toContain(secret);
+    await first.send("POST /logout", session);
+    first.world.nowMs += 2_001;
+    expect((await second.send("GET /", { cookie })).status).toBe(401);
+  });
+
+  test("ends when its user has begun ten more", async () => {
+    const { send, logIn } = await serve();
+    const [oldest, other] = [await logIn("viewer"), await logIn("other")];
+    for (let count = 0; count < 9; count += 1) await logIn("viewer");
+    expect((await send("GET /", oldest)).status).toBe(200);
+    await logIn("viewer");
+    expect([(await send("GET /", oldest)).status, (await send("GET /", other)).status]).toEqual([
+      401, 200,
+    ]);
+  });
+
+  test.each([
+    ["/stacks/cart?a=b", "/stacks/cart?a=b"],
+    ["//evil.example", "/"],
+    ["/\\evil.example", "/"],
+    ["https://evil.example", "/"],
+  ])("that began at %s continues at %s", async (next, location) => {
+    const { send } = await serve();
+    const form = new URLSearchParams({ token: tokenOf("viewer"), next });
+    expect((await send("POST /login", {}, form.toString())).headers.get("location")).toBe(location);
+  });
+});
+
+describe("an open stream", () => {
+  test("loses a stack whose right is revoked", async () => {
+    const { port, world } = await serve();
+    const stream = await openEventStream(port, "/events", bearer("viewer"));
+    await expect.poll(() => stream.events.at(-1)?.data).toContain("cart-settings");
+    world.rights.viewer = () => false;
+    world.nowMs += 15_000;
+    await expect.poll(() => stream.events.at(-1)?.data).toContain("No stacks");
+  });
+
+  test.each(["logout", "outage"])("ends at %s", async (cause) => {
+    const { port, world, logIn, send } = await serve();
+    const session = await logIn("viewer");
+    const stream = await openEventStream(port, "/events", session);
+    if (cause === "logout") await send("POST /logout", session);
+    else Object.assign(world, { isDown: true, nowMs: NOW_MS + 15_000 });
+    await expect.poll(() => stream.isClosed()).toBe(true);
+  });
+});
+
+test("among 1,000 stacks, a namespace's right costs no review per stack, and a later visit few", async () => {
+  const { send, setDocument, world } = await serve();
+  const others = Array.from({ length: 990 }, (_, index) =>
+    stackOf(`s${index}`, undefined, `n${index % 99}`),
+  );
+  const own = Array.from({ length: 10 }, (_, index) => stackOf(`c${index}`, undefined, "cart"));
+  setDocument(pageOf(...others, ...own));
+  expect((await send("GET /", bearer("viewer"))).text).toContain("10 of 10 stacks in sync");
+  expect(world.reviewed.splice(0).filter(({ namespace }) => namespace === "cart")).toHaveLength(1);
+  world.nowMs += 60_000;
+  await send("GET /", bearer("viewer"));
+  expect(world.reviewed.length).toBeLessThan(25);
+  world.rights.viewer = ({ name }) => name === "s500";
+  world.nowMs += 15_000;
+  expect((await send("GET /stacks/s500", bearer("viewer"))).status).toBe(200);
+});

@@ -1,0 +1,82 @@
+import { expect, test } from "vitest";
+import { childStateOf, summarizeChildren } from "../../../../src/core/report/status/children.ts";
+import { assess } from "../../../../src/core/report/verdict/assessment.ts";
+import { Concealment, StackOwners } from "../../../../src/web/access/concealment.ts";
+import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
+import { rolloutRecords } from "../../../support/rollout/records.ts";
+import { pageEdge, pageStack } from "../../../support/web/page-builder.ts";
+
+const [WEB, LEDGER] = ["Deployment.apps/cart/web", "StatefulSet.apps/payroll/ledger"];
+const payroll = pageStack(
+  stackStatus({
+    name: "payroll",
+    parent: "platform",
+    inSync: false,
+    objects: [objectStatus(LEDGER)],
+  }),
+);
+const cart = pageStack(
+  stackStatus({ name: "cart", parent: "platform", objects: [objectStatus(WEB)] }),
+);
+
+function concealing(...visible: readonly string[]): Concealment {
+  const owners = new StackOwners();
+  owners.update([cart, payroll, pageStack(stackStatus({ name: "platform", objects: [] }))]);
+  return new Concealment(owners, new Set(visible));
+}
+
+test.each([
+  ["it is moving to stack payroll", "it is moving to stack (hidden)"],
+  ["stacks cart and payroll both define it", "stacks cart and (hidden) both define it"],
+  ["stack cart: stack payroll: ledger is down", "stack cart: stack (hidden)"],
+  ["stack platform above it is suspended (audit)", "stack (hidden) above it is suspended (audit)"],
+  ["run: lockstep resume platform", "run: lockstep resume (hidden)"],
+  [`${WEB} waits for StatefulSet/payroll/ledger.`, `${WEB} waits for (hidden).`],
+  ["the stack is suspended; see Service/other/x", "the stack is suspended; see Service/other/x"],
+])("%s", (text, expected) => {
+  expect(concealing("cart").text(text)).toBe(expected);
+});
+
+test("a wait for another team's object or stack stays, without what it found", () => {
+  const gate = {
+    gate: "rolled-out",
+    origin: "",
+    reason: "Stalled",
+    want: "",
+    have: "7.7.7",
+    since: "",
+  };
+  const blockers = [LEDGER, "Stack/payroll", "Service/other/x"].map((to) => ({ ...gate, to }));
+  const { status, edges } = concealing("cart").stack(
+    {
+      ...cart,
+      status: { ...cart.status, objects: [objectStatus(WEB, { blockers })] },
+      edges: [pageEdge(WEB, LEDGER, "rolled-out", "")],
+    },
+    [],
+  );
+  expect([status.parent, edges]).toEqual([undefined, []]);
+  expect(status.objects[0].blockers.map(({ to, have }) => `${to} ${have}`)).toEqual([
+    "(hidden) (hidden)",
+    "Stack/(hidden) (hidden)",
+    "Service/other/x 7.7.7",
+  ]);
+});
+
+test("a parent counts and remembers only visible children, and is still not in sync", () => {
+  const children = summarizeChildren(
+    [cart, payroll].map(({ status }) => childStateOf(status.name, status)),
+    [],
+  );
+  const versions = [WEB, LEDGER].map((id) => ({ id, before: "1", after: "2" }));
+  const rollouts = JSON.stringify({ ...rolloutRecords(1)[0], versions, held: ["Stack/payroll"] });
+  const status = stackStatus({ name: "platform", objects: [], inSync: false, children });
+  const parent = concealing("cart", "platform").stack(pageStack(status, { rollouts }), [
+    cart,
+    payroll,
+  ]);
+  expect(JSON.stringify(parent)).not.toMatch(/payroll|ledger/);
+  expect(parent.rollouts).toContain(WEB);
+  expect(parent.status.children).toMatchObject({ total: 1, notInSync: [] });
+  expect(assess(parent.status).group).not.toBe("in-sync");
+});
