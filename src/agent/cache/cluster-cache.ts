@@ -48,7 +48,7 @@ import { KindFactsCache } from "./kind-facts.ts";
 import { listMembers, MemberKinds, withoutUnservedKinds } from "./member-kinds.ts";
 import { isSameOwned, type OwnedLists } from "./owned-lists.ts";
 import { OwnedObjects } from "./owned-objects.ts";
-import { PodIndex, podSelections } from "./pod-index.ts";
+import { PodIndex, podSelectionsOfRef } from "./pod-index.ts";
 import { ReferencedObjects } from "./referenced-objects.ts";
 import { RelatedObjects } from "./related-objects.ts";
 import { ResponseCache } from "./response-cache.ts";
@@ -433,10 +433,8 @@ export class ClusterCache {
     const memberSelections = await this.kinds.select(index, unknownKinds);
     const targets: ObjectRef[] = [];
     for (const id of index.unmanagedTargets) {
-      const servedKind = await this.#setup.ports.cluster.findKind({
-        group: id.group,
-        kind: id.kind,
-      });
+      const { group, kind } = id;
+      const servedKind = await this.#setup.ports.cluster.findKind({ group, kind });
       targets.push({
         id,
         apiVersion: apiVersionOf(servedKind ?? { group: id.group, version: "v1" }),
@@ -453,7 +451,7 @@ export class ClusterCache {
       ...memberSelections,
       ...refs.slice(0, NAMED_WATCHES_MAX).map(namedSelection),
       ...index.podSelections,
-      ...refs.flatMap((ref) => podSelections(stubObjectOf(ref), this.#setup.rules.versionPaths)),
+      ...refs.flatMap((ref) => podSelectionsOfRef(ref, this.#setup.rules.versionPaths)),
       ...this.#relatedObjects.selections,
       ...(await this.#autoscalers.select(index)),
       ...this.#referencedObjects.selections,
@@ -618,8 +616,4 @@ export class ClusterCache {
     });
     return true;
   }
-}
-
-function stubObjectOf({ id, apiVersion }: ObjectRef): JsonObject {
-  return { apiVersion, kind: id.kind, metadata: { name: id.name, namespace: id.namespace } };
 }

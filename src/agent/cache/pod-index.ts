@@ -3,7 +3,7 @@ import { compareText } from "../../core/model/base/text.ts";
 import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
 import { matchesLabelSelector } from "../../core/model/object/label-index.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
-import type { ObjectKey } from "../../core/model/object/object-id.ts";
+import type { ObjectKey, ObjectRef } from "../../core/model/object/object-id.ts";
 import type { VersionPaths } from "../../core/rollout/graph/declared-version.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
@@ -22,6 +22,15 @@ export function podSelections(object: JsonObject, paths: VersionPaths): readonly
   const { namespace } = idOf(object);
   const pods = podSelection("Pod", namespace);
   return selection.hasReplicaSets ? [pods, podSelection("ReplicaSet", namespace)] : [pods];
+}
+
+/** The same for an object that has not been read yet. */
+export function podSelectionsOfRef(
+  { id, apiVersion }: ObjectRef,
+  paths: VersionPaths,
+): readonly ObjectSelection[] {
+  const metadata = { name: id.name, namespace: id.namespace };
+  return podSelections({ apiVersion, kind: id.kind, metadata }, paths);
 }
 
 /** Pods and ReplicaSets by label, and the workloads that select them. */
