@@ -40,6 +40,8 @@ RUN npm pack --pack-destination /tmp && tar -xzf /tmp/lockstep-*.tgz -C /tmp \
 # Runs unprivileged. The root file system may be read-only: /work and /dev/shm are enough.
 FROM node:22-bookworm-slim
 ENV NODE_ENV=production
+# By default, Node limits its heap to half of the container's memory. The option needs Node 22.21.
+ENV NODE_OPTIONS=--max-old-space-size-percentage=80
 # Otherwise the helper for ECR would keep its token on disk, and repeat one that the registry has refused.
 ENV AWS_ECR_DISABLE_CACHE=true
 RUN apt-get update \
