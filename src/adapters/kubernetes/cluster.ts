@@ -3,13 +3,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
-import {
-  groupOf,
-  type ObjectKey,
-  type ObjectRef,
-  objectKey,
-  versionOfApiVersion,
-} from "../../core/model/object/object-id.ts";
+import { type ObjectKey, type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import type { Observation, Presence } from "../../core/model/object/observation.ts";
 import type {
   ApplyRequest,
@@ -18,13 +12,11 @@ import type {
   ClusterPort,
   CreateRequest,
   DeleteRequest,
-  JsonPatchOperation,
   KindSearchResult,
   ObjectSelection,
   ResourceWatch,
   ServedKind,
   WatchHandler,
-  WriteGuard,
 } from "../../ports/cluster-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { reviewAccess } from "./access-review.ts";
@@ -229,12 +221,7 @@ export class KubernetesCluster implements ClusterPort {
     return this.#create(request, DRY_RUN_QUERY);
   }
 
-  async patchMetadata(
-    request: WriteGuard & {
-      readonly ref: ObjectRef;
-      readonly patch: readonly JsonPatchOperation[];
-    },
-  ): Promise<JsonObject> {
+  async patchMetadata(request: Parameters<ClusterPort["patchMetadata"]>[0]): Promise<JsonObject> {
     const { ref, patch, mayWrite } = request;
     const response = await this.#write(ref, {
       method: "PATCH",
@@ -269,12 +256,7 @@ export class KubernetesCluster implements ClusterPort {
   }
 
   watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch {
-    const { apiVersion, kind } = selection;
-    const watchedKind = {
-      group: groupOf(apiVersion),
-      version: versionOfApiVersion(apiVersion),
-      kind,
-    };
+    const watchedKind = kindQueryOfSelection(selection);
     const affectsDiscovery = changesDiscovery(watchedKind);
     return this.#informers.watch(selection, (key, previous) => {
       if (affectsDiscovery) this.#invalidateDiscovery();
@@ -321,13 +303,8 @@ export class KubernetesCluster implements ClusterPort {
   async #create({ ref, body, mayWrite }: CreateRequest, extraQuery: string): Promise<JsonObject> {
     const path = resourcePath(await this.#kindOf(ref), { namespace: ref.id.namespace });
     const query = `${this.#managerQuery}&${STRICT_VALIDATION_QUERY}${extraQuery}`;
-    const response = await this.#write(ref, {
-      method: "POST",
-      path: `${path}?${query}`,
-      body,
-      mayWrite,
-    });
-    return response.body;
+    const request = { method: "POST", path: `${path}?${query}`, body, mayWrite } as const;
+    return (await this.#write(ref, request)).body;
   }
 
   async #write(ref: ObjectRef, request: ApiRequest): Promise<ApiResponse> {

@@ -144,7 +144,14 @@ export class KubernetesLease implements LeasePort {
     for (let tries = 1; tries <= TRIES_MAX; tries += 1) {
       const lease = await this.#read(name);
       if (lease === undefined || !["", this.#options.holder].includes(holderOf(lease))) return;
-      const response = await this.#delete(name, lease);
+      // Delete only the version that was read.
+      const preconditions = { uid: uidOf(lease), resourceVersion: resourceVersionOf(lease) };
+      const body = { apiVersion: "v1", kind: "DeleteOptions", preconditions };
+      const response = await this.#options.client.send({
+        method: "DELETE",
+        path: this.#path(name),
+        body,
+      });
       if (response.status !== 404 && response.status !== 409) this.#throwOnError(response, name);
       if (response.status !== 409) return;
     }
@@ -274,16 +281,6 @@ export class KubernetesLease implements LeasePort {
       path: this.#withFieldManager(this.#path(name)),
       contentType: "application/merge-patch+json",
       body,
-    });
-  }
-
-  /** Deletes only the version that was read. */
-  async #delete(name: string, lease: JsonObject): Promise<ApiResponse> {
-    const preconditions = { uid: uidOf(lease), resourceVersion: resourceVersionOf(lease) };
-    return this.#options.client.send({
-      method: "DELETE",
-      path: this.#path(name),
-      body: { apiVersion: "v1", kind: "DeleteOptions", preconditions },
     });
   }
 

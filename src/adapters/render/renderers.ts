@@ -102,12 +102,13 @@ export function openRenderers(
     profile: profileOf(stack),
     allowsUnpinned: stack.remotes.allowUnpinned === true,
     onUnpinned: options.onUnpinned,
-    resolveRange: async (dependency: PublishedChart, where: string) =>
-      resolveRange(
-        { ...dependency, where },
-        dependenciesFrom(dependency.repository),
-        PROFILES.Lockstep,
-      ),
+    async resolveRange(dependency: PublishedChart, where: string) {
+      const source = {
+        downloads: dependenciesFrom(dependency.repository),
+        profile: PROFILES.Lockstep,
+      };
+      return resolveRange({ ...dependency, ...source, where });
+    },
     verifier: chart && openVerifier("helm.chart", chart.repository, chart.verify, trustOptions),
     // A top-level stack's chart host is allowed implicitly. Any user who can commit may choose a
     // child's chart, so its host must be in `source.allowHosts`.

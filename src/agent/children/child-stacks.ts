@@ -51,7 +51,6 @@ export class ChildStacks {
   /** Called when the declarations have changed. It must call `expand` before it returns. */
   onChange: (() => void) | undefined;
   readonly argo = new ArgoWatch(() => this.onChange?.());
-  readonly #findRunningStack: (name: string) => RunningStack | undefined;
   readonly #feeds = new Map<string, ParentFeed>();
   readonly #memos = new Memos();
   /** A parent summarizes all its children whenever one of them changes. */
@@ -75,7 +74,6 @@ export class ChildStacks {
     running: (name: string) => RunningStack | undefined,
     isInTransition: (name: string) => boolean,
   ) {
-    this.#findRunningStack = running;
     this.#lookup = {
       running,
       isInTransition,
@@ -156,7 +154,7 @@ export class ChildStacks {
   requeueOutOfSync(root: string): void {
     for (const stack of this.#tree.stacks) {
       const child =
-        stack.parent?.lineage[0] === root ? this.#findRunningStack(stack.name) : undefined;
+        stack.parent?.lineage[0] === root ? this.#lookup.running(stack.name) : undefined;
       if (child === undefined) continue;
       if (child.ownStatus.inSync && stack.parent?.isRemoved !== true) continue;
       child.queue.requestPass();
@@ -171,7 +169,7 @@ export class ChildStacks {
   /** Requeues the descendants of `ancestor` whose status still says that they wait for a manual sync. */
   requeueAwaitingSync(ancestor: string): void {
     for (const stack of this.#tree.stacks) {
-      const child = descendsFrom(stack, ancestor) ? this.#findRunningStack(stack.name) : undefined;
+      const child = descendsFrom(stack, ancestor) ? this.#lookup.running(stack.name) : undefined;
       if (child !== undefined && statusPredatesSync(child)) child.queue.requestPass();
     }
   }
@@ -181,7 +179,7 @@ export class ChildStacks {
    * commit, because a child stays at the last commit that touched it.
    */
   hasRendered({ name, parent }: StackConfig, commit: string): boolean {
-    const source = this.#findRunningStack(name)?.source;
+    const source = this.#lookup.running(name)?.source;
     if (source === undefined || source.active?.desired.revision !== source.tip) return false;
     if (source.tip === commit) return true;
     if (parent?.sharesCommit !== true) return false;
@@ -256,7 +254,7 @@ export class ChildStacks {
     const { lineage = [] } = config.parent ?? {};
     const declaredConfig = this.#tree.byName.get(config.name);
     const isBeingReplaced = (): boolean =>
-      config.parent !== undefined && this.#findRunningStack(config.name) !== stack;
+      config.parent !== undefined && this.#lookup.running(config.name) !== stack;
     return {
       // An instance that is being replaced still has its old declaration, so it must not follow the
       // parent's new pin.
@@ -265,7 +263,7 @@ export class ChildStacks {
         return isBeingReplaced() ? undefined : record && pinFor(record, config.name);
       },
       ancestorPins: () =>
-        this.#findRunningStack(config.name) === stack
+        this.#lookup.running(config.name) === stack
           ? lineage.map((name, index) =>
               pinFor(this.#lookup.recordOf(name), lineage[index + 1] ?? config.name),
             )
@@ -301,7 +299,7 @@ export class ChildStacks {
       },
       onActivated: async () => {
         if (!declaresChildren(config) || config.parent?.invalid?.isParentUnread) return;
-        if (this.#findRunningStack(config.name) === stack) {
+        if (this.#lookup.running(config.name) === stack) {
           await this.#watchStates({ agentNamespace, ports });
           const { declarations } = stack.source.active ?? {};
           if (this.runsChildren) await this.argo.watch(config, declarations, ports);
@@ -387,7 +385,7 @@ export class ChildStacks {
     { name }: StackConfig,
     children: readonly StackConfig[],
   ): readonly Problem[] {
-    const declarations = this.#findRunningStack(name)?.source.active?.declarations;
+    const declarations = this.#lookup.running(name)?.source.active?.declarations;
     if (declarations?.isComplete !== false) return [];
     const declaredNames = new Set(declarations.children.map((each) => each.name));
     return children.every((each) => declaredNames.has(each.name))
@@ -425,7 +423,7 @@ export class ChildStacks {
     }
     if (!this.followsParent(config) || !isIdle || health.passEndedAtMs === undefined) return health;
     const name = config.parent?.name ?? "";
-    const [parent, parentConfig] = [this.#findRunningStack(name), this.#tree.byName.get(name)];
+    const [parent, parentConfig] = [this.#lookup.running(name), this.#tree.byName.get(name)];
     if (parent === undefined || parentConfig === undefined) return health;
     const { fetchedAtMs, passEndedAtMs = 0 } = this.healthOf(parentConfig, parent);
     return { ...health, fetchedAtMs, passEndedAtMs: Math.max(passEndedAtMs, health.passEndedAtMs) };
@@ -439,12 +437,12 @@ export class ChildStacks {
     this.#pruneTotals.requeueWaiters(rootNameOf(stack));
     if (stack.parent === undefined) return;
     const state = this.#childStateOf(stack);
-    const rollout = this.#findRunningStack(stack.name)?.rollouts.records[0];
+    const rollout = this.#lookup.running(stack.name)?.rollouts.records[0];
     const isSameRollout = dequal(this.#reportedRollouts.get(stack.name), rollout);
     if (isSameRollout && dequal(this.#reportedStates.get(stack.name), state)) return;
     this.#reportedRollouts.set(stack.name, rollout);
     this.#reportedStates.set(stack.name, state);
-    this.#findRunningStack(stack.parent.name)?.queue.requestPass();
+    this.#lookup.running(stack.parent.name)?.queue.requestPass();
   }
 
   /** @param name The stack name whose recorded owner changed. `undefined` after a list or a failed watch. */
@@ -453,7 +451,7 @@ export class ChildStacks {
     this.onChange?.();
     if (name !== undefined) return;
     for (const each of this.#tree.stacks.filter(declaresChildren)) {
-      this.#findRunningStack(each.name)?.queue.requestPass();
+      this.#lookup.running(each.name)?.queue.requestPass();
     }
   }
 
@@ -469,7 +467,7 @@ export class ChildStacks {
   }
 
   #childStateOf({ name, parent }: StackConfig): ChildState {
-    const child = this.#findRunningStack(name);
+    const child = this.#lookup.running(name);
     const { window } = pinFor(this.#lookup.recordOf(parent?.name ?? ""), name);
     // A held child gets no new tip, so nothing else shows that its status is outdated.
     const predatesWindow = child?.status.inSync === true && window?.stacks.has(name) === true;

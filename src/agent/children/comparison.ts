@@ -8,6 +8,7 @@ import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { CompareOptions } from "../source/comparer.ts";
 import { declarationsByName, pathsInDeclaration } from "../source/revision-content.ts";
+import { type StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** How many children render at once. */
@@ -22,10 +23,7 @@ interface Comparison extends CompareOptions {
   readonly active: Checkout | undefined;
 }
 
-interface Deps {
-  readonly running: (name: string) => RunningStack | undefined;
-  /** Whether this process is starting, restarting or stopping the stack. */
-  readonly isInTransition: (name: string) => boolean;
+interface Deps extends Pick<StackLookup, "running" | "isInTransition"> {
   readonly source: SourcePort;
 }
 

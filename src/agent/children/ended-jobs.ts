@@ -1,4 +1,5 @@
 import type { Manifest } from "../../core/manifests/manifest.ts";
+import { setOrDelete } from "../../core/model/base/collections.ts";
 import type { JobResult } from "../../core/model/object/job-result.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
@@ -36,9 +37,7 @@ export class EndedJobs {
   /** @param stateConfigMap `undefined` if it was deleted. */
   update(stack: string, stateConfigMap: JsonObject | undefined): void {
     const text = textAt(stateConfigMap, "data", "endedJobs");
-    if (text === this.#textByStack.get(stack)) return;
-    if (text === undefined) this.#textByStack.delete(stack);
-    else this.#textByStack.set(stack, text);
+    if (!setOrDelete(this.#textByStack, stack, text)) return;
     const nowMs = this.#clock.now();
     for (const [key, entry] of this.#entries) {
       if (entry.expiresAtMs <= nowMs) this.#entries.delete(key);

@@ -11,16 +11,10 @@ import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
-import type { StackSetup } from "../runtime/setup.ts";
 import type { PruneTotals } from "./prune-totals.ts";
-import { continueRemoval } from "./removal.ts";
-import type { StackLookup } from "./removal-holds.ts";
-import type { RunningStack } from "./running-stack.ts";
+import { continueRemoval, type FamilyStack } from "./removal.ts";
 
-interface Deps {
-  readonly setup: StackSetup;
-  readonly stack: RunningStack;
-  readonly lookup: StackLookup;
+interface Deps extends FamilyStack {
   readonly totals: PruneTotals;
 }
 

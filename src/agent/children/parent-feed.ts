@@ -1,4 +1,4 @@
-import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import type { Target } from "../../core/target/target.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -133,10 +133,8 @@ export class ParentFeed {
       next = undefined;
       await parent.source.fetch();
       if (request === undefined || signal.aborted) return;
-      await parent.source.activate().catch((error: unknown) => {
-        // The parent's own pass reports API errors.
-        if (!(error instanceof ClusterError)) throw error;
-      });
+      // The parent's own pass reports API errors.
+      await parent.source.activate().catch(tolerate(ClusterError));
       const hold = this.isAtTip ? undefined : explainHold(targetForChildren(parent.source.target));
       this.#record = { ...this.#record, hold };
       request.answered.abort();

@@ -15,6 +15,13 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
 
+/** A stack, with its view of the others. */
+export interface FamilyStack {
+  readonly setup: StackSetup;
+  readonly stack: RunningStack;
+  readonly lookup: StackLookup;
+}
+
 export interface RemovalPass {
   readonly plan: Plan;
   readonly snapshot: Snapshot;
@@ -34,11 +41,7 @@ export interface RemovalPass {
  * @throws {ClusterError}
  */
 export async function continueRemoval(
-  {
-    setup,
-    stack,
-    lookup,
-  }: { readonly setup: StackSetup; readonly stack: RunningStack; readonly lookup: StackLookup },
+  { setup, stack, lookup }: FamilyStack,
   { plan, snapshot, ...pass }: RemovalPass,
 ): Promise<void> {
   const { source, state } = stack;

@@ -9,25 +9,10 @@ import type { InheritingStateStore } from "../state/inheriting-store.ts";
 
 /** What a running parent and its running children see of each other. */
 export interface RunningStack {
-  readonly source: Pick<
-    SourceTracker,
-    | "tip"
-    | "target"
-    | "pins"
-    | "active"
-    | "tipRevision"
-    | "isCurrent"
-    | "observeTip"
-    | "fetch"
-    | "fetchTrigger"
-    | "activate"
-  >;
+  readonly source: SourceTracker;
   readonly errors: Pick<StackErrors, "has" | "get">;
   readonly queue: Pick<WorkQueue, "requestPass">;
-  readonly state: Pick<
-    InheritingStateStore,
-    "allowsWrites" | "awaitsSync" | "current" | "read" | "suspension" | "write"
-  >;
+  readonly state: InheritingStateStore;
   readonly planning: { readonly history: { endBackoffs(): void } };
   readonly cache: Pick<ClusterCache, "orphans" | "rollouts">;
   /** The method starts deleting the drift report, and returns whether the attempt has ended. */

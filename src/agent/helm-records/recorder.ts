@@ -119,13 +119,8 @@ export class HelmRecorder {
     if (JSON.stringify(this.warnings) !== before) this.#deps.queue.requestPass();
   }
 
-  #findUnrecordedRollout({
-    manifests,
-    plan,
-    results,
-    snapshot,
-    status,
-  }: Pass): EndedRollout | undefined {
+  #findUnrecordedRollout(pass: Pass): EndedRollout | undefined {
+    const { manifests, plan, results, snapshot, status } = pass;
     const { config, ports } = this.#deps.setup;
     const { release } = this.#deps.source.inputs;
     if (release === undefined || helmRecordSettingsOf(config).record === false) {

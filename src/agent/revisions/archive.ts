@@ -47,13 +47,10 @@ export class RevisionArchive {
   /** @param isFresh Whether to bypass what other stacks have read. */
   static async read(deps: Deps, isFresh: boolean): Promise<RevisionArchive> {
     const { setup } = deps;
-    const own = await readIndex(
-      setup,
-      indexRefOf(setup.config.name, setup.agentNamespace),
-      isFresh,
-    );
+    const ref = indexRefOf(setup.config.name, setup.agentNamespace);
+    const own = await readIndex(setup, ref, isFresh);
     if (own.fault !== undefined) {
-      deps.warn(`stored revisions are not used: ${objectKey(own.ref.id)} ${own.fault}`);
+      deps.warn(`stored revisions are not used: ${objectKey(ref.id)} ${own.fault}`);
     }
     const inherited = own.entries.length === 0 ? await readInheritedIndex(setup) : undefined;
     return new RevisionArchive(own, inherited, deps);

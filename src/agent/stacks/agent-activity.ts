@@ -140,21 +140,12 @@ export class AgentActivity {
     const { title } = this.#tool;
     const { apiVersion, failure } = this.#discover(kind);
     if (failure !== undefined) return { state: "unknown", title, reason: failure };
-    const state =
-      apiVersion === undefined
-        ? undefined
-        : this.#watch({ apiVersion, kind: parseKind(kind).kind });
+    const states =
+      apiVersion === undefined ? [] : [this.#watch({ apiVersion, kind: parseKind(kind).kind })];
     const objects = new Map(
-      [...(state?.objects ?? [])].map(([key, live]) => [key, readToolObject(live)]),
+      states.flatMap((each) => [...each.objects]).map(([key, live]) => [key, readToolObject(live)]),
     );
-    return (
-      this.#unknownUnlessSynced(state ? [state] : []) ?? {
-        state: "running",
-        title,
-        controller,
-        objects,
-      }
-    );
+    return this.#unknownUnlessSynced(states) ?? { state: "running", title, controller, objects };
   }
 
   #discover(kind: string): DiscoveryResult {

@@ -89,13 +89,8 @@ export class LeftBehindObjects {
     if (served === undefined) return [];
     // The agent's roles allow `list` for this kind, but not `get`.
     const { kind, namespace, name } = owner;
-    const selection = {
-      apiVersion: apiVersionOf(served),
-      kind,
-      namespace,
-      name,
-      labelSelector: "",
-    };
+    const apiVersion = apiVersionOf(served);
+    const selection = { apiVersion, kind, namespace, name, labelSelector: "" };
     return (await agentCluster.list(selection)).flatMap(readToolInventory);
   }
 

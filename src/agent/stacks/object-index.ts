@@ -33,12 +33,10 @@ export class ObjectIndex {
 
   /** The names of the stacks. `reader` gets a pass when the answer may have changed. */
   find(key: ObjectKey, reader: string): ReadonlySet<string> {
-    this.#update();
+    for (const stack of this.#outdated) this.#updateStack(stack);
     this.#readersByKey.add(key, reader);
-    this.#keysByReader.set(
-      reader,
-      (this.#keysByReader.get(reader) ?? new Set<ObjectKey>()).add(key),
-    );
+    const keys = this.#keysByReader.get(reader) ?? new Set();
+    this.#keysByReader.set(reader, keys.add(key));
     return this.#stacksByKey.get(key);
   }
 
@@ -56,10 +54,6 @@ export class ObjectIndex {
     else if (this.#read(stack) === undefined) this.#outdated.delete(stack);
   }
 
-  #update(): void {
-    for (const stack of this.#outdated) this.#updateStack(stack);
-  }
-
   #updateStack(stack: string): void {
     const [before, after] = [this.#indexed.get(stack), this.#read(stack)];
     this.#outdated.delete(stack);
@@ -69,11 +63,8 @@ export class ObjectIndex {
       for (const key of keysOf(before)) this.#stacksByKey.delete(key, stack);
       for (const key of keysOf(after)) this.#stacksByKey.add(key, stack);
     }
-    if (this.#keysByReader.size > 0) this.#requeueReaders([...keysOf(before), ...keysOf(after)]);
-  }
-
-  #requeueReaders(keys: readonly ObjectKey[]): void {
-    for (const key of keys) {
+    if (this.#keysByReader.size === 0) return;
+    for (const key of [...keysOf(before), ...keysOf(after)]) {
       for (const reader of this.#readersByKey.get(key)) this.#requestPass(reader);
     }
   }

@@ -287,16 +287,9 @@ export class OtherStacks {
     const loadProblem = this.#findOwnLoadProblem();
     if (loadProblem === undefined) return others;
     const { applySetId, earlierApplySetIds } = this.#setup.idsOf(config);
-    const unknownContent = {
-      keys: undefined,
-      manifests: NO_MANIFESTS,
-      associations: [],
-      loadProblem,
-    };
-    return [
-      ...others,
-      { name: config.name, applySetId, earlierApplySetIds, ...unknownContent, ...NOT_OBSERVED },
-    ];
+    const own = { name: config.name, applySetId, earlierApplySetIds, loadProblem };
+    const unknownContent = { keys: undefined, manifests: NO_MANIFESTS, associations: [] };
+    return [...others, { ...own, ...unknownContent, ...NOT_OBSERVED }];
   }
 
   /**
@@ -339,8 +332,6 @@ export class OtherStacks {
     // For a stack that this one may not see, use only the object keys, so that an object which
     // moves there is not pruned.
     const isVisible = mayReadStack(this.#setup.config, stack);
-    const { rollouts, referring, pruneBlockersByOrphan } =
-      localStack === undefined || !isVisible ? NOT_OBSERVED : this.#describeLive(name, localStack);
     return {
       name,
       applySetId,
@@ -352,9 +343,7 @@ export class OtherStacks {
       isSuspended:
         (localStack?.state.suspension ??
           findSuspensionInGit(stack.name, this.#registry.children.tree)) !== undefined,
-      rollouts,
-      referring,
-      pruneBlockersByOrphan,
+      ...(localStack && isVisible ? this.#describeLive(name, localStack) : NOT_OBSERVED),
     };
   }
 

@@ -95,16 +95,12 @@ export class StackCheckout {
   }
 
   async #read(source: SourcePort, tip: string): Promise<Checkout | undefined> {
-    let foundSecrets: readonly string[] = [];
-    const result = await this.#checkOut(source, tip, (values) => {
-      foundSecrets = values;
+    let values: ReadonlySet<string> = new Set();
+    const result = await this.#checkOut(source, tip, (secrets) => {
+      values = new Set(secrets);
     });
     const manifests = result.ok ? result.value.desired.manifests : undefined;
-    this.#secrets.collect(this.#stack.name, {
-      values: new Set(foundSecrets),
-      manifests,
-      watches: [],
-    });
+    this.#secrets.collect(this.#stack.name, { values, manifests, watches: [] });
     if (!result.ok) {
       this.#warn("problem", describeProblems(tip, result.problems));
       return undefined;

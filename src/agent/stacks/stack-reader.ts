@@ -267,11 +267,10 @@ export class StackReader {
       const hasUnmanagedParent = parent !== undefined && unmanagedParents.has(parent.name);
       if (!hasUnmanagedParent || isDeepStrictEqual(current, stack)) return current ?? stack;
       const previous = discoveredStacks.get(name) ?? this.#discovery?.stacks.get(name);
-      discoveredStacks.set(
-        name,
-        previous !== undefined && isDeepStrictEqual(previous, stack) ? previous : stack,
-      );
-      return discoveredStacks.get(name) ?? stack;
+      const reused =
+        previous !== undefined && isDeepStrictEqual(previous, stack) ? previous : stack;
+      discoveredStacks.set(name, reused);
+      return reused;
     };
     const configured = stacks.current.all.filter(({ parent }) => parent === undefined);
     const { children } = this.#registry;

@@ -3,6 +3,7 @@ import { kindKey } from "../../../core/model/object/object-id.ts";
 import type { KindFacts } from "../../../core/rollout/rollout-status.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import type { ApiClient } from "../http/client.ts";
+import { type KindQuery } from "./discovery.ts";
 import type { DiscoveredKind } from "./documents.ts";
 
 /**
@@ -62,7 +63,7 @@ export class KindFactsReader {
    * Forgets that a kind's CRD was forbidden, so that it is read again. Access to a CRD is usually
    * granted together with access to its kind.
    */
-  forgetForbidden(kind: Pick<DiscoveredKind, "group" | "version" | "kind">): void {
+  forgetForbidden(kind: KindQuery): void {
     if (this.#forbiddenKeys.delete(keyOf(kind))) this.#facts.delete(keyOf(kind));
   }
 
@@ -106,7 +107,7 @@ export class KindFactsReader {
   }
 }
 
-function keyOf(kind: Pick<DiscoveredKind, "group" | "version" | "kind">): string {
+function keyOf(kind: KindQuery): string {
   return `${kind.version} ${kindKey(kind)}`;
 }
 

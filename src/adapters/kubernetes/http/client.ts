@@ -185,12 +185,9 @@ export class ApiClient {
     const credentials = await this.#options.credentials.get();
     const transport = this.#ensureTransport(credentials);
     this.#connection.counts.watches += 1;
+    const request = this.#toHttpRequest({ method: "GET", path }, credentials);
     const stream = await this.#connection.restartGuard.rejectEarlyForbidden(
-      transport.openWatch(
-        this.#toHttpRequest({ method: "GET", path }, credentials),
-        signal,
-        idleMs,
-      ),
+      transport.openWatch(request, signal, idleMs),
       (result) => (result.kind === "refused" ? result.response.status : 200),
     );
     if (stream.kind === "refused" && stream.response.status === 401) {

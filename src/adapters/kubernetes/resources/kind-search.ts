@@ -99,18 +99,16 @@ async function findKindsWithLabel(
   }
   const unavailableKinds = [
     ...kindsWithResult("unavailable"),
-    ...discovered.unavailableGroups.filter(isInScope).map(wildcardKindKey),
+    // `ANY_KIND` stands for all kinds of a group, because they could not be discovered.
+    ...discovered.unavailableGroups
+      .filter(isInScope)
+      .map((each) => kindKey({ group: each, kind: ANY_KIND })),
   ].toSorted();
   return {
     kinds: kindsWithResult("has-objects"),
     forbiddenKinds: kindsWithResult("forbidden"),
     unavailableKinds,
   };
-}
-
-/** The key that stands for all kinds of a group, because they could not be discovered. */
-function wildcardKindKey(group: string): string {
-  return kindKey({ group, kind: ANY_KIND });
 }
 
 /** Whether a kind has matching objects. `unavailable`: the server returned 429 or 5xx. */

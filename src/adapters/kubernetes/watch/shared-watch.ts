@@ -205,12 +205,8 @@ export class SharedWatch {
     const { signal } = this.#stopController;
     if (this.#partitionBy !== "applySet") {
       const { resourceVersion, count } = await probeList(target, signal);
-      if (
-        !isSharedListWorthwhile(this.#partitionBy, selection) ||
-        count > SHARED_LIST_OBJECTS_MAX
-      ) {
-        return resourceVersion;
-      }
+      if (!isSharedListWorthwhile(this.#partitionBy, selection)) return resourceVersion;
+      if (count > SHARED_LIST_OBJECTS_MAX) return resourceVersion;
     }
     const { resourceVersion } = await listAllObjects(client, {
       path: resourcePath(kind, selection),

@@ -110,11 +110,6 @@ export class BuildInputs {
     this.#symlinks.set(path, posix.relative(posix.dirname(path), target) || ".");
   }
 
-  /** Maps a path in the build to the file's name in messages, usually its repository path. */
-  repositoryPathOf(path: string): string | undefined {
-    return this.#files.get(path)?.file.path;
-  }
-
   /** Whether `load` decrypted this file of the repository. */
   wasDecrypted(repositoryPath: string): boolean {
     return this.#decryptedRepositoryPaths.has(repositoryPath);

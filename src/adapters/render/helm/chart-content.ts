@@ -4,21 +4,28 @@ import { mergeValues, parseValues } from "../../../core/manifests/inputs/values/
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { parseYaml } from "../../../core/manifests/yaml/parser.ts";
 import { isJsonObject, type JsonObject, listAt } from "../../../core/model/object/json.ts";
-import type { ChartContent } from "../../../ports/renderer.ts";
+import { type ChartContent, type Release } from "../../../ports/renderer.ts";
 import { readMappings } from "../build/document.ts";
-import type { Files } from "../build/inputs.ts";
+import { type Sops } from "../sops/sops.ts";
 import { type ChartBuild } from "./template.ts";
+import { addVersionCounter } from "./version-suffix.ts";
 
 /** Dependencies, which Helm does not record, files with a field of their own, and Lockstep's template. */
 const NOT_RECORDED =
   /^(?:charts\/|templates\/(?:z\/){8}|(?:Chart\.(?:yaml|lock)|values\.(?:yaml|schema\.json))$)/;
 
 /** A chart and its values, from the files of its build. */
-export function toChartContent(
-  files: Files,
-  { buildPath, valuesPaths }: ChartBuild,
-  { parameters = [], fileParameters = [] }: HelmSettings,
-): ChartContent {
+export async function readChart(
+  build: ChartBuild,
+  release: Release,
+  settings: HelmSettings,
+  sops: Pick<Sops, "decrypt">,
+): Promise<ChartContent> {
+  const { buildPath, valuesPaths } = build;
+  const { parameters = [], fileParameters = [] } = settings;
+  addVersionCounter(build, release, settings);
+  const loaded = await build.inputs.load(sops);
+  const files = new Map([...loaded.files, ...loaded.decrypted]);
   function textOf(path: string): string {
     return String(files.get(path) ?? "");
   }

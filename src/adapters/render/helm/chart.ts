@@ -75,7 +75,7 @@ async function addWithDependencies(
   const isTopChart = location.ancestors === undefined;
   if (
     isTopChart &&
-    inputs.repositoryPathOf(ignorePath) !== undefined &&
+    inputs.fileAt(ignorePath) !== undefined &&
     ignoreFile !== undefined &&
     localDependencyEntries.some(isIgnored)
   ) {

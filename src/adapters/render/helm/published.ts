@@ -96,7 +96,7 @@ async function chooseVersion(
   if (gitUrlOf(chart.repository) !== undefined) {
     return resolveGitVersion(chart, repositories, profile.tags);
   }
-  return resolveRange({ ...chart, where }, downloadsFrom(chart.repository), profile);
+  return resolveRange({ ...chart, where, downloads: downloadsFrom(chart.repository), profile });
 }
 
 /**
@@ -105,10 +105,7 @@ async function chooseVersion(
  * @returns a function that reads Chart.yaml, and downloads the chart if necessary.
  */
 export async function addPublishedChart(
-  {
-    inputs,
-    ...sources
-  }: ChartSources & { readonly inputs: BuildInputs; readonly remotes: RemoteInputs },
+  sources: ChartSources & { readonly inputs: BuildInputs; readonly remotes: RemoteInputs },
   {
     addedTemplate,
     ...chart
@@ -116,6 +113,7 @@ export async function addPublishedChart(
   buildPath: string,
   { helm, commit = "" }: Pick<RenderContext, "helm" | "commit">,
 ): Promise<() => Promise<Json>> {
+  const { inputs } = sources;
   let version = await resolveVersion(chart, sources);
   let archive: TreeFile;
   if (gitUrlOf(chart.repository) === undefined) {

@@ -10,47 +10,41 @@ import { findHighestTags } from "../../../core/model/versions/tags.ts";
 import { parseLooseVersion } from "../../../core/model/versions/version.ts";
 import type { Downloads } from "../remote/downloads.ts";
 
-/** A chart, with the setting or the line that names it. */
-type LocatedChart = PublishedChart & { readonly where: string };
-
-/** Resolves the floating version of a chart in an index or a registry. */
-export async function resolveRange(
-  chart: LocatedChart,
-  downloads: Downloads,
-  profile: Profile,
-): Promise<string> {
-  if (!chart.repository.startsWith("oci:")) return resolveInIndex(chart, downloads, profile);
-  const tagged = { ...chart, version: await chooseTag(chart, downloads, profile) };
-  if (!hasFloatingVersion(tagged)) return tagged.version;
-  return `${tagged.version}@${await downloads.resolveDigest(tagged, chart.where)}`;
+/** A chart with a floating version, and what decides that version. */
+interface RangeQuery extends PublishedChart {
+  /** The setting or the line that names the chart. */
+  readonly where: string;
+  readonly downloads: Downloads;
+  readonly profile: Profile;
 }
 
-async function chooseTag(
-  chart: LocatedChart,
-  downloads: Downloads,
-  profile: Profile,
-): Promise<string> {
-  const { version, followTag } = chart;
+/** Resolves the floating version of a chart in an index or a registry. */
+export async function resolveRange(chart: RangeQuery): Promise<string> {
+  if (!chart.repository.startsWith("oci:")) return resolveInIndex(chart);
+  const tagged = { ...chart, version: await chooseTag(chart) };
+  if (!hasFloatingVersion(tagged)) return tagged.version;
+  return `${tagged.version}@${await chart.downloads.resolveDigest(tagged, chart.where)}`;
+}
+
+async function chooseTag(chart: RangeQuery): Promise<string> {
+  const { version, followTag, profile } = chart;
   // A tag such as `1.2`, `20260101` or `1.2-alpine` also parses as a range.
   const mayBeTag = parseLooseVersion(version) !== undefined;
   const prefersTag = profile.chartRanges === "helm" && !/^v?\d+(?:\.\d+)?$/.test(version);
   const isTag = mayBeTag && (followTag === true || prefersTag);
   if (isTag || parseVersionRange(version) === undefined) return version;
   try {
-    return await findHighestTag(chart, downloads, profile);
+    return await findHighestTag(chart);
   } catch (error) {
     if (error instanceof RenderError && mayBeTag) return version;
     throw error;
   }
 }
 
-async function findHighestTag(
-  chart: LocatedChart,
-  downloads: Downloads,
-  { chartRanges, tags: rules }: Profile,
-): Promise<string> {
+async function findHighestTag(chart: RangeQuery): Promise<string> {
+  const { chartRanges, tags: rules } = chart.profile;
   // Helm stores the `+` of a version as `_`.
-  const tags = (await downloads.listTags(chart, chart.where)).map((each) =>
+  const tags = (await chart.downloads.listTags(chart, chart.where)).map((each) =>
     each.replaceAll("_", "+"),
   );
   const preferred = chartRanges === "helm" ? tags.filter((each) => !each.startsWith("v")) : [];
@@ -61,12 +55,9 @@ async function findHighestTag(
   return highest;
 }
 
-async function findHighestIndexEntry(
-  chart: LocatedChart,
-  downloads: Downloads,
-  { tags: rules }: Profile,
-): Promise<string> {
-  const entries = await downloads.listIndexEntries(chart, chart.where);
+async function findHighestIndexEntry(chart: RangeQuery): Promise<string> {
+  const rules = chart.profile.tags;
+  const entries = await chart.downloads.listIndexEntries(chart, chart.where);
   const timesMs = new Map(
     entries.map(({ version, created = "" }) => [version, Date.parse(created) || 0]),
   );
@@ -77,20 +68,16 @@ async function findHighestIndexEntry(
   return highest;
 }
 
-function noMatchError({ repository, name, version, where }: LocatedChart): RenderError {
+function noMatchError({ repository, name, version, where }: RangeQuery): RenderError {
   const what = `${repository} does not list ${name} ${version}`;
   return new RenderError({ where, what, expected: "a published version" }, { isTransient: true });
 }
 
-async function resolveInIndex(
-  chart: LocatedChart,
-  downloads: Downloads,
-  profile: Profile,
-): Promise<string> {
+async function resolveInIndex(chart: RangeQuery): Promise<string> {
   const version =
-    profile.chartRanges === "helm"
-      ? await downloads.resolveVersion(chart, chart.where)
-      : await findHighestIndexEntry(chart, downloads, profile);
+    chart.profile.chartRanges === "helm"
+      ? await chart.downloads.resolveVersion(chart, chart.where)
+      : await findHighestIndexEntry(chart);
   if (isExactVersion({ ...chart, version })) return version;
   const what = `the newest match of ${chart.name} is ${JSON.stringify(version.slice(0, 100))}`;
   const expected = "a version with three numbers, such as 1.2.0";

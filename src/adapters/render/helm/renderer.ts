@@ -10,13 +10,7 @@ import {
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { textAt } from "../../../core/model/object/json.ts";
-import type {
-  ChartContent,
-  Release,
-  RenderContext,
-  Renderer,
-  RenderJob,
-} from "../../../ports/renderer.ts";
+import type { Release, RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs, REPOSITORY_FOLDER } from "../build/inputs.ts";
@@ -24,10 +18,9 @@ import { CommitFileSystem } from "../build/tree.ts";
 import { RemoteInputs } from "../remote/remote-inputs.ts";
 import type { Sops } from "../sops/sops.ts";
 import { addChart } from "./chart.ts";
-import { toChartContent } from "./chart-content.ts";
+import { readChart } from "./chart-content.ts";
 import { CrdApis } from "./crds.ts";
-import { renderGeneratedChart } from "./generated-chart.ts";
-import { assumeCapabilities, withCapabilityOverrides } from "./program.ts";
+import { assumeCapabilities, HELM, withCapabilityOverrides } from "./program.ts";
 import { addPublishedChart, type ChartSources, resolveVersion } from "./published.ts";
 import { type ChartBuild, TemplateRun, type TemplateTools } from "./template.ts";
 import { addValues } from "./values.ts";
@@ -49,7 +42,14 @@ export function helmRenderer(tools: Tools): Renderer {
   return {
     markers: ["Chart.yaml"],
     prepare: async (file, context) => prepare(file, context, { ...tools, crdApis }),
-    renderGeneratedChart: async (files, where) => renderGeneratedChart(tools.builder, files, where),
+    // Helm gets no cluster, network or environment.
+    async renderGeneratedChart(files, where) {
+      const inputs = new BuildInputs(where);
+      for (const [path, text] of files) inputs.addText(path, text);
+      const program = await tools.builder.find(HELM, where);
+      const args = ["template", "generated", "./chart", "--values=values.json"];
+      return tools.builder.build({ where, program, args, inputs, hasTemplates: true });
+    },
     resolveVersion: async (chart) => resolveVersion(chart, tools),
   };
 }
@@ -100,10 +100,8 @@ async function prepare(
    */
   function pathOf(template: string): string {
     const pathInChart = template.slice(template.indexOf("/") + 1);
-    return (
-      inputs.repositoryPathOf(posix.join(chartBuildPath, pathInChart)) ??
-      posix.join(folder, pathInChart)
-    );
+    const file = inputs.fileAt(posix.join(chartBuildPath, pathInChart));
+    return file?.path ?? posix.join(folder, pathInChart);
   }
   /** The template or values file that an error of Helm names, with the line if it has one. */
   function locate(message: string): string | undefined {
@@ -111,11 +109,11 @@ async function prepare(
       /(?<![\w./-])([\w./-]+\/templates\/[\w./-]+)((?::\d+){0,2})/.exec(message) ?? [];
     const path =
       template === undefined
-        ? inputs.repositoryPathOf(values.paths.find((each) => message.includes(each)) ?? "")
+        ? inputs.fileAt(values.paths.find((each) => message.includes(each)) ?? "")?.path
         : pathOf(template);
     return path !== undefined && inputs.repositoryPaths().has(path) ? path + line : undefined;
   }
-  const chartYamlPath = inputs.repositoryPathOf(`${chartBuildPath}/Chart.yaml`);
+  const chartYamlPath = inputs.fileAt(`${chartBuildPath}/Chart.yaml`)?.path;
   const build = {
     where,
     inputs,
@@ -139,19 +137,8 @@ async function prepare(
     // If the chart's version contains the commit, the output depends on the whole repository.
     accessedPaths: context.helm.versionSuffix === "commit" ? new Set(["."]) : tree.accessedPaths,
     run: async (release = { revision: 1 }) => render(build, release, context.helm, tools),
-    readChart: async (release) => readChart(build, release, context.helm, tools),
+    readChart: async (release) => readChart(build, release, context.helm, tools.sops),
   };
-}
-
-async function readChart(
-  build: ChartBuild,
-  release: Release,
-  settings: HelmSettings,
-  { sops }: Tools,
-): Promise<ChartContent> {
-  addVersionCounter(build, release, settings);
-  const { files, decrypted } = await build.inputs.load(sops);
-  return toChartContent(new Map([...files, ...decrypted]), build, settings);
 }
 
 function argumentsOf(

@@ -65,11 +65,8 @@ function valueOf(node: unknown, parentContext: ReadContext): Json {
   const context = { ...parentContext, depth: parentContext.depth + 1 };
   if (context.depth > DEPTH_MAX) {
     const what = `the YAML is nested more than ${DEPTH_MAX} levels deep`;
-    throw new RenderError({
-      where: context.path,
-      what,
-      expected: "no alias inside its own anchor",
-    });
+    const expected = "no alias inside its own anchor";
+    throw new RenderError({ where: context.path, what, expected });
   }
   if (isAlias(node)) return valueOf(node.resolve(context.document), context);
   if (isSeq(node)) return node.items.map((item) => valueOf(item, context));

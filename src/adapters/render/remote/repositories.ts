@@ -102,20 +102,14 @@ export class Repositories {
 
   async #sourceOf(key: string, location: Location, server: URL): Promise<SourcePort> {
     const { access, cache } = this.#options;
-    const cloneOptions = {
-      workDir: await cache.folderFor(key),
-      token: await access.tokenFor(server),
-    };
-    const source = this.#openSources.get(key) ?? this.#openClone(location, server, cloneOptions);
+    const workDir = await cache.folderFor(key);
+    const token = await access.tokenFor(server);
+    const source = this.#openSources.get(key) ?? this.#openClone(location, server, workDir, token);
     this.#openSources.set(key, source);
     return source;
   }
 
-  #openClone(
-    { url, ...refSelector }: Location,
-    server: URL,
-    cloneOptions: Pick<SourceOptions, "workDir" | "token">,
-  ): SourcePort {
+  #openClone(location: Location, server: URL, workDir: string, token?: string): SourcePort {
     const { source, sourceOptions: options, access } = this.#options;
     const stackSourceOnSameServer = serverOf(source.url)?.href === server.href ? source : undefined;
     const entry = access.credentialsFor(server);
@@ -128,9 +122,8 @@ export class Repositories {
     const { sshKeyFile, knownHostsFile, branch } = source;
     return openSource(
       {
-        url,
         branch,
-        ...refSelector,
+        ...location,
         path: ".",
         username,
         tokenFile,
@@ -142,14 +135,14 @@ export class Repositories {
       },
       {
         ...options,
-        workDir: cloneOptions.workDir,
-        token: credentials === source ? options.token : cloneOptions.token,
+        workDir,
+        token: credentials === source ? options.token : token,
         checkAddresses: async (target, route) => access.checkAddresses(target, route),
         checkRedirect(target) {
           if (access.allows(target)) return;
           throw new SourceError(
             "forbidden",
-            `${url} redirects to ${target.host}, which is not in source.allowHosts`,
+            `${location.url} redirects to ${target.host}, which is not in source.allowHosts`,
           );
         },
       },

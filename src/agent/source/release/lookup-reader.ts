@@ -7,7 +7,7 @@ import {
   lookupId,
 } from "../../../core/manifests/render/lookup.ts";
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
-import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
+import { ClusterError, SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import { isSecret } from "../../../core/model/object/kind-family.ts";
 import { annotationOf, idOf, labelOf } from "../../../core/model/object/live-object.ts";
@@ -50,11 +50,8 @@ export class LookupReader {
     const objects = response.map(withoutManagedFields);
     if (JSON.stringify(objects).length > RESPONSE_MIB_MAX * 2 ** 20) {
       const what = `${describeLookup(request)} returns more than ${RESPONSE_MIB_MAX} MiB`;
-      throw new RenderError({
-        where: this.#stack.source.path,
-        what,
-        expected: "a narrower lookup",
-      });
+      const where = this.#stack.source.path;
+      throw new RenderError({ where, what, expected: "a narrower lookup" });
     }
     return { apiVersion, kind, namespace, name, objects };
   }
@@ -83,11 +80,8 @@ export class LookupReader {
   async #read(request: LookupRequest): Promise<readonly JsonObject[] | string> {
     const { apiVersion } = request;
     const { group, kind, name } = lookupId(request);
-    const servedKind = await this.#cluster.findKind({
-      group,
-      kind,
-      version: versionOfApiVersion(apiVersion),
-    });
+    const version = versionOfApiVersion(apiVersion);
+    const servedKind = await this.#cluster.findKind({ group, kind, version });
     if (servedKind === undefined) return [];
     const id = { group, kind, name, namespace: servedKind.isNamespaced ? request.namespace : "" };
     if (servedKind.isNamespaced && id.namespace === "" && name !== "") return [];
@@ -119,10 +113,7 @@ export class LookupReader {
       const { objects, isComplete } = await this.#cluster.listPermitted(selection);
       return isComplete ? objects : undefined;
     }
-    return this.#cluster.list(selection).catch((error: unknown) => {
-      if (error instanceof ClusterError && error.code === "forbidden") return undefined;
-      throw error;
-    });
+    return this.#cluster.list(selection).catch(tolerate(ClusterError, "forbidden"));
   }
 
   /** Hides from a chart what the policy denies, and the stored inputs, revisions and keys of any agent. */

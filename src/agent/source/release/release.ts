@@ -17,15 +17,7 @@ import type { Lookups } from "./lookups.ts";
 const STORED_LOOKUPS_BYTES_MAX = 400_000;
 
 /** What is needed to render one revision of a Helm release again. */
-export interface StoredRelease {
-  readonly revision: number;
-  /**
-   * For `helm.versionCounter`: the last number of the chart's version (4 in `1.2.3+4`) when
-   * Lockstep took over the release.
-   */
-  readonly counter?: number | undefined;
-  /** See `Release.clientSideRevision`. */
-  readonly clientSideRevision?: number | undefined;
+export interface StoredRelease extends Omit<Release, "lookups"> {
   /** See `releaseIdOf`. */
   readonly id?: string | undefined;
   /** A digest of the charts and their values. */
@@ -58,7 +50,7 @@ export const releaseSchema = z.object({
 });
 
 /** A revision of a stack's Helm release, as it is kept in memory. */
-export interface ReleaseRevision extends Release, Omit<StoredRelease, "lookups"> {
+export interface ReleaseRevision extends Omit<StoredRelease, "lookups"> {
   readonly lookups?: Lookups | undefined;
 }
 

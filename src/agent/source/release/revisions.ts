@@ -9,7 +9,7 @@ import {
 import type { Snapshot } from "../../../core/plan/model/snapshot.ts";
 import type { HelmRecord } from "./helm-records.ts";
 import type { LookupReader } from "./lookup-reader.ts";
-import { Lookups } from "./lookups.ts";
+import { type LookupOptions, Lookups } from "./lookups.ts";
 import type { ReleaseRevision, StoredRelease } from "./release.ts";
 
 /** Enough revisions for the applied one, the next one, and a few that failed to render. */
@@ -27,8 +27,7 @@ export type ReleaseBaseline =
 
 /** Numbers the revisions of a stack's Helm release, and keeps their lookups. */
 export class HelmRevisions {
-  readonly #stack: StackConfig;
-  readonly #reader: LookupReader;
+  readonly #lookupOptions: Pick<LookupOptions, "reader" | "where">;
   readonly #cache = new LRUCache<string, ReleaseRevision>({ max: CACHED_REVISIONS_MAX });
   #createdCount = 0;
   /** Whether the last plan found the release missing, so that the next revision is an install. */
@@ -37,8 +36,7 @@ export class HelmRevisions {
   #liveComparison: { readonly key: string; readonly isLive: boolean } | undefined;
 
   constructor(stack: StackConfig, reader: LookupReader) {
-    this.#stack = stack;
-    this.#reader = reader;
+    this.#lookupOptions = { reader, where: stack.source.path };
   }
 
   get isMissing(): boolean {
@@ -72,8 +70,7 @@ export class HelmRevisions {
     }
     this.#createdCount += 1;
     const options = {
-      reader: this.#reader,
-      where: this.#stack.source.path,
+      ...this.#lookupOptions,
       toleratesDenials: baseline.kind === "applied" && mayTolerateDenials(baseline),
       hidesOwnObjects: baseline.kind === "inherited" && baseline.revision === 1 && revision === 1,
     };
@@ -88,11 +85,7 @@ export class HelmRevisions {
 
   restore(stored: StoredRelease): ReleaseRevision {
     const { revision, counter, clientSideRevision, key, outputDigest, lookups } = stored;
-    const options = {
-      reader: this.#reader,
-      where: this.#stack.source.path,
-      toleratesDenials: mayTolerateDenials(stored),
-    };
+    const options = { ...this.#lookupOptions, toleratesDenials: mayTolerateDenials(stored) };
     return {
       revision,
       counter,

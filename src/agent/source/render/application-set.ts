@@ -43,6 +43,15 @@ interface RenderedSet {
   readonly retryAtMs: number | undefined;
 }
 
+const NO_RESULT: RenderedSet = {
+  files: [],
+  setProblems: [],
+  problems: [],
+  warnings: [],
+  footprint: ["."],
+  retryAtMs: undefined,
+};
+
 /** Runs the generators of a stack's ApplicationSet at a commit. @throws {SourceError} */
 export async function renderApplicationSet(
   commit: string,
@@ -83,34 +92,22 @@ export async function renderApplicationSet(
         }),
     );
     return {
+      ...NO_RESULT,
       files: await Promise.all(
         applications.map(async (each) => parseApplication(each, where, options)),
       ),
       generatedFor,
-      setProblems: [],
-      problems: [],
       warnings: warnings.map((what) => ({ where, what: `${subject}: ${what}`, topic: what })),
       footprint,
-      retryAtMs: undefined,
     };
   } catch (error) {
-    const emptyResult = {
-      files: [],
-      setProblems: [],
-      problems: [],
-      warnings: [],
-      footprint: ["."],
-      retryAtMs: undefined,
-    };
     if (error instanceof GeneratorError) {
-      return {
-        ...emptyResult,
-        setProblems: [{ where, what: `${subject}: ${error.message}`, expected: error.expected }],
-      };
+      const problem = { where, what: `${subject}: ${error.message}`, expected: error.expected };
+      return { ...NO_RESULT, setProblems: [problem] };
     }
     if (!(error instanceof RenderError)) throw error;
     return {
-      ...emptyResult,
+      ...NO_RESULT,
       problems: [error.problem],
       retryAtMs: cache.failures.retryAtMs([error]),
     };

@@ -65,6 +65,12 @@ export interface ContentOptions
   readonly policy?: AccessPolicy | undefined;
 }
 
+/** The options of one `readContent`, with its other arguments. */
+interface Reading extends ContentOptions {
+  readonly commit: string;
+  readonly variables: Variables | undefined;
+}
+
 /**
  * A file that declares child stacks but cannot be parsed. It blocks only the children that it may
  * declare, not the commit.
@@ -107,7 +113,7 @@ export async function readContent(
   options: ContentOptions,
   variables: Variables | undefined,
 ): Promise<ParsedContent> {
-  const content = await readOwnContent(commit, options, variables);
+  const content = await readOwnContent({ ...options, commit, variables });
   const { stack, policy } = options;
   if (stack === undefined || toolsNamed(stack.children?.from).length === 0) return content;
   const { applied, problems, warnings, needs } = chooseAutomation(
@@ -124,41 +130,23 @@ export async function readContent(
   };
 }
 
-async function readOwnContent(
-  commit: string,
-  options: ContentOptions,
-  variables: Variables | undefined,
-): Promise<ParsedContent> {
-  const { stack } = options;
-  if (stack && isApplicationSetStack(stack)) {
-    return readApplicationSetContent(commit, stack, options);
-  }
+async function readOwnContent(options: Reading): Promise<ParsedContent> {
+  const { commit, stack } = options;
+  if (stack && isApplicationSetStack(stack)) return readApplicationSetContent(stack, options);
   if (stack?.resourceSet !== undefined) return readResourceSetContent(options);
   const folders = await findChildFolders(commit, options);
-  const sourceSelection = await selectOwnFiles(commit, folders, options, variables);
+  const selection = await selectOwnFiles(folders, options);
   const { parsed, rendered, warnings, brokenDeclarations } = await parseSelection(
-    commit,
-    sourceSelection,
+    selection,
     options,
-    variables,
   );
   const validFiles = parsed.filter((each) => each.ok);
   const skippedInputs = validFiles.flatMap(({ value }) => value.skippedInputs);
   // Both the selection and the renderer find a broken symlink in a chart. Report it only once.
   const reportedPaths = new Set(rendered.problems.map(({ where }) => where));
-  const { from } = options.children ?? {};
-  const files = parsed
-    .map((each) => options.cache.commonMetadata.addTo(objectsOf(each), options))
-    .map((each) => options.cache.declarations.split(each, from));
-  const objects = files.map((each) => each.objects);
-  const documents = files.flatMap((each) => each.documents);
-  const toolDocuments = files.flatMap((each) => each.toolDocuments);
-  await options.cache.declarations.locateFields(
-    commit,
-    toolDocuments,
-    rendered.accessedPaths,
-    options,
-  );
+  const { objects, documents, toolDocuments } = splitFiles(parsed, options);
+  const { declarations } = options.cache;
+  await declarations.locateFields(commit, toolDocuments, rendered.accessedPaths, options);
   return {
     children: {
       folders,
@@ -167,23 +155,23 @@ async function readOwnContent(
       unparsed: brokenDeclarations.map(({ path, text }) => scanUnreadDeclaration(path, text)),
       problems: brokenDeclarations.flatMap(({ problems }) => problems),
     },
-    footprint: footprintOf(options, rendered, sourceSelection),
+    footprint: footprintOf(options, rendered, selection),
     objects: withNamespace(objects, options),
     problems: [
-      ...sourceSelection.problems.filter(({ where }) => !reportedPaths.has(where)),
+      ...selection.problems.filter(({ where }) => !reportedPaths.has(where)),
       ...rendered.problems,
       ...parsed.filter((each) => !each.ok).flatMap(({ problems }) => problems),
       ...findNamedFileProblems(options.path, skippedInputs),
       ...rejectUnexpectedDeclarations(documents, options),
     ],
     warnings: [
-      ...sourceSelection.warnings,
+      ...selection.warnings,
       ...findNamespaceWarnings(objects, options),
       ...warnings,
       ...validFiles.flatMap(({ value }) => value.warnings),
     ],
     skippedInputs: [
-      ...sourceSelection.unread,
+      ...selection.unread,
       ...skippedInputs,
       ...brokenDeclarations.map(({ path }) => ({
         where: path,
@@ -203,53 +191,51 @@ export async function readDefaultBranch({
   return stack && needsDefaultBranch(stack) ? source.findDefaultBranch?.() : undefined;
 }
 
-async function readApplicationSetContent(
-  commit: string,
-  stack: ApplicationSetStack,
+/** Adds the common metadata, and separates the objects of each file from the declarations. */
+function splitFiles(
+  parsed: readonly ParsedFile[],
   options: ContentOptions,
-): Promise<ParsedContent> {
-  const { files, setProblems, generatedFor, ...rendered } = await renderApplicationSet(
-    commit,
-    stack,
-    options,
+): Pick<ParsedContent, "objects"> & Pick<ChildContent, "documents" | "toolDocuments"> {
+  const { commonMetadata, declarations } = options.cache;
+  const files = parsed.map((each) =>
+    declarations.split(commonMetadata.addTo(objectsOf(each), options), options.children?.from),
   );
+  return {
+    objects: files.map((each) => each.objects),
+    documents: files.flatMap((each) => each.documents),
+    toolDocuments: files.flatMap((each) => each.toolDocuments),
+  };
+}
+
+async function readApplicationSetContent(
+  stack: ApplicationSetStack,
+  options: Reading,
+): Promise<ParsedContent> {
+  const { commit } = options;
+  const set = await renderApplicationSet(commit, stack, options);
+  const { files, setProblems, generatedFor, ...rendered } = set;
   const toolDocuments = files.flatMap(objectsOf);
   await options.cache.declarations.locateFields(commit, toolDocuments, [], options);
   return {
     ...NO_CONTENT,
     ...rendered,
     problems: [...rendered.problems, ...files.flatMap((each) => (each.ok ? [] : each.problems))],
-    children: {
-      ...NO_CONTENT.children,
-      toolDocuments,
-      generatedFor,
-      problems: setProblems,
-    },
+    children: { ...NO_CONTENT.children, toolDocuments, generatedFor, problems: setProblems },
   };
 }
 
 async function readResourceSetContent(options: ContentOptions): Promise<ParsedContent> {
-  const { cache, children, stack } = options;
-  const { files, secrets, ...rendered } = await renderResourceSet(
-    stack?.parent?.file ?? "resourceSet",
-    options,
-  );
-  const parts = files.map((each) =>
-    cache.declarations.split(cache.commonMetadata.addTo(objectsOf(each), options), children?.from),
-  );
-  const documents = parts.flatMap((each) => each.documents);
+  const where = options.stack?.parent?.file ?? "resourceSet";
+  const { files, secrets, ...rendered } = await renderResourceSet(where, options);
+  const { objects, documents, toolDocuments } = splitFiles(files, options);
   return {
     ...NO_CONTENT,
     ...rendered,
-    objects: parts.map((each) => each.objects),
+    objects,
     problems: [...rendered.problems, ...rejectUnexpectedDeclarations(documents, options)],
     warnings: files.flatMap((each) => (each.ok ? each.value.warnings : [])),
     decryptedValues: secrets,
-    children: {
-      ...NO_CONTENT.children,
-      documents,
-      toolDocuments: parts.flatMap((each) => each.toolDocuments),
-    },
+    children: { ...NO_CONTENT.children, documents, toolDocuments },
     footprint: [],
   };
 }
@@ -267,18 +253,12 @@ function footprintOf(
 
 /** Selects the stack's files, without those of its children. */
 async function selectOwnFiles(
-  commit: string,
   childFolders: readonly string[],
-  options: ContentOptions,
-  variables: Variables | undefined,
+  options: Reading,
 ): Promise<SourceSelection> {
+  const { commit } = options;
   const fullSelection = await selectSource(commit, options, childFolders);
-  const isTopFolderOnly = await ownApplicationSkipsSubfolders(
-    commit,
-    fullSelection,
-    options,
-    variables,
-  );
+  const isTopFolderOnly = await ownApplicationSkipsSubfolders(fullSelection, options);
   const settings = isTopFolderOnly ? { ...options, directory: { recurse: false } } : options;
   const selection = isTopFolderOnly
     ? await selectSource(commit, settings, childFolders)
@@ -287,7 +267,7 @@ async function selectOwnFiles(
   if (from?.includes("lockstep") !== true) return selection;
   // Find the paths that Stack documents assign to children. Parse only plain files for this,
   // because a chart or kustomization may belong to a child, and need that child's values.
-  const { parsed } = await parseSelection(commit, { ...selection, builds: [] }, options, variables);
+  const { parsed } = await parseSelection({ ...selection, builds: [] }, options);
   const documents = parsed.flatMap(
     (each) => options.cache.declarations.split(objectsOf(each), from).documents,
   );
@@ -303,21 +283,14 @@ async function selectOwnFiles(
  * only the files that Argo CD did.
  */
 async function ownApplicationSkipsSubfolders(
-  commit: string,
   selection: SourceSelection,
-  options: ContentOptions,
-  variables: Variables | undefined,
+  options: Reading,
 ): Promise<boolean> {
   const { stack, children, directory } = options;
   if (stack === undefined || stack.parent !== undefined || directory !== undefined) return false;
   if (children?.from.includes("argocd") !== true) return false;
   const plain = selection.plain.filter(({ path }) => folderOf(path) === selection.folder);
-  const { parsed } = await parseSelection(
-    commit,
-    { ...selection, plain, builds: [] },
-    options,
-    variables,
-  );
+  const { parsed } = await parseSelection({ ...selection, plain, builds: [] }, options);
   const manifests = parsed.flatMap(objectsOf);
   // An Application that turns out to read another branch does not add the subfolders to the stack.
   return [stack, withDefaultBranch(stack, await readDefaultBranch(options))].some((each) =>
@@ -330,17 +303,15 @@ async function ownApplicationSkipsSubfolders(
  * parsed form, and is not rendered again.
  */
 async function parseSelection(
-  commit: string,
   selection: SourceSelection,
-  options: ContentOptions,
-  variables: Variables | undefined,
+  options: Reading,
 ): Promise<{
   readonly parsed: readonly ParsedFile[];
   readonly rendered: RenderOutputs;
   readonly warnings: readonly Warning[];
   readonly brokenDeclarations: readonly BrokenDeclarations[];
 }> {
-  const { cache, conventions } = options;
+  const { cache, commit, conventions, variables } = options;
   // One slot for each plain file, in order. `cached` is filled in once the file is parsed.
   const slots = selection.plain.map((file) => ({
     file,

@@ -208,12 +208,8 @@ async function warnOfDefaultRules(
     const rule = rules.get(path);
     // Only the default rules have no `where`.
     if (rule === undefined || rule.where !== undefined || !hasManifestExtension(entry)) continue;
-    if (
-      entry.kind !== "file" ||
-      (await inspectUnrenderedFile({ path, entry }, options)).length === 0
-    ) {
-      continue;
-    }
+    if (entry.kind !== "file") continue;
+    if ((await inspectUnrenderedFile({ path, entry }, options)).length === 0) continue;
     const what = `the file is skipped by ${describeFluxRule(rule)}; in ${SOURCE_IGNORE}, add "!${rule.pattern}" to apply it or "${rule.pattern}" to confirm`;
     warnings.push({ where: path, what });
   }

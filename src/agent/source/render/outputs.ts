@@ -64,16 +64,11 @@ async function prepareJobs(
   const { source, helm, cache, renderers, now } = options;
   const failureKeyPrefix = commit + JSON.stringify(helm);
   const context: RenderContext = {
-    source,
+    ...options,
     commit: options.suffixCommit ?? commit,
-    helm,
     namespace: options.defaultNamespace,
     entries: once(async () => source.readRepositoryTree(commit)),
     capabilities: once(options.capabilities),
-    assumedApiVersions: options.assumedApiVersions,
-    secrets: options.secrets,
-    onUnpinned: options.onUnpinned,
-    isDeferrable: options.isDeferrable,
   };
   return mapAll(selectedFiles, async (file) => ({
     path: file.path,
@@ -114,7 +109,8 @@ export async function renderFiles(
 ): Promise<RenderOutputs> {
   const { cache } = options;
   const jobs = withoutNestedBuilds(await prepareJobs(commit, selectedFiles, options));
-  const getRelease = once(async () => chooseRelease(jobs, options));
+  const chartKeys = jobs.flatMap(({ job }) => ("chartKey" in job ? [job.chartKey] : []));
+  const getRelease = once(async () => options.release?.(chartKeys.join()));
   const results = await mapAll(jobs, async ({ path, job }) =>
     job instanceof RenderError
       ? job
@@ -157,14 +153,6 @@ function withoutNestedBuilds(preparedJobs: readonly PreparedJob[]): readonly Pre
   );
   const nestedPaths = new Set(nestedBuilds.map(({ path }) => path));
   return preparedJobs.filter(({ path }) => !nestedPaths.has(path));
-}
-
-async function chooseRelease(
-  jobs: readonly PreparedJob[],
-  { release }: RenderOptions,
-): Promise<Release | undefined> {
-  const chartsKey = jobs.flatMap(({ job }) => ("chartKey" in job ? [job.chartKey] : [])).join();
-  return release?.(chartsKey);
 }
 
 async function runCached(

@@ -36,7 +36,7 @@ export async function parseRendered(
   const parsed = withRenderingInfo(file, plain, pinned);
   const filtered = file.skipsNonCrds === true ? withOnlyCrds(parsed) : parsed;
   const result = file.isBuilt === true ? withoutEmptyOutput(filtered) : filtered;
-  cache.parsed.set(output, { variables, result });
+  cache.parsed.set(output, { text: output.text, variables, result });
   return result;
 }
 

@@ -116,10 +116,7 @@ async function fillIn(where: string, options: RenderOptions): Promise<readonly s
     if (!(error instanceof GeneratorError)) throw error;
     // The message quotes the converted template, which the user has not written.
     const what = `a template of the ResourceSet fails: ${error.message.replace(/^.*? fails: /s, "")}`;
-    throw new RenderError({
-      where,
-      what,
-      expected: "a template that the Flux Operator can render",
-    });
+    const expected = "a template that the Flux Operator can render";
+    throw new RenderError({ where, what, expected });
   }
 }

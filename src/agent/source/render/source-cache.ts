@@ -20,10 +20,7 @@ interface ParsedOutput {
 /** Cached renders and parsed files, so that a new commit costs only the blobs that it changed. */
 export interface SourceCache {
   readonly renders: RenderCache;
-  readonly parsed: WeakMap<
-    RenderedFile,
-    { readonly variables: Variables | undefined; readonly result: ParsedFile }
-  >;
+  readonly parsed: WeakMap<RenderedFile, ParsedOutput>;
   /** The last large output of each template or build, by path. A chart's CRDs rarely change. */
   readonly largeOutputs: LRUCache<string, ParsedOutput>;
   /** Unencrypted plain files without variables, by path and blob id. */
@@ -177,7 +174,6 @@ class FailureCache {
 
   /** The earliest time at which the backoff of one of these errors ends. */
   retryAtMs(errors: readonly Error[]): number | undefined {
-    if (errors.length === 0) return undefined;
     const failures = [...this.#failures.values()].filter(({ error }) => errors.includes(error));
     return failures.length === 0
       ? undefined
