@@ -28,4 +28,3 @@ export type StackConsumers = ReadonlyOutput<typeof stackConsumers>;
 export const consumersSchema = z.object({
   stacks: z.array(stackConsumers),
 });
-export type ConsumersDocument = ReadonlyOutput<typeof consumersSchema>;

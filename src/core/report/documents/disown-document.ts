@@ -26,4 +26,3 @@ export type StackDisown = ReadonlyOutput<typeof stackDisown>;
 export const disownDocumentSchema = z.object({
   stacks: z.array(stackDisown),
 });
-export type DisownDocument = ReadonlyOutput<typeof disownDocumentSchema>;
