@@ -1,6 +1,10 @@
 import { findConsumers } from "../../agent/operations/consumers.ts";
 import { countText } from "../../core/model/base/text.ts";
-import type { Consumer, StackConsumers } from "../../core/report/documents/consumers.ts";
+import type {
+  Consumer,
+  ConsumersDocument,
+  StackConsumers,
+} from "../../core/report/documents/consumers.ts";
 import { findRejectedDeclarations } from "../context/children/selection.ts";
 import { parseSecretOrConfigMapId } from "../context/object-ids.ts";
 import type { InvocationOf } from "../invocation/invocation.ts";
@@ -33,7 +37,8 @@ export async function showConsumers(invocation: InvocationOf<"consumers">): Prom
   const shown = invocation
     .withoutQuietChildren(stacks, isUnused)
     .filter((each) => !isUnused(each) || !parentNames.has(each.name));
-  invocation.show({ stacks }, (_, { palette }) => paintSections(shown.map(linesOf), palette));
+  const document: ConsumersDocument = { stacks };
+  invocation.show(document, (_, { palette }) => paintSections(shown.map(linesOf), palette));
   const failures = results.filter((each) => each.kind === "unknown");
   const errors = failures.flatMap(({ error }) => error ?? []);
   const problems = [

@@ -1,6 +1,6 @@
 import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
 import { removeWaveOwners } from "../../agent/operations/wave-owners.ts";
-import type { StackDisown } from "../../core/report/documents/disown-document.ts";
+import type { DisownDocument, StackDisown } from "../../core/report/documents/disown-document.ts";
 import { WAVE_FINALIZER } from "../../core/rollout/restart/wave-owners.ts";
 import { parseSecretOrConfigMapId } from "../context/object-ids.ts";
 import type { InvocationOf } from "../invocation/invocation.ts";
@@ -27,7 +27,8 @@ export async function runDisown(invocation: InvocationOf<"disown">): Promise<num
     return Promise.all(opened.map(async ({ stack }) => removeWaveOwners(stack, id, { isDryRun })));
   });
   const shown = invocation.withoutQuietChildren(stacks, ({ disowned }) => disowned.length === 0);
-  invocation.show({ stacks }, (_, { palette }) => paintSections(shown.map(linesOf), palette));
+  const document: DisownDocument = { stacks };
+  invocation.show(document, (_, { palette }) => paintSections(shown.map(linesOf), palette));
   return EXIT_CODES.success;
 }
 

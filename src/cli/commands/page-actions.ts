@@ -106,8 +106,9 @@ const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionRes
       { ...commandOf(request), name: "suspend", until: request.until },
       context.now(),
     );
-    if (Date.parse(suspension?.until ?? "") <= context.now())
+    if (Date.parse(suspension?.until ?? "") <= context.now()) {
       return { outcome: "invalid", message: "until: is in the past" };
+    }
     await suspendStack(stack, suspension);
     return done(renderSuspension({ stack: request.stack, suspension }, "text"));
   },

@@ -68,7 +68,7 @@ export async function updatePullRequest(context: PullRequestContext): Promise<Up
 }
 
 /** Where the stack opens its own drift pull request, if it does. A child does with `perChild`. */
-export function findPullRequestTarget(
+function findPullRequestTarget(
   setup: StackSetup,
 ): { readonly ports: Update["ports"]; readonly head: string } | undefined {
   const { clusterName: cluster, config, ports } = setup;

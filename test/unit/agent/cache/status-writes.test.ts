@@ -66,8 +66,9 @@ test("during a rollout, only progress starts a pass", async () => {
   await writeStatus({ replicas: 2 });
   await clock.advance(10_000);
   const passCount = newPassCount();
-  for (let count = 1; count <= 10; count += 1)
+  for (let count = 1; count <= 10; count += 1) {
     await writeStatus({ replicas: 2, collisionCount: count });
+  }
   expect(newPassCount()).toBe(passCount);
   await writeStatus({ replicas: 1 });
   expect(newPassCount()).toBe(passCount + 1);
