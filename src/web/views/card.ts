@@ -44,15 +44,15 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
   const { inspect, status } = context.stack;
   const groups = inspect?.(object.id)?.groups ?? [];
   const readyCount = countReady(groups.flatMap(({ pods }) => pods));
-  const isReady = appearance.group === "ready";
-  const hasTree = !isReady || status.objects.length <= OBJECTS_WITH_PODS_MAX;
+  const hasTree = appearance.group !== "ready" || status.objects.length <= OBJECTS_WITH_PODS_MAX;
   const linkText = groups.length === 0 ? "Events and manifest" : "Pods, Events and manifest";
   const below = [
     hasTree ? renderPodTree(groups, PODS_MAX) : undefined,
     element("a", { class: "card-link", href: objectPath(status.name, object.id) }, linkText),
   ];
   // A held object's own pods are not what holds it.
-  const isExpanded = !isReady && appearance.group !== "held";
+  const isExpanded =
+    appearance.group === "stalled" || (appearance.group === "moving" && groups.length > 0);
   return element(
     "li",
     {

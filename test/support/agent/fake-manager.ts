@@ -71,6 +71,7 @@ export function runFakeManager(
     onRefresh?: () => void;
     promotion?: PromotionPort;
     renderers?: readonly Renderer[];
+    pageUrl?: string;
     portsOf?: (config: StackConfig) => Partial<StackPorts>;
   } = {};
 
@@ -128,6 +129,7 @@ export function runFakeManager(
         registry,
         ...(hooks.promotion && { promotion: hooks.promotion }),
         ...(hooks.renderers && { renderers: hooks.renderers }),
+        pageUrl: hooks.pageUrl,
         ports: hooks.portsOf?.(config) ?? {},
         managed: {
           config,

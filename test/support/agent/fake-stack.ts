@@ -51,6 +51,7 @@ export function openFakeStack(
     readonly ports?: Partial<Pick<StackPorts, "reportBranch" | "proposals" | "receivers">>;
     readonly credentials?: CredentialsPort;
     readonly renderers?: readonly Renderer[];
+    readonly pageUrl?: string | undefined;
     /** A second stack in the configuration, with its repository. */
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
     /** The registry that the stacks of one agent share. */
@@ -75,7 +76,8 @@ export function openFakeStack(
     sibling: options.sibling?.name,
   });
   const { managed } = options;
-  const setup = createSetup(config, managed?.config ?? stackConfig, {
+  const agent = { ...config.agent, pageUrl: options.pageUrl };
+  const setup = createSetup({ ...config, agent }, managed?.config ?? stackConfig, {
     stacks: managed?.stacks,
     ports: {
       cluster,

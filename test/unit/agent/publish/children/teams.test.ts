@@ -103,3 +103,18 @@ test("with perChild, each child that drifts gets its own pull request, based on 
   expect(agent.statusOf("search")?.pullRequest).toBeUndefined();
   expect(agent.statusOf("pay-api")?.pullRequest).toMatchObject({ offered: 1 });
 });
+
+test("with agent.pageUrl, commit statuses, messages and pull requests link to the stack's page", async () => {
+  const agent = await runReportingParent(apps("1"), {}, ({ hooks }) => {
+    hooks.pageUrl = "https://lockstep.example";
+  });
+  agent.edit("search/a", "edited");
+  await agent.clock.advance(REPORT_INTERVAL_MS);
+  const [parentUrl, childUrl] = ["prod", "search"].map(
+    (name) => `https://lockstep.example/stacks/${name}`,
+  );
+  const status = await agent.forge.findCommitStatus(agent.firstCommit, "lockstep/demo/prod");
+  expect(status).toMatchObject({ state: "success", url: parentUrl });
+  expect(agent.notifications.map(({ pageUrl }) => pageUrl)).toEqual([parentUrl, childUrl]);
+  expect(agent.forge.pulls[0]?.body).toContain(`(${childUrl})`);
+});
