@@ -138,9 +138,7 @@ async function renderPods(
     const href = `${stackPath(stack.status.name)}/log?${query.toString()}`;
     const message = inspection?.readTerminationMessage(pod, name) ?? "";
     return [
-      message === ""
-        ? undefined
-        : renderLines(message, `Termination message of ${name} in ${pod.name}`),
+      message === "" ? undefined : [hint("Termination message:"), renderLines(message)],
       renderLogLinks(href, restarts > 0),
     ];
   }
@@ -220,17 +218,22 @@ async function renderManifests(
   const missing =
     git === undefined ? "Git's manifest is not loaded." : "It does not exist, or cannot be read.";
   const sections = Object.entries({ "In Git": git, "In the cluster": live }).map(([title, text]) =>
-    section(title, text === undefined ? hint(missing) : renderLines(text, `Manifest: ${title}`)),
+    section(title, text === undefined ? hint(missing) : renderLines(text)),
   );
   return element("div", { class: "manifests" }, sections);
 }
 
-function renderLines(text: string, label: string): ElementContent {
+function renderLines(text: string): ElementContent {
   const lines = text.trimEnd().split("\n");
   const rest = lines.length > LINES_MAX ? [`… ${lines.length - LINES_MAX} more lines`] : [];
   return element(
     "div",
-    { class: "text", role: "group", "aria-label": label },
-    [...lines.slice(0, LINES_MAX), ...rest].map((line) => element("code", {}, line || " ")),
+    { class: "text" },
+    [...lines.slice(0, LINES_MAX), ...rest].map((line) => element("code", {}, splitLine(line))),
   );
+}
+
+/** `element` cuts long texts, so the first 4,200 characters go in pieces. A termination message has up to 4,096. */
+function splitLine(line: string): readonly string[] {
+  return [...(line.slice(0, 4_200).match(/.{1,150}/gsu) ?? [" "]), line.slice(4_200)];
 }

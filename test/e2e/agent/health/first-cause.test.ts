@@ -30,7 +30,8 @@ const ROWS: readonly {
       kind,
       tag: "crash-2.0.0",
       reason: "CrashLoopBackOff",
-      message: /^back-off 40s restarting failed container=db$/,
+      message:
+        /^container db last exited with code 1 \(Error\); back-off 40s restarting failed container=db$/,
     },
   ]),
   ...["Deployment", "StatefulSet"].map((kind) => ({
