@@ -12,6 +12,8 @@ export interface ActionRequest {
   readonly object?: string | undefined;
   readonly for?: string | undefined;
   readonly end?: boolean | undefined;
+  /** Set for the page of a form, which must change nothing. */
+  readonly isPreview: boolean;
   /** The digest of the plan that the user has seen. */
   readonly plan?: string | undefined;
 }

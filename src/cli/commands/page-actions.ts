@@ -20,6 +20,7 @@ import { maskCredentials } from "../../core/model/base/masking.ts";
 import { escapeInvisibleCharacters, shortCommit } from "../../core/model/base/text.ts";
 import { formatTime } from "../../core/model/base/time.ts";
 import { activeSuspension } from "../../core/plan/inventory/state-config-map.ts";
+import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -113,13 +114,26 @@ const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionRes
     return done(renderSuspension({ stack: request.stack, suspension }, "text"));
   },
 
-  async resume({ stack, request, context }) {
+  async resume(run) {
+    const { stack, request, context } = run;
     const { content } = await stack.state.read();
-    if (activeSuspension(content, context.now()) === undefined && !content.rollback) {
+    const suspension = activeSuspension(content, context.now());
+    const rollback = parseRollback(content.rollback);
+    async function act(): Promise<ActionResult> {
+      const result = { stack: request.stack, suspension: undefined, ...(await resume(stack)) };
+      return done(renderSuspension(result, "text"));
+    }
+    if (suspension !== undefined) {
+      const plan = { text: `ends the suspension (${suspension.reason})`, content: suspension };
+      return request.isPreview || request.plan !== undefined ? ifPlanIsSeen(run, plan, act) : act();
+    }
+    if (rollback === undefined) {
       return refuse(`${request.stack} has no suspension or rollback of its own`);
     }
-    const result = { stack: request.stack, suspension: undefined, ...(await resume(stack)) };
-    return done(renderSuspension(result, "text"));
+    // This may deploy a bad commit again, so a repeated request must not be enough.
+    const { cause } = stack.state.rollouts.find(({ commit }) => commit === rollback.from) ?? {};
+    const text = `ends the rollback to ${shortCommit(rollback.to)}, and deploys the change of ${shortCommit(rollback.from)} again${cause === undefined ? "" : `\nwarning: it failed: ${cause}`}`;
+    return ifPlanIsSeen(run, { text, content: [rollback.since, rollback.to] }, act);
   },
 
   async hotfix({ stack, request, context: { signal } }) {
@@ -132,7 +146,11 @@ const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionRes
     if (end && !stack.setup.config.allowSkip) {
       return refuse("the stack allows no hot-fixes (allowSkip: false)");
     }
-    const change = await requestHotfix(stack, { id, end, reason: describeActor(request) });
+    const change = await requestHotfix(stack, {
+      id,
+      end,
+      reason: `started ${describeActor(request)}`,
+    });
     if (change.kind === "refused") return refuse(change.refusal);
     if (change.kind === "none") return refuse(`${id} has no hot-fix`);
     if (change.kind === "ended") {
@@ -172,14 +190,18 @@ const ACTIONS: Readonly<Record<ActionVerb, (run: ActionRun) => Promise<ActionRes
     });
   },
 
-  sync: async (run) =>
-    withPlan(run, async ({ tip }) => {
-      if (run.stack.state.suspension !== undefined) {
-        return refuse("the stack is suspended; resume it first");
-      }
-      await requestSync(run.stack, tip);
-      return done(`${run.request.stack}: syncing ${shortCommit(tip)}`);
-    }),
+  async sync(run) {
+    const { stack, request } = run;
+    const { rollback, window } = (await stack.state.readStatus()) ?? {};
+    if (stack.state.suspension ?? rollback) {
+      return refuse(`the stack is ${rollback ? "rolled back" : "suspended"}; resume it first`);
+    }
+    if (window !== undefined) return refuse("a deployment window holds the newest commit");
+    return withPlan(run, async ({ tip }) => {
+      await requestSync(stack, tip);
+      return done(`${request.stack}: syncing ${shortCommit(tip)}`);
+    });
+  },
 
   async confirm(run) {
     const { stack, request } = run;

@@ -19,7 +19,7 @@ const BODIES = {
   rollback: z.strictObject({ reason, plan: optional, to: optional }),
   confirm: z.strictObject({ reason, plan: optional }),
   suspend: z.strictObject({ reason, until: optional }),
-  resume: z.strictObject({ reason }),
+  resume: z.strictObject({ reason, plan: optional }),
   hotfix: z.strictObject({
     reason,
     object: z.string(),
@@ -43,7 +43,6 @@ export function listActionRoutes(act: StackActions): readonly RouteEntry[] {
       method: "GET",
       path: `/stacks/:stack/${verb}`,
       needs: onStack("get", verb),
-      // Without the digest of a plan, these verbs change nothing.
       async handle(visit) {
         const { to, object } = Object.fromEntries(visit.query);
         return "plan" in BODIES[verb].shape
@@ -84,7 +83,7 @@ async function perform(
     );
     return errorReply(visit, 400, issues.join("; "));
   }
-  const typedId = "object" in fields ? String(fields.object) : undefined;
+  const typedId = "object" in fields ? fields.object : undefined;
   const { objects = [] } =
     visitor.read().stacks.find(({ status }) => status.name === stack)?.status ?? {};
   const object = objects.find(({ id }) => id === typedId || withoutGroup(id) === typedId)?.id;
@@ -95,7 +94,8 @@ async function perform(
     const right = { kind: "object", id: object } as const;
     if (!(await visitor.may(right))) return denyRight(visit, right);
   }
-  const request = { ...fields, object, stack, verb, user: visitor.user ?? "" };
+  const isPreview = visit.request.method === "GET";
+  const request = { ...fields, isPreview, object, stack, verb, user: visitor.user ?? "" };
   const { status, ...result } = await runAction(request, act);
   return showResult(
     visit,

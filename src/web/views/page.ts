@@ -139,5 +139,10 @@ function renderNoStacks(): PageNode {
       element("code", {}, "agent.config.yaml"),
       ".",
     ),
+    element(
+      "p",
+      {},
+      "If you are logged in, you see only the stacks that a role lets you get. Ask an administrator to bind one.",
+    ),
   );
 }

@@ -3,7 +3,12 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
 import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
 import { serveKubeletLogs } from "../../support/cluster/kubelet-logs.ts";
-import { admin, describeReal, freshNamespace } from "../../support/cluster/real-cluster.ts";
+import {
+  admin,
+  describeReal,
+  freshNamespace,
+  realCluster,
+} from "../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { configMapManifest, deployment } from "../../support/manifests/kube-manifests.ts";
 import { findViolations } from "../../support/web/accessibility.ts";
@@ -37,12 +42,13 @@ describeReal("a team's login, under the generated roles", () => {
   let agent: Awaited<ReturnType<typeof openInstalledAgent>>;
   let browser: Browser;
   let cart = "";
+  let payroll = "";
   let goodCommit = "";
   const cleanups: (() => unknown)[] = [];
 
   beforeAll(async () => {
     cart = await freshNamespace("cart");
-    const payroll = await freshNamespace("payroll");
+    payroll = await freshNamespace("payroll");
     agent = await openInstalledAgent(async ({ pageUrl }) => {
       const provider = await startOpenIdProvider(pageUrl, { [`ada${MARKUP}`]: ["cart-team"] });
       cleanups.push(provider.close);
@@ -87,6 +93,17 @@ describeReal("a team's login, under the generated roles", () => {
     await Promise.all([browser?.close(), agent?.close(), ...cleanups.map((each) => each())]);
   });
 
+  function poster(token: string) {
+    return async function post(path: string, body: object) {
+      const response = await fetch(`${agent.workspace.pageUrl}/api/stacks/${path}`, {
+        method: "POST",
+        headers: { authorization: `Bearer ${token}` },
+        body: JSON.stringify(body),
+      });
+      return { status: response.status, ...JSON.parse(await response.text()) };
+    };
+  }
+
   test("a developer logs in, finds why a pod crashes, reads its log and rolls back", async () => {
     await agent.workspace.commit({ "cart/web.json": web("crash-2") });
     const page = await browser.newPage({ viewport: DESKTOP });
@@ -129,14 +146,7 @@ describeReal("a team's login, under the generated roles", () => {
 
   test("a service account acts through the API, with the verbs that it has", async () => {
     const token = await run(`-n ${cart} create token ci`);
-    async function post(path: string, body: object) {
-      const response = await fetch(`${agent.workspace.pageUrl}/api/stacks/${path}`, {
-        method: "POST",
-        headers: { authorization: `Bearer ${token}` },
-        body: JSON.stringify(body),
-      });
-      return { status: response.status, ...JSON.parse(await response.text()) };
-    }
+    const post = poster(token);
     const hotfix = { object: `Deployment/${cart}/web`, for: "10m" };
     for (const path of ["payroll/suspend", "platform/suspend", "cart/confirm", "cart/hotfix"]) {
       expect(await post(path, path.endsWith("hotfix") ? hotfix : {})).toMatchObject({
@@ -147,20 +157,24 @@ describeReal("a team's login, under the generated roles", () => {
     await expect.poll(async () => post("cart/hotfix", hotfix)).toMatchObject({ outcome: "done" });
     expect(await post("cart/hotfix", { ...hotfix, end: true })).toMatchObject({ outcome: "done" });
 
-    const first = await post("cart/sync", {});
-    expect(first).toMatchObject({ status: 200, outcome: "planned" });
+    // The stack is still rolled back.
+    expect(await post("cart/sync", {})).toMatchObject({ status: 409, outcome: "refused" });
+    const first = await post("cart/resume", {});
+    expect(first).toMatchObject({
+      outcome: "planned",
+      message: expect.stringContaining("it failed"),
+    });
     expect(
       await post("cart/suspend", { reason: "audit", until: "2020-01-01T00:00:00Z" }),
     ).toMatchObject({
       status: 400,
     });
     expect(await post("cart/suspend", { reason: "audit" })).toMatchObject({ status: 200 });
-    await agent.workspace.commit({ "cart/web.json": web("3.0.0") });
     await expect
       .poll(async () => (await agent.statusOf("cart"))?.suspended?.reason)
       .toBe(`by system:serviceaccount:${cart}:ci: audit`);
     await expect
-      .poll(async () => post("cart/sync", { plan: first.plan }))
+      .poll(async () => post("cart/resume", { plan: first.plan }))
       .toMatchObject({ status: 409, outcome: "plan-changed" });
     expect(await post("cart/resume", {})).toMatchObject({ outcome: "done" });
     await expect
@@ -169,5 +183,35 @@ describeReal("a team's login, under the generated roles", () => {
       )
       .toEqual(["resume", "suspend", "hotfix", "hotfix"]);
     expect(agent.output()).not.toContain(token);
+  });
+
+  test("a manual stack applies only the plan that was seen, and prunes after a confirmation", async () => {
+    const post = poster(realCluster().token);
+    async function planAndAct(path: string, text: string) {
+      await expect
+        .poll(async () => post(path, {}))
+        .toMatchObject({ outcome: "planned", message: expect.stringContaining(text) });
+      const { plan } = await post(path, {});
+      expect(await post(path, { plan })).toMatchObject({ outcome: "done" });
+    }
+    const values = `-n ${payroll} get configmap ledger --ignore-not-found -o jsonpath={.data.value}`;
+    const spec = { namespace: payroll, source: { path: "payroll" }, apply: { manual: true } };
+    await agent.workspace.commit({
+      "cluster/payroll.yaml": stackDocument("payroll", spec),
+      "payroll/ledger.json": ledger("second"),
+    });
+    await expect.poll(async () => (await agent.statusOf("payroll"))?.suspended?.manual).toBe(true);
+    await expect.poll(async () => (await post("platform/sync", {})).message).toContain("ledger");
+    expect(await run(values)).toBe("1");
+    expect(await post("payroll/sync", { plan: "earlier" })).toMatchObject({
+      outcome: "plan-changed",
+    });
+    await planAndAct("payroll/sync", "second");
+    await expect.poll(async () => run(values)).toBe("second");
+
+    await agent.workspace.commit({ "payroll/ledger.json": null, "payroll/README.md": "empty" });
+    await planAndAct("payroll/confirm", "confirms the prune");
+    await planAndAct("payroll/sync", "ledger");
+    await expect.poll(async () => run(values)).toBe("");
   });
 });

@@ -28,6 +28,7 @@ import { readFights, renderFights } from "../../../src/core/plan/inventory/store
 import { parseRollback } from "../../../src/core/plan/inventory/stored-rollback.ts";
 import { readStatus, renderStatusText } from "../../../src/core/plan/inventory/stored-status.ts";
 import { parseUpgrade } from "../../../src/core/plan/inventory/stored-upgrade.ts";
+import { parseActions } from "../../../src/core/report/documents/actions.ts";
 import { redactEntry } from "../../../src/core/report/documents/redaction.ts";
 import {
   appendRollouts,
@@ -258,6 +259,14 @@ describeParser("hot-fixes", {
     ],
     requests: [["a", ago(1)]],
   }),
+});
+
+describeParser("the actions of users", {
+  parse: parseActions,
+  write: (actions) => JSON.stringify(actions),
+  samples: jsonSamples([
+    { verb: "hotfix", user: "a", reason: "b", object: ID, end: true, at: ago(1) },
+  ]),
 });
 
 describeParser("what was notified", {
