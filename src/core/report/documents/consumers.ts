@@ -28,3 +28,4 @@ export type StackConsumers = ReadonlyOutput<typeof stackConsumers>;
 export const consumersSchema = z.object({
   stacks: z.array(stackConsumers),
 });
+export type ConsumersDocument = ReadonlyOutput<typeof consumersSchema>;

@@ -26,3 +26,4 @@ export type StackDisown = ReadonlyOutput<typeof stackDisown>;
 export const disownDocumentSchema = z.object({
   stacks: z.array(stackDisown),
 });
+export type DisownDocument = ReadonlyOutput<typeof disownDocumentSchema>;
