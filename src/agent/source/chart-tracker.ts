@@ -35,9 +35,9 @@ export class ChartTracker {
   /** The configured chart, if its version is a range, or a tag or branch that may move. */
   readonly #floating: { readonly chart: PublishedChart; readonly check: VersionCheck } | undefined;
   #unpinnedChecks: ReadonlyMap<string, VersionCheck> = new Map();
-  /** What `chooseVersion` last returned, and whether all checks had ended by then. */
   /** A parent reads this for each child in each of its passes. */
   readonly #isFloating = memoize(({ chart }: HelmSettings) => hasFloatingVersion(chart));
+  /** What `chooseVersion` last returned, and whether all checks had ended by then. */
   #chosen: { readonly helm: HelmSettings; readonly isChecked: boolean };
   #problems: readonly Problem[] = [];
 
