@@ -19,7 +19,7 @@ import { mayHaveReferences } from "../../core/plan/context/live-edges.ts";
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
-import { hasSameStanding } from "../../core/rollout/gates/status-update.ts";
+import { hasSameRollout } from "../../core/rollout/gates/status-update.ts";
 import {
   type AssociationIndex,
   indexAssociations,
@@ -263,7 +263,7 @@ export class ClusterCache {
       const [before, after] = [replaced.get(key), this.#rolloutStatuses.get(key)];
       const rule = after && health.get(kindKey(idOf(after.object)));
       const isSame =
-        before && after && hasSameStanding({ ...before, rule }, { ...after, rule }, versionPaths);
+        before && after && hasSameRollout({ ...before, rule }, { ...after, rule }, versionPaths);
       if (isSame !== true) this.#queue.add(key);
     }
     if (this.#relatedObjects.needsNewWatch || this.#ownedObjects.needsWatchUpdate) {

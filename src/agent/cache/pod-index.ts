@@ -24,7 +24,7 @@ export function podSelections(object: JsonObject, paths: VersionPaths): readonly
   return selection.hasReplicaSets ? [pods, podSelection("ReplicaSet", namespace)] : [pods];
 }
 
-/** The same for an object that has not been read yet. */
+/** The watches that show the pods of an object that has not been read yet. */
 export function podSelectionsOfRef(
   { id, apiVersion }: ObjectRef,
   paths: VersionPaths,

@@ -6,7 +6,7 @@ import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
 
-/** What only a watch can tell: the last state of a deleted Job, and what each write to an object changed. */
+/** Data that only a watch provides: the last state of a deleted Job, and what each write to an object changed. */
 export class WatchedPast {
   readonly deletedJobs = new Map<ObjectKey, JsonObject>();
   readonly edits = new Map<ObjectKey, WatchedHistory>();

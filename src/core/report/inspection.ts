@@ -12,8 +12,8 @@ import type { RolloutStatus } from "../rollout/rollout-status.ts";
 import { conditionOf, conditionStatus } from "../rollout/status-fields.ts";
 
 /**
- * What the agent can show of one object, with secrets masked. Whoever calls a method must have
- * checked the right that it names.
+ * What the agent can show of one object, with secrets masked. The caller must first check the
+ * permission that a method names.
  */
 export interface Inspection {
   readonly groups: readonly PodGroup[];

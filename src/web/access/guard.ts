@@ -36,7 +36,7 @@ function anonymous(
   };
 }
 
-const NOBODY = anonymous(
+const LOGGED_OUT_VISITOR = anonymous(
   { read: () => ({ cluster: "", stacks: [] }), watch: () => () => undefined },
   () => false,
 );
@@ -82,7 +82,7 @@ export function guardWithLogin(logins: Logins, checkMs: number): RouteGuard {
     };
   }
   return async (route, target) => {
-    const stranger = { ...target, visitor: NOBODY };
+    const stranger = { ...target, visitor: LOGGED_OUT_VISITOR };
     return serve(route, stranger).catch((error: unknown) => {
       if (!(error instanceof AgentError)) throw error;
       // The message may name any stack, and the visitor may be anyone.

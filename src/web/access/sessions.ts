@@ -37,7 +37,7 @@ interface SessionOptions {
 
 /**
  * The sessions of all replicas, in one Secret. A cookie is a random key, of which the Secret has only
- * a hash, so reading the Secret logs nobody in. Methods throw `ClusterError`.
+ * a hash, so read access to it is not enough to log in. Methods throw `ClusterError`.
  */
 export class SessionStore {
   readonly #options: SessionOptions;

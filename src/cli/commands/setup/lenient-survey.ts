@@ -65,7 +65,7 @@ function describeUnknownFields(objects: readonly ToolObject[]): readonly string[
   ];
 }
 
-/** Flux would refuse to log in there, so nobody has yet trusted that host with the identity. */
+/** Warns of a host outside the cloud's registries. Flux would not send it the cloud's credentials. */
 function describeForeignHost(entry: Json): readonly string[] {
   const host = textAt(entry, "host") ?? "";
   const cloud = CLOUDS.find(({ helper }) => helper === textAt(entry, "helper"));

@@ -199,7 +199,7 @@ export function mayOverlap(stack: StackConfig, other: StackConfig): boolean {
   );
 }
 
-/** Whoever writes the sessions of any agent's page can log in as anyone. */
+/** Write access to any agent's sessions Secret would allow a login as any user. */
 function isSessionsSecret(id: ObjectId): boolean {
   return kindKey(id) === "Secret" && id.name.startsWith(sessionsSecretName(""));
 }

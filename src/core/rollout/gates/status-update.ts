@@ -24,15 +24,15 @@ export function isStatusWrite(before: JsonObject, after: JsonObject): boolean {
  * Whether status writes, such as heartbeats, have left an object with the same health and versions.
  * They then open or close no gate, and change nothing that is reported.
  */
-export function hasSameStanding(
+export function hasSameRollout(
   before: RolloutStatus,
   after: RolloutStatus,
   paths: VersionPaths,
 ): boolean {
-  return dequal(standingOf(before, paths), standingOf(after, paths));
+  return dequal(healthAndVersionsOf(before, paths), healthAndVersionsOf(after, paths));
 }
 
-function standingOf(rollout: RolloutStatus, paths: VersionPaths): readonly unknown[] {
+function healthAndVersionsOf(rollout: RolloutStatus, paths: VersionPaths): readonly unknown[] {
   const health = assessHealth(rollout);
   const options = { paths, trust: "status" } as const;
   const versions = [

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import {
-  hasSameStanding,
+  hasSameRollout,
   isStatusWrite,
 } from "../../../../../src/core/rollout/gates/status-update.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
@@ -64,7 +64,7 @@ test.each<[what: string, isRoutine: boolean, after: JsonObject, before?: JsonObj
   };
   expect(
     isStatusWrite(before, after) &&
-      hasSameStanding(rollout, { ...rollout, object: after }, new Map()),
+      hasSameRollout(rollout, { ...rollout, object: after }, new Map()),
   ).toBe(isRoutine);
 });
 
