@@ -1,6 +1,7 @@
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { IdentityProvider } from "../../ports/login-ports.ts";
-import { element } from "../html/node.ts";
+import { hint } from "../html/elements.ts";
+import { html } from "../html/tags.ts";
 import { redirect, type WebResponse } from "../http/response.ts";
 import type { RouteEntry, Visit } from "../http/route-table.ts";
 import { htmlReply } from "../views/reply.ts";
@@ -85,21 +86,18 @@ export function showLogin(
   const [audience] = config.audiences;
   const command = `kubectl create token <account>${audience ? ` --audience ${audience}` : ""}`;
   const href = `${url}/login/oidc?${new URLSearchParams({ next }).toString()}`;
-  const form = element(
-    "form",
+  const form = html.form(
     { class: "form", method: "post", action: "/login" },
-    element("h2", { class: "title" }, "Log in"),
-    problem && element("p", { class: "problem", role: "alert" }, problem),
-    provider && element("a", { class: "button primary", href }, "Log in with single sign-on"),
-    element("input", { type: "hidden", name: "next", value: next }),
-    element(
-      "label",
-      {},
+    html.h2({ class: "title" }, "Log in"),
+    problem && html.p({ class: "problem", role: "alert" }, problem),
+    provider && html.a({ class: "button primary", href }, "Log in with single sign-on"),
+    html.input({ type: "hidden", name: "next", value: next }),
+    html.label(
       provider ? "Or paste a Kubernetes token" : "Kubernetes token",
-      element("input", { type: "password", name: "token", required: "", autocomplete: "off" }),
+      html.input({ type: "password", name: "token", required: "", autocomplete: "off" }),
     ),
-    element("p", { class: "hint" }, "For example, from ", element("code", {}, command), "."),
-    element("button", { class: provider ? "button" : "button primary" }, "Log in with the token"),
+    hint("For example, from ", html.code(command), "."),
+    html.button({ class: provider ? "button" : "button primary" }, "Log in with the token"),
   );
   return htmlReply(visit, { title: "Log in", status: 401 }, form);
 }

@@ -4,7 +4,9 @@ import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { isGoodRollout } from "../../core/report/documents/rollout-record.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import type { ActionRequest, ActionResult } from "../../ports/stack-actions.ts";
+import { hint } from "../html/elements.ts";
 import { type ElementContent, element, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import type { WebResponse } from "../http/response.ts";
 import type { Visit } from "../http/route-table.ts";
 import { ACTION_LABELS } from "../views/actions.ts";
@@ -34,53 +36,43 @@ export function showActionForm(
   const title = `${ACTION_LABELS[verb]} ${name}`;
   const path = `${stackPath(name)}/${verb}`;
   const { outcome = "planned", plan, message = "" } = result ?? {};
-  const form = element(
-    "form",
+  const form = html.form(
     { method: "post", action: `/api${path}` },
     Object.entries({ plan, to: values.to }).map(
-      ([key, value]) => value && element("input", { type: "hidden", name: key, value }),
+      ([key, value]) => value && html.input({ type: "hidden", name: key, value }),
     ),
-    verb === "suspend"
-      ? field("Until (such as 2h; empty for no end)", "until", values.until)
-      : undefined,
-    verb === "hotfix" ? renderHotfixFields(stack, values) : undefined,
+    verb === "suspend" && field("Until (such as 2h; empty for no end)", "until", values.until),
+    verb === "hotfix" && renderHotfixFields(stack, values),
     field("Reason", "reason", values.reason),
-    element("button", { class: "button primary" }, title),
+    html.button({ class: "button primary" }, title),
   );
   const lines = message
     .trimEnd()
     .split("\n")
-    .map((line) => element("span", {}, line));
+    .map((line) => html.span(line));
   return htmlReply(
     visit,
     { title },
-    element(
-      "div",
-      { class: "navigation" },
-      element("a", { href: stackPath(name) }, `Back to ${name}`),
-    ),
-    element(
-      "section",
+    html.div({ class: "navigation" }, html.a({ href: stackPath(name) }, `Back to ${name}`)),
+    html.section(
       { class: "form" },
-      element("h2", { class: "title" }, title),
-      element("p", { class: "hint" }, outcome === "done" ? "Done." : EFFECTS[verb]),
-      verb === "rollback" ? renderTargets(stack, path, values.to) : undefined,
-      outcome === "plan-changed"
-        ? element(
-            "p",
-            { class: "problem", role: "alert" },
-            "Nothing was done, because the plan has changed. This is the new one.",
-          )
-        : undefined,
+      html.h2({ class: "title" }, title),
+      hint(outcome === "done" ? "Done." : EFFECTS[verb]),
+      verb === "rollback" && renderTargets(stack, path, values.to),
+      outcome === "plan-changed" &&
+        html.p(
+          { class: "problem", role: "alert" },
+          "Nothing was done, because the plan has changed. This is the new one.",
+        ),
       message &&
         element("pre", { class: plan || outcome === "done" ? "plan" : "plan problem" }, lines),
-      outcome === "done" || outcome === "refused" ? undefined : form,
+      outcome !== "done" && outcome !== "refused" && form,
     ),
   );
 }
 
 function field(label: string, name: string, value: string | undefined): PageNode {
-  return element("label", {}, label, element("input", { name, value, maxlength: "500" }));
+  return html.label(label, html.input({ name, value, maxlength: "500" }));
 }
 
 function renderHotfixFields(stack: PageStack | undefined, values: FormValues): ElementContent {
@@ -88,13 +80,12 @@ function renderHotfixFields(stack: PageStack | undefined, values: FormValues): E
     element("option", { value: id, selected: id === values.object ? "" : undefined }, id),
   );
   return [
-    element("label", {}, "Object", element("select", { name: "object" }, options)),
+    html.label("Object", element("select", { name: "object" }, options)),
     field("For (up to 7d)", "for", values.for ?? "2h"),
     stack?.status.hotfixes &&
-      element(
-        "label",
+      html.label(
         { class: "check" },
-        element("input", { type: "checkbox", name: "end", value: "true" }),
+        html.input({ type: "checkbox", name: "end", value: "true" }),
         "End its hot-fix instead, which reverts the edits",
       ),
   ];
@@ -109,14 +100,10 @@ function renderTargets(
   const links = parseRollouts(stack?.rollouts)
     .filter((each) => isGoodRollout(each) && ![stack?.status.revision, to].includes(each.commit))
     .map(({ commit, subject }) =>
-      element(
-        "li",
-        {},
-        element("a", { href: `${path}?to=${commit}` }, `${shortCommit(commit)} ${subject}`),
-      ),
+      html.li(html.a({ href: `${path}?to=${commit}` }, `${shortCommit(commit)} ${subject}`)),
     );
   // Without `to`, the first is the one that the plan shows.
   return links.length <= (to === undefined ? 1 : 0)
     ? undefined
-    : element("details", {}, element("summary", {}, "Choose the commit"), element("ul", {}, links));
+    : html.details(html.summary("Choose the commit"), html.ul(links));
 }

@@ -1,6 +1,14 @@
 import { createHash } from "node:crypto";
-import { type IconName, icon } from "./icon.ts";
-import { type ElementContent, element, joinWithSpaces, type PageNode } from "./node.ts";
+import { type IconStyle, icon } from "./icon.ts";
+import {
+  type Attributes,
+  type ElementContent,
+  element,
+  joinWith,
+  joinWithSpaces,
+  type PageNode,
+} from "./node.ts";
+import { html } from "./tags.ts";
 
 /** A short, stable element `id` derived from arbitrary text. */
 export function elementId(kind: string, ...texts: readonly string[]): string {
@@ -29,26 +37,58 @@ export function utcText(atMs: number): string {
 }
 
 export function statusLink(): PageNode {
-  return element("a", { href: "/status.json" }, "status.json");
+  return html.a({ href: "/status.json" }, "status.json");
 }
 
-/**
- * An item of a list, such as a drift or a pass: an icon, and paragraphs beside it. `tone` selects
- * the colour.
- */
+/** An item of a list, such as a drift or a pass: an icon, and paragraphs beside it. */
 export function entryElement(
-  {
-    id,
-    iconName,
-    tone,
-  }: { readonly id?: string; readonly iconName: IconName; readonly tone: string },
+  { id, iconName, tone }: IconStyle & { readonly id?: string },
   ...paragraphs: readonly ElementContent[]
 ): PageNode {
-  const text = element("div", { class: "entry-text" }, paragraphs);
-  return element("li", { id, "data-tone": tone }, icon(iconName), text);
+  const text = html.div({ class: "entry-text" }, paragraphs);
+  return html.li({ id, "data-tone": tone }, icon(iconName), text);
 }
 
 /** The line of secondary details in an `entryElement`. */
 export function entryDetails(...facts: readonly ElementContent[]): PageNode {
-  return element("p", { class: "entry-facts" }, joinWithSpaces(...facts));
+  return html.p({ class: "entry-facts" }, joinWithSpaces(...facts));
+}
+
+/** `3m ago`. */
+export function ago(at: string): ElementContent {
+  return [timeElement(at), " ago"];
+}
+
+export function hint(...content: readonly ElementContent[]): PageNode {
+  return html.p({ class: "hint" }, content);
+}
+
+/** A collapsed list of older entries, if there are any. */
+export function olderEntries(id: string, count: number, list: PageNode): ElementContent {
+  return count > 0 && html.details({ id, class: "older" }, html.summary(`${count} older`), list);
+}
+
+/** Points to the entries that a list leaves out, if there are any. */
+export function moreInStatus(count: number): ElementContent {
+  return count > 0 && hint(`${count} more in `, statusLink());
+}
+
+/** Like `listText`, for items that are rendered: `a, b and 3 more`. */
+export function joinFirst(
+  items: readonly string[],
+  countMax: number,
+  render: (item: string) => ElementContent,
+): ElementContent {
+  const omittedCount = items.length - countMax;
+  const listed = joinWith(", ", items.slice(0, countMax).map(render));
+  return [listed, omittedCount > 0 && ` and ${omittedCount} more`];
+}
+
+export function labelledItem(label: string, ...content: readonly ElementContent[]): PageNode {
+  return html.li(joinWithSpaces(html.strong(label), html.span(content)));
+}
+
+/** An area that scrolls, so a keyboard must reach it. */
+export function scrollRegion(attributes: Attributes, label: string, content: PageNode): PageNode {
+  return html.div({ ...attributes, role: "region", tabindex: "0", "aria-label": label }, content);
 }

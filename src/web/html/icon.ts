@@ -15,7 +15,16 @@ const PATHS = {
   undo: "M5.5 2.5 2.5 5.5l3 3M2.5 5.5h7a4 4 0 0 1 0 8H6",
 } as const;
 
+/** The attributes of an SVG image that screen readers and the keyboard skip. */
+export const DECORATIVE = { "aria-hidden": "true", focusable: "false" };
+
 export type IconName = keyof typeof PATHS;
+
+export interface IconStyle {
+  readonly iconName: IconName;
+  /** Selects the colour. `quiet` is neutral. */
+  readonly tone: string;
+}
 
 /**
  * A reference to an icon in the sprite. It is hidden from screen readers, because the text next to
@@ -24,7 +33,7 @@ export type IconName = keyof typeof PATHS;
 export function icon(name: IconName): PageNode {
   return element(
     "svg",
-    { class: "icon", viewBox: "0 0 16 16", "aria-hidden": "true", focusable: "false" },
+    { class: "icon", viewBox: "0 0 16 16", ...DECORATIVE },
     element("use", { href: `#icon-${name}` }),
   );
 }
@@ -33,7 +42,7 @@ export function icon(name: IconName): PageNode {
 export function iconSprite(): PageNode {
   return element(
     "svg",
-    { class: "sprite", "aria-hidden": "true", focusable: "false" },
+    { class: "sprite", ...DECORATIVE },
     Object.entries(PATHS).map(([name, d]) =>
       element("symbol", { id: `icon-${name}`, viewBox: "0 0 16 16" }, element("path", { d })),
     ),

@@ -18,8 +18,10 @@ export interface UnchangedNode {
 
 export type PageChild = string | PageNode | UnchangedNode;
 
-/** The content of an element. `undefined` is skipped and lists are flattened. */
-export type ElementContent = string | PageNode | undefined | readonly ElementContent[];
+/** The content of an element. `undefined` and `false` are skipped, and lists are flattened. */
+export type ElementContent = string | PageNode | undefined | false | readonly ElementContent[];
+
+export type Attributes = Readonly<Record<string, string | undefined>>;
 
 /** Length limits in characters. `/status.json` has the full text. */
 const TEXT_MAX = 300;
@@ -33,7 +35,7 @@ const ATTRIBUTE_MAX = 4000;
  */
 export function element(
   tag: string,
-  attributes: Readonly<Record<string, string | undefined>>,
+  attributes: Attributes,
   ...content: readonly ElementContent[]
 ): PageNode {
   const definedAttributes = Object.entries(attributes).flatMap(
@@ -66,12 +68,12 @@ export function joinWith(
   parts: readonly ElementContent[],
 ): ElementContent {
   return parts
-    .filter((part) => part !== undefined)
+    .filter((part) => part !== undefined && part !== false)
     .flatMap((part, index) => (index === 0 ? [part] : [separator, part]));
 }
 
 function childrenOf(content: ElementContent): readonly PageChild[] {
-  if (content === undefined || content === "") return [];
+  if (content === undefined || content === false || content === "") return [];
   if (typeof content === "string") return [boundedText(content, TEXT_MAX)];
   return isNode(content) ? [content] : content.flatMap(childrenOf);
 }

@@ -5,15 +5,16 @@ import type { Inspection, PodSummary } from "../../core/report/inspection.ts";
 import { describeVersion } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { type ContainerState, describeExit } from "../../core/rollout/pods/containers.ts";
-import { entryDetails, entryElement, timeElement } from "../html/elements.ts";
+import { ago, entryDetails, entryElement, hint } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
-import { type ElementContent, element, joinWith, joinWithSpaces } from "../html/node.ts";
+import { type ElementContent, joinWith, joinWithSpaces } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import type { Reply, Visit } from "../http/route-table.ts";
 import { appearanceOf } from "../views/appearance.ts";
 import { renderDetails, renderNotes } from "../views/card.ts";
 import { countReady, renderPodTree } from "../views/pods.ts";
 import { htmlReply } from "../views/reply.ts";
-import { objectPath, stackPath } from "../views/route.ts";
+import { objectPath, stackLink, stackPath } from "../views/route.ts";
 import { createStackContext, findIncomingEdges } from "../views/stack-context.ts";
 
 /** The most pods of one owner, Events, and lines of a manifest or diff that the page shows. */
@@ -36,19 +37,19 @@ export function findObject({ visitor, params, query }: Visit): FoundObject | und
 
 export function notFound(visit: Visit, what: string): Reply {
   const title = `No such ${what}`;
-  const text = element("p", {}, "It may have been deleted or replaced.");
-  const note = element("section", { class: "empty" }, element("h2", {}, title), text);
+  const text = html.p("It may have been deleted or replaced.");
+  const note = html.section({ class: "empty" }, html.h2(title), text);
   return htmlReply(visit, { title, status: 404 }, renderTrail(visit), note);
 }
 
 /** The links from the overview down to the current page. */
 export function renderTrail({ params: { stack = "" } }: Visit, id?: string): ElementContent {
   const links = [
-    element("a", { href: "/" }, "All stacks"),
-    element("a", { href: stackPath(stack) }, stack),
-    id && element("a", { href: objectPath(stack, id) }, id),
+    html.a({ href: "/" }, "All stacks"),
+    stackLink(stack),
+    id && html.a({ href: objectPath(stack, id) }, id),
   ];
-  return element("nav", { class: "trail", "aria-label": "Breadcrumb" }, joinWith(" › ", links));
+  return html.nav({ class: "trail", "aria-label": "Breadcrumb" }, joinWith(" › ", links));
 }
 
 /** Shows one object: its state, the tree down to its containers, its Events and its manifests. */
@@ -72,9 +73,8 @@ export async function showObject(visit: Visit): Promise<Reply> {
   );
   const state =
     notEnforcing === undefined
-      ? element("span", { class: "state", "data-group": group }, icon(iconName), facts.join(" · "))
-      : element(
-          "span",
+      ? html.span({ class: "state", "data-group": group }, icon(iconName), facts.join(" · "))
+      : html.span(
           { class: "state", "data-tone": "bad" },
           "Unknown: the stack is not enforced, so this page may be outdated",
         );
@@ -88,28 +88,18 @@ export async function showObject(visit: Visit): Promise<Reply> {
     visit,
     { title },
     renderTrail(visit),
-    element("header", { class: "stack-head" }, element("h2", {}, title), state),
-    notes && element("div", { class: "card", "data-group": group }, notes),
-    element(
-      "div",
+    html.header({ class: "stack-head" }, html.h2(title), state),
+    notes && html.div({ class: "card", "data-group": group }, notes),
+    html.div(
       { class: "columns" },
-      element("div", { class: "column" }, pods, events),
-      element(
-        "div",
+      html.div({ class: "column" }, pods, events),
+      html.div(
         { class: "column" },
-        section("Details", renderDetails(object, context, LINES_MAX)),
+        titledSection("Details", renderDetails(object, context, LINES_MAX)),
       ),
     ),
     manifests,
   );
-}
-
-function section(title: string, ...content: readonly ElementContent[]): ElementContent {
-  return element("section", { class: "findings" }, element("h3", {}, title), content);
-}
-
-function hint(text: string): ElementContent {
-  return element("p", { class: "hint" }, text);
 }
 
 function explainDenial({ visitor }: Visit, what: string, right: string): ElementContent {
@@ -144,24 +134,23 @@ async function renderPods(
   }
   const tree = renderPodTree(inspection.groups, PODS_MAX, (pod) =>
     pod.containers.map((each) =>
-      element(
-        "div",
+      html.div(
         { class: "container" },
         describeContainer(each, pod.containers.length > 1),
-        readable.has(pod) ? renderOutput(pod, each) : undefined,
+        readable.has(pod) && renderOutput(pod, each),
       ),
     ),
   );
   const denial = explainDenial(visit, "Logs and termination messages", "the right to get pods/log");
-  return section("Pods", tree, readable.size < shown.length ? denial : undefined);
+  return titledSection("Pods", tree, readable.size < shown.length ? denial : undefined);
 }
 
 function describeContainer(container: ContainerState, showsImage: boolean): ElementContent {
   const { name, image, state, isHealthy, lastExit, waitingMessage } = container;
   const stateText = state === "Running" && !isHealthy ? "Running, not ready" : state || undefined;
-  const exit = lastExit && element("strong", {}, describeExit(lastExit));
+  const exit = lastExit && html.strong(describeExit(lastExit));
   return [
-    element("p", {}, joinWith(" · ", [`Container ${name}`, stateText, exit])),
+    html.p(joinWith(" · ", [`Container ${name}`, stateText, exit])),
     [showsImage ? image : "", waitingMessage].map((text) => text && hint(text)),
   ];
 }
@@ -169,9 +158,9 @@ function describeContainer(container: ContainerState, showsImage: boolean): Elem
 /** @param href The address of the current log. */
 export function renderLogLinks(href: string, hasPrevious: boolean): ElementContent {
   return entryDetails(
-    element("a", { href }, "Log"),
-    element("a", { href: `${href}&follow` }, "Follow"),
-    hasPrevious ? element("a", { href: `${href}&previous` }, "Previous log") : undefined,
+    html.a({ href }, "Log"),
+    html.a({ href: `${href}&follow` }, "Follow"),
+    hasPrevious && html.a({ href: `${href}&previous` }, "Previous log"),
   );
 }
 
@@ -182,16 +171,16 @@ async function renderEvents(inspection: Inspection): Promise<ElementContent> {
       .map(({ about, at, message, reason }) =>
         entryElement(
           { iconName: "alert", tone: "held" },
-          element("p", {}, joinWithSpaces(element("span", { class: "tag" }, reason), message)),
-          entryDetails(element("span", {}, about), element("span", {}, timeElement(at), " ago")),
+          html.p(joinWithSpaces(html.span({ class: "tag" }, reason), message)),
+          entryDetails(html.span(about), html.span(ago(at))),
         ),
       );
-    return section(
+    return titledSection(
       "Warning Events",
-      entries.length === 0 ? hint("None.") : element("ul", { class: "entries" }, entries),
+      entries.length === 0 ? hint("None.") : html.ul({ class: "entries" }, entries),
     );
   } catch (error) {
-    return section("Warning Events", hint(explainReadError(error, "list events")));
+    return titledSection("Warning Events", hint(explainReadError(error, "list events")));
   }
 }
 
@@ -208,8 +197,7 @@ async function renderManifests(
   { object, inspection }: FoundObject,
 ): Promise<ElementContent> {
   if (!(await visit.visitor.may({ kind: "object", id: object.id }))) {
-    return element(
-      "div",
+    return html.div(
       { class: "manifests" },
       explainDenial(visit, "Manifests", "the right to get this object"),
     );
@@ -218,22 +206,25 @@ async function renderManifests(
   const missing =
     git === undefined ? "Git's manifest is not loaded." : "It does not exist, or cannot be read.";
   const sections = Object.entries({ "In Git": git, "In the cluster": live }).map(([title, text]) =>
-    section(title, text === undefined ? hint(missing) : renderLines(text)),
+    titledSection(title, text === undefined ? hint(missing) : renderLines(text)),
   );
-  return element("div", { class: "manifests" }, sections);
+  return html.div({ class: "manifests" }, sections);
 }
 
 function renderLines(text: string): ElementContent {
   const lines = text.trimEnd().split("\n");
   const rest = lines.length > LINES_MAX ? [`… ${lines.length - LINES_MAX} more lines`] : [];
-  return element(
-    "div",
+  return html.div(
     { class: "text" },
-    [...lines.slice(0, LINES_MAX), ...rest].map((line) => element("code", {}, splitLine(line))),
+    [...lines.slice(0, LINES_MAX), ...rest].map((line) => html.code(splitLine(line))),
   );
 }
 
 /** `element` cuts long texts, so the first 4,200 characters go in pieces. A termination message has up to 4,096. */
 function splitLine(line: string): readonly string[] {
   return [...(line.slice(0, 4_200).match(/.{1,150}/gsu) ?? [" "]), line.slice(4_200)];
+}
+
+function titledSection(title: string, ...content: readonly ElementContent[]): ElementContent {
+  return html.section({ class: "findings" }, html.h3(title), content);
 }

@@ -2,8 +2,9 @@ import type { Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { durationText, escapeInvisibleCharacters } from "../../core/model/base/text.ts";
 import { type Inspection, LOG_LIMITS, type LogRequest } from "../../core/report/inspection.ts";
-import { element } from "../html/node.ts";
+import { hint, scrollRegion } from "../html/elements.ts";
 import { escapeHtml } from "../html/serializer.ts";
+import { html } from "../html/tags.ts";
 import { textResponse } from "../http/response.ts";
 import { onStack, type Reply, type RouteEntry, type Visit } from "../http/route-table.ts";
 import { htmlReply } from "../views/reply.ts";
@@ -72,14 +73,10 @@ function showLog(visit: Visit, openLogs: Set<Writable>): Reply {
     visit,
     { title },
     renderTrail(visit, object.id),
-    element("h2", { class: "title" }, title),
+    html.h2({ class: "title" }, title),
     renderLogLinks(`?${query.toString()}`, container.restarts > 0),
-    element("p", { class: "hint" }, `The last ${LOG_LIMITS.lines} lines${following}.`),
-    element(
-      "div",
-      { class: "text log", role: "region", tabindex: "0", "aria-label": "Log" },
-      element("div", { class: "log-lines" }),
-    ),
+    hint(`The last ${LOG_LIMITS.lines} lines${following}.`),
+    scrollRegion({ class: "text log" }, "Log", html.div({ class: "log-lines" })),
   );
   const split = page.body.indexOf(LOG_START) + LOG_START.length;
   return {

@@ -5,8 +5,9 @@ import {
   nameAction,
 } from "../../core/report/documents/actions.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { elementId, entryDetails, entryElement, timeElement } from "../html/elements.ts";
-import { type ElementContent, element } from "../html/node.ts";
+import { ago, elementId, entryDetails, entryElement } from "../html/elements.ts";
+import type { ElementContent } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { stackPath } from "./route.ts";
 
 export const ACTION_LABELS: Readonly<Record<ActionVerb, string>> = {
@@ -28,13 +29,9 @@ export function renderButtons({ status, verbs = [] }: PageStack): ElementContent
   const buttons = verbs
     .filter((verb) => applies[verb] ?? true)
     .map((verb) =>
-      element(
-        "a",
-        { class: "button", href: `${stackPath(status.name)}/${verb}` },
-        ACTION_LABELS[verb],
-      ),
+      html.a({ class: "button", href: `${stackPath(status.name)}/${verb}` }, ACTION_LABELS[verb]),
     );
-  return buttons.length === 0 ? undefined : element("p", { class: "actions" }, buttons);
+  return buttons.length === 0 ? undefined : html.p({ class: "actions" }, buttons);
 }
 
 /** Who acted on the stack, and why. */
@@ -42,15 +39,14 @@ export function renderActionHistory({ status: { actions = [], name } }: PageStac
   const entries = actions.map((action) =>
     entryElement(
       { iconName: "clock", tone: "quiet" },
-      element("p", {}, element("strong", {}, nameAction(action)), ` ${describeActor(action)}`),
-      entryDetails(element("span", {}, timeElement(action.at), " ago")),
+      html.p(html.strong(nameAction(action)), ` ${describeActor(action)}`),
+      entryDetails(html.span(ago(action.at))),
     ),
   );
   if (actions.length === 0) return undefined;
-  return element(
-    "section",
+  return html.section(
     { id: elementId("actions", name), class: "findings" },
-    element("h3", {}, "Actions"),
-    element("ul", { class: "entries" }, entries),
+    html.h3("Actions"),
+    html.ul({ class: "entries" }, entries),
   );
 }

@@ -2,9 +2,10 @@ import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import { groupByTier } from "../../core/report/messages/objects.ts";
-import { elementId, statusLink } from "../html/elements.ts";
-import { type IconName, icon } from "../html/icon.ts";
-import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { elementId, hint, scrollRegion, statusLink } from "../html/elements.ts";
+import { DECORATIVE, icon } from "../html/icon.ts";
+import { element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { appearanceOf, type ObjectGroup, phasesOf } from "./appearance.ts";
 import { renderCard } from "./card.ts";
 import type { StackContext } from "./stack-context.ts";
@@ -12,16 +13,12 @@ import type { StackContext } from "./stack-context.ts";
 /** If there are more ready objects than this, the page initially hides them. */
 const SHOWN_READY_MAX = 60;
 
-const GROUPS: readonly {
-  readonly group: ObjectGroup;
-  readonly label: string;
-  readonly icon: IconName;
-}[] = [
+const GROUPS = [
   { group: "stalled", label: "Stalled", icon: "cross" },
   { group: "held", label: "Held", icon: "pause" },
   { group: "moving", label: "In progress", icon: "rolling" },
   { group: "ready", label: "Ready", icon: "ready" },
-];
+] as const;
 
 /** A stack's objects in tiers from left to right, with a search box and a checkbox per group. */
 export function renderBoard(context: StackContext): PageNode {
@@ -29,41 +26,23 @@ export function renderBoard(context: StackContext): PageNode {
   // In a very large stack, only some objects get a card.
   const visibleObjects = objects.filter(({ id }) => context.cardIdOf(id) !== undefined);
   const hiddenCount = objects.length - visibleObjects.length;
-  return element(
-    "section",
+  return html.section(
     { class: "objects" },
-    element(
-      "div",
+    html.div(
       { class: "toolbar" },
-      element("h3", {}, "Objects"),
+      html.h3("Objects"),
       renderGroupToggles(stackName, objects),
       renderFilter(stackName),
     ),
-    element(
-      "div",
-      {
-        id: elementId("board", stackName),
-        class: "board",
-        role: "region",
-        tabindex: "0",
-        "aria-label": `Tiers of ${stackName}, first to last`,
-      },
-      element(
-        "ol",
+    scrollRegion(
+      { id: elementId("board", stackName), class: "board" },
+      `Tiers of ${stackName}, first to last`,
+      html.ol(
         { class: "tiers" },
-        groupByTier(visibleObjects).map(([tier, tierObjects]) =>
-          renderTier(tier, tierObjects, context),
-        ),
+        groupByTier(visibleObjects).map(([tier, members]) => renderTier(tier, members, context)),
       ),
     ),
-    hiddenCount === 0
-      ? undefined
-      : element(
-          "p",
-          { class: "hint" },
-          `${countText(hiddenCount, "object")} not shown; see `,
-          statusLink(),
-        ),
+    hiddenCount > 0 && hint(`${countText(hiddenCount, "object")} not shown; see `, statusLink()),
   );
 }
 
@@ -78,21 +57,20 @@ function renderGroupToggles(stackName: string, objects: readonly ObjectStatus[])
     // The class `unseen` shows text to screen readers only.
     element("legend", { class: "unseen" }, "Show objects that are"),
     GROUPS.map(({ group, label, icon: iconName }) =>
-      element(
-        "label",
+      html.label(
         {
           class: "switch",
           title: phasesOf(group),
           "data-group": group,
           "data-count": String(countOf(group)),
         },
-        element("input", {
+        html.input({
           type: "checkbox",
           class: `show-${group}`,
           checked: group !== "ready" || countOf(group) <= SHOWN_READY_MAX ? "" : undefined,
         }),
         icon(iconName),
-        joinWithSpaces(element("span", {}, label), element("b", {}, String(countOf(group)))),
+        joinWithSpaces(html.span(label), element("b", {}, String(countOf(group)))),
       ),
     ),
   );
@@ -100,14 +78,11 @@ function renderGroupToggles(stackName: string, objects: readonly ObjectStatus[])
 
 /** Renders the search box. It needs the script, and is hidden until the script runs. */
 function renderFilter(stackName: string): PageNode {
-  return element(
-    "div",
+  return html.div(
     { id: elementId("filter", stackName), class: "filter" },
-    element(
-      "label",
-      {},
-      element("span", { class: "unseen" }, `Filter the objects of ${stackName}`),
-      element("input", {
+    html.label(
+      html.span({ class: "unseen" }, `Filter the objects of ${stackName}`),
+      html.input({
         type: "search",
         placeholder: "Filter: name, kind, phase, version",
         autocomplete: "off",
@@ -126,26 +101,21 @@ function renderTier(
   const { name: stackName } = context.stack.status;
   const headingId = elementId("tier-name", stackName, String(tier));
   const readyCount = tierObjects.filter((each) => appearanceOf(each).group === "ready").length;
-  return element(
-    "li",
+  return html.li(
     { id: elementId("tier", stackName, String(tier)), class: "tier" },
-    element(
-      "div",
+    html.div(
       { class: "tier-head" },
       joinWithSpaces(
         element("h4", { id: headingId }, `Tier ${tier}`),
-        element("span", { class: "tier-count" }, `${readyCount} of ${tierObjects.length} ready`),
+        html.span({ class: "tier-count" }, `${readyCount} of ${tierObjects.length} ready`),
       ),
       renderProgressBar(tierObjects),
     ),
-    element(
-      "ul",
+    html.ul(
       { class: "cards", "aria-labelledby": headingId },
       tierObjects.map((object) => renderCard(object, context)),
     ),
-    readyCount === 0
-      ? undefined
-      : element("p", { class: "hidden-ready hint" }, `${readyCount} ready, not shown`),
+    readyCount > 0 && html.p({ class: "hidden-ready hint" }, `${readyCount} ready, not shown`),
   );
 }
 
@@ -154,35 +124,18 @@ function renderTier(
  * forbids inline styles.
  */
 function renderProgressBar(tierObjects: readonly ObjectStatus[]): PageNode {
-  const objectGroups = tierObjects.map((each) => appearanceOf(each).group);
-  const order: readonly ObjectGroup[] = ["ready", "moving", "held", "stalled"];
+  const groups = groupBy(tierObjects, (each) => appearanceOf(each).group);
   let start = 0;
-  const segments: ElementContent[] = [];
-  for (const group of order) {
-    const width =
-      (objectGroups.filter((each) => each === group).length / objectGroups.length) * 100;
-    if (width > 0) {
-      segments.push(
-        element("rect", {
-          x: start.toFixed(2),
-          y: "0",
-          width: width.toFixed(2),
-          height: "4",
-          "data-group": group,
-        }),
-      );
-    }
+  const segments: PageNode[] = [];
+  for (const group of ["ready", "moving", "held", "stalled"] as const) {
+    const width = ((groups.get(group)?.length ?? 0) / tierObjects.length) * 100;
+    const box = { x: start.toFixed(2), y: "0", width: width.toFixed(2), height: "4" };
+    if (width > 0) segments.push(element("rect", { ...box, "data-group": group }));
     start += width;
   }
   return element(
     "svg",
-    {
-      class: "bar",
-      viewBox: "0 0 100 4",
-      preserveAspectRatio: "none",
-      "aria-hidden": "true",
-      focusable: "false",
-    },
+    { class: "bar", viewBox: "0 0 100 4", preserveAspectRatio: "none", ...DECORATIVE },
     segments,
   );
 }

@@ -9,15 +9,10 @@ import { explainCause, heldSentence } from "../../core/report/messages/blockers.
 import { explainUnmanagedPaths } from "../../core/report/messages/drift.ts";
 import { describeVersion } from "../../core/report/messages/objects.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
-import { timeElement } from "../html/elements.ts";
+import { ago, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import {
-  type ElementContent,
-  element,
-  joinWith,
-  joinWithSpaces,
-  type PageNode,
-} from "../html/node.ts";
+import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { appearanceOf } from "./appearance.ts";
 import { commitLink } from "./forge-links.ts";
 import { countReady, renderPodTree } from "./pods.ts";
@@ -39,7 +34,7 @@ const OBJECTS_WITH_PODS_MAX = 200;
 /** An object's card: its phase, versions and blockers, with details in a collapsed section. */
 export function renderCard(object: ObjectStatus, context: StackContext): PageNode {
   const appearance = appearanceOf(object);
-  const { kind, name, namespace } = displayPartsOf(object.id, context);
+  const { name, where } = describeId(object.id, context);
   const version = describeVersion(object, context.stack.status.rollback !== undefined);
   const { inspect, status } = context.stack;
   const groups = inspect?.(object.id)?.groups ?? [];
@@ -47,14 +42,13 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
   const hasTree = appearance.group !== "ready" || status.objects.length <= OBJECTS_WITH_PODS_MAX;
   const linkText = groups.length === 0 ? "Events and manifest" : "Pods, Events and manifest";
   const below = [
-    hasTree ? renderPodTree(groups, PODS_MAX) : undefined,
-    element("a", { class: "card-link", href: objectPath(status.name, object.id) }, linkText),
+    hasTree && renderPodTree(groups, PODS_MAX),
+    html.a({ class: "card-link", href: objectPath(status.name, object.id) }, linkText),
   ];
   // A held object's own pods are not what holds it.
   const isExpanded =
     appearance.group === "stalled" || (appearance.group === "moving" && groups.length > 0);
-  return element(
-    "li",
+  return html.li(
     {
       id: context.cardIdOf(object.id),
       class: "card",
@@ -63,50 +57,41 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
       "data-text": `${object.id} ${appearance.label} ${object.phase} ${version}`.toLowerCase(),
       "data-targets": targetCardIds(object, context),
     },
-    element(
-      "details",
-      {},
-      element(
-        "summary",
-        {},
-        element("span", { class: "card-icon" }, icon(appearance.icon)),
+    html.details(
+      html.summary(
+        html.span({ class: "card-icon" }, icon(appearance.icon)),
         joinWithSpaces(
-          element(
-            "span",
-            { class: "card-line" },
-            joinWithSpaces(
-              element("span", { class: "card-name" }, name),
-              element("span", { class: "card-phase" }, appearance.label),
-            ),
+          cardLine(
+            "card-line",
+            html.span({ class: "card-name" }, name),
+            html.span({ class: "card-phase" }, appearance.label),
           ),
-          element(
-            "span",
-            { class: "card-line card-facts" },
-            joinWithSpaces(
-              element("span", {}, namespace === "" ? kind : `${kind} in ${namespace}`),
-              version === "" ? undefined : element("span", { class: "card-version" }, version),
-            ),
+          cardLine(
+            "card-line card-facts",
+            html.span(where),
+            version !== "" && html.span({ class: "card-version" }, version),
           ),
-          readyCount && element("span", { class: "card-line card-facts" }, readyCount),
+          readyCount && cardLine("card-line card-facts", readyCount),
         ),
       ),
-      isExpanded ? undefined : below,
+      !isExpanded && below,
       renderDetails(object, context),
     ),
     renderNotes(object, context),
-    isExpanded ? below : undefined,
+    isExpanded && below,
   );
 }
 
 /** Splits an object id for display. An id that does not parse is used as the name. */
-function displayPartsOf(
-  id: string,
-  context: StackContext,
-): { readonly kind: string; readonly name: string; readonly namespace: string } {
+function describeId(id: string, context: StackContext): Record<"name" | "where", string> {
   const parsed = parseObjectId(id);
-  if (parsed === undefined) return { kind: "", name: id, namespace: "" };
+  if (parsed === undefined) return { name: id, where: "" };
   const [kind = parsed.kind] = context.name(id).split("/");
-  return { kind, name: parsed.name, namespace: parsed.namespace };
+  return { name: parsed.name, where: parsed.namespace ? `${kind} in ${parsed.namespace}` : kind };
+}
+
+function cardLine(className: string, ...parts: readonly ElementContent[]): PageNode {
+  return html.span({ class: className }, joinWithSpaces(...parts));
 }
 
 /** The card ids of the object's targets, separated by spaces. The script draws lines to them. */
@@ -121,66 +106,46 @@ export function renderNotes(object: ObjectStatus, context: StackContext): Elemen
   const { blockers, conditions, cause, takesOver = [], warning } = object;
   const modeText = explainMode(object);
   const unmanagedPathsText = explainUnmanagedPaths(object);
-  const notes = [
-    ...(cause === undefined ? [] : [note("cross", "bad", explainCause(cause))]),
-    ...blockers.slice(0, BLOCKERS_MAX).map((each) => renderBlocker(each, context)),
-    ...omittedCountNote(blockers.length - BLOCKERS_MAX, "blockers"),
-    ...(modeText === undefined ? [] : [note("alert", "quiet", modeText)]),
-    ...conditions.map(renderCondition),
-    ...(warning === undefined ? [] : [renderWarning(warning)]),
-    ...(takesOver.length === 0
-      ? []
-      : [note("drift", "drift", `taken over from ${takesOver.join(", ")}`)]),
-    ...(unmanagedPathsText === "" ? [] : [note("drift", "drift", unmanagedPathsText)]),
-  ];
-  return notes.length === 0 ? undefined : element("ul", { class: "notes" }, notes);
+  const omittedCount = blockers.length - BLOCKERS_MAX;
+  const list = html.ul(
+    { class: "notes" },
+    cause && note("cross", "bad", explainCause(cause)),
+    blockers.slice(0, BLOCKERS_MAX).map((each) => renderBlocker(each, context)),
+    omittedCount > 0 && note("alert", "quiet", `and ${omittedCount} more blockers`),
+    modeText !== undefined && note("alert", "quiet", modeText),
+    conditions.map(renderCondition),
+    warning && renderWarning(warning),
+    takesOver.length > 0 && note("drift", "drift", `taken over from ${takesOver.join(", ")}`),
+    unmanagedPathsText !== "" && note("drift", "drift", unmanagedPathsText),
+  );
+  return list.children.length > 0 && list;
 }
 
 function renderBlocker(blocker: BlockerStatus, context: StackContext): PageNode {
   const { reason, since } = blocker;
   const sentence = heldSentence(blocker, (id) => objectLink(context, id));
-  return note("pause", "held", [...sentence, smallDetails([reason, ...ageOf(since)])]);
+  return note("pause", "held", sentence, smallDetails(reason, since !== "" && timeElement(since)));
 }
 
 function renderCondition({ type, since, message }: ConditionStatus): PageNode {
   const what = message === "" ? type : `${type}: ${message}`;
   const isDrift = type === "Drifted" || type === "Contested";
-  const appearance: readonly [IconName, string] = isDrift ? ["drift", "drift"] : ["alert", "quiet"];
-  return note(appearance[0], appearance[1], [what, smallDetails(ageOf(since))]);
+  const content = [what, since !== "" && smallDetails(timeElement(since))];
+  return isDrift ? note("drift", "drift", content) : note("alert", "quiet", content);
 }
 
 function renderWarning({ at, reason, message }: NonNullable<ObjectStatus["warning"]>): PageNode {
-  return note(
-    "alert",
-    "held",
-    reason && `${reason}: `,
-    message,
-    smallDetails(at === "" ? [] : [[timeElement(at), " ago"]]),
-  );
-}
-
-function ageOf(since: string): readonly ElementContent[] {
-  return since === "" ? [] : [timeElement(since)];
+  return note("alert", "held", reason && `${reason}: `, message, at && smallDetails(ago(at)));
 }
 
 /** One line of a card's notes. `tone` selects the colour, where `quiet` is neutral. */
 function note(iconName: IconName, tone: string, ...content: readonly ElementContent[]): PageNode {
-  return element(
-    "li",
-    { "data-tone": tone },
-    icon(iconName),
-    element("span", { class: "note-text" }, content),
-  );
-}
-
-function omittedCountNote(count: number, what: string): readonly PageNode[] {
-  return count <= 0 ? [] : [note("alert", "quiet", `and ${count} more ${what}`)];
+  return html.li({ "data-tone": tone }, icon(iconName), html.span({ class: "note-text" }, content));
 }
 
 /** Secondary details after a sentence, separated by dots. */
-function smallDetails(parts: readonly ElementContent[]): ElementContent {
-  if (parts.length === 0) return undefined;
-  return [" ", element("small", {}, joinWith(" · ", parts))];
+function smallDetails(...parts: readonly ElementContent[]): ElementContent {
+  return [" ", html.small(joinWith(" · ", parts))];
 }
 
 export function renderDetails(
@@ -189,10 +154,9 @@ export function renderDetails(
   diffLinesMax = DIFF_LINES_MAX,
 ): PageNode {
   const { id, appliedRevision } = object;
-  return element(
-    "dl",
+  return html.dl(
     { class: "more" },
-    definition("Object", element("code", {}, id)),
+    definition("Object", html.code(id)),
     definition("Phase", appearanceOf(object).label),
     definition(
       "Applied commit",
@@ -207,16 +171,13 @@ export function renderDetails(
 function diffDefinition({ diff }: ObjectStatus, linesMax: number): ElementContent {
   if (diff === undefined || diff.fields.length === 0) return undefined;
   const lines = diffLines(diff.fields, linesMax).map((line) =>
-    element("code", { "data-sign": line.charAt(0) }, line),
+    html.code({ "data-sign": line.charAt(0) }, line),
   );
-  return [
-    element("dt", { class: "wide" }, "Pending change"),
-    element("dd", { class: "wide diff" }, lines),
-  ];
+  return [html.dt({ class: "wide" }, "Pending change"), html.dd({ class: "wide diff" }, lines)];
 }
 
 function definition(term: string, ...content: readonly ElementContent[]): ElementContent {
-  return [element("dt", {}, term), element("dd", {}, content)];
+  return [html.dt(term), html.dd(content)];
 }
 
 /** Lists an object's dependencies or dependents, each with its gate and origin. */
@@ -228,13 +189,8 @@ function edgesDefinition(
   if (edges.length === 0) return definition(term, "nothing");
   const items = edges
     .slice(0, LISTED_EDGES_MAX)
-    .map(({ id, gate, origin }) =>
-      element("li", {}, objectLink(context, id), smallDetails([gate, origin])),
-    );
+    .map(({ id, gate, origin }) => html.li(objectLink(context, id), smallDetails(gate, origin)));
   const omittedCount = edges.length - LISTED_EDGES_MAX;
-  const more = omittedCount <= 0 ? undefined : element("li", {}, `and ${omittedCount} more`);
-  return [
-    element("dt", { class: "wide" }, term),
-    element("dd", { class: "wide" }, element("ul", {}, items, more)),
-  ];
+  const more = omittedCount > 0 && html.li(`and ${omittedCount} more`);
+  return [html.dt({ class: "wide" }, term), html.dd({ class: "wide" }, html.ul(items, more))];
 }

@@ -2,8 +2,8 @@ import { groupStacks } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
 import { elementId } from "../html/elements.ts";
-import { type ElementContent, element, type PageNode } from "../html/node.ts";
-import { renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
+import type { ElementContent } from "../html/node.ts";
+import { renderExcerpt, renderStackNames, renderStackRows } from "./stack-list.ts";
 
 /** The most out-of-sync children that are listed, each as a row with its state. */
 const ROWS_MAX = 50;
@@ -22,32 +22,18 @@ export function renderChildren(
   const children = stacks.filter(({ status }) => status.parent === name);
   const groups = groupStacks(children);
   const notInSync = STACK_GROUPS.flatMap((group) => (group === "in-sync" ? [] : groups[group]));
+  const inSync = groups["in-sync"];
+  const advice = "use the search to find one";
   return [
-    renderChildList(
+    renderExcerpt(
       { id: elementId("children", name), title: "Children not in sync", count: notInSync.length },
       renderStackRows(notInSync.slice(0, ROWS_MAX)),
+      advice,
     ),
-    renderChildList(
-      {
-        id: elementId("synced-children", name),
-        title: "Children in sync",
-        count: groups["in-sync"].length,
-      },
-      renderStackNames(groups["in-sync"].slice(0, NAMES_MAX)),
+    renderExcerpt(
+      { id: elementId("synced-children", name), title: "Children in sync", count: inSync.length },
+      renderStackNames(inSync.slice(0, NAMES_MAX)),
+      advice,
     ),
   ];
-}
-
-function renderChildList(
-  heading: Parameters<typeof renderListing>[0],
-  list: PageNode,
-): ElementContent {
-  if (heading.count === 0) return undefined;
-  const omittedCount = heading.count - list.children.length;
-  const hint = `${omittedCount} more; use the search to find one`;
-  return renderListing(
-    heading,
-    list,
-    omittedCount === 0 ? undefined : element("p", { class: "hint" }, hint),
-  );
 }

@@ -2,6 +2,7 @@ import { statusLink, utcText } from "../html/elements.ts";
 import { iconSprite } from "../html/icon.ts";
 import { element, type PageNode } from "../html/node.ts";
 import { renderHtml } from "../html/serializer.ts";
+import { html } from "../html/tags.ts";
 import type { Page } from "./page.ts";
 
 /**
@@ -13,31 +14,22 @@ export function renderDocument(
   nowMs: number,
   user?: string,
 ): string {
-  const html = element(
-    "html",
-    { lang: "en" },
-    renderHead(title),
-    element(
-      "body",
-      { "data-frame": id, "data-now": String(nowMs) },
-      element("a", { class: "skip", href: "#main" }, "Skip to the stacks"),
-      iconSprite(),
-      renderBanner(cluster, nowMs, user),
-      main,
-      element(
-        "footer",
-        {},
-        element(
-          "p",
-          {},
-          user === undefined && cluster !== "" ? "This page is read-only. " : "",
-          "To change the cluster, commit to Git. ",
-        ),
-        statusLink(),
-      ),
-    ),
+  const isReadOnly = user === undefined && cluster !== "";
+  const note = html.p(
+    isReadOnly && "This page is read-only. ",
+    "To change the cluster, commit to Git. ",
   );
-  return `<!doctype html>\n${renderHtml(html, nowMs)}\n`;
+  const body = element(
+    "body",
+    { "data-frame": id, "data-now": String(nowMs) },
+    html.a({ class: "skip", href: "#main" }, "Skip to the stacks"),
+    iconSprite(),
+    renderBanner(cluster, nowMs, user),
+    main,
+    element("footer", {}, note, statusLink()),
+  );
+  const root = element("html", { lang: "en" }, renderHead(title), body);
+  return `<!doctype html>\n${renderHtml(root, nowMs)}\n`;
 }
 
 function renderHead(title: string): PageNode {
@@ -55,28 +47,24 @@ function renderHead(title: string): PageNode {
 }
 
 function renderBanner(cluster: string, nowMs: number, user: string | undefined): PageNode {
-  return element(
-    "header",
+  return html.header(
     { class: "banner" },
-    element(
-      "div",
+    html.div(
       { class: "brand" },
       element("img", { src: "/assets/icon.svg", alt: "", width: "22", height: "22" }),
       element("h1", {}, "Lockstep"),
-      cluster === "" ? undefined : element("span", { class: "cluster" }, `cluster ${cluster}`),
+      cluster !== "" && html.span({ class: "cluster" }, `cluster ${cluster}`),
     ),
-    element(
-      "p",
+    html.p(
       // `still` means not updating. The script changes it to `live` once it has connected.
       { id: "connection", class: "connection", role: "status", "data-connection": "still" },
       `As of ${utcText(nowMs)}; reload to update`,
     ),
     user &&
-      element(
-        "form",
+      html.form(
         { class: "user", method: "post", action: "/logout" },
-        element("span", {}, user),
-        element("button", {}, "Log out"),
+        html.span(user),
+        html.button("Log out"),
       ),
   );
 }

@@ -21,20 +21,18 @@ import {
 import { explainOrphan, explainRestart } from "../../core/report/messages/outcomes.ts";
 import { explainPromotion } from "../../core/report/messages/promotion.ts";
 import {
+  ago,
   elementId,
   entryDetails,
   entryElement,
-  statusLink,
-  timeElement,
+  hint,
+  joinFirst,
+  moreInStatus,
+  olderEntries,
 } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
-import {
-  type ElementContent,
-  element,
-  joinWith,
-  joinWithSpaces,
-  type PageNode,
-} from "../html/node.ts";
+import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { linkPullRequest, linkUrl } from "./forge-links.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
@@ -52,68 +50,46 @@ const WORKLOADS_PER_RESTART_MAX = 5;
  * The lists below the objects: promotion, drift, fights, restarts, the pull request that proposes
  * drift as a change in Git, declined proposals, orphans, and warnings (the status field `lints`).
  */
-export function renderFindings(context: StackContext): readonly PageNode[] {
-  const {
-    orphans,
-    lints,
-    fights,
-    pullRequest,
-    declined = [],
-    restarts = [],
-  } = context.stack.status;
-  return [
-    renderList(context, "Promotion", { entries: renderPromotion(context.stack.status) }),
-    renderDrifts(context),
-    renderList(context, "Fights", { entries: fights.map((each) => renderFight(each, context)) }),
-    renderList(context, "Restarts", {
+export function renderFindings(context: StackContext): ElementContent {
+  const { stack, name } = context;
+  const { orphans, lints, fights, pullRequest, declined = [], restarts = [] } = stack.status;
+  const warnings = [...lints, ...(stack.status.children?.warnings ?? [])];
+  const proposal = pullRequest && linkUrl(explainPullRequest(pullRequest), pullRequest.url);
+  return Object.entries<FindingList>({
+    Promotion: { entries: renderPromotion(stack.status) },
+    Drift: listDrifts(context),
+    Fights: { entries: fights.map((each) => renderFight(each, context)) },
+    Restarts: {
       entries: restarts.slice(0, RESTARTS_MAX).map((each) => renderRestart(each, context)),
-    }),
-    renderList(context, "Proposed changes", {
-      entries:
-        pullRequest === undefined
-          ? []
-          : [
-              simpleEntry(
-                "alert",
-                "quiet",
-                linkUrl(explainPullRequest(pullRequest), pullRequest.url),
-              ),
-            ],
-    }),
-    renderList(context, "Declined", {
+    },
+    "Proposed changes": { entries: proposal === undefined ? [] : [quietEntry("alert", proposal)] },
+    Declined: {
       entries: declined.map((each) =>
-        simpleEntry(
-          "alert",
-          "quiet",
-          linkPullRequest(explainDeclined(each, context.name), context.stack, each.pullRequest),
-        ),
+        quietEntry("alert", linkPullRequest(explainDeclined(each, name), stack, each.pullRequest)),
       ),
-    }),
-    renderList(context, "No longer in Git", {
-      entries: orphans.map((each) => renderOrphan(each, context)),
-    }),
-    renderList(context, "Warnings", {
-      entries: [...lints, ...(context.stack.status.children?.warnings ?? [])].map(
-        ({ where, what }) => simpleEntry("alert", "quiet", [element("code", {}, where), " ", what]),
-      ),
-    }),
-  ].flatMap((each) => each ?? []);
+    },
+    "No longer in Git": { entries: orphans.map((each) => renderOrphan(each, context)) },
+    Warnings: {
+      entries: warnings.map(({ where, what }) => quietEntry("alert", html.code(where), " ", what)),
+    },
+  }).map(([title, list]) => renderList(context, title, list));
 }
 
 function renderPromotion({ promotion }: StackStatus): readonly PageNode[] {
   if (promotion === undefined) return [];
   const iconName = promotion.state === "promoted" ? "ready" : "alert";
   const tone = promotion.state === "failed" ? "bad" : "quiet";
-  return [simpleEntry(iconName, tone, linkUrl(explainPromotion(promotion), promotion.url))];
+  const text = html.p(linkUrl(explainPromotion(promotion), promotion.url));
+  return [entryElement({ iconName, tone }, text)];
 }
 
 /** Shows present and recently reverted drift. Older reverts are collapsed. */
-function renderDrifts(context: StackContext): PageNode | undefined {
+function listDrifts(context: StackContext): FindingList {
   const { drift } = context.stack.status;
   const revertedDrift = drift.filter(({ action }) => action === "reverted");
   const collapsedDrift = new Set(revertedDrift.slice(REVERTED_MAX));
   const expandedDrift = drift.filter((each) => !collapsedDrift.has(each));
-  return renderList(context, "Drift", {
+  return {
     entries: expandedDrift.map((each) => renderDrift(each, context)),
     emptyText: explainNoDrift(context.stack.status),
     collapsed: [...collapsedDrift].map((each) => renderDrift(each, context)),
@@ -121,7 +97,7 @@ function renderDrifts(context: StackContext): PageNode | undefined {
       revertedDrift.length === 0
         ? ""
         : `Reverted drift stays in this list until ${DRIFTS_KEPT_MAX} newer entries replace it. If the status is too large for the state ConfigMap, this history is not stored and is lost on restart.`,
-  });
+  };
 }
 
 /** Only a pass that compared every object shows that there is no drift. */
@@ -153,67 +129,40 @@ function renderList(
 ): PageNode | undefined {
   if (entries.length === 0 && emptyText === "") return undefined;
   const headingId = elementId("list", stack.status.name, title);
-  return element(
-    "section",
+  const count = html.span({ class: "count" }, String(entries.length + collapsed.length));
+  return html.section(
     { id: `${headingId}-section`, class: "findings" },
-    element(
-      "h3",
-      { id: headingId },
-      joinWithSpaces(
-        title,
-        entries.length === 0
-          ? undefined
-          : element("span", { class: "count" }, String(entries.length + collapsed.length)),
-      ),
-    ),
-    entries.length === 0
-      ? element("p", { class: "hint" }, emptyText)
-      : element("ul", { class: "entries" }, entries.slice(0, ENTRIES_MAX)),
-    renderCollapsed(collapsed, `${headingId}-older`),
-    note === "" ? undefined : element("p", { class: "hint" }, note),
-    renderOmittedCount(entries.length - ENTRIES_MAX),
+    html.h3({ id: headingId }, joinWithSpaces(title, entries.length > 0 && count)),
+    entries.length === 0 ? hint(emptyText) : renderEntries(entries),
+    olderEntries(`${headingId}-older`, collapsed.length, renderEntries(collapsed)),
+    note !== "" && hint(note),
+    moreInStatus(entries.length - ENTRIES_MAX),
   );
 }
 
-function renderCollapsed(entries: readonly PageNode[], id: string): PageNode | undefined {
-  if (entries.length === 0) return undefined;
-  return element(
-    "details",
-    { id, class: "older" },
-    element("summary", {}, `${entries.length} older`),
-    element("ul", { class: "entries" }, entries.slice(0, ENTRIES_MAX)),
-  );
-}
-
-function renderOmittedCount(count: number): PageNode | undefined {
-  if (count <= 0) return undefined;
-  return element("p", { class: "hint" }, `${count} more in `, statusLink());
+function renderEntries(entries: readonly PageNode[]): PageNode {
+  return html.ul({ class: "entries" }, entries.slice(0, ENTRIES_MAX));
 }
 
 function renderDrift(drift: DriftStatus, context: StackContext): PageNode {
   const { id, at, seenAt, operation, attribution, path, manager } = drift;
   const tone = driftTone(drift);
+  // When the cluster recorded the drift, or else when the agent saw it.
+  const when = findDriftTime(drift);
   return entryElement(
     {
       id: elementId("drift", context.stack.status.name, id, path, manager, at, seenAt ?? ""),
       iconName: tone === "good" ? "ready" : "drift",
       tone,
     },
-    element("p", {}, objectLink(context, id), ": ", explainDriftWithValues(drift)),
+    html.p(objectLink(context, id), ": ", explainDriftWithValues(drift)),
     entryDetails(
-      element("span", { class: "tag" }, explainAction(drift)),
-      driftTimeElement(drift),
-      operation === "" ? undefined : element("span", {}, operation),
-      element("span", {}, attributionText(attribution)),
+      html.span({ class: "tag" }, explainAction(drift)),
+      when && html.span(when.kind === "seen" && "seen ", ago(when.time)),
+      operation !== "" && html.span(operation),
+      html.span(ATTRIBUTIONS.get(attribution) ?? attribution),
     ),
   );
-}
-
-/** Shows when the cluster recorded the drift, or else when the agent saw it. */
-function driftTimeElement(drift: DriftStatus): ElementContent {
-  const when = findDriftTime(drift);
-  if (when === undefined) return undefined;
-  return element("span", {}, when.kind === "seen" ? "seen " : "", timeElement(when.time), " ago");
 }
 
 function driftTone(drift: DriftStatus): string {
@@ -223,70 +172,46 @@ function driftTone(drift: DriftStatus): string {
 }
 
 /** Says how certain it is that the named field manager caused the drift. */
-function attributionText(attribution: string): string {
-  switch (attribution) {
-    case "recorded":
-      return "according to managedFields";
-    case "shared":
-      return "one of several owners";
-    case "unknown":
-      return "field manager unknown";
-    default:
-      return attribution;
-  }
-}
+const ATTRIBUTIONS: ReadonlyMap<string, string> = new Map([
+  ["recorded", "according to managedFields"],
+  ["shared", "one of several owners"],
+  ["unknown", "field manager unknown"],
+]);
 
 function renderFight(fight: FightStatus, context: StackContext): PageNode {
   const { id, path, managers, count, first, last, contested, nextRevertAt } = fight;
   const tone = contested ? "bad" : "quiet";
   return entryElement(
     { id: elementId("fight", context.stack.status.name, id, path), iconName: "fight", tone },
-    element(
-      "p",
-      {},
+    html.p(
       objectLink(context, id),
       ": ",
       `${managers.join(" and ") || "an unknown field manager"} changed `,
-      path === "" ? "the whole object" : element("code", {}, readablePath(path)),
+      path === "" ? "the whole object" : html.code(readablePath(path)),
       ` ${countText(count, "time")}`,
     ),
-    (fight.allow ?? []).map((rule) => element("p", {}, ALLOW_HINT, element("code", {}, rule))),
+    (fight.allow ?? []).map((rule) => html.p(ALLOW_HINT, html.code(rule))),
     entryDetails(
-      element(
-        "span",
-        { class: "tag" },
-        `${contested ? "Contested: " : ""}${explainFightState(fight)}`,
-      ),
-      nextRevertAt === undefined
-        ? undefined
-        : element("span", {}, "next revert ", element("code", {}, nextRevertAt)),
-      element("span", {}, "last ", timeElement(last), " ago"),
-      element("span", {}, "first ", timeElement(first), " ago"),
+      html.span({ class: "tag" }, `${contested ? "Contested: " : ""}${explainFightState(fight)}`),
+      nextRevertAt !== undefined && html.span("next revert ", html.code(nextRevertAt)),
+      html.span("last ", ago(last)),
+      html.span("first ", ago(first)),
     ),
   );
 }
 
 function renderRestart(restart: RestartStatus, context: StackContext): PageNode {
-  const { at: time, consumers } = restart;
-  const links = consumers.slice(0, WORKLOADS_PER_RESTART_MAX).map((id) => objectLink(context, id));
-  const omittedCount = consumers.length - WORKLOADS_PER_RESTART_MAX;
-  return simpleEntry("rolling", "quiet", [
-    `${explainRestart(restart)}, `,
-    timeElement(time),
-    " ago: ",
-    joinWith(", ", links),
-    omittedCount > 0 ? ` and ${omittedCount} more` : "",
-  ]);
+  const { at, consumers } = restart;
+  const links = joinFirst(consumers, WORKLOADS_PER_RESTART_MAX, (id) => objectLink(context, id));
+  return quietEntry("rolling", `${explainRestart(restart)}, `, ago(at), ": ", links);
 }
 
 function renderOrphan(orphan: OrphanStatus, context: StackContext): PageNode {
-  return simpleEntry("trash", "quiet", [
-    objectLink(context, orphan.id),
-    `: ${explainOrphan(orphan, context.stack.status)}`,
-  ]);
+  const text = explainOrphan(orphan, context.stack.status);
+  return quietEntry("trash", objectLink(context, orphan.id), `: ${text}`);
 }
 
-/** A list item with one paragraph. `tone` selects the colour, where `quiet` is neutral. */
-function simpleEntry(iconName: IconName, tone: string, content: ElementContent): PageNode {
-  return entryElement({ iconName, tone }, element("p", {}, content));
+/** A list item with one paragraph, in a neutral colour. */
+function quietEntry(iconName: IconName, ...content: readonly ElementContent[]): PageNode {
+  return entryElement({ iconName, tone: "quiet" }, html.p(content));
 }

@@ -5,13 +5,15 @@ import {
   pullRequestUrl,
   webUrl,
 } from "../../core/report/messages/forge-urls.ts";
-import { type ElementContent, element, joinWith, type PageNode } from "../html/node.ts";
+import type { PullRequest } from "../../ports/forge-port.ts";
+import { type ElementContent, joinWith, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 
 /** A short commit id with the full id as its tooltip. It is a link if the forge is known. */
 export function commitLink(stack: LinkedStack, commit: string): PageNode {
-  const code = element("code", { title: commit === "" ? undefined : commit }, shortCommit(commit));
+  const code = html.code({ title: commit === "" ? undefined : commit }, shortCommit(commit));
   const href = commitUrl(stack, commit);
-  return href === undefined ? code : element("a", { href }, code);
+  return href === undefined ? code : html.a({ href }, code);
 }
 
 /** A sentence in which `pull request <number>` is a link, if the forge is known. */
@@ -23,25 +25,22 @@ export function linkPullRequest(
   const href = pullRequestUrl(stack, number);
   const words = `pull request ${number}`;
   if (href === undefined) return sentence;
-  return joinWith(element("a", { href }, words), sentence.split(words));
+  return joinWith(html.a({ href }, words), sentence.split(words));
 }
 
 /** A link to a pull request at the address that the forge reported. */
 export function pullRequestLink({
   number,
   url,
-}: {
-  readonly number: number;
-  readonly url: string;
-}): ElementContent {
+}: Pick<PullRequest, "number" | "url">): ElementContent {
   const href = webUrl(url);
   const words = `pull request ${number}`;
-  return href === undefined ? words : element("a", { href }, words);
+  return href === undefined ? words : html.a({ href }, words);
 }
 
 /** A sentence in which `url`, which a forge reported, is a link. */
 export function linkUrl(sentence: string, url: string | undefined): ElementContent {
   const href = webUrl(url ?? "");
   if (url === undefined || href === undefined) return sentence;
-  return joinWith(element("a", { href }, href), sentence.split(url));
+  return joinWith(html.a({ href }, href), sentence.split(url));
 }

@@ -1,7 +1,8 @@
 import { type IncidentNote, listIncidentNotes } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { elementId } from "../html/elements.ts";
-import { element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { elementId, labelledItem } from "../html/elements.ts";
+import type { PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { pullRequestLink } from "./forge-links.ts";
 
 const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
@@ -21,19 +22,13 @@ const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
 export function renderIncidents({ status }: PageStack): PageNode | undefined {
   const notes = listIncidentNotes(status);
   if (notes.length === 0) return undefined;
-  return element(
-    "ul",
+  return html.ul(
     { id: elementId("incidents", status.name), class: "incidents" },
-    notes.map((note) => renderNote(note)),
+    notes.map(renderNote),
   );
 }
 
 function renderNote({ label, parts, pullRequest }: IncidentNote): PageNode {
-  const text = element(
-    "span",
-    {},
-    parts.map((part) => (typeof part === "string" ? part : element("code", {}, part.code))),
-    pullRequest && pullRequestLink(pullRequest),
-  );
-  return element("li", {}, joinWithSpaces(element("strong", {}, LABELS[label]), text));
+  const text = parts.map((part) => (typeof part === "string" ? part : html.code(part.code)));
+  return labelledItem(LABELS[label], text, pullRequest && pullRequestLink(pullRequest));
 }

@@ -3,11 +3,12 @@ import { describeSize, GROUP_NAMES, groupStacks } from "../../core/report/messag
 import { explainPromotion } from "../../core/report/messages/promotion.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { STACK_GROUPS, type StackGroup } from "../../core/report/verdict/effects.ts";
-import { entryElement, statusLink } from "../html/elements.ts";
+import { entryElement, hint, moreInStatus } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { linkUrl } from "./forge-links.ts";
-import { groupPath, stackPath } from "./route.ts";
+import { groupPath, stackLink } from "./route.ts";
 import { GROUP_STYLES, renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
 
 const HIDDEN_IF_EMPTY = new Set<StackGroup>([
@@ -39,8 +40,8 @@ export function renderOverview(stacks: readonly PageStack[]): ElementContent {
   return [
     renderTotals(stacks, groups, undefined),
     STACK_GROUPS.map((group) => [
-      group === "in-sync" ? renderPullRequests(stacks) : undefined,
-      groups[group].length === 0 ? undefined : renderGroup(group, groups[group], 1),
+      group === "in-sync" && renderPullRequests(stacks),
+      groups[group].length > 0 && renderGroup(group, groups[group], 1),
     ]),
   ];
 }
@@ -59,26 +60,21 @@ function renderTotals(
   groups: Groups,
   currentGroup: StackGroup | undefined,
 ): PageNode {
-  return element(
-    "section",
+  return html.section(
     { id: "totals", class: "totals" },
-    element("h2", {}, describeSize(stacks.map(({ status }) => status))),
-    element(
-      "ul",
-      {},
+    html.h2(describeSize(stacks.map(({ status }) => status))),
+    html.ul(
       STACK_GROUPS.map((group) => {
         const count = groups[group].length;
         if (count === 0 && HIDDEN_IF_EMPTY.has(group)) return undefined;
-        const { tone, icon: iconName } = GROUP_STYLES[group];
-        return element(
-          "li",
+        const { tone, iconName } = GROUP_STYLES[group];
+        return html.li(
           { "data-tone": count === 0 ? "quiet" : tone },
-          element(
-            "a",
+          html.a(
             { href: groupPath(group), "aria-current": group === currentGroup ? "page" : undefined },
             joinWithSpaces(
               element("b", {}, String(count)),
-              element("span", {}, icon(iconName), GROUP_NAMES[group]),
+              html.span(icon(iconName), GROUP_NAMES[group]),
             ),
           ),
         );
@@ -102,22 +98,16 @@ function renderGroup(
   const title = name.charAt(0).toUpperCase() + name.slice(1);
   return renderListing(
     { id: `group-${group}`, title, count: stacks.length },
-    stacksOnPage.length === 0
-      ? element("p", { class: "hint" }, `No stack is ${name}.`)
-      : renderList(stacksOnPage),
-    pageCount === 1
-      ? undefined
-      : element(
-          "nav",
-          { class: "pager", "aria-label": `Pages of stacks that are ${name}` },
-          joinWithSpaces(
-            element("span", {}, `Page ${page} of ${pageCount}`),
-            page === 1 ? undefined : element("a", { href: groupPath(group, page - 1) }, "Previous"),
-            page === pageCount
-              ? undefined
-              : element("a", { href: groupPath(group, page + 1) }, "Next"),
-          ),
+    stacksOnPage.length === 0 ? hint(`No stack is ${name}.`) : renderList(stacksOnPage),
+    pageCount !== 1 &&
+      html.nav(
+        { class: "pager", "aria-label": `Pages of stacks that are ${name}` },
+        joinWithSpaces(
+          html.span(`Page ${page} of ${pageCount}`),
+          page !== 1 && html.a({ href: groupPath(group, page - 1) }, "Previous"),
+          page !== pageCount && html.a({ href: groupPath(group, page + 1) }, "Next"),
         ),
+      ),
   );
 }
 
@@ -141,16 +131,13 @@ function renderPullRequests(stacks: readonly PageStack[]): PageNode | undefined 
   const entries = [...pullRequestsByUrl]
     .slice(0, PULL_REQUESTS_MAX)
     .map(([url, { name, text }]) => {
-      const stackLink = element("a", { href: stackPath(name) }, name);
-      const sentence = element("p", {}, stackLink, ": ", linkUrl(text, url));
+      const sentence = html.p(stackLink(name), ": ", linkUrl(text, url));
       return entryElement({ iconName: "drift", tone: "drift" }, sentence);
     });
-  const omittedCount = pullRequestsByUrl.size - entries.length;
+
   return renderListing(
     { id: "pull-requests", title: "Open pull requests", count: pullRequestsByUrl.size },
-    element("ul", { class: "entries" }, entries),
-    omittedCount === 0
-      ? undefined
-      : element("p", { class: "hint" }, `${omittedCount} more in `, statusLink()),
+    html.ul({ class: "entries" }, entries),
+    moreInStatus(pullRequestsByUrl.size - entries.length),
   );
 }

@@ -4,6 +4,7 @@ import { DETAILED_STACKS_MAX, groupStacks } from "../../core/report/messages/ove
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
 import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { renderChildren } from "./children.ts";
 import { renderGroupPage, renderOverview } from "./overview.ts";
 import type { Route } from "./route.ts";
@@ -32,8 +33,8 @@ export function renderRoute({ cluster, stacks }: PageDocument, route: Route, mem
     "main",
     { id: "main", tabindex: "-1" },
     // This element is invisible (`unseen`). Screen readers announce its changes.
-    element("p", { class: "unseen", role: "status" }, summary),
-    route.kind === "home" && stacks.length < 2 ? undefined : renderNavigation(route),
+    html.p({ class: "unseen", role: "status" }, summary),
+    (route.kind !== "home" || stacks.length > 1) && renderNavigation(route),
     content,
   );
   return { title: `${summary} – Lockstep`, cluster, isFound, main };
@@ -74,10 +75,9 @@ function renderHome(
 }
 
 function renderNavigation(route: Route): PageNode {
-  return element(
-    "div",
+  return html.div(
     { id: "navigation", class: "navigation" },
-    route.kind === "home" ? undefined : element("a", { href: "/" }, "All stacks"),
+    route.kind !== "home" && html.a({ href: "/" }, "All stacks"),
     renderSearchForm(route.kind === "search" ? route.query : ""),
   );
 }
@@ -95,53 +95,34 @@ function summarizeStacks(stacks: readonly PageStack[]): string {
 /** Links to the stacks further down the page. */
 function renderTableOfContents(stacks: readonly PageStack[]): ElementContent {
   if (stacks.length < 2) return undefined;
-  return element(
-    "nav",
-    { class: "overview", "aria-label": "Stacks" },
-    element(
-      "ul",
-      {},
-      stacks.map((stack) =>
-        element(
-          "li",
-          {},
-          element(
-            "a",
-            { href: `#${elementId("stack", stack.status.name)}` },
-            joinWithSpaces(element("strong", {}, stack.status.name), stateLine(stack)),
-          ),
-        ),
-      ),
-    ),
-  );
+  const items = stacks.map((stack) => {
+    const { name } = stack.status;
+    const text = joinWithSpaces(html.strong(name), stateLine(stack));
+    return html.li(html.a({ href: `#${elementId("stack", name)}` }, text));
+  });
+  return html.nav({ class: "overview", "aria-label": "Stacks" }, html.ul(items));
 }
 
 function renderMissingStack(name: string): PageNode {
-  return element(
-    "section",
+  return html.section(
     { class: "empty" },
-    element("h2", {}, "No such stack"),
-    element("p", {}, "This agent has no stack named ", element("code", {}, name), "."),
+    html.h2("No such stack"),
+    html.p("This agent has no stack named ", html.code(name), "."),
   );
 }
 
 function renderNoStacks(): PageNode {
-  return element(
-    "section",
+  return html.section(
     { class: "empty" },
-    element("h2", {}, "No stacks"),
-    element(
-      "p",
-      {},
+    html.h2("No stacks"),
+    html.p(
       "A stack is a folder of a Git repository that Lockstep syncs to a cluster. Add one under ",
-      element("code", {}, "stacks:"),
+      html.code("stacks:"),
       " in ",
-      element("code", {}, "agent.config.yaml"),
+      html.code("agent.config.yaml"),
       ".",
     ),
-    element(
-      "p",
-      {},
+    html.p(
       "If you are logged in, you see only the stacks that a role lets you get. Ask an administrator to bind one.",
     ),
   );

@@ -1,8 +1,9 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { PassRecord, PassStepRecord } from "../../core/report/page-document.ts";
-import { elementId, entryDetails, entryElement, timeElement } from "../html/elements.ts";
-import type { IconName } from "../html/icon.ts";
-import { type ElementContent, element, type PageNode } from "../html/node.ts";
+import { ago, elementId, entryDetails, entryElement, scrollRegion } from "../html/elements.ts";
+import type { IconStyle } from "../html/icon.ts";
+import type { ElementContent, PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { commitLink } from "./forge-links.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
@@ -14,61 +15,40 @@ export function renderPasses(context: StackContext): PageNode | undefined {
   const { passes, status } = context.stack;
   if (passes.length === 0) return undefined;
   const headingId = elementId("passes", status.name);
-  return element(
-    "section",
+  const entries = passes.map((each) => renderPass(each, context));
+  return html.section(
     { id: `${headingId}-section`, class: "passes" },
-    element("h3", { id: headingId }, "Passes"),
-    element(
-      "div",
-      {
-        id: `${headingId}-list`,
-        class: "pass-scroll",
-        role: "region",
-        tabindex: "0",
-        "aria-label": `Passes of ${status.name}, newest first`,
-      },
-      element(
-        "ol",
-        { class: "pass-list" },
-        passes.map((each) => renderPass(each, context)),
-      ),
+    html.h3({ id: headingId }, "Passes"),
+    scrollRegion(
+      { id: `${headingId}-list`, class: "pass-scroll" },
+      `Passes of ${status.name}, newest first`,
+      html.ol({ class: "pass-list" }, entries),
     ),
   );
 }
 
 function renderPass(pass: PassRecord, context: StackContext): PageNode {
   const { at, durationMs, revision, quietPasses, steps, counts, inSync } = pass;
-  const tone = toneOf(pass);
+  const passes = quietPasses === 1 ? "1 pass" : `${quietPasses} passes`;
   return entryElement(
-    { id: elementId("pass", context.stack.status.name, at), iconName: ICONS[tone], tone },
-    element("p", {}, countsText(counts, inSync)),
+    { id: elementId("pass", context.stack.status.name, at), ...styleOf(pass) },
+    html.p(countsText(counts, inSync)),
     entryDetails(
-      element("span", {}, timeElement(at), " ago"),
+      html.span(ago(at)),
       commitLink(context.stack, revision),
-      element("span", {}, `took ${elapsedText(durationMs)}`),
+      html.span(`took ${elapsedText(durationMs)}`),
       // `quietPasses` counts the later passes that wrote nothing and found nothing new.
-      quietPasses === 0
-        ? undefined
-        : element("span", {}, `then ${passCountText(quietPasses)} without changes`),
+      quietPasses !== 0 && html.span(`then ${passes} without changes`),
     ),
-    steps.length === 0 ? undefined : renderSteps(steps, context),
+    steps.length > 0 && renderSteps(steps, context),
   );
 }
 
-/** The colour of a pass: failed (`bad`), in sync (`good`), held or in progress (`moving`). */
-type PassTone = "bad" | "good" | "held" | "moving";
-
-const ICONS: Readonly<Record<PassTone, IconName>> = {
-  bad: "alert",
-  good: "ready",
-  held: "pause",
-  moving: "rolling",
-};
-
-function toneOf({ counts, inSync }: PassRecord): PassTone {
-  if (counts.refused > 0) return "bad";
-  if (inSync) return "good";
-  return counts.held > 0 ? "held" : "moving";
+function styleOf({ counts, inSync }: PassRecord): IconStyle {
+  if (counts.refused > 0) return { iconName: "alert", tone: "bad" };
+  if (inSync) return { iconName: "ready", tone: "good" };
+  if (counts.held > 0) return { iconName: "pause", tone: "held" };
+  return { iconName: "rolling", tone: "moving" };
 }
 
 function countsText(counts: PassRecord["counts"], inSync: boolean): string {
@@ -85,17 +65,14 @@ function countsText(counts: PassRecord["counts"], inSync: boolean): string {
 
 function renderSteps(steps: readonly PassStepRecord[], context: StackContext): ElementContent {
   const omittedCount = steps.length - STEPS_MAX;
-  return element(
-    "details",
-    {},
-    element("summary", {}, countText(steps.length, "object")),
-    element(
-      "ul",
+  return html.details(
+    html.summary(countText(steps.length, "object")),
+    html.ul(
       { class: "steps" },
       steps
         .slice(0, STEPS_MAX)
-        .map(({ id, done }) => element("li", {}, objectLink(context, id), ` ${STEP_TEXTS[done]}`)),
-      omittedCount <= 0 ? undefined : element("li", {}, `and ${omittedCount} more`),
+        .map(({ id, done }) => html.li(objectLink(context, id), ` ${STEP_TEXTS[done]}`)),
+      omittedCount > 0 && html.li(`and ${omittedCount} more`),
     ),
   );
 }
@@ -116,8 +93,4 @@ const STEP_TEXTS: Readonly<Record<PassStepRecord["done"], string>> = {
 
 function elapsedText(durationMs: number): string {
   return durationMs < 1000 ? `${Math.round(durationMs)} ms` : `${(durationMs / 1000).toFixed(1)} s`;
-}
-
-function passCountText(quietPasses: number): string {
-  return quietPasses === 1 ? "1 pass" : `${quietPasses} passes`;
 }

@@ -1,15 +1,17 @@
 import { countText, listText } from "../../core/model/base/text.ts";
 import type { PodGroup, PodSummary } from "../../core/report/inspection.ts";
-import { type IconName, icon } from "../html/icon.ts";
-import { type ElementContent, element, joinWith, joinWithSpaces } from "../html/node.ts";
+import { hint } from "../html/elements.ts";
+import { type IconStyle, icon } from "../html/icon.ts";
+import { type ElementContent, joinWith, joinWithSpaces } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 
 const IMAGES_MAX = 3;
 
-const APPEARANCES: Readonly<Record<PodSummary["condition"], readonly [IconName, string]>> = {
-  ready: ["ready", "good"],
-  completed: ["ready", "quiet"],
-  starting: ["rolling", "moving"],
-  failing: ["cross", "bad"],
+const APPEARANCES: Readonly<Record<PodSummary["condition"], IconStyle>> = {
+  ready: { iconName: "ready", tone: "good" },
+  completed: { iconName: "ready", tone: "quiet" },
+  starting: { iconName: "rolling", tone: "moving" },
+  failing: { iconName: "cross", tone: "bad" },
 };
 
 /** `2 of 3 pods ready`. Completed pods do not count. */
@@ -33,53 +35,37 @@ export function renderPodTree(
     const revision = isOld ? "Old" : "New";
     const images = new Set(pods.flatMap(({ containers }) => containers.map(({ image }) => image)));
     const omittedCount = pods.length - podsMax;
-    return element(
-      "li",
-      {},
-      element(
-        "p",
-        {},
-        joinWith(" · ", [
-          hasOld ? element("strong", {}, revision) : undefined,
-          countReady(pods),
-          owners.join(" › ") || undefined,
-        ]),
-      ),
-      element("p", { class: "hint" }, listText([...images], IMAGES_MAX)),
-      element(
-        "ul",
-        {},
+    const facts = [
+      hasOld && html.strong(revision),
+      countReady(pods),
+      owners.join(" › ") || undefined,
+    ];
+    return html.li(
+      html.p(joinWith(" · ", facts)),
+      hint(listText([...images], IMAGES_MAX)),
+      html.ul(
         pods.slice(0, podsMax).map((pod) => renderPod(pod, renderMore(pod))),
-        omittedCount > 0 ? element("li", { class: "hint" }, `and ${omittedCount} more`) : undefined,
+        omittedCount > 0 && html.li({ class: "hint" }, `and ${omittedCount} more`),
       ),
     );
   });
-  return element("ul", { class: "tree" }, items);
+  return html.ul({ class: "tree" }, items);
 }
 
 function renderPod(
   { name, condition, state, containers }: PodSummary,
   more: ElementContent,
 ): ElementContent {
-  const [iconName, tone] = APPEARANCES[condition];
+  const { iconName, tone } = APPEARANCES[condition];
   const restarts = containers.reduce((sum, each) => sum + each.restarts, 0);
-  return element(
-    "li",
+  const text = joinWithSpaces(
+    name,
+    html.span({ class: "tag" }, state),
+    restarts > 0 && html.small(countText(restarts, "restart")),
+  );
+  return html.li(
     { "data-tone": tone },
-    element(
-      "p",
-      { class: "pod" },
-      icon(iconName),
-      element(
-        "span",
-        {},
-        joinWithSpaces(
-          name,
-          element("span", { class: "tag" }, state),
-          restarts === 0 ? undefined : element("small", {}, countText(restarts, "restart")),
-        ),
-      ),
-    ),
+    html.p({ class: "pod" }, icon(iconName), html.span(text)),
     more,
   );
 }

@@ -1,5 +1,6 @@
 import { STATUS_CODES } from "node:http";
 import { type ElementContent, element } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { jsonResponse, type WebResponse } from "../http/response.ts";
 import type { Visit } from "../http/route-table.ts";
 import { renderDocument } from "./document.ts";
@@ -14,9 +15,9 @@ export function wantsHtml({ request }: Visit): boolean {
 export function errorReply(visit: Visit, status: number, message: string): WebResponse {
   if (!wantsHtml(visit)) return jsonResponse(status, { message });
   const title = STATUS_CODES[status] ?? "Error";
-  const home = element("p", {}, element("a", { href: "/" }, "All stacks"));
-  const content = [element("h2", {}, title), element("p", {}, message), home];
-  return htmlReply(visit, { title, status }, element("section", { class: "empty" }, content));
+  const home = html.p(html.a({ href: "/" }, "All stacks"));
+  const content = [html.h2(title), html.p(message), home];
+  return htmlReply(visit, { title, status }, html.section({ class: "empty" }, content));
 }
 
 /** A page without live updates. */

@@ -15,15 +15,17 @@ import {
   pullRequestNumberOf,
 } from "../../core/report/messages/rollouts.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { elementId, entryDetails, entryElement, timeElement } from "../html/elements.ts";
-import type { IconName } from "../html/icon.ts";
 import {
-  type ElementContent,
-  element,
-  joinWith,
-  joinWithSpaces,
-  type PageNode,
-} from "../html/node.ts";
+  ago,
+  elementId,
+  entryDetails,
+  entryElement,
+  joinFirst,
+  olderEntries,
+} from "../html/elements.ts";
+import type { IconStyle } from "../html/icon.ts";
+import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { commitLink } from "./forge-links.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
@@ -35,9 +37,7 @@ const EXPANDED_MIN = 5;
 /** The most held objects that an entry lists. A longer list of version changes is collapsed. */
 const LISTED_MAX = 4;
 
-const STYLES: Readonly<
-  Record<RolloutRecord["outcome"], { readonly iconName: IconName; readonly tone: string }>
-> = {
+const STYLES: Readonly<Record<RolloutRecord["outcome"], IconStyle>> = {
   "in-progress": { iconName: "rolling", tone: "moving" },
   succeeded: { iconName: "ready", tone: "good" },
   failed: { iconName: "cross", tone: "bad" },
@@ -68,21 +68,13 @@ export function renderRollouts(context: StackContext): PageNode | undefined {
     return renderEntry({ record, previous, next, isLastGood: record === lastGood }, context);
   });
   const expandedCount = Math.max(EXPANDED_MIN, records.findIndex((each) => each === lastGood) + 1);
-  const olderEntries = entries.slice(expandedCount);
+  const older = entries.slice(expandedCount);
   const id = elementId("rollouts", status.name);
-  return element(
-    "section",
+  return html.section(
     { id, class: "findings rollouts" },
-    element("h3", {}, "Rollouts"),
-    element("ol", { class: "entries" }, entries.slice(0, expandedCount)),
-    olderEntries.length === 0
-      ? undefined
-      : element(
-          "details",
-          { id: `${id}-older`, class: "older" },
-          element("summary", {}, `${olderEntries.length} older`),
-          element("ol", { class: "entries" }, olderEntries),
-        ),
+    html.h3("Rollouts"),
+    html.ol({ class: "entries" }, entries.slice(0, expandedCount)),
+    olderEntries(`${id}-older`, older.length, html.ol({ class: "entries" }, older)),
   );
 }
 
@@ -90,23 +82,22 @@ function renderEntry(entry: Entry, context: StackContext): PageNode {
   const { record, next, isLastGood } = entry;
   const { cause, commit, held = [], number, outcome, start, subject, trigger } = record;
   const isRollback = trigger === "rollback";
-  const style: (typeof STYLES)["failed"] =
+  const style: IconStyle =
     isRollback && outcome === "succeeded" ? { iconName: "undo", tone: "held" } : STYLES[outcome];
   const badges = [...(isLastGood ? ["last good"] : []), ...listRolloutNotes(record, next)];
   return entryElement(
     { id: elementId("rollout", context.stack.status.name, String(number), start), ...style },
-    element(
-      "p",
+    html.p(
       { class: "rollout-title" },
       joinWithSpaces(
-        isRollback ? "Back to" : undefined,
+        isRollback && "Back to",
         commitLink(context.stack, commit),
         subject,
-        ...badges.map((text) => element("span", { class: "count" }, text)),
+        ...badges.map((text) => html.span({ class: "count" }, text)),
       ),
     ),
     renderFacts(entry, context.stack),
-    cause === undefined ? undefined : element("p", { class: "rollout-cause" }, cause),
+    cause !== undefined && html.p({ class: "rollout-cause" }, cause),
     renderHeldObjects(held, context),
     renderVersions(record, context),
   );
@@ -122,55 +113,45 @@ function renderFacts({ record, previous }: Entry, stack: PageStack): PageNode {
   const showsCommitDetails = trigger === "commit" || trigger === "found";
   const pullRequest = showsCommitDetails ? pullRequestNumberOf(record) : undefined;
   return entryDetails(
-    element("span", { class: "tag" }, describeOutcome(record)),
-    element("span", {}, timeElement(start), " ago"),
+    html.span({ class: "tag" }, describeOutcome(record)),
+    html.span(ago(start)),
     // A reason from the page already names the user.
-    author === "" || reason?.startsWith(`by ${author}`)
-      ? undefined
-      : element("span", {}, `by ${author}`),
-    reason === undefined ? undefined : element("span", {}, reason),
-    duration === "" ? undefined : element("span", {}, `took ${duration}`),
+    author !== "" && !reason?.startsWith(`by ${author}`) && html.span(`by ${author}`),
+    reason !== undefined && html.span(reason),
+    duration !== "" && html.span(`took ${duration}`),
     comparison &&
       link(
         compareUrl(stack, comparison.base, comparison.head),
         trigger === "rollback" ? "undone changes" : "changes",
       ),
-    pullRequest === undefined
-      ? undefined
-      : link(pullRequestUrl(stack, pullRequest), `pull request ${pullRequest}`),
+    pullRequest !== undefined &&
+      link(pullRequestUrl(stack, pullRequest), `pull request ${pullRequest}`),
   );
 }
 
 function link(href: string | undefined, text: string): ElementContent {
-  return href === undefined ? undefined : element("a", { href }, text);
+  return href === undefined ? undefined : html.a({ href }, text);
 }
 
 function renderHeldObjects(ids: readonly string[], context: StackContext): ElementContent {
   if (ids.length === 0) return undefined;
-  const links = ids
-    .slice(0, LISTED_MAX)
-    .map((id) =>
-      id.startsWith(HELD_STACK_PREFIX)
-        ? `stack ${id.slice(HELD_STACK_PREFIX.length)}`
-        : objectLink(context, id),
-    );
-  const omittedText = ids.length > LISTED_MAX ? ` and ${ids.length - LISTED_MAX} more` : "";
-  return element("p", { class: "rollout-held" }, "Held back: ", joinWith(", ", links), omittedText);
+  const links = joinFirst(ids, LISTED_MAX, (id) =>
+    id.startsWith(HELD_STACK_PREFIX)
+      ? `stack ${id.slice(HELD_STACK_PREFIX.length)}`
+      : objectLink(context, id),
+  );
+  return html.p({ class: "rollout-held" }, "Held back: ", links);
 }
 
 function renderVersions({ versions }: RolloutRecord, context: StackContext): ElementContent {
   if (versions.length === 0) return undefined;
-  const list = element(
-    "dl",
+  const list = html.dl(
     { class: "versions" },
     versions.map((each) =>
-      joinWithSpaces(
-        element("dt", {}, objectLink(context, each.id)),
-        element("dd", {}, describeVersionChange(each)),
-      ),
+      joinWithSpaces(html.dt(objectLink(context, each.id)), html.dd(describeVersionChange(each))),
     ),
   );
   if (versions.length <= LISTED_MAX) return list;
-  const summary = element("summary", {}, countText(versions.length, "version change"));
-  return element("details", { class: "older" }, summary, list);
+  const summary = html.summary(countText(versions.length, "version change"));
+  return html.details({ class: "older" }, summary, list);
 }

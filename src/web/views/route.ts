@@ -1,4 +1,6 @@
 import { STACK_GROUPS, type StackGroup } from "../../core/report/verdict/effects.ts";
+import type { PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 
 /** The page that a browser shows. */
 export type Route =
@@ -39,6 +41,10 @@ export function parseRoute(path: string, query: URLSearchParams): Route | undefi
 export function stackPath(name: string): string {
   // `encodeURIComponent` throws on a lone surrogate.
   return `/stacks/${encodeURIComponent(name.replaceAll(/\p{Cs}/gu, "\uFFFD"))}`;
+}
+
+export function stackLink(name: string): PageNode {
+  return html.a({ href: stackPath(name) }, name);
 }
 
 export function objectPath(stack: string, id: string): string {

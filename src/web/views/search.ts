@@ -1,3 +1,4 @@
+import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
@@ -5,12 +6,13 @@ import { createObjectNamer, describeVersion } from "../../core/report/messages/o
 import { describeStack, GROUP_NAMES, groupStacks } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
-import { elementId } from "../html/elements.ts";
+import { elementId, hint } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
-import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { type Appearance, appearanceOf } from "./appearance.ts";
-import { QUERY_LENGTH_MAX, stackPath } from "./route.ts";
-import { renderListing, renderStackRows } from "./stack-list.ts";
+import { QUERY_LENGTH_MAX, stackLink, stackPath } from "./route.ts";
+import { renderExcerpt, renderStackRows } from "./stack-list.ts";
 
 /** The most results that are listed. */
 const STACKS_MAX = 25;
@@ -18,10 +20,9 @@ const OBJECTS_MAX = 100;
 
 /** The search box. It is a plain form, so it needs no script. */
 export function renderSearchForm(query: string): PageNode {
-  return element(
-    "form",
+  return html.form(
     { id: "search", class: "search", role: "search", action: "/search" },
-    element("input", {
+    html.input({
       type: "search",
       name: "q",
       value: query,
@@ -31,7 +32,7 @@ export function renderSearchForm(query: string): PageNode {
       autocomplete: "off",
       spellcheck: "false",
     }),
-    element("button", { type: "submit" }, "Search"),
+    html.button({ type: "submit" }, "Search"),
   );
 }
 
@@ -45,40 +46,26 @@ export function renderSearch(
   const foundObjects = words.length === 0 ? [] : findObjects(stacks, words);
   const counts = `${countText(foundStacks.length, "stack")} and ${countText(foundObjects.length, "object")}`;
   const summary = words.length === 0 ? "Search" : `${counts} match “${query}”`;
-  const hint =
+  const advice = "add a word to narrow the search";
+  const rule =
     "Every word must occur in a stack's name, parent, path, commit or state, or in an object's kind, namespace, name, phase or version.";
   return {
     summary,
     content: [
-      element("h2", { class: "title" }, summary),
-      foundStacks.length + foundObjects.length === 0
-        ? element("p", { class: "hint" }, hint)
-        : undefined,
-      renderResults(
+      html.h2({ class: "title" }, summary),
+      foundStacks.length + foundObjects.length === 0 ? hint(rule) : undefined,
+      renderExcerpt(
         { id: "found-stacks", title: "Stacks", count: foundStacks.length },
         renderStackRows(foundStacks.slice(0, STACKS_MAX)),
+        advice,
       ),
-      renderResults(
+      renderExcerpt(
         { id: "found-objects", title: "Objects", count: foundObjects.length },
-        element("ul", { class: "rows" }, foundObjects.slice(0, OBJECTS_MAX).map(renderObjectRow)),
+        html.ul({ class: "rows" }, foundObjects.slice(0, OBJECTS_MAX).map(renderObjectRow)),
+        advice,
       ),
     ],
   };
-}
-
-function renderResults(
-  heading: Parameters<typeof renderListing>[0],
-  list: PageNode,
-): ElementContent {
-  if (heading.count === 0) return undefined;
-  const omittedCount = heading.count - list.children.length;
-  return renderListing(
-    heading,
-    list,
-    omittedCount === 0
-      ? undefined
-      : element("p", { class: "hint" }, `${omittedCount} more; add a word to narrow the search`),
-  );
 }
 
 /** The stacks that match every word: first those named exactly by a word, then by urgency. */
@@ -111,27 +98,18 @@ function findObjects(
   stacks: readonly PageStack[],
   words: readonly string[],
 ): readonly FoundObject[] {
-  const matchesByGroup: Record<Appearance["group"], FoundObject[]> = {
-    stalled: [],
-    held: [],
-    moving: [],
-    ready: [],
-  };
-  for (const { status } of stacks) {
+  const matches = stacks.flatMap(({ status }) => {
     const wordsBesidesStackName = words.filter((word) => word !== status.name);
     const objectWords = wordsBesidesStackName.length === 0 ? words : wordsBesidesStackName;
-    for (const object of status.objects) {
+    return status.objects.flatMap((object) => {
       const text = status.notEnforcing === undefined ? objectText(object) : object.id.toLowerCase();
-      if (!hasWords(text, objectWords)) continue;
-      matchesByGroup[appearanceIn(status, object).group].push({ status, object });
-    }
-  }
-  return [
-    ...matchesByGroup.stalled,
-    ...matchesByGroup.held,
-    ...matchesByGroup.moving,
-    ...matchesByGroup.ready,
-  ];
+      return hasWords(text, objectWords) ? { status, object } : [];
+    });
+  });
+  const groups = groupBy(matches, ({ status, object }) => appearanceIn(status, object).group);
+  return (["stalled", "held", "moving", "ready"] as const).flatMap(
+    (each) => groups.get(each) ?? [],
+  );
 }
 
 function objectText(object: ObjectStatus): string {
@@ -158,26 +136,19 @@ function appearanceIn({ notEnforcing }: StackStatus, object: ObjectStatus): Appe
 
 function renderObjectRow({ status, object }: FoundObject): PageNode {
   const appearance = appearanceIn(status, object);
-  const path = stackPath(status.name);
-  const href = `${path}#${elementId("object", status.name, object.id)}`;
-  return element(
-    "li",
+  const href = `${stackPath(status.name)}#${elementId("object", status.name, object.id)}`;
+  return html.li(
     { id: elementId("found", status.name, object.id), "data-group": appearance.group },
     icon(appearance.icon),
-    element(
-      "p",
-      { class: "row-name" },
-      element("a", { href }, createObjectNamer(status)(object.id)),
-    ),
-    element(
-      "p",
+    html.p({ class: "row-name" }, html.a({ href }, createObjectNamer(status)(object.id))),
+    html.p(
       { class: "row-text" },
       joinWithSpaces(
-        element("span", { class: "tag" }, appearance.label),
-        appearance === UNKNOWN_APPEARANCE ? undefined : explainObject(status, object),
+        html.span({ class: "tag" }, appearance.label),
+        appearance !== UNKNOWN_APPEARANCE && explainObject(status, object),
       ),
     ),
-    element("p", { class: "row-facts" }, "stack ", element("a", { href: path }, status.name)),
+    html.p({ class: "row-facts" }, "stack ", stackLink(status.name)),
   );
 }
 

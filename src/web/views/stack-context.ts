@@ -5,6 +5,7 @@ import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
 import { type ElementContent, element, joinWith } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 
 /** A dependency, as seen from one of its two objects. `id` is the other object. */
 export interface EdgeView {
@@ -90,8 +91,8 @@ export function objectLink({ hrefOf, name }: StackContext, id: string): ElementC
   // Long names wrap after a slash.
   const parts = joinWith(element("wbr", {}), name(id).split(/(?<=\/)/));
   return href === undefined
-    ? element("span", { class: "object-name" }, parts)
-    : element("a", { class: "object-name", href }, parts);
+    ? html.span({ class: "object-name" }, parts)
+    : html.a({ class: "object-name", href }, parts);
 }
 
 /**

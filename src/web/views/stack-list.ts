@@ -1,34 +1,29 @@
 import { describeStack } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import type { StackGroup } from "../../core/report/verdict/effects.ts";
-import { elementId } from "../html/elements.ts";
-import { type IconName, icon } from "../html/icon.ts";
-import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { elementId, hint } from "../html/elements.ts";
+import { type IconStyle, icon } from "../html/icon.ts";
+import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { commitLink } from "./forge-links.ts";
-import { stackPath } from "./route.ts";
+import { stackLink } from "./route.ts";
 import { stackState } from "./stack.ts";
 
 /** The icon and colour of each group of stacks. */
-export const GROUP_STYLES: Readonly<
-  Record<StackGroup, { readonly icon: IconName; readonly tone: string }>
-> = {
-  failing: { icon: "alert", tone: "bad" },
-  progressing: { icon: "rolling", tone: "moving" },
-  waiting: { icon: "dash", tone: "quiet" },
-  "waiting-for-parent": { icon: "dash", tone: "quiet" },
-  observed: { icon: "dash", tone: "held" },
-  "on-hold": { icon: "clock", tone: "held" },
-  paused: { icon: "pause", tone: "held" },
-  "in-sync": { icon: "ready", tone: "good" },
+export const GROUP_STYLES: Readonly<Record<StackGroup, IconStyle>> = {
+  failing: { iconName: "alert", tone: "bad" },
+  progressing: { iconName: "rolling", tone: "moving" },
+  waiting: { iconName: "dash", tone: "quiet" },
+  "waiting-for-parent": { iconName: "dash", tone: "quiet" },
+  observed: { iconName: "dash", tone: "held" },
+  "on-hold": { iconName: "clock", tone: "held" },
+  paused: { iconName: "pause", tone: "held" },
+  "in-sync": { iconName: "ready", tone: "good" },
 };
 
 /** A list with a row for each stack: its name, its state and the reason for it, and its commit. */
 export function renderStackRows(stacks: readonly PageStack[]): PageNode {
-  return element(
-    "ul",
-    { class: "rows" },
-    stacks.map((stack) => renderRow(stack)),
-  );
+  return html.ul({ class: "rows" }, stacks.map(renderRow));
 }
 
 function renderRow(stack: PageStack): PageNode {
@@ -36,23 +31,20 @@ function renderRow(stack: PageStack): PageNode {
   const { group, cause } = describeStack(stack);
   const state = stackState(stack).text;
   const hasNewerTip = tip !== revision && tip !== "";
-  return element(
-    "li",
+  return html.li(
     { id: elementId("row", name), "data-tone": GROUP_STYLES[group].tone },
-    icon(GROUP_STYLES[group].icon),
-    element("p", { class: "row-name" }, element("a", { href: stackPath(name) }, name)),
-    element(
-      "div",
+    icon(GROUP_STYLES[group].iconName),
+    html.p({ class: "row-name" }, stackLink(name)),
+    html.div(
       { class: "row-text" },
-      cause === "" ? undefined : element("p", {}, cause),
-      element("p", { class: cause === "" ? undefined : "hint" }, state),
+      cause !== "" && html.p(cause),
+      html.p({ class: cause === "" ? undefined : "hint" }, state),
     ),
-    element(
-      "p",
+    html.p(
       { class: "row-facts" },
       joinWithSpaces(
-        revision === "" ? undefined : commitLink(stack, revision),
-        hasNewerTip ? element("span", {}, "latest ", commitLink(stack, tip)) : undefined,
+        revision !== "" && commitLink(stack, revision),
+        hasNewerTip && html.span("latest ", commitLink(stack, tip)),
       ),
     ),
   );
@@ -60,30 +52,32 @@ function renderRow(stack: PageStack): PageNode {
 
 /** A compact list of stack names, for stacks that are in sync. */
 export function renderStackNames(stacks: readonly PageStack[]): PageNode {
-  return element(
-    "ul",
-    { class: "names" },
-    stacks.map((stack) => renderName(stack)),
-  );
+  const names = stacks.map(({ status }) => status.name);
+  const items = names.map((name) => html.li({ id: elementId("name", name) }, stackLink(name)));
+  return html.ul({ class: "names" }, items);
 }
 
-function renderName({ status: { name } }: PageStack): PageNode {
-  return element(
-    "li",
-    { id: elementId("name", name) },
-    element("a", { href: stackPath(name) }, name),
-  );
+interface Heading {
+  readonly id: string;
+  readonly title: string;
+  readonly count: number;
 }
 
 /** A section with a title and a count. */
 export function renderListing(
-  { id, title, count }: { readonly id: string; readonly title: string; readonly count: number },
+  { id, title, count }: Heading,
   ...content: readonly ElementContent[]
 ): PageNode {
-  return element(
-    "section",
+  return html.section(
     { id, class: "listing" },
-    element("h3", {}, joinWithSpaces(title, element("span", { class: "count" }, String(count)))),
+    html.h3(joinWithSpaces(title, html.span({ class: "count" }, String(count)))),
     content,
   );
+}
+
+/** A listing of the first items, unless there are none. @param advice How to find the rest. */
+export function renderExcerpt(heading: Heading, list: PageNode, advice: string): ElementContent {
+  if (heading.count === 0) return undefined;
+  const omittedCount = heading.count - list.children.length;
+  return renderListing(heading, list, omittedCount > 0 && hint(`${omittedCount} more; ${advice}`));
 }

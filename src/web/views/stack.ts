@@ -5,15 +5,10 @@ import { describeApiErrors, describeValidationError } from "../../core/report/me
 import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { assess } from "../../core/report/verdict/assessment.ts";
-import { elementId, timeElement } from "../html/elements.ts";
+import { ago, elementId, hint, labelledItem } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import {
-  type ElementContent,
-  element,
-  joinWith,
-  joinWithSpaces,
-  type PageNode,
-} from "../html/node.ts";
+import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { html } from "../html/tags.ts";
 import { renderActionHistory, renderButtons } from "./actions.ts";
 import { renderBoard } from "./board.ts";
 import { renderFindings } from "./findings.ts";
@@ -21,7 +16,7 @@ import { commitLink } from "./forge-links.ts";
 import { renderIncidents } from "./incidents.ts";
 import { renderPasses } from "./passes.ts";
 import { renderRollouts } from "./rollouts.ts";
-import { stackPath } from "./route.ts";
+import { stackLink } from "./route.ts";
 import { createStackContext, objectLink, type StackContext } from "./stack-context.ts";
 
 const ICONS: Readonly<Record<StateSummary["tone"], IconName>> = {
@@ -45,11 +40,10 @@ export function stackState({ status, lastPassAt }: PageStack): StateSummary {
 export function stateLine(stack: PageStack): ElementContent {
   const { text, tone } = stackState(stack);
   const isOnHold = tone === "wait" && assess(stack.status).hold !== undefined;
-  return element(
-    "span",
+  return html.span(
     { class: "state", "data-tone": isOnHold ? "held" : tone },
     icon(isOnHold ? "clock" : ICONS[tone]),
-    element("span", {}, text),
+    html.span(text),
   );
 }
 
@@ -66,13 +60,11 @@ export function renderStack(
   const { name } = stack.status;
   const headingId = elementId("stack-name", name);
   const context = createStackContext(stack, incoming);
-  return element(
-    "section",
+  return html.section(
     { id: elementId("stack", name), class: "stack", "aria-labelledby": headingId },
-    element(
-      "header",
+    html.header(
       { class: "stack-head" },
-      element("h2", { id: headingId }, name),
+      html.h2({ id: headingId }, name),
       stateLine(stack),
       renderButtons(stack),
       renderFacts(stack),
@@ -82,11 +74,10 @@ export function renderStack(
     unsyncedChildren,
     renderObjects(context),
     syncedChildren,
-    element(
-      "div",
+    html.div(
       { class: "columns" },
-      element("div", { class: "column" }, renderFindings(context), renderRollouts(context)),
-      element("div", { class: "column" }, renderActionHistory(stack), renderPasses(context)),
+      html.div({ class: "column" }, renderFindings(context), renderRollouts(context)),
+      html.div({ class: "column" }, renderActionHistory(stack), renderPasses(context)),
     ),
   );
 }
@@ -112,44 +103,36 @@ function renderFacts(stack: PageStack): PageNode {
   const { status, source, mode, lastPassAt } = stack;
   // `revision` is the active commit, and `tip` the newest one, which may be invalid.
   const { parent, revision, tip, writes } = status;
-  return element(
-    "dl",
+  return html.dl(
     { class: "facts" },
-    parent === undefined
-      ? undefined
-      : fact("Parent", element("a", { href: stackPath(parent) }, parent)),
+    parent !== undefined && fact("Parent", stackLink(parent)),
     fact("Commit", commitLink(stack, revision)),
-    tip === revision || tip === ""
-      ? undefined
-      : fact("Latest", commitLink(stack, tip), " (not active)"),
+    tip !== revision && tip !== "" && fact("Latest", commitLink(stack, tip), " (not active)"),
     fact(
       "Source",
       `${source.url}, ${describeRef(source)}${source.path === "." ? "" : `, ${source.path}`}`,
     ),
     status.chart && fact("Chart", describeChart(status.chart)),
     ...(status.unpinned ?? []).map((each) => fact("Input", describeChart(each))),
-    status.helmRevision === undefined
-      ? undefined
-      : fact("Helm revision", String(status.helmRevision)),
-    mode === "enforce" ? undefined : fact("Mode", mode, ...modeNote(mode, status)),
+    status.helmRevision !== undefined && fact("Helm revision", String(status.helmRevision)),
+    mode !== "enforce" && fact("Mode", mode, mode === "observe" && explainObserveMode(status)),
     fact("Writes since startup", String(writes)),
     // A child runs a pass only when a change affects it. "Last checked" would wrongly suggest that
     // it has not been checked since.
     fact(
       parent === undefined ? "Last checked" : "Last pass",
-      ...(lastPassAt === "" ? ["not yet"] : [timeElement(lastPassAt), " ago"]),
+      lastPassAt === "" ? "not yet" : ago(lastPassAt),
     ),
   );
 }
 
-function modeNote(mode: PageStack["mode"], { objects }: PageStack["status"]): readonly string[] {
-  if (mode !== "observe") return [];
-  const hasOtherModes = objects.some((each) => each.mode !== undefined && each.mode !== mode);
-  return [hasOtherModes ? " (except for objects with another mode)" : " (nothing is written)"];
+function explainObserveMode({ objects }: PageStack["status"]): string {
+  const hasOtherModes = objects.some(({ mode }) => mode !== undefined && mode !== "observe");
+  return hasOtherModes ? " (except for objects with another mode)" : " (nothing is written)";
 }
 
 function fact(name: string, ...content: readonly ElementContent[]): PageNode {
-  return element("div", {}, joinWithSpaces(element("dt", {}, name), element("dd", {}, content)));
+  return html.div(joinWithSpaces(html.dt(name), html.dd(content)));
 }
 
 /** Explains why the stack has no objects, and what to do. */
@@ -182,7 +165,7 @@ function renderNoObjects({ status, source, lastPassAt }: PageStack): PageNode {
 }
 
 function emptyNote(title: string, text: string): PageNode {
-  return element("section", { class: "empty" }, element("h3", {}, title), element("p", {}, text));
+  return html.section({ class: "empty" }, html.h3(title), html.p(text));
 }
 
 /** The most errors that the page shows. `/status.json` has all of them. */
@@ -191,35 +174,21 @@ const ERRORS_MAX = 50;
 /** Lists API, Git and forge errors, validation errors, rejected children and dependency cycles. */
 function renderErrors(context: StackContext): PageNode | undefined {
   const { name, children, refusals, problems, cycles } = context.stack.status;
-  const errors: readonly (readonly [string, ElementContent])[] = [
-    ...describeApiErrors(refusals).map((text) => ["Error", text] as const),
-    ...problems.map((each) => ["Invalid", describeValidationError(each)] as const),
-    ...(children?.rejected ?? []).map(
-      (each) => ["Rejected", describeValidationError(each)] as const,
-    ),
-    ...cycles.map((ids) => ["Cycle", cycleText(ids, context)] as const),
+  const { rejected = [] } = children ?? {};
+  const errors = [
+    ...describeApiErrors(refusals).map((text) => labelledItem("Error", text)),
+    ...problems.map((each) => labelledItem("Invalid", describeValidationError(each))),
+    ...rejected.map((each) => labelledItem("Rejected", describeValidationError(each))),
+    ...cycles.map((ids) => labelledItem("Cycle", cycleText(ids, context))),
   ];
   if (errors.length === 0) return undefined;
   const headingId = elementId("faults", name);
   const omittedCount = errors.length - ERRORS_MAX;
-  return element(
-    "section",
+  return html.section(
     { id: `${headingId}-section`, class: "faults" },
-    element("h3", { id: headingId }, icon("alert"), `${countText(errors.length, "error")} to fix`),
-    element(
-      "ul",
-      {},
-      errors
-        .slice(0, ERRORS_MAX)
-        .map(([label, content]) =>
-          element(
-            "li",
-            {},
-            joinWithSpaces(element("strong", {}, label), element("span", {}, content)),
-          ),
-        ),
-    ),
-    omittedCount <= 0 ? undefined : element("p", { class: "hint" }, `and ${omittedCount} more`),
+    html.h3({ id: headingId }, icon("alert"), `${countText(errors.length, "error")} to fix`),
+    html.ul(errors.slice(0, ERRORS_MAX)),
+    omittedCount > 0 && hint(`and ${omittedCount} more`),
   );
 }
 
