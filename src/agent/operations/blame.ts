@@ -23,6 +23,7 @@ import { type BlameInput, describeBlame } from "../../core/report/status/blame.t
 import { listAutoscalers } from "../cache/autoscalers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 
 /** One stack's result for the object that `blame` names. */
 export type BlameResult =
@@ -77,16 +78,8 @@ async function blameLive(
   const isGitUnreadable = manifest === undefined && hasGitErrors(unknown);
   const isManaged = manifest !== undefined || isMember(live, rules);
   if (!isManaged) return isGitUnreadable ? unknown : { kind: "unmanaged", id: objectKey(id) };
-  const desiredInGit =
-    manifest === undefined ? undefined : await readDesired(stack, live, manifest);
-  const input = {
-    id,
-    live,
-    manifest,
-    git: desiredInGit,
-    rules,
-    secrets: stack.source.inputs.secrets,
-  };
+  const git = manifest && (await readDesired(stack, live, manifest));
+  const input = { id, live, manifest, git, rules, secrets: stack.source.inputs.secrets };
   // Describe once to learn whether any value needs masking, and again once the secrets are known.
   const { fields } = describeBlame(input);
   if (fields.some((each) => !each.setByGit || each.desired !== undefined)) {
@@ -99,11 +92,8 @@ async function blameLive(
  * Collects secret values for masking. A value that is not from Git may have been pasted from any
  * Secret that the agent watches.
  */
-async function collectSecretValues({
-  cache,
-  otherStacks,
-  source: { active },
-}: Reconciler): Promise<void> {
+async function collectSecretValues({ cache, otherStacks, source }: Reconciler): Promise<void> {
+  const { active } = source;
   if (active !== undefined) {
     const options = { unknownKinds: active.unknownKinds, watchByName: [], mayWrite: false };
     // Ignore API errors, so that a user who may read only this object still gets a result.
@@ -177,11 +167,10 @@ async function findRef(
   const { group, kind } = requestedId;
   const servedKind = await stack.setup.ports.cluster.findKind({ group, kind });
   if (servedKind === undefined) return undefined;
-  const requestedNamespace =
-    requestedId.namespace === "" ? stack.setup.config.namespace : requestedId.namespace;
-  const namespace = servedKind.isNamespaced ? requestedNamespace : "";
-  const apiVersion = apiVersionOf({ group, version: servedKind.version });
-  return { id: { ...requestedId, namespace }, apiVersion };
+  const id = servedKind.isNamespaced
+    ? withDefaultNamespace(requestedId, stack.setup)
+    : { ...requestedId, namespace: "" };
+  return { id, apiVersion: apiVersionOf({ group, version: servedKind.version }) };
 }
 
 export function unknownResultWithGitErrors(stack: Reconciler): UnknownResult {
@@ -191,4 +180,9 @@ export function unknownResultWithGitErrors(stack: Reconciler): UnknownResult {
 
 export function hasGitErrors({ error, problems }: UnknownResult): boolean {
   return error !== undefined || problems.length > 0;
+}
+
+/** An id that a user has typed. Without a namespace, it gets the stack's. */
+export function withDefaultNamespace(id: ObjectId, { config }: StackSetup): ObjectId {
+  return { ...id, namespace: id.namespace || config.namespace };
 }

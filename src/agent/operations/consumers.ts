@@ -4,7 +4,7 @@ import type { StackConsumers } from "../../core/report/documents/consumers.ts";
 import { describeConsumers } from "../../core/rollout/restart/consumers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
-import { type UnknownResult, unknownResultWithGitErrors } from "./blame.ts";
+import { type UnknownResult, unknownResultWithGitErrors, withDefaultNamespace } from "./blame.ts";
 
 /** The consumers of a Secret or ConfigMap in one stack, or the reason why Git cannot be read. */
 export type ConsumersResult =
@@ -27,10 +27,7 @@ export async function findConsumers(
   const { desired } = stack.source;
   if (desired === undefined) return unknownResultWithGitErrors(stack);
   const { config, ports, rules } = stack.setup;
-  const id = {
-    ...requestedId,
-    namespace: requestedId.namespace === "" ? config.namespace : requestedId.namespace,
-  };
+  const id = withDefaultNamespace(requestedId, stack.setup);
   const observation = await readOrUnreadable(ports.cluster, { id, apiVersion: "v1" });
   return {
     kind: "known",

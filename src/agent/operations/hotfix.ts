@@ -52,29 +52,21 @@ function changeOf(before: HotfixRecord | undefined, after: HotfixRecord | undefi
  */
 export async function waitForHotfix(
   stack: Reconciler,
-  record: HotfixRecord,
+  { id, sinceMs, untilMs }: HotfixRecord,
   limit: { readonly signal: AbortSignal; readonly timeoutMs: number },
 ): Promise<HotfixStatus | "no-agent" | undefined> {
-  return withDeadline(stack.setup.ports.clock, limit, async (signal) =>
-    pollForHotfix(stack, record, signal),
-  );
-}
-
-async function pollForHotfix(
-  stack: Reconciler,
-  { id, sinceMs, untilMs }: HotfixRecord,
-  signal: AbortSignal,
-): Promise<HotfixStatus | "no-agent" | undefined> {
   const { clock } = stack.setup.ports;
-  while (!signal.aborted) {
-    stack.state.invalidate();
-    const status = await readStatusWithLiveness(stack);
-    if (status?.watch?.state === "unwatched") return "no-agent";
-    const entry = status?.hotfixes?.find(
-      (each) => each.id === id && each.since === formatTime(sinceMs),
-    );
-    if (entry?.state === "merged" || entry?.until === formatTime(untilMs)) return entry;
-    await pause(clock, POLL_MS, signal);
-  }
-  return undefined;
+  return withDeadline(clock, limit, async (signal) => {
+    while (!signal.aborted) {
+      stack.state.invalidate();
+      const status = await readStatusWithLiveness(stack);
+      if (status?.watch?.state === "unwatched") return "no-agent";
+      const entry = status?.hotfixes?.find(
+        (each) => each.id === id && each.since === formatTime(sinceMs),
+      );
+      if (entry?.state === "merged" || entry?.until === formatTime(untilMs)) return entry;
+      await pause(clock, POLL_MS, signal);
+    }
+    return undefined;
+  });
 }

@@ -19,10 +19,7 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
  */
 export async function previewStack(
   stack: Reconciler,
-  {
-    isRefRequested = false,
-    hasDiffs = false,
-  }: { readonly isRefRequested?: boolean; readonly hasDiffs?: boolean } = {},
+  { isRefRequested, hasDiffs }: Partial<Record<"isRefRequested" | "hasDiffs", boolean>> = {},
 ): Promise<StackStatus> {
   await stack.source.fetch();
   const { status: previewStatus, planned } = await runPreviewPass(stack);
@@ -106,7 +103,7 @@ export async function findAdoptableDrifts(stack: Reconciler): Promise<AdoptableD
   await stack.source.fetch();
   const { status, drifts } = await stack.pass({ isPreview: true });
   const manifests = stack.source.desired?.manifests ?? [];
-  const adoptableDrifts = drifts.filter(
+  const adoptable = drifts.filter(
     ({ drift, action }) =>
       action !== "ignored" &&
       !CLASSES_WITHOUT_DIFFERENCE.has(drift.class) &&
@@ -116,6 +113,6 @@ export async function findAdoptableDrifts(stack: Reconciler): Promise<AdoptableD
   return {
     status,
     manifests,
-    drifts: isClusterReadable ? adoptableDrifts.map(({ drift }) => drift) : [],
+    drifts: isClusterReadable ? adoptable.map(({ drift }) => drift) : [],
   };
 }

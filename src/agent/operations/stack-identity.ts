@@ -15,13 +15,8 @@ export interface StackIdentity {
   readonly ports: Pick<StackPorts, "cluster" | "agentCluster">;
 }
 
-export function identityOfStack({
-  config,
-  stateId,
-  earlierStateIds,
-  rules,
-  ports,
-}: StackSetup): StackIdentity {
+export function identityOfStack(setup: StackSetup): StackIdentity {
+  const { config, stateId, earlierStateIds, rules, ports } = setup;
   return {
     name: config.name,
     stateIds: [stateId, ...earlierStateIds],

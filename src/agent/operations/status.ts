@@ -18,6 +18,7 @@ import { inheritSuspension, withSuspension } from "../../core/report/status/susp
 import { withVerdict } from "../../core/report/verdict/assessment.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
+import type { StackSetup } from "../runtime/setup.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 
 /**
@@ -28,16 +29,17 @@ import { readStoredStatus } from "../state/stored-status.ts";
 export async function readStatusWithLiveness(stack: Reconciler): Promise<StackStatus | undefined> {
   const status = await stack.state.readStatus();
   if (status === undefined) return undefined;
-  const { config, ports, rules, stateId } = stack.setup;
-  const lease = await readOrUnreadable(
-    ports.agentCluster,
-    leaseRef({ ...stateId, name: leaseNameOf(config) }),
-  );
+  const { config, ports, rules } = stack.setup;
+  const lease = await readLease(stack.setup, leaseNameOf(config));
   const stateConfigMap = stack.state.current?.live;
   const { manager } = rules;
   const watch = assessAgentLiveness({ lease, stateConfigMap, manager, nowMs: ports.clock.now() });
   const { content } = await stack.state.read();
   return { ...withSuspension(withBegunRollout(status, content), stack.state.suspension), watch };
+}
+
+async function readLease({ ports, stateId }: StackSetup, name: string): Promise<Observation> {
+  return readOrUnreadable(ports.agentCluster, leaseRef({ ...stateId, name }));
 }
 
 /**
@@ -64,26 +66,22 @@ export async function readChildStatuses(
   { setup, state }: Reconciler,
   children: readonly ListedChild[],
 ): Promise<readonly StackStatus[]> {
-  const { ports, rules, stateId } = setup;
+  const { manager } = setup.rules;
   const leases = new Map<string, Observation>();
-  const nowMs = ports.clock.now();
+  const nowMs = setup.ports.clock.now();
   const ownSuspension = activeSuspension(state.current?.content, nowMs);
   const topName = setup.config.name;
   // Without `ownSuspension`, `state.suspension` is one that this stack inherits, if any.
-  const suspensionForDescendants = new Map([
-    [
-      topName,
-      ownSuspension === undefined ? state.suspension : inheritSuspension(ownSuspension, topName),
-    ],
-  ]);
+  const topSuspension = ownSuspension
+    ? inheritSuspension(ownSuspension, topName)
+    : state.suspension;
+  const suspensionForDescendants = new Map([[topName, topSuspension]]);
   const statuses: StackStatus[] = [];
   for (const { config, live } of children) {
     const { name } = config;
     const parent = config.parent?.name ?? "";
     const leaseName = leaseNameOf(config);
-    const lease =
-      leases.get(leaseName) ??
-      (await readOrUnreadable(ports.agentCluster, leaseRef({ ...stateId, name: leaseName })));
+    const lease = leases.get(leaseName) ?? (await readLease(setup, leaseName));
     leases.set(leaseName, lease);
     const content = readStoredState(live);
     const suspension = activeSuspension(content, nowMs);
@@ -94,12 +92,7 @@ export async function readChildStatuses(
     );
     const storedStatus = readStatus(content.status) ?? { ...emptyStatus(name), parent };
     const status = withBegunRollout(storedStatus, content);
-    const watch = assessAgentLiveness({
-      lease,
-      stateConfigMap: live,
-      manager: rules.manager,
-      nowMs,
-    });
+    const watch = assessAgentLiveness({ lease, stateConfigMap: live, manager, nowMs });
     // A former parent may not be among the listed stacks, so rely on what the agent has stored.
     const formerSuspension = content.suspendedWith && storedStatus.suspended;
     const suspended = suspension ?? inheritedSuspension ?? formerSuspension;

@@ -102,14 +102,11 @@ async function syncOnce(stack: Reconciler, options: SyncOptions): Promise<StackS
 async function syncUntilSettled(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
   const { clock } = stack.setup.ports;
   const abortController = new AbortController();
-  function abort(): void {
-    abortController.abort();
-  }
+
   const stopTimer = clock.after(options.timeoutMs, () => abortController.abort(TIMED_OUT));
-  options.signal.addEventListener("abort", abort, { once: true });
-  if (options.signal.aborted) abort();
+  const signal = AbortSignal.any([options.signal, abortController.signal]);
   await runStack(stack, {
-    signal: abortController.signal,
+    signal,
     schedule: options.schedule,
     lease: options.lease,
     keepsLease: true,
@@ -118,8 +115,8 @@ async function syncUntilSettled(stack: Reconciler, options: SyncOptions): Promis
       !needsRequeue && stack.hasFinished && !stack.isWaitingForOtherStack,
   });
   stopTimer();
-  options.signal.removeEventListener("abort", abort);
-  const hasTimedOut = abortController.signal.reason === TIMED_OUT && !stack.status.inSync;
+
+  const hasTimedOut = signal.reason === TIMED_OUT && !stack.status.inSync;
   return hasTimedOut ? { ...stack.status, timedOut: true } : stack.status;
 }
 
@@ -138,21 +135,17 @@ async function waitForHolder(
   let holder = "";
   let firstExpiryMs = 0;
   while (holder === "" || (clock.now() < deadlineMs && !options.signal.aborted)) {
-    const leaseState = await withTimeout(
-      stack.elector.acquire(options.lease),
-      deadlineMs - clock.now(),
-      stack.setup,
-    );
+    const request = stack.elector.acquire(options.lease);
+    const leaseState = await withTimeout(request, deadlineMs - clock.now(), stack.setup);
     // `held` means that this process holds the Lease.
     if (leaseState.kind === "held") return undefined;
-    if (holder === "") await startWaiting(stack, leaseState.holder);
-    if (holder === "") firstExpiryMs = leaseState.expiresAtMs;
+    if (holder === "") {
+      await startWaiting(stack, leaseState.holder);
+      firstExpiryMs = leaseState.expiresAtMs;
+    }
     holder = leaseState.holder;
-    const finalStatus = await readHolderStatus(
-      stack,
-      options,
-      leaseState.expiresAtMs > firstExpiryMs,
-    );
+    const hasRenewedLease = leaseState.expiresAtMs > firstExpiryMs;
+    const finalStatus = await readHolderStatus(stack, options, hasRenewedLease);
     if (finalStatus !== undefined) return finalStatus;
     await pause(clock, HOLDER_POLL_MS);
   }

@@ -4,7 +4,7 @@ import { repositoryOrFolderKey } from "../../core/config/values/git.ts";
 import { AgentError, SourceError } from "../../core/model/base/errors.ts";
 import { truncate } from "../../core/model/base/text.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
-import type { PullRequest } from "../../ports/forge-port.ts";
+import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
 import type { ProposalChange } from "../../ports/proposal-branch-port.ts";
 import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
@@ -41,10 +41,9 @@ type Goal =
 type Deps = Pick<PublisherContext, "setup" | "elector" | "errors" | "queue">;
 
 /** Whether the stack has a forge, and its files are on the branch that pull requests target. */
-export function mayOpenPullRequests({
-  config: { source },
-  ports: { pullRequests },
-}: Pick<StackSetup, "config" | "ports">): boolean {
+export function mayOpenPullRequests(setup: Pick<StackSetup, "config" | "ports">): boolean {
+  const { source } = setup.config;
+  const { pullRequests } = setup.ports;
   return (
     pullRequests !== undefined &&
     followsBranch(source) &&
@@ -160,7 +159,9 @@ export class BranchPullRequest {
     this.#recordPullRequest(found);
     const wasGoalReached = isSameGoal(goal, this.#reachedGoal);
     const isMergedOrClosed = found !== undefined && found.state !== "open";
-    if (goal.kind === "close" && found?.state === "open") await this.#close(ports, found, goal);
+    if (goal.kind === "close" && found?.state === "open") {
+      await this.#close(ports.forge, found, goal.comment);
+    }
     if (goal.kind === "propose" && !isMergedOrClosed && !wasGoalReached) {
       const proposal = await goal.build();
       if (proposal !== undefined) await this.#publish(ports, found, proposal);
@@ -217,11 +218,7 @@ export class BranchPullRequest {
    * Closes the pull request. The comment is posted at most once and may be lost in a crash, so the reason
    * also goes into the body.
    */
-  async #close(
-    { forge }: PullRequestPorts,
-    openPullRequest: PullRequest,
-    { comment }: { readonly comment: string },
-  ): Promise<void> {
+  async #close(forge: ForgePort, openPullRequest: PullRequest, comment: string): Promise<void> {
     const { mask } = this.#deps.setup;
     const note = `> ${comment}\n\n`;
     this.#assertMayWrite();

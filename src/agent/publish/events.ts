@@ -1,6 +1,7 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { findDifferingIndexes } from "../../core/model/base/memoize.ts";
+import { listText } from "../../core/model/base/text.ts";
 import { uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectPlan } from "../../core/plan/model/plan.ts";
 import type {
@@ -32,19 +33,19 @@ const ITEMS_MAX = 5;
 export async function recordEvents(
   setup: StackSetup,
   status: StackStatus,
-  {
-    plan,
-    previous,
-    drift,
-    positions,
-  }: Pick<PassSummary, "positions" | "drift"> & Pick<PassSummaryInput, "plan" | "previous">,
+  pass: Pick<PassSummary, "positions" | "drift"> & Pick<PassSummaryInput, "plan" | "previous">,
   mayWrite: () => boolean,
 ): Promise<void> {
+  const { plan, previous, drift, positions } = pass;
   if (status === previous && drift.length === 0) return;
   const drifts = groupBy(drift, (each) => each.id);
   const fights = groupBy(findNewFightReverts(status, previous), (each) => each.id);
-  const restarts = findNewRestarts(status, previous);
-  logRestarts(setup, restarts);
+  const restarts = (status.restarts ?? []).filter((each) => !previous.restarts?.includes(each));
+  // Each restart is logged, so that it can be found by the name of the Secret or ConfigMap.
+  for (const restart of restarts) {
+    const consumers = restart.consumers.join(", ");
+    setup.ports.log.info(explainRestart(restart), { stack: setup.config.name, consumers });
+  }
   const affectedIds = new Set([
     ...drifts.keys(),
     ...fights.keys(),
@@ -68,12 +69,16 @@ export async function recordEvents(
     .flatMap((position) => status.objects[position] ?? [])
     .flatMap((object) => {
       const { id } = object;
-      const objectChanges = {
-        drift: drifts.get(id) ?? [],
-        fights: fights.get(id) ?? [],
-        restarts: restarts.filter(({ consumers }) => consumers.includes(id)),
-      };
-      return eventsOf({ object, before: previousById.get(id), ...objectChanges }, nameObject);
+      const before = previousById.get(id);
+      return [
+        ...heldEvents(object, before, nameObject),
+        ...stallOrErrorEvents(object, before),
+        ...skipEvents(object, before),
+        ...driftEvents(drifts.get(id)),
+        ...fightEvents(fights.get(id)),
+        ...restartEvents(restarts.filter(({ consumers }) => consumers.includes(id))),
+        ...slowedRestartEvents(object, before),
+      ].map((each) => ({ id, ...each }));
     });
   const allEvents = [...findIncidentEvents(previous, status), ...events];
   await Promise.all(
@@ -85,15 +90,6 @@ export async function recordEvents(
       }
     }),
   );
-}
-
-interface ObjectChange {
-  readonly object: ObjectStatus;
-  readonly before: ObjectStatus | undefined;
-  readonly drift: readonly DriftStatus[];
-  readonly fights: readonly FightStatus[];
-  /** The restarts of this pass. */
-  readonly restarts: readonly RestartStatus[];
 }
 
 /**
@@ -112,38 +108,17 @@ function findNewFightReverts(
   );
 }
 
-function findNewRestarts(
-  { restarts = [] }: StackStatus,
-  { restarts: previousRestarts = [] }: StackStatus,
-): readonly RestartStatus[] {
-  return restarts.filter((each) => !previousRestarts.includes(each));
-}
-
-function eventsOf(change: ObjectChange, nameObject: ObjectNamer): readonly ObjectEvent[] {
-  const { id } = change.object;
-  return [
-    heldEvents(change, nameObject),
-    stallOrErrorEvents(change),
-    skipEvents(change),
-    driftEvents(change),
-    fightEvents(change),
-    restartEvents(change),
-    slowedRestartEvents(change),
-  ]
-    .flat()
-    .map((each) => ({ id, ...each }));
-}
-
-type EventContent = Omit<ObjectEvent, "id">;
+type Events = readonly Omit<ObjectEvent, "id">[];
 
 /**
  * An Event for new blockers. It uses the wording of `lockstep status` without the age, because an
  * Event has its own timestamp.
  */
 function heldEvents(
-  { object, before }: ObjectChange,
+  object: ObjectStatus,
+  before: ObjectStatus | undefined,
   nameObject: ObjectNamer,
-): readonly EventContent[] {
+): Events {
   const previous = new Set(before?.blockers.map(({ to, reason }) => `${to} ${reason}`));
   const newBlockers = object.blockers.filter(({ to, reason }) => !previous.has(`${to} ${reason}`));
   if (newBlockers.length === 0) return [];
@@ -151,7 +126,7 @@ function heldEvents(
   return [{ type: "Normal", reason: "Held", note: notes.join("; ") }];
 }
 
-function stallOrErrorEvents({ object, before }: ObjectChange): readonly EventContent[] {
+function stallOrErrorEvents(object: ObjectStatus, before?: ObjectStatus): Events {
   const { cause } = object;
   if (cause === undefined || before?.cause?.message === cause.message) return [];
   const reason = object.phase === "Stalled" ? "Stalled" : "Refused";
@@ -159,7 +134,7 @@ function stallOrErrorEvents({ object, before }: ObjectChange): readonly EventCon
 }
 
 /** An Event for an object that starts or stops being skipped. */
-function skipEvents({ object, before }: ObjectChange): readonly EventContent[] {
+function skipEvents(object: ObjectStatus, before?: ObjectStatus): Events {
   const [current, previous] = [object.skip, before?.skip].map((skip) => skip && explainSkip(skip));
   if (current === previous) return [];
   if (current !== undefined) return [{ type: "Warning", reason: "Skipped", note: current }];
@@ -171,51 +146,39 @@ function skipEvents({ object, before }: ObjectChange): readonly EventContent[] {
  * An Event for reverted drift. It names only paths and field managers; values belong in the drift
  * report.
  */
-function driftEvents({ drift }: ObjectChange): readonly EventContent[] {
+function driftEvents(drift: readonly DriftStatus[] = []): Events {
   const revertedDrift = drift.filter((each) => each.action === "reverted");
   if (revertedDrift.length === 0) return [];
-  const parts = revertedDrift.slice(0, ITEMS_MAX).map(explainDriftWithoutValues);
-  const suffix =
-    revertedDrift.length > ITEMS_MAX ? `; and ${revertedDrift.length - ITEMS_MAX} more` : "";
-  const note = `${parts.join("; ")}${suffix}: reverted`;
+  const note = `${explainFirst(revertedDrift, explainDriftWithoutValues)}: reverted`;
   return [{ type: "Warning", reason: "DriftReverted", note }];
 }
 
 /** An Event series for contested fields. The count of the series shows how often they were reverted. */
-function fightEvents({ fights }: ObjectChange): readonly EventContent[] {
+function fightEvents(fights: readonly FightStatus[] = []): Events {
   if (fights.length === 0) return [];
-  const parts = fights.slice(0, ITEMS_MAX).map(explainFight);
-  const suffix = fights.length > ITEMS_MAX ? `; and ${fights.length - ITEMS_MAX} more` : "";
-  const note = `${parts.join("; ")}${suffix}`;
+  const note = explainFirst(fights, explainFight);
   return [{ type: "Warning", reason: "Contested", note, isSeries: true }];
 }
 
+function explainFirst<Item>(items: readonly Item[], explain: (item: Item) => string): string {
+  const suffix = items.length > ITEMS_MAX ? `; and ${items.length - ITEMS_MAX} more` : "";
+  return items.slice(0, ITEMS_MAX).map(explain).join("; ") + suffix;
+}
+
 /** An Event that names the Secrets and ConfigMaps whose change restarted the pods. */
-function restartEvents({ restarts }: ObjectChange): readonly EventContent[] {
+function restartEvents(restarts: readonly RestartStatus[]): Events {
   if (restarts.length === 0) return [];
-  const sources = restarts.slice(0, ITEMS_MAX).map(({ source }) => source);
-  const suffix = restarts.length > ITEMS_MAX ? ` and ${restarts.length - ITEMS_MAX} more` : "";
-  return [{ type: "Normal", reason: "Restarted", note: `${sources.join(", ")}${suffix} changed` }];
+  const sources = restarts.map(({ source }) => source);
+  return [{ type: "Normal", reason: "Restarted", note: `${listText(sources, ITEMS_MAX)} changed` }];
 }
 
 /** An Event for when restarts are first slowed because a Secret or ConfigMap keeps changing. */
-function slowedRestartEvents({ object, before }: ObjectChange): readonly EventContent[] {
+function slowedRestartEvents(object: ObjectStatus, before?: ObjectStatus): Events {
   const [current, previous] = [object, before].map((each) =>
     each?.conditions.find(({ type }) => type === "RestartsSlowed"),
   );
   if (current === undefined || previous !== undefined) return [];
   return [{ type: "Warning", reason: "RestartsSlowed", note: current.message }];
-}
-
-/** Logs each restart, so that it can be found by the name of the Secret or ConfigMap. */
-function logRestarts(setup: StackSetup, restarts: readonly RestartStatus[]): void {
-  for (const restart of restarts) {
-    const { consumers } = restart;
-    setup.ports.log.info(explainRestart(restart), {
-      stack: setup.config.name,
-      consumers: consumers.join(", "),
-    });
-  }
 }
 
 async function recordEvent(setup: StackSetup, event: ClusterEvent): Promise<void> {

@@ -107,10 +107,8 @@ export class HistoryPublisher {
     const { records } = rollouts;
     try {
       const links = linksOf(config, stacks.current.get(rootNameOf(config)) ?? config);
-      const commit = await openHistoryBranch(setup).append(
-        await this.#hidePrivateValues(records),
-        links,
-      );
+      const branch = openHistoryBranch(setup);
+      const commit = await branch.append(await this.#hidePrivateValues(records), links);
       if (commit !== undefined) {
         this.#committedAtMs = ports.clock.now();
         ports.log.debug("rollout history committed", { stack: config.name, commit });

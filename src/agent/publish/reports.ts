@@ -124,11 +124,9 @@ export class ReportPublisher {
   publish(drifts: readonly DriftStatus[]): void {
     if (this.#removal === undefined) this.#history.publish();
     if (this.#mustMaskRestoredQueue) {
-      this.#queue = {
-        ...this.#queue,
-        // Drift that was found and went away since the last report.
-        ended: this.#queue.ended.map((each) => this.#maskDrift(each)),
-      };
+      // `ended` is drift that was found and went away since the last report.
+      const ended = this.#queue.ended.map((each) => this.#maskDrift(each));
+      this.#queue = { ...this.#queue, ended };
       this.#mustMaskRestoredQueue = false;
     }
     const decision = this.#planReport(drifts);
@@ -230,14 +228,8 @@ export class ReportPublisher {
       if (errors.clear("reports")) queue.requestPass();
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
-      if (
-        errors.set("reports", {
-          code: error.code,
-          message: `the drift report is queued: ${error.message}`,
-        })
-      ) {
-        queue.requestPass();
-      }
+      const message = `the drift report is queued: ${error.message}`;
+      if (errors.set("reports", { code: error.code, message })) queue.requestPass();
       this.#branchContent = undefined;
       this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: setup.ports.clock.now() });
       this.#schedule(BACKOFF.firstMs);
@@ -279,12 +271,8 @@ export class ReportPublisher {
     );
   }
 
-  async #commit({
-    files,
-    message,
-    report,
-    queue,
-  }: Extract<ReportDecision, { kind: "commit" }>): Promise<void> {
+  async #commit(decision: Extract<ReportDecision, { kind: "commit" }>): Promise<void> {
+    const { files, message, report, queue } = decision;
     const { config, mask, ports } = this.#context.setup;
     const commit = await ports.reportBranch.commit(mask.apply({ files, message }));
     this.#setBranchReport(report);

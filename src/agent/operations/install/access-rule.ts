@@ -13,6 +13,8 @@ export interface AccessRule extends Kind {
   readonly isOptional?: boolean;
 }
 
+export type AccessRules = readonly AccessRule[];
+
 export const READ: readonly string[] = ["get", "list", "watch"];
 export const WATCH: readonly string[] = ["list", "watch"];
 export const APPLY: readonly string[] = ["create", "patch"];

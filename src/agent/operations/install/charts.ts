@@ -12,7 +12,7 @@ import { readHelmRecord } from "../../source/release/helm-records.ts";
 import { recordLocationOf } from "../../source/release/helm-storage.ts";
 import { LookupReader } from "../../source/release/lookup-reader.ts";
 import { Lookups } from "../../source/release/lookups.ts";
-import { type AccessRule, APPLY, SECRET, WATCH } from "./access-rule.ts";
+import { type AccessRules, APPLY, SECRET, WATCH } from "./access-rule.ts";
 
 /** What a stack's charts read from the cluster. */
 export interface ChartReads {
@@ -41,16 +41,16 @@ export async function checkOutAsInstallAndUpgrade(
 ): Promise<Parsed<ChartReads & Rendered>> {
   const reader = new LookupReader(stack, cluster);
   const lookups = new Lookups({ reader, where: stack.source.path, toleratesDenials: true }, []);
-  const renderedHelmRevisions = new Set<number>();
+  let hasChart = false;
   async function checkOutAt(helmRevision: number): Promise<CheckOutResult> {
     return checkOut(async () => {
-      renderedHelmRevisions.add(helmRevision);
+      // Only a stack with a chart asks for the Helm revision.
+      hasChart = true;
       return { revision: helmRevision, lookups };
     });
   }
   const install = await checkOutAt(1);
-  // Only a stack with a chart asks for the Helm revision.
-  if (renderedHelmRevisions.size === 0) {
+  if (!hasChart) {
     if (!install.ok) return install;
     const { desired, declarations } = install.value;
     return { ok: true, value: { desired, declarations } };
@@ -66,23 +66,17 @@ export async function checkOutAsInstallAndUpgrade(
     const scopedId = isNamespaced ? id : { ...id, namespace: "" };
     if (cluster.policy.denyLookup(scopedId, isNamespaced) === undefined) allowedLookups.push(call);
   }
-  return {
-    ok: true,
-    value: {
-      desired:
-        second === undefined ? first.desired : mergeDesiredStates(first.desired, second.desired),
-      declarations: first.declarations,
-      lookups: allowedLookups,
-      hasHelmRecords: (await readHelmRecord(stack, cluster)) !== undefined,
-    },
-  };
+  const desired = second ? mergeDesiredStates(first.desired, second.desired) : first.desired;
+  const { declarations } = first;
+  const hasHelmRecords = (await readHelmRecord(stack, cluster)) !== undefined;
+  return { ok: true, value: { desired, declarations, lookups: allowedLookups, hasHelmRecords } };
 }
 
 /** Access to what the charts look up, and to Helm's records of the release. */
 export function chartAccess(
   stack: StackConfig,
   { lookups, hasHelmRecords = false }: ChartReads,
-): readonly AccessRule[] {
+): AccessRules {
   if (lookups === undefined) return [];
   const { record = hasHelmRecords } = helmRecordSettingsOf(stack);
   const writes = record && !["observe", "off"].includes(stack.mode);

@@ -1,9 +1,10 @@
 import { type Permission, RBAC_GROUP } from "../../../core/config/install/rbac.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
+import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
 import { type JsonObject, listAt, objectAt, textsAt } from "../../../core/model/object/json.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
-import { readOrElse } from "../../runtime/reads.ts";
+import { readLive } from "../../runtime/reads.ts";
 
 /**
  * Whether a user already has every permission in a role, and so can write or bind it without
@@ -25,14 +26,12 @@ export async function hasAllPermissionsOfRole(
     resource === "roles"
       ? { group: RBAC_GROUP, kind: "Role", namespace, name }
       : { group: RBAC_GROUP, kind: "ClusterRole", namespace: "", name };
-  let role = manifests.find((each) => objectKey(each.id) === objectKey(id))?.body;
-  if (role === undefined) {
-    const ref = { id, apiVersion: `${RBAC_GROUP}/v1` };
-    // A role that cannot be read has unknown permissions, so they do not count as held.
-    const observation = await readOrElse(inspector.cluster, ref, { denied: () => undefined });
-    if (observation?.kind !== "present") return false;
-    role = observation.object;
-  }
+  const ref = { id, apiVersion: `${RBAC_GROUP}/v1` };
+  const role =
+    manifests.find((each) => objectKey(each.id) === objectKey(id))?.body ??
+    (await readLive(inspector.cluster, ref).catch(tolerate(ClusterError, "forbidden")));
+  // A role that cannot be read has unknown permissions, so they do not count as held.
+  if (role === undefined) return false;
   if (verb === "escalate" && objectAt(role, "aggregationRule") !== undefined) return false;
   const rolePermissions = permissionsIn(role, namespace);
   if (rolePermissions === undefined) return false;

@@ -90,12 +90,12 @@ export async function findOrphans(
     ...manifests.map(({ id }) => id.namespace),
     ...states.flatMap(({ scope }) => scope.namespaces),
   ]);
-  const { name: manager, renamedFrom } = agent;
+
   const membershipRules = {
     applySetId: currentSetId,
     earlierApplySetIds: new Set(earlierSetIds),
-    manager,
-    renamedFrom,
+    manager: agent.name,
+    renamedFrom: agent.renamedFrom,
   };
   const listedMembers = lists
     .flatMap((each) => (each.kind === "listed" ? each.objects : []))

@@ -42,7 +42,7 @@ import {
 } from "../../../core/rollout/restart/rules.ts";
 import { findConfigSources, findOperatorSources } from "../../../core/rollout/restart/sources.ts";
 import { kindKeyOf } from "../../runtime/selections.ts";
-import { type AccessRule, APPLY, type Kind, READ, WATCH } from "./access-rule.ts";
+import { type AccessRules, APPLY, type Kind, READ, WATCH } from "./access-rule.ts";
 import { type ChartReads, chartAccess } from "./charts.ts";
 import type { StackOrphans } from "./orphans.ts";
 import { agentSecretAccess, tenantSecretAccess } from "./secret-refs.ts";
@@ -71,6 +71,7 @@ export interface StackPermissions {
   readonly tenant: readonly Permission[];
 }
 
+const POD = parseKind("Pod");
 const CRD = parseKind("CustomResourceDefinition.apiextensions.k8s.io");
 
 /**
@@ -136,7 +137,7 @@ export function permissionsOf(
  * names from Git must not become wildcards.
  */
 function toPermissions(
-  accessRules: readonly AccessRule[],
+  accessRules: AccessRules,
   resources: ResourceNamesByKind,
 ): readonly Permission[] {
   return accessRules.flatMap(
@@ -163,7 +164,7 @@ function toPermissions(
 function crdAccess(
   { desired, orphans, recordedKinds = [] }: StackContent,
   resources: ResourceNamesByKind,
-): readonly AccessRule[] {
+): AccessRules {
   const members = [...desired.manifests.map(({ id }) => id), ...orphans];
   const targets = desired.graph.edges.map(({ target }) => target);
   const customResources = [...members, ...targets].filter(isCustomKind);
@@ -190,7 +191,7 @@ function isCustomKind(kind: Kind): boolean {
  * Access to an object in Git. Mode `observe` needs `create` and `patch` too, because RBAC treats a
  * dry run as a write.
  */
-function objectAccess(manifest: Manifest, stack: StackConfig): readonly AccessRule[] {
+function objectAccess(manifest: Manifest, stack: StackConfig): AccessRules {
   const { id } = manifest;
   const mode = modeInStack(id, modeInManifest(manifest.body), stack);
   // Implicit: a Namespace from `createNamespace` without `namespaceMetadata`. It is never deleted.
@@ -221,30 +222,25 @@ function deleteVerbs(kind: Kind, { mode, prune }: StackConfig): readonly string[
   return isProtected || mode === "off" || mode === "observe" ? [] : ["delete"];
 }
 
-function workloadAccess({ id, body }: Manifest, { ownership }: StackConfig): readonly AccessRule[] {
-  return [
-    ...podAccess(id, body),
-    ...watchAccess(id, autoscalerKindsOf(id, body, ownership.autoscalers)),
-  ];
+function workloadAccess({ id, body }: Manifest, { ownership }: StackConfig): AccessRules {
+  const autoscalerKinds = autoscalerKindsOf(id, body, ownership.autoscalers);
+  return [...podAccess(id, body), ...watchAccess(id, autoscalerKinds)];
 }
 
-function podAccess(id: ObjectId, body: JsonObject): readonly AccessRule[] {
+function podAccess(id: ObjectId, body = stubObjectOf(id)): AccessRules {
   const pods = podSelectionOf(body);
   if (pods === undefined) return [];
-  return watchAccess(
-    id,
-    (pods.hasReplicaSets ? ["Pod", "ReplicaSet.apps"] : ["Pod"]).map(parseKind),
-  );
+  return watchAccess(id, pods.hasReplicaSets ? [POD, parseKind("ReplicaSet.apps")] : [POD]);
 }
 
 /**
  * Access to the objects that are needed to assess a rollout. A PVC's StorageClass shows whether it
  * binds late, and a custom resource's pods may show its running version.
  */
-function relatedObjectAccess({ stack, desired }: StackContent): readonly AccessRule[] {
+function relatedObjectAccess({ stack, desired }: StackContent): AccessRules {
   const { versionPaths } = compileHealth(stack.health);
   const versionGatedKeys = findVersionCheckedKeys(desired.graph.edges);
-  return desired.manifests.flatMap(({ id, body }): readonly AccessRule[] => {
+  return desired.manifests.flatMap(({ id, body }): AccessRules => {
     if (kindKey(id) === "PersistentVolumeClaim") {
       return [{ ...parseKind("StorageClass.storage.k8s.io"), verbs: WATCH }];
     }
@@ -260,7 +256,7 @@ function relatedObjectAccess({ stack, desired }: StackContent): readonly AccessR
       // unknown.
       isOptional: !isCustomKind(id),
     }));
-    return hasPods ? [...watchAccess(id, [parseKind("Pod")]), ...related] : related;
+    return hasPods ? [...watchAccess(id, [POD]), ...related] : related;
   });
 }
 
@@ -271,36 +267,29 @@ function relatedObjectAccess({ stack, desired }: StackContent): readonly AccessR
 function ownedWorkloadAccess(
   { stack, desired }: StackContent,
   resources: ResourceNamesByKind,
-): readonly AccessRule[] {
+): AccessRules {
   const { health } = compileHealth(stack.health);
   const ids = desired.manifests.map(({ id }) => id);
   const targets = desired.graph.edges
     .filter((each) => !each.informational)
     .map(({ target }) => target);
   const namespaces = namespacesOf(ids);
-  const workloads = OWNED_KINDS.map(({ apiVersion, kind }) => ({
-    group: groupOf(apiVersion),
-    kind,
-  }));
+  const workloads = OWNED_KINDS.map(kindKeyOf).map(parseKind);
   const byGroup = groupBy([...resources.keys()].map(parseKind), ({ group }) => group);
   return uniqueBy([...ids, ...targets], (id) => `${kindKey(id)} ${id.namespace}`).flatMap((id) =>
     findWorkloadNamespaces(stubObjectOf(id), namespaces, health).flatMap((namespace) => {
-      const intermediateOwners = (byGroup.get(id.group) ?? []).filter(
-        ({ kind }) => kind !== id.kind,
-      );
+      const intermediateOwners =
+        byGroup.get(id.group)?.filter(({ kind }) => kind !== id.kind) ?? [];
+      const kinds = [...workloads, ...intermediateOwners];
       return [
-        ...[...workloads, ...intermediateOwners].map((kind) => ({
-          ...kind,
-          namespace,
-          verbs: WATCH,
-        })),
+        ...kinds.map((kind) => ({ ...kind, namespace, verbs: WATCH })),
         { ...parseKind("Event"), namespace: id.namespace || "default", verbs: ["list"] },
       ].map((rule) => ({ ...rule, isOptional: true }));
     }),
   );
 }
 
-function watchAccess({ namespace }: ObjectId, kinds: readonly Kind[]): readonly AccessRule[] {
+function watchAccess({ namespace }: ObjectId, kinds: readonly Kind[]): AccessRules {
   return namespace === ""
     ? []
     : kinds.map(({ group, kind }) => ({ group, kind, namespace, verbs: WATCH }));
@@ -318,18 +307,14 @@ function stubObjectOf({ group, kind, namespace, name }: ObjectId): JsonObject {
 function configSourceAccess(
   manifest: Manifest,
   { secrets, associations }: StackConfig,
-): readonly AccessRule[] {
+): AccessRules {
   const { id, body } = manifest;
   if (secrets.watch === "off" || restartAnnotationOf(body) === "off") return [];
   const template = podTemplatePathOf(id, { templates: indexPodTemplatePaths(secrets) });
   const podSources = template === undefined ? [] : findConfigSources(body, template, secrets);
   const operatorSources = findOperatorSources(manifest, indexAssociations(associations));
-  return [...podSources, ...operatorSources].map(({ kind }) => ({
-    group: "",
-    kind,
-    namespace: id.namespace,
-    verbs: READ,
-  }));
+  const sources = [...podSources, ...operatorSources];
+  return sources.map(({ kind }) => ({ group: "", kind, namespace: id.namespace, verbs: READ }));
 }
 
 /**
@@ -338,7 +323,7 @@ function configSourceAccess(
  * @see
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
-function roleGrantAccess({ id, body }: Manifest): readonly AccessRule[] {
+function roleGrantAccess({ id, body }: Manifest): AccessRules {
   if (id.group !== RBAC_GROUP) return [];
   if (!id.kind.endsWith("Binding")) return [{ ...id, verbs: ["escalate"] }];
   const [kind, name] = [textAt(body, "roleRef", "kind"), textAt(body, "roleRef", "name")];
@@ -349,7 +334,7 @@ function roleGrantAccess({ id, body }: Manifest): readonly AccessRule[] {
  * Access to the orphans, so that reinstalling right after a commit keeps the permission to prune
  * them.
  */
-function orphanAccess({ stack, orphans }: StackContent): readonly AccessRule[] {
+function orphanAccess({ stack, orphans }: StackContent): AccessRules {
   return orphans.flatMap(({ ownMode, ...id }) => {
     const mode = modeInStack(id, ownMode, stack);
     const verbs = deleteVerbs(id, { ...stack, mode });
@@ -357,12 +342,8 @@ function orphanAccess({ stack, orphans }: StackContent): readonly AccessRule[] {
     // prune, and a stack configured for Flux or Argo CD releases that tool's objects.
     const releasesOrphans = stack.parent !== undefined || ownAndInheritedTools(stack).length > 0;
     const mayRelease = releasesOrphans && !["off", "observe"].includes(stack.mode);
-    const releaseVerbs = mayRelease ? ["patch"] : [];
-    return [
-      ...readAccess(id),
-      ...podAccess(id, stubObjectOf(id)),
-      { ...id, verbs: [...verbs, ...releaseVerbs] },
-    ];
+    const writes = { ...id, verbs: mayRelease ? [...verbs, "patch"] : verbs };
+    return [...readAccess(id), ...podAccess(id), writes];
   });
 }
 
@@ -370,17 +351,13 @@ function orphanAccess({ stack, orphans }: StackContent): readonly AccessRule[] {
  * Read access to an object's whole kind. That is optional for a cluster-scoped object: access by
  * name is enough to sync it, but not to find it as an orphan after a restart.
  */
-function readAccess(id: ObjectId): readonly AccessRule[] {
-  const wholeKind = { ...id, name: "", verbs: READ };
-  return id.namespace === ""
-    ? [
-        { ...id, verbs: READ },
-        { ...wholeKind, isOptional: true },
-      ]
-    : [wholeKind];
+function readAccess(id: ObjectId): AccessRules {
+  const object = { ...id, verbs: READ };
+  const wholeKind = { ...object, name: "" };
+  return id.namespace === "" ? [object, { ...wholeKind, isOptional: true }] : [wholeKind];
 }
 
-function dependencyAccess({ stack, desired }: StackContent): readonly AccessRule[] {
+function dependencyAccess({ stack, desired }: StackContent): AccessRules {
   const keysInGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
   const externalEdges = desired.graph.edges.filter(
     ({ informational, target }) => !informational && !keysInGit.has(objectKey(target)),
@@ -396,19 +373,19 @@ function dependencyAccess({ stack, desired }: StackContent): readonly AccessRule
  * Access to pods, if the stack has custom resources. While a custom resource is not ready, a prune
  * waits until the pods show that they do not use the orphan.
  */
-function unreadyResourceAccess({ desired, orphans }: StackContent): readonly AccessRule[] {
+function unreadyResourceAccess({ desired, orphans }: StackContent): AccessRules {
   const ids = desired.manifests.map(({ id }) => id);
   if (!ids.some(isCustomKind)) return [];
   const namespaces = new Set([...ids, ...orphans].map(({ namespace }) => namespace));
   namespaces.delete("");
-  return [...namespaces].map((namespace) => ({ ...parseKind("Pod"), namespace, verbs: ["list"] }));
+  return [...namespaces].map((namespace) => ({ ...POD, namespace, verbs: ["list"] }));
 }
 
 /**
  * Access to pods and their controllers, to check before a prune that none uses the object. Without
  * this access, the agent checks only the stack's own rollouts.
  */
-function pruneCheckAccess({ stack, desired, orphans }: StackContent): readonly AccessRule[] {
+function pruneCheckAccess({ stack, desired, orphans }: StackContent): AccessRules {
   if (!stack.prune.isEnabled) return [];
   const idsUsableByPods = [...desired.manifests.map(({ id }) => id), ...orphans].filter((id) =>
     USED_BY_PODS.has(kindKey(id)),
@@ -423,22 +400,19 @@ function pruneCheckAccess({ stack, desired, orphans }: StackContent): readonly A
  * Access to the kinds that can have an `@lockstep` gate to an object in Git. A downgrade waits
  * until these possible dependents have been read in each namespace of the stack.
  */
-function downgradeAccess({ stack, desired, orphans }: StackContent): readonly AccessRule[] {
+function downgradeAccess({ stack, desired, orphans }: StackContent): AccessRules {
   const ids = desired.manifests.map(({ id }) => id);
   const usedNamespaces = new Set(
     [...ids, ...orphans].map(({ namespace }) => namespace || stack.namespace),
   );
   const allowedNamespaces = stack.allow?.namespaces ?? [];
+  const otherNamespaces = allowedNamespaces.length > 0 ? allowedNamespaces : [""];
   return [...new Set(ids.map(kindKey))]
     .flatMap((kind) => findLockstepDependentKinds(kind, stack.associations))
     .map((kind) => ({ ...parseKind(kind), verbs: READ }))
     .flatMap((rule) => [
       ...[...usedNamespaces].map((namespace) => ({ ...rule, namespace })),
-      ...(allowedNamespaces.length > 0 ? allowedNamespaces : [""]).map((namespace) => ({
-        ...rule,
-        namespace,
-        isOptional: true,
-      })),
+      ...otherNamespaces.map((namespace) => ({ ...rule, namespace, isOptional: true })),
     ]);
 }
 
@@ -449,7 +423,7 @@ function downgradeAccess({ stack, desired, orphans }: StackContent): readonly Ac
 function tenantDependentAccess(
   { stack, desired }: StackContent,
   otherStacks: readonly StackContent[],
-): readonly AccessRule[] {
+): AccessRules {
   const tenants = otherStacks.filter(
     ({ stack: other }) =>
       other.serviceAccount !== undefined && other.name !== stack.name && mayReadStack(stack, other),
@@ -463,14 +437,10 @@ function tenantDependentAccess(
 }
 
 /** The permissions to assess the readiness of an object outside the stack. */
-function readinessAccess(id: ObjectId, { health }: StackConfig): readonly AccessRule[] {
+function readinessAccess(id: ObjectId, { health }: StackConfig): AccessRules {
   const hasPods =
     podSelectionOf(stubObjectOf(id), compileHealth(health).versionPaths) !== undefined;
-  return [
-    { ...id, verbs: READ },
-    ...podAccess(id, stubObjectOf(id)),
-    ...(hasPods ? watchAccess(id, [parseKind("Pod")]) : []),
-  ];
+  return [{ ...id, verbs: READ }, ...podAccess(id), ...watchAccess(id, hasPods ? [POD] : [])];
 }
 
 /**
@@ -478,11 +448,11 @@ function readinessAccess(id: ObjectId, { health }: StackConfig): readonly Access
  * binding. For a policy, the API server checks the literal name `*`, which matches no real object.
  * @see https://github.com/kubernetes/kubernetes/tree/master/pkg/registry/admissionregistration
  */
-function policyParameterAccess({ desired }: StackContent): readonly AccessRule[] {
+function policyParameterAccess({ desired }: StackContent): AccessRules {
   const admissionManifests = desired.manifests.filter(
     ({ id }) => id.group === "admissionregistration.k8s.io",
   );
-  return admissionManifests.flatMap(({ id, body }): readonly AccessRule[] => {
+  return admissionManifests.flatMap(({ id, body }): AccessRules => {
     const kind = textAt(body, "spec", "paramKind", "kind");
     if (kind === undefined) return [];
     const group = groupOf(textAt(body, "spec", "paramKind", "apiVersion") ?? "");

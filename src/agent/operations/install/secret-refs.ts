@@ -3,10 +3,10 @@ import { ownAndInheritedTools } from "../../../core/config/children/tools.ts";
 import { isSshUrl } from "../../../core/config/git/address.ts";
 import { listSecretUses, type SecretUse } from "../../../core/config/secret-refs.ts";
 import { KNOWN_HOSTS_NAME } from "../../../core/config/surroundings/credentials.ts";
-import { type AccessRule, SECRET } from "./access-rule.ts";
+import { type AccessRule, type AccessRules, SECRET } from "./access-rule.ts";
 
 /** Access to the stack's credentials and keys that are read with the agent's account. */
-export function agentSecretAccess(stack: StackConfig): readonly AccessRule[] {
+export function agentSecretAccess(stack: StackConfig): AccessRules {
   return listSecretUses(stack)
     .filter(({ ref }) => ref.account === undefined)
     .flatMap((use) => toRules(use, stack));
@@ -19,7 +19,7 @@ export function agentSecretAccess(stack: StackConfig): readonly AccessRule[] {
 export function tenantSecretAccess(
   stack: StackConfig,
   otherStacks: readonly { readonly stack: StackConfig }[],
-): readonly AccessRule[] {
+): AccessRules {
   if (stack.serviceAccount === undefined) return [];
   const { name, namespace } = stack.serviceAccount;
   return [stack, ...otherStacks.map((each) => each.stack)]

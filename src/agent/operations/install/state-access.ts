@@ -11,7 +11,7 @@ import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { needsSeveralSecrets } from "../../revisions/index-writer.ts";
 import { SECRET_VERBS } from "../../revisions/secrets.ts";
-import { type AccessRule, APPLY, READ, SECRET, WATCH } from "./access-rule.ts";
+import { type AccessRule, type AccessRules, APPLY, READ, SECRET, WATCH } from "./access-rule.ts";
 import type { ChartReads } from "./charts.ts";
 
 const LEASE = parseKind("Lease.coordination.k8s.io");
@@ -30,7 +30,7 @@ export function stateAccess(
   { stack, desired, lookups }: StateInputs,
   namespace: string,
   needsDigestKeys: boolean,
-): readonly AccessRule[] {
+): AccessRules {
   const stateId = stateConfigMapId(stack.name, namespace);
   const needsInputsSecret =
     stack.substitute !== undefined ||
@@ -63,7 +63,7 @@ export function stateAccess(
 export function revisionAccess(
   { stack, desired, lookups }: StateInputs,
   namespace: string,
-): readonly AccessRule[] {
+): AccessRules {
   const secrets = { ...SECRET, namespace, isOptional: true };
   // Whatever is left under an earlier name, or from before `history.revisions: 0`, is deleted.
   const rules = [stack.name, ...stack.renamedFrom].map((name) => ({
@@ -86,7 +86,7 @@ export function revisionAccess(
  * Access that a parent needs for future children. RBAC cannot match name prefixes, so the rules
  * for their state cover the agent's whole namespace.
  */
-export function childAccess(stack: StackConfig, namespace: string): readonly AccessRule[] {
+export function childAccess(stack: StackConfig, namespace: string): AccessRules {
   if (!declaresChildren(stack)) return [];
   return [
     { ...parseKind("ConfigMap"), namespace, verbs: [...READ, ...APPLY, "delete"] },
@@ -100,7 +100,7 @@ export function childAccess(stack: StackConfig, namespace: string): readonly Acc
  * Access to the workloads, objects and Leases that show whether Flux or Argo CD still runs. Either may be
  * installed in any namespace.
  */
-export function otherAgentAccess(stack: StackConfig): readonly AccessRule[] {
+export function otherAgentAccess(stack: StackConfig): AccessRules {
   if (stack.mode === "off") return [];
   return ownAndInheritedTools(stack).flatMap(({ name: tool }) => {
     const { controllers, workloadKinds } = GITOPS_TOOL_FACTS[tool];
@@ -116,7 +116,7 @@ export function otherAgentAccess(stack: StackConfig): readonly AccessRule[] {
 }
 
 /** Access to the projects, Secrets and settings in Argo CD's namespace, for the children that it declares. */
-export function argoAccess(stack: StackConfig): readonly AccessRule[] {
+export function argoAccess(stack: StackConfig): AccessRules {
   if (stack.parent?.tool?.name !== "argocd") return [];
   const namespace = argoNamespaceOf(stack);
   return LIVE_SELECTIONS.map(({ apiVersion, kind, name }) => ({
@@ -134,7 +134,7 @@ export function argoAccess(stack: StackConfig): readonly AccessRule[] {
  * granted in every namespace, and the name `*` is granted in one fixed namespace. Other patterns
  * would grant too much, so each child instead gets a rule for the account that it names.
  */
-function impersonationAccess(pattern: string): readonly AccessRule[] {
+function impersonationAccess(pattern: string): AccessRules {
   const [namespace = "", name = ""] = pattern.split("/");
   const rule = { ...parseKind("ServiceAccount"), verbs: ["impersonate"] };
   const isOneNamespace = !namespace.includes("*");

@@ -35,13 +35,10 @@ export async function withArgoSettings(
     return { ...owner, argoSettings: local ?? (found.length === 1 ? found[0] : undefined) };
   }
   return new Map(
-    [...successors].map(([name, successor]) => [
-      name,
-      {
-        ...successor,
-        owner: successor.owner && withSettings(successor.owner),
-        otherOwners: successor.otherOwners?.map(withSettings) ?? [],
-      },
-    ]),
+    [...successors].map(([name, successor]) => {
+      const owner = successor.owner && withSettings(successor.owner);
+      const otherOwners = successor.otherOwners?.map(withSettings) ?? [];
+      return [name, { ...successor, owner, otherOwners }];
+    }),
   );
 }

@@ -28,19 +28,11 @@ export async function withExclusiveAccess<Result>(
   work: (assertLeader: () => void) => Promise<Result>,
 ): Promise<Result> {
   const { clock, lease } = stack.ports;
-  const elector = new LeaderElector({
-    stack,
-    clock,
-    log: options.log,
-    onChange: () => undefined,
-  });
+  const elector = new LeaderElector({ stack, clock, log: options.log, onChange: () => undefined });
   function assertLeader(): void {
-    if (!elector.isLeader) {
-      throw new ClusterError(
-        "conflict",
-        `stack ${stack.name}: lost the Lease to ${elector.otherHolder ?? "a time-out"}`,
-      );
-    }
+    if (elector.isLeader) return;
+    const holder = elector.otherHolder ?? "a time-out";
+    throw new ClusterError("conflict", `stack ${stack.name}: lost the Lease to ${holder}`);
   }
   async function workUnlessAborted(assert: () => void): Promise<Result> {
     if (!options.signal.aborted) return work(assert);

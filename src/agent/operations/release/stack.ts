@@ -99,18 +99,13 @@ async function correctDeclaration(
   const successor = successors.get(stack.parent?.name ?? "");
   if (id === undefined || successor === undefined) return [];
   const { agentCluster: cluster, clock } = stack.ports;
+  const options = { ...releaseOptionsOf(stack), cluster, clock, isDryRun: false };
   try {
     const served = await cluster.findKind(id);
     if (served === undefined) return [];
     const result = await releaseObject(
       { id, apiVersion: apiVersionOf(served) },
-      {
-        ...releaseOptionsOf(stack),
-        cluster,
-        clock,
-        isDryRun: false,
-        successor: { ...successor, needsMarks: true },
-      },
+      { ...options, successor: { ...successor, needsMarks: true } },
     );
     return result.outcome === "refused" ? [result] : [];
   } catch (error) {
@@ -125,18 +120,11 @@ async function correctDeclaration(
 export function releaseOptionsOf(
   stack: StackToRelease,
 ): Pick<Parameters<typeof releaseObject>[1], "managers" | "belongsToStack"> {
-  return {
-    managers: [stack.manager, ...stack.renamedFrom],
-    belongsToStack: (live) => belongsToStack(live, stack),
-  };
-}
-
-function belongsToStack(
-  live: JsonObject,
-  { applySetId, earlierApplySetIds }: StackToRelease,
-): boolean {
-  const partOf = labelOf(live, CONTROL_KEYS.partOf);
-  return partOf === undefined || partOf === applySetId || earlierApplySetIds.has(partOf);
+  function belongsToStack(live: JsonObject): boolean {
+    const partOf = labelOf(live, CONTROL_KEYS.partOf) ?? stack.applySetId;
+    return partOf === stack.applySetId || stack.earlierApplySetIds.has(partOf);
+  }
+  return { managers: [stack.manager, ...stack.renamedFrom], belongsToStack };
 }
 
 interface Members {

@@ -1,5 +1,5 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { ClusterError } from "../../../core/model/base/errors.ts";
+import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../../core/model/object/object-id.ts";
@@ -16,7 +16,7 @@ import type { LeasePort } from "../../../ports/lease-port.ts";
 import { failedRelease } from "../../apply/release.ts";
 import { deleteRevisions, indexRefOf } from "../../revisions/secrets.ts";
 import { retryConflicts } from "../../runtime/errors.ts";
-import { readLive, readOrElse } from "../../runtime/reads.ts";
+import { readLive } from "../../runtime/reads.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 
 /** A stack to release objects from. It may no longer be in the configuration. */
@@ -66,7 +66,7 @@ function earlierStateIds({ earlierNames, stateId }: StackToRelease): readonly Ob
 
 /** @throws {ClusterError} if the state ConfigMap cannot be read, or belongs to another tool. */
 export async function readCurrentState(stack: StackToRelease): Promise<JsonObject | undefined> {
-  const live = await readConfigMap(stack, stack.stateId);
+  const live = await readLive(stack.ports.agentCluster, { id: stack.stateId, apiVersion: "v1" });
   if (live !== undefined && isForeignApplySet(live, stack.applySetId)) {
     const message = `${objectKey(stack.stateId)}: this ConfigMap is the ApplySet parent of another tool`;
     throw new ClusterError("not-ours", message);
@@ -82,17 +82,8 @@ async function readEarlierState(
   stack: StackToRelease,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
-  const live = await readConfigMap(stack, id);
-  return live !== undefined && isStateConfigMapOf(live, stack.earlierApplySetIds)
-    ? live
-    : undefined;
-}
-
-async function readConfigMap(
-  { ports }: StackToRelease,
-  id: ObjectId,
-): Promise<JsonObject | undefined> {
-  return readLive(ports.agentCluster, { id, apiVersion: "v1" });
+  const live = await readLive(stack.ports.agentCluster, { id, apiVersion: "v1" });
+  return live && isStateConfigMapOf(live, stack.earlierApplySetIds) ? live : undefined;
 }
 
 /** The stored status as JSON, or an empty string if there is none. @throws {ClusterError} */
@@ -108,43 +99,27 @@ export async function readStatusJson(stack: StackToRelease): Promise<string> {
  * @returns the deletes that failed.
  */
 export async function deleteStackState(stack: StackToRelease): Promise<readonly ReleasedObject[]> {
-  const failures: ReleasedObject[] = [];
-  for (const { id, remove } of listRemovals(stack)) {
-    try {
-      await remove();
-    } catch (error) {
-      failures.push(failedRelease(objectKey(id), error));
-    }
-  }
-  return failures;
-}
-
-interface Removal {
-  readonly id: ObjectId;
-  readonly remove: () => Promise<void>;
-}
-
-/**
- * The deletes in order. The current state ConfigMap is deleted after the other state, so that an
- * interrupted release can be repeated.
- */
-function listRemovals(stack: StackToRelease): readonly Removal[] {
   const { stateId, ports } = stack;
   const earlierIds = earlierStateIds(stack);
-  function guardedRemoval(id: ObjectId, read: ObjectReader): Removal {
-    return { id, remove: async () => deleteIfUnchanged(stack, id, read) };
+  const failures: ReleasedObject[] = [];
+  async function attempt(id: ObjectId, removal: Promise<void>): Promise<void> {
+    await removal.catch((error: unknown) => failures.push(failedRelease(objectKey(id), error)));
   }
-  return [
-    ...[...stack.earlierNames, stack.name]
-      .map((name) => indexRefOf(name, stateId.namespace))
-      .map((ref) => ({ id: ref.id, remove: async () => deleteRevisions(ports.agentCluster, ref) })),
-    ...[...earlierIds, stateId].map((id) => guardedRemoval(inputsSecretId(id), readInputsSecret)),
-    ...earlierIds.map((id) => guardedRemoval(id, readEarlierState)),
-    guardedRemoval(stateId, readCurrentState),
-    ...[...earlierIds, stateId]
-      .map(leaseRef)
-      .map(({ id }) => ({ id, remove: async () => ports.lease.remove(id.name) })),
-  ];
+  for (const name of [...stack.earlierNames, stack.name]) {
+    const ref = indexRefOf(name, stateId.namespace);
+    await attempt(ref.id, deleteRevisions(ports.agentCluster, ref));
+  }
+  for (const id of [...earlierIds, stateId].map(inputsSecretId)) {
+    await attempt(id, deleteIfUnchanged(stack, id, readInputsSecret));
+  }
+  for (const id of earlierIds) await attempt(id, deleteIfUnchanged(stack, id, readEarlierState));
+  // The current state ConfigMap is deleted after the other state, so that an interrupted release can
+  // be repeated.
+  await attempt(stateId, deleteIfUnchanged(stack, stateId, readCurrentState));
+  for (const { id } of [...earlierIds, stateId].map(leaseRef)) {
+    await attempt(id, ports.lease.remove(id.name));
+  }
+  return failures;
 }
 
 type ObjectReader = (stack: StackToRelease, id: ObjectId) => Promise<JsonObject | undefined>;
@@ -158,10 +133,8 @@ async function readInputsSecret(
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
   const ref = { id, apiVersion: "v1" };
-  const observation = await readOrElse(ports.agentCluster, ref, { denied: () => undefined });
-  return observation?.kind === "present" && isInputsSecret(observation.object)
-    ? observation.object
-    : undefined;
+  const live = await readLive(ports.agentCluster, ref).catch(tolerate(ClusterError, "forbidden"));
+  return live && isInputsSecret(live) ? live : undefined;
 }
 
 /** Deletes exactly the version that was read and found to be ours. @throws {ClusterError} */

@@ -38,6 +38,7 @@ import {
   PreviewPlanner,
   type Renders,
   reviewWithProblems,
+  reviewWithSummary,
   type StacksAfterMerge,
 } from "./planner.ts";
 import type { Impact, RunningFamily } from "./running-family.ts";
@@ -154,12 +155,7 @@ export class FamilyPreview {
     const work =
       change === "removed" || this.#affectedStacks.length < RENDERED_STACKS_MAX
         ? await this.#render(stack, running, hasDeclarationChange)
-        : {
-            review: {
-              ...reviewWithProblems([]),
-              summary: `not previewed: over ${RENDERED_STACKS_MAX} stacks`,
-            },
-          };
+        : { review: reviewWithSummary(`not previewed: over ${RENDERED_STACKS_MAX} stacks`) };
     if (hasDeclarationChange && change !== "removed") this.#addFootprint(stack);
     const hidesValues =
       followsOtherSource(stack, this.#mergedTree) || followsOtherSource(running, this.#family.tree);
@@ -254,9 +250,8 @@ export class FamilyPreview {
     const placeholderBase = baseline && (await this.#readPlaceholderBase(baseline));
     const release = existingStack?.source.inputs.release;
     return new PreviewPlanner(
-      { setup, baseline, inputs, placeholderBase, release },
+      { setup, source, baseline, inputs, placeholderBase, release },
       family.ports,
-      source,
     );
   }
 
@@ -287,10 +282,7 @@ export class FamilyPreview {
    */
   async #planAll(signal: AbortSignal): Promise<ReadonlyMap<AffectedStack, Preview>> {
     const { prune } = this.#family.root.setup.config;
-    const memberCount = this.#family.stacks.reduce(
-      (sum, { name }) => sum + this.#countMembers(name),
-      0,
-    );
+    const memberCount = sumOf(this.#family.stacks, ({ name }) => this.#countMembers(name));
     const previews = new Map<AffectedStack, Preview>();
     const origins = this.#affectedStacks.flatMap(({ name, hidesValues, work }) =>
       hidesValues || !("planner" in work)
@@ -317,15 +309,10 @@ export class FamilyPreview {
       );
     };
     for (const affected of this.#affectedStacks) await plan(affected, 0);
-    const pruneTotal = [...previews.values()].reduce(
-      (sum, { pruneCount = 0 }) => sum + pruneCount,
-      0,
-    );
+    const pruneTotal = sumOf([...previews.values()], ({ pruneCount = 0 }) => pruneCount);
     if (!exceedsLimit(pruneTotal, memberCount, prune)) return previews;
     for (const [affected, { pruneCount = 0 }] of previews) {
-      if (pruneCount > 0 && pruneCount < pruneTotal) {
-        await plan(affected, pruneTotal - pruneCount);
-      }
+      if (pruneCount > 0 && pruneCount < pruneTotal) await plan(affected, pruneTotal - pruneCount);
     }
     return previews;
   }
@@ -468,8 +455,12 @@ function findChange(
   return wasDeclared ? "changed" : "added";
 }
 
+function sumOf<Item>(items: readonly Item[], valueOf: (item: Item) => number): number {
+  return items.reduce((sum, each) => sum + valueOf(each), 0);
+}
+
 function emptyReviewOf(change: AffectedStack["change"]): Review {
-  return { ...reviewWithProblems([]), ...(change === "added" && { summary: "no objects" }) };
+  return change === "added" ? reviewWithSummary("no objects") : reviewWithProblems([]);
 }
 
 function hasInvalidDeclaration(stack: StackConfig | undefined): boolean {

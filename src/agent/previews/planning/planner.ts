@@ -80,6 +80,7 @@ export interface PreviewBaseline {
 interface StackToPlan {
   /** The stack after the merge. */
   readonly setup: StackSetup;
+  readonly source: SourcePort;
   /** `undefined` for a stack that does not run. */
   readonly baseline: PreviewBaseline | undefined;
   /** Set if the pull request adds, changes or removes the stack's declaration. */
@@ -98,7 +99,7 @@ export interface Renders {
   readonly active: RenderResult | undefined;
   readonly merged: RenderResult;
   /** Whether a chart calls `lookup` and a render failed, so both were retried as an install. */
-  readonly isInstall: boolean;
+  readonly isInstall?: true;
 }
 
 /** The objects that move from one stack to another, as they were rendered before the merge. */
@@ -127,8 +128,8 @@ export class PreviewPlanner {
   readonly #activeRenders = new Map<CheckOutOptions["release"], RenderResult | undefined>();
   #tipInputKey: string | undefined;
 
-  constructor(stack: StackToPlan, ports: PreviewPorts, source: SourcePort) {
-    const { setup, baseline, inputs, placeholderBase, release } = stack;
+  constructor(stack: StackToPlan, ports: PreviewPorts) {
+    const { setup, source, baseline, inputs, placeholderBase, release } = stack;
     const running = baseline?.stack.source;
     this.#stack = stack;
     this.#ports = ports;
@@ -192,27 +193,22 @@ export class PreviewPlanner {
     const { setup, baseline } = this.#stack;
     if (this.#isRemoved) {
       const merged = await render(this.#merged, merge.head);
-      return { active: undefined, merged, isInstall: false };
+      return { active: undefined, merged };
     }
     const { log } = (baseline?.stack.setup ?? setup).ports;
     log.info("rendering a pull request preview", { stack: setup.config.name, commit: merge.head });
     const renders = await this.#renderBoth(merge, this.#release.next);
     const isInstall =
       this.#release.hasLookups && (renders.active?.ok === false || !renders.merged.ok);
-    return {
-      ...(isInstall ? await this.#renderBoth(merge, this.#release.install) : renders),
-      isInstall,
-    };
+    if (!isInstall) return renders;
+    return { ...(await this.#renderBoth(merge, this.#release.install)), isInstall };
   }
 
   /** @throws {SourceError} @throws {ClusterError} */
   async plan(merge: Merge, renders: Renders, others: StacksAfterMerge): Promise<Preview> {
     const preview = await this.#compareAndPlan(merge, renders, others);
     if (!this.#release.hasLookups || this.#isRemoved) return preview;
-    const review = preview.review ?? {
-      ...reviewWithProblems([]),
-      summary: "no change that a preview can show",
-    };
+    const review = preview.review ?? reviewWithSummary("no change that a preview can show");
     const note = `**Not shown:** the chart uses \`lookup\`, which finds nothing in a preview${renders.isInstall ? ", and is rendered as a first install" : ""}. Run \`lockstep plan --ref <branch>\` for the real result.`;
     return { ...preview, review: { ...review, notes: [...review.notes, note] } };
   }
@@ -238,17 +234,11 @@ export class PreviewPlanner {
     return active;
   }
 
-  async #renderBoth(
-    merge: Merge,
-    release: CheckOutOptions["release"],
-  ): Promise<Omit<Renders, "isInstall">> {
+  async #renderBoth(merge: Merge, release: CheckOutOptions["release"]): Promise<Renders> {
     const active = await this.#renderActive(release);
     if (active?.ok === false) return { active, merged: active };
     const source = merge.sourceAt(this.#merged.options.path);
-    return {
-      active,
-      merged: await render(this.#merged, merge.head, { source, release }),
-    };
+    return { active, merged: await render(this.#merged, merge.head, { source, release }) };
   }
 
   async #compareAndPlan(
@@ -260,16 +250,12 @@ export class PreviewPlanner {
       const notes = [
         "**No preview:** this stack cannot be rendered without its secrets. Run `lockstep plan --ref <branch>`.",
       ];
-      return {
-        review: { ...reviewWithProblems([]), notes, summary: "not previewed" },
-        isTransient: activeRender.retryAtMs !== undefined,
-      };
+      const isTransient = activeRender.retryAtMs !== undefined;
+      return { review: reviewWithSummary("not previewed", notes), isTransient };
     }
     if (!mergedRender.ok) {
-      return {
-        review: reviewWithProblems(mergedRender.problems),
-        isTransient: mergedRender.retryAtMs !== undefined,
-      };
+      const isTransient = mergedRender.retryAtMs !== undefined;
+      return { review: reviewWithProblems(mergedRender.problems), isTransient };
     }
     const { manifests = [] } = this.#baseState ?? {};
     // A removed stack needs no render, because only the names of its objects are shown.
@@ -291,11 +277,8 @@ export class PreviewPlanner {
       new Set(activePlaceholders),
       new Set(mergedRender.placeholders),
     );
-    return {
-      review: hasSamePlaceholders
-        ? undefined
-        : { ...reviewWithProblems([]), summary: "encrypted values change, with unknown effect" },
-    };
+    if (hasSamePlaceholders) return { review: undefined };
+    return { review: reviewWithSummary("encrypted values change, with unknown effect") };
   }
 
   async #inputKeyOf(commit: string, source = this.#merged.options.source): Promise<string> {
@@ -418,6 +401,11 @@ export function reviewWithProblems(problems: readonly Problem[]): Review {
   return reviewPlan({ ...emptyStatus(""), problems });
 }
 
+/** A review that has a summary instead of a plan. */
+export function reviewWithSummary(summary: string, notes?: readonly string[]): Review {
+  return { ...reviewWithProblems([]), ...(notes && { notes }), summary };
+}
+
 async function render(
   renderer: StackRenderer,
   commit: string,
@@ -440,12 +428,8 @@ async function render(
  * is rethrown.
  */
 function asValidationError(error: unknown, where: string): Problem {
-  if (
-    !(error instanceof SourceError) ||
-    !["not-found", "unsupported", "too-large"].includes(error.code)
-  ) {
-    throw error;
-  }
+  const codes = ["not-found", "unsupported", "too-large"];
+  if (!(error instanceof SourceError) || !codes.includes(error.code)) throw error;
   return { where, what: error.message, expected: "" };
 }
 

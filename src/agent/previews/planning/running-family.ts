@@ -154,11 +154,8 @@ export class RunningFamily {
         this.tree.stacks.map((each) => [each.name, each.parent?.isRemoved, each.dependsOn]),
       );
     }
-    return {
-      changes,
-      touchedStacks,
-      inputKey: touchedStacks.size === 0 ? undefined : JSON.stringify(keys),
-    };
+    const inputKey = touchedStacks.size === 0 ? undefined : JSON.stringify(keys);
+    return { changes, touchedStacks, inputKey };
   }
 
   /** The Git blob ids and paths of the files that a footprint (a list of paths) covers at the tip. */
@@ -205,23 +202,16 @@ export class RunningFamily {
     if (cached !== undefined) return cached;
     const source = await this.sourceOf(stack);
     const setup = this.get(stack.name)?.setup ?? this.setupOf(stack, source);
-    const childPaths = (this.tree.children.get(stack.name)?.stacks ?? []).flatMap((child) => {
+    const children = this.tree.children.get(stack.name)?.stacks ?? [];
+    const declaredChildPaths = children.flatMap((child) => {
+      const { sharesCommit, isRemoved, file } = child.parent;
       const path = normalizeFolder(child.source.path);
-      return child.parent.sharesCommit &&
-        child.parent.isRemoved !== true &&
-        !isWithin(child.parent.file, path)
-        ? [path]
-        : [];
+      return sharesCommit && isRemoved !== true && !isWithin(file, path) ? [path] : [];
     });
+    const baseline = this.baselineOf(stack, source);
     const planner = new PreviewPlanner(
-      {
-        setup,
-        baseline: this.baselineOf(stack, source),
-        tip: this.#tip,
-        declaredChildPaths: childPaths,
-      },
+      { setup, source, baseline, tip: this.#tip, declaredChildPaths },
       this.ports,
-      source,
     );
     this.#planners.set(stack.name, planner);
     return planner;
@@ -245,24 +235,16 @@ export class RunningFamily {
       targets.some(({ kind }) => kind === "pinned") &&
       this.isOnBranch(config) &&
       targets.every(({ tip }) => tip.state !== "invalid");
-    return {
-      stack,
-      source,
-      commit:
-        isCurrentDirectChild || isPinnedWithValidTip ? this.#tip : stack.source.desired?.revision,
-    };
+    const isAtTip = isCurrentDirectChild || isPinnedWithValidTip;
+    return { stack, source, commit: isAtTip ? this.#tip : stack.source.desired?.revision };
   }
 
   /** A source for the stack's path at the tip. A child shares the clone of the top-level stack. */
   async sourceOf({ parent, source }: StackConfig): Promise<SourcePort> {
     if (parent === undefined) return this.#source;
-    const tip = this.#tip;
+    const commits = { tip: this.#tip, mergeBase: this.#tip, head: this.#tip };
     // An empty merge gives a view of the tip for any path.
-    this.#sourceAt ??= openMergedSources(
-      this.#source,
-      { tip, mergeBase: tip, head: tip },
-      new Map(),
-    );
+    this.#sourceAt ??= openMergedSources(this.#source, commits, new Map());
     return (await this.#sourceAt)(source.path);
   }
 

@@ -6,7 +6,7 @@ import {
 } from "../../../core/manifests/files/source-tree.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import { type SourcePort } from "../../../ports/source-port.ts";
+import type { SourcePort } from "../../../ports/source-port.ts";
 import { decodeEditableText } from "../../source/editable-text.ts";
 
 /**
@@ -143,26 +143,15 @@ function mergeLines(versions: readonly (readonly string[])[]): readonly string[]
   function isCommon(index: number): boolean {
     return versions.every((each) => each.at(index) === first.at(index));
   }
-  let [commonPrefixLength, commonSuffixLength] = [0, 0];
-  while (commonPrefixLength < shortestLength && isCommon(commonPrefixLength)) {
-    commonPrefixLength += 1;
-  }
-  while (
-    commonPrefixLength + commonSuffixLength < shortestLength &&
-    isCommon(-1 - commonSuffixLength)
-  ) {
-    commonSuffixLength += 1;
-  }
+  // The lengths of the common prefix and suffix.
+  let [prefix, suffix] = [0, 0];
+  while (prefix < shortestLength && isCommon(prefix)) prefix += 1;
+  while (prefix + suffix < shortestLength && isCommon(-1 - suffix)) suffix += 1;
   const [ours = [], base = [], theirs = []] = versions.map((each) =>
-    each.slice(commonPrefixLength, each.length - commonSuffixLength),
+    each.slice(prefix, each.length - suffix),
   );
   if (Math.max(ours.length, base.length, theirs.length) > MERGED_LINES_MAX) return undefined;
   const { conflict, result } = merge(ours, base, theirs);
-  return conflict
-    ? undefined
-    : [
-        ...first.slice(0, commonPrefixLength),
-        ...result,
-        ...first.slice(first.length - commonSuffixLength),
-      ];
+  if (conflict) return undefined;
+  return [...first.slice(0, prefix), ...result, ...first.slice(first.length - suffix)];
 }

@@ -82,14 +82,12 @@ export class SharedReportBranch implements ReportBranchPort {
     const wait = waitMs === 0 ? Promise.resolve() : pause(this.#clock, waitMs);
     const result = wait.then(async () =>
       this.#queue(async () => {
-        batches.splice(
-          batches.findIndex((each) => each.items === items),
-          1,
-        );
+        batches.splice(batches.indexOf(batch), 1);
         return send(items);
       }),
     );
-    batches.push({ items, result });
+    const batch: Batch<Item, Result> = { items, result };
+    batches.push(batch);
     return result;
   }
 }

@@ -21,11 +21,11 @@ import {
   spendProposalBudget,
 } from "../../../core/drift/proposals/storage.ts";
 import { dropProposals } from "../../../core/drift/proposals/tracking.ts";
-import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { WITHHELD } from "../../../core/model/base/credential-names.ts";
 import { takeFitting } from "../../../core/model/base/encoding.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { groupBy } from "../../../core/model/base/group-by.ts";
+import { once } from "../../../core/model/base/memoize.ts";
 import { compareText } from "../../../core/model/base/text.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
@@ -57,14 +57,13 @@ export interface PullRequestState {
    */
   lastSeenKey: string;
   /** The cached edits of overlays and values files, so that polling the forge needs no render. */
-  readonly renderedEditsCache: WeakMap<
-    DesiredState,
-    {
-      readonly drifts: readonly LocatedDrift<ProposedDrift>[];
-      readonly adoption: Adoption<ProposedDrift>;
-      readonly revision: string;
-    }
-  >;
+  readonly renderedEditsCache: WeakMap<DesiredState, RenderedEdits>;
+}
+
+interface RenderedEdits {
+  readonly drifts: readonly LocatedDrift<ProposedDrift>[];
+  readonly adoption: Adoption<ProposedDrift>;
+  readonly revision: string;
 }
 
 export interface PullRequestContext
@@ -126,18 +125,9 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
   const resolved = adoption.unadopted.filter(({ reason }) => RESOLVED_REASONS.has(reason));
   const resolvedIds = new Set(resolved.map(({ drift }) => driftIdentity(drift)));
   pullRequestState.proposals = dropProposals(pullRequestState.proposals, resolvedIds);
-  return {
-    revision: tip,
-    adoption: {
-      ...adoption,
-      unadopted: adoption.unadopted.filter((each) => !resolved.includes(each)),
-    },
-    deferredCount,
-    publishedInputs: {
-      proposalsKey: proposalsKey(activeProposals, resolvedIds),
-      resolvedIds,
-    },
-  };
+  const unadopted = adoption.unadopted.filter((each) => !resolved.includes(each));
+  const publishedInputs = { proposalsKey: proposalsKey(activeProposals, resolvedIds), resolvedIds };
+  return { revision: tip, adoption: { ...adoption, unadopted }, deferredCount, publishedInputs };
 }
 
 /** The commit to edit, if the stack is at it. A child's own tip is only the last commit that touched it. */
@@ -204,14 +194,11 @@ async function planFiles(
   drifts: readonly ProposedDrift[],
   initialProposalBudget: ProposalBudget,
 ): Promise<AdoptionWithinLimits> {
-  const {
-    budget,
-    desired: { manifests },
-    setup,
-  } = context;
-  const readFile = openManifestFiles(context);
+  const { budget, desired, revision, setup } = context;
+  const { source } = setup.ports;
+  const readTree = once(async () => source.readTree(revision));
   const driftedKeys = new Set(drifts.map(({ id }) => objectKey(id)));
-  const driftedManifests = manifests.filter(({ id }) => driftedKeys.has(objectKey(id)));
+  const driftedManifests = desired.manifests.filter(({ id }) => driftedKeys.has(objectKey(id)));
   const manifestsByFile = groupBy(driftedManifests, ({ location }) => location.file);
   // Whether changes to RBAC objects and admission webhooks are proposed too.
   const includesRights = setup.rules.proposesPermissions;
@@ -229,7 +216,9 @@ async function planFiles(
       deferredCount += fileDrifts.length;
       continue;
     }
-    const text = await readFile(file);
+    const entry = (await readTree()).find(({ path }) => path === file);
+    // A missing file, a symlink or a file that is too large has no text.
+    const text = entry?.kind === "file" ? await readEditable(source, entry.oid) : undefined;
     const files = new Map(text === undefined ? [] : [[file, text]]);
     budget.remaining -= text?.length ?? 0;
     const part = planNewestAdoption(
@@ -291,21 +280,12 @@ async function planRenderedEdits(
   const isCacheCurrent = setup.config.parent?.tool === undefined || cache?.revision === revision;
   if (cache !== undefined && isCacheCurrent && isDeepStrictEqual(cache.drifts, drifts)) {
     // Callers look drifts up by reference, and a pass may have replaced them with equal objects.
-    const currentDrifts = new Map(
-      cache.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]),
-    );
+    const current = new Map(cache.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]));
+    function renew<Entry extends { readonly drift: ProposedDrift }>(entry: Entry): Entry {
+      return { ...entry, drift: current.get(entry.drift) ?? entry.drift };
+    }
     const { files, edited, unadopted } = cache.adoption;
-    return {
-      files,
-      edited: edited.map((each) => ({
-        ...each,
-        drift: currentDrifts.get(each.drift) ?? each.drift,
-      })),
-      unadopted: unadopted.map((each) => ({
-        ...each,
-        drift: currentDrifts.get(each.drift) ?? each.drift,
-      })),
-    };
+    return { files, edited: edited.map(renew), unadopted: unadopted.map(renew) };
   }
   const adoption = await adoptRenderedDrift({
     setup,
@@ -320,25 +300,6 @@ async function planRenderedEdits(
     pullRequestState.renderedEditsCache.set(desired, { drifts, adoption, revision });
   }
   return adoption;
-}
-
-/**
- * Returns a reader for the files of a commit. It gives `undefined` for a missing file, a symlink or
- * a file that is too large.
- *
- * @throws {SourceError}
- */
-function openManifestFiles({
-  setup,
-  revision,
-}: EditContext): (path: string) => Promise<string | undefined> {
-  const { source } = setup.ports;
-  let entries: Promise<readonly TreeEntry[]> | undefined;
-  return async (path) => {
-    entries ??= source.readTree(revision);
-    const fileEntry = (await entries).find((entry) => entry.path === path);
-    return fileEntry?.kind === "file" ? await readEditable(source, fileEntry.oid) : undefined;
-  };
 }
 
 /** The inputs from which a pull request is built. */

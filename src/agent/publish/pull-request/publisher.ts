@@ -260,14 +260,8 @@ export class PullRequestPublisher {
     const { pullRequest } = this.#pullRequestState;
     const subject =
       pullRequest === undefined ? "the pull request" : `pull request ${pullRequest.number}`;
-    if (
-      errors.set("forge", {
-        code: error.code,
-        message: `cannot update ${subject}: ${error.message}`,
-      })
-    ) {
-      queue.requestPass();
-    }
+    const message = `cannot update ${subject}: ${error.message}`;
+    if (errors.set("forge", { code: error.code, message })) queue.requestPass();
     this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: this.#now(), error });
     this.#retry(this.#retryAtMs - this.#now());
   }

@@ -293,7 +293,7 @@ test("previews and other stacks see the applied version, without asking the repo
   };
   const head = source.commit({ "a.yaml": configMapText("added", "1") });
   const baseline = { stack: reconciler, source, commit: reconciler.status.revision };
-  const planner = new PreviewPlanner({ setup, baseline }, ports, source);
+  const planner = new PreviewPlanner({ setup, source, baseline }, ports);
   const merge = { head, sourceAt: () => source };
   const moved = { manifests: new Map(), placeholders: [] };
   const { review } = await planner.plan(merge, await planner.render(merge), { moved });
