@@ -27,20 +27,13 @@ export const PAGE_SCRIPTS = [
 
 /** Reads the static files, keyed by URL path. No other file is ever served. */
 export async function readPageAssets(): Promise<ReadonlyMap<string, PageAsset>> {
-  const assets = [
-    readAsset("/assets/page.css", new URL("page.css", STYLE_ROOT), "text/css; charset=utf-8"),
-    readAsset("/assets/icon.svg", new URL("icon.svg", STYLE_ROOT), "image/svg+xml"),
-    ...PAGE_SCRIPTS.map(async (path) =>
-      readAsset(`/assets/${path}`, new URL(path, SCRIPT_ROOT), "text/javascript; charset=utf-8"),
-    ),
-  ];
-  return new Map(await Promise.all(assets));
-}
-
-async function readAsset(
-  path: string,
-  file: URL,
-  contentType: string,
-): Promise<readonly [string, PageAsset]> {
-  return [path, { contentType, body: await readFile(file, "utf8") }];
+  const assets = new Map<string, PageAsset>();
+  async function add(path: string, root: URL, contentType: string): Promise<void> {
+    const body = await readFile(new URL(path, root), "utf8");
+    assets.set(`/assets/${path}`, { contentType, body });
+  }
+  await add("page.css", STYLE_ROOT, "text/css; charset=utf-8");
+  await add("icon.svg", STYLE_ROOT, "image/svg+xml");
+  for (const path of PAGE_SCRIPTS) await add(path, SCRIPT_ROOT, "text/javascript; charset=utf-8");
+  return assets;
 }

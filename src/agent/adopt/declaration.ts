@@ -77,10 +77,8 @@ export class DeclarationEditor {
     const build = await findParentBuild(request, draft);
     if (build === undefined) return undefined;
     const outputs = await draft.renderUnparsed([build.file], undefined, build.options);
-    const rendered = findRenderedValues(
-      await draft.parse(outputs, build.options),
-      request.setup.config,
-    );
+    const objects = await draft.parse(outputs, build.options);
+    const rendered = findRenderedValues(objects, request.setup.config);
     if (rendered === undefined) return undefined;
     const folder = folderOf(build.file.path);
     const paths = [...new Set([build.file.path, ...outputs.accessedPaths])].toSorted(
@@ -151,12 +149,8 @@ export class DeclarationEditor {
     const { source } = this.#request;
     if (await this.#isParentDeclaredTwice()) return [];
     const entries = [...this.#draft.entries.values()];
-    const sharedFiles = await SharedFiles.read(
-      entries,
-      source,
-      setup.otherStacksOnBranch(),
-      setup.config,
-    );
+    const otherStacks = setup.otherStacksOnBranch();
+    const sharedFiles = await SharedFiles.read(entries, source, otherStacks, setup.config);
     const { kind } = this.#rendered.object.id;
     const files: SourceText[] = [];
     for (const path of paths.filter((each) => !sharedFiles.isSharedTransitively(each, paths))) {
@@ -234,11 +228,8 @@ function changesOnlyValues(
   after: RenderedDeclaration,
   change: ValueChange,
 ): boolean {
-  function withoutValues({
-    objects,
-    object,
-    steps,
-  }: RenderedDeclaration): readonly ParsedManifest[] {
+  function withoutValues(declaration: RenderedDeclaration): readonly ParsedManifest[] {
+    const { objects, object, steps } = declaration;
     const body = withChange(object.body, { kind: "set", steps, value: null });
     return objects.map((each) =>
       each === object && isJsonObject(body) ? { ...each, body } : each,

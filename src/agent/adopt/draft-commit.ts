@@ -10,7 +10,7 @@ import { decodeEditableText } from "../source/editable-text.ts";
 import { type RenderOutputs, renderFiles } from "../source/render/outputs.ts";
 import { parseRendered } from "../source/render/parsing.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
-import { draftSource, type EntriesByPath } from "./draft-source.ts";
+import { draftSource, type EntriesByPath, indexByPath } from "./draft-source.ts";
 
 interface FileText {
   readonly path: string;
@@ -28,7 +28,7 @@ export class DraftCommit {
 
   constructor(source: SourcePort, entries: readonly TreeEntry[], options: CheckOutOptions) {
     this.#source = source;
-    this.entries = new Map(entries.map((entry) => [entry.path, entry]));
+    this.entries = indexByPath(entries);
     this.#options = options;
   }
 
@@ -45,10 +45,8 @@ export class DraftCommit {
   async open(path: string): Promise<SourceText | undefined> {
     const entry = this.entries.get(path);
     if (entry?.kind === "file" && !this.#openedFiles.has(path)) {
-      this.#openedFiles.set(
-        path,
-        parseSourceText(path, await readEditable(this.#source, entry.oid)),
-      );
+      const text = await readEditable(this.#source, entry.oid);
+      this.#openedFiles.set(path, parseSourceText(path, text));
     }
     return this.#openedFiles.get(path);
   }

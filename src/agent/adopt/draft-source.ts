@@ -24,3 +24,16 @@ export function draftSource(
     },
   };
 }
+
+export function indexByPath(entries: readonly TreeEntry[]): Map<string, TreeEntry> {
+  return new Map(entries.map((each) => [each.path, each]));
+}
+
+export function isSameEntry(a: TreeEntry | undefined, b: TreeEntry | undefined): boolean {
+  return a?.oid === b?.oid && a?.kind === b?.kind;
+}
+
+export function differingPaths(a: EntriesByPath, b: EntriesByPath): readonly string[] {
+  const paths = new Set([...a.keys(), ...b.keys()]);
+  return [...paths].filter((path) => !isSameEntry(a.get(path), b.get(path)));
+}

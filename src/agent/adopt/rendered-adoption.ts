@@ -84,12 +84,8 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   const { builds } = await selectSource(revision, options);
   const entries = await source.readRepositoryTree(revision);
   const draft = new DraftCommit(source, entries, options);
-  const sharedFiles = await SharedFiles.read(
-    entries,
-    source,
-    setup.otherStacksOnBranch(),
-    setup.config,
-  );
+  const otherStacks = setup.otherStacksOnBranch();
+  const sharedFiles = await SharedFiles.read(entries, source, otherStacks, setup.config);
   const deadlineMs = options.now() + SEARCH_MS_MAX;
   const hasChartDrift = drifts.some(({ file }) => !KUSTOMIZATION_FILE.test(file));
   const declaration = hasChartDrift ? await DeclarationEditor.open(request, draft) : undefined;
@@ -115,19 +111,12 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
     if (typeof outcome === "string") {
       unadopted.push({ drift, ...locateFailure(outcome, file, setup) });
     } else {
-      edited.push({
-        drift,
-        file: outcome.path,
-        line: lineOfEdit(outcome, await draft.open(outcome.path)),
-      });
+      const line = lineOfEdit(outcome, await draft.open(outcome.path));
+      edited.push({ drift, file: outcome.path, line });
     }
   }
-  return {
-    files: draft.editedFiles,
-    edited,
-    unadopted,
-    hadTransientError: draft.hadTransientError,
-  };
+  const { editedFiles: files, hadTransientError } = draft;
+  return { files, edited, unadopted, hadTransientError };
 }
 
 /** `stack-setting`: the stack's own `kustomize` settings set the field. */
@@ -401,13 +390,13 @@ async function readValues(
   const { published } = chartFile;
   // The template's output is not a Kubernetes object, so a post-renderer would reject it.
   const settings = { helm: { ...draft.helm, postRenderers: [] } };
-  const { files } = await (published === undefined
-    ? draft.renderUnparsed([chartFile], { ...PRINT_VALUES_TEMPLATE, path }, settings)
-    : draft.renderUnparsed(
-        [{ ...chartFile, published: { ...published, addedTemplate: PRINT_VALUES_TEMPLATE } }],
-        undefined,
-        settings,
-      ));
+  // A published chart is not in the commit, so it gets the template as a setting.
+  const addedFile = published === undefined ? { ...PRINT_VALUES_TEMPLATE, path } : undefined;
+  const build = {
+    ...chartFile,
+    ...(published && { published: { ...published, addedTemplate: PRINT_VALUES_TEMPLATE } }),
+  };
+  const { files } = await draft.renderUnparsed([build], addedFile, settings);
   const output = files.find((each) => each.path === path);
   const [, encoded = ""] = /^values: (\S+)/m.exec(output?.text ?? "") ?? [];
   const parsed = parseStrictJson(Buffer.from(encoded, "base64").toString());

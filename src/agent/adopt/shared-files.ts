@@ -14,6 +14,7 @@ import {
   valuesFolderOf,
 } from "../../core/manifests/render/published-chart.ts";
 import { parseYaml } from "../../core/manifests/yaml/parser.ts";
+import { Index } from "../../core/model/base/collections.ts";
 import { type Json, listAt, textAt } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { valuesPath } from "../source/render/published-chart.ts";
@@ -22,7 +23,7 @@ import { readEditable } from "./draft-commit.ts";
 /** Finds the files of a repository that more than one build reads. */
 export class SharedFiles {
   /** For each path, the kustomizations, charts and symlinks that refer to it. */
-  readonly #referrers = new Map<string, Set<TreeEntry>>();
+  readonly #referrers = new Index<TreeEntry>();
   readonly #otherStacks: readonly StackConfig[];
   /** The `source.path` of each other stack that may share the files under that path. */
   readonly #otherStackPaths: readonly string[];
@@ -43,10 +44,7 @@ export class SharedFiles {
       const text = (await readEditable(source, entry.oid)) ?? "";
       for (const reference of entry.kind === "symlink" ? [text] : referencesIn(entry.path, text)) {
         const path = normalizeFolder(posix.join(folderOf(entry.path), reference));
-        sharedFiles.#referrers.set(
-          path,
-          (sharedFiles.#referrers.get(path) ?? new Set<TreeEntry>()).add(entry),
-        );
+        sharedFiles.#referrers.add(path, entry);
       }
     }
     return sharedFiles;
@@ -110,7 +108,7 @@ export class SharedFiles {
         return true;
       }
       for (const name of KUSTOMIZATION_FILE.test(file) ? [file, folderOf(file)] : [file]) {
-        for (const referrer of this.#referrers.get(name) ?? []) fileAndReferrers.add(referrer.path);
+        for (const referrer of this.#referrers.get(name)) fileAndReferrers.add(referrer.path);
       }
     }
     return false;
@@ -137,12 +135,12 @@ export class SharedFiles {
 
   #isInSymlinkedFolder(path: string): boolean {
     return ancestorsOf(path).some((folder) =>
-      [...(this.#referrers.get(folder) ?? [])].some(({ kind }) => kind === "symlink"),
+      [...this.#referrers.get(folder)].some(({ kind }) => kind === "symlink"),
     );
   }
 
   #hasOtherReferrer(path: string, buildFile: string): boolean {
-    return [...(this.#referrers.get(path) ?? [])].some((referrer) => referrer.path !== buildFile);
+    return [...this.#referrers.get(path)].some((referrer) => referrer.path !== buildFile);
   }
 }
 

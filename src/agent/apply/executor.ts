@@ -118,18 +118,18 @@ export class Executor {
     const mergedPlan = withSlowWritePlans(plan, finishedWrites);
     const results = new Map<ObjectKey, Outcome>();
     const steps: PassStep[] = [];
-    let writeCount = 0;
+    let writes = 0;
     for (const { step } of [...mergedPlan.active, ...mergedPlan.orphans]) {
       if (step === undefined) continue;
       const key = objectKey(step.ref.id);
       const outcome = finishedWrites.get(key)?.outcome ?? outcomes.results.get(key) ?? SKIPPED;
       results.set(key, outcome);
       steps.push(...describeStep(key, "why" in step ? step.why : "prune", outcome));
-      writeCount += countWrites(step, outcome);
+      writes += countWrites(step, outcome);
     }
     for (const [key, outcome] of outcomes.acknowledgements) {
       steps.push(...describeStep(key, "answer", outcome));
-      if (outcome.kind === "written") writeCount += 1;
+      if (outcome.kind === "written") writes += 1;
     }
     for (const key of finishedWrites.keys()) this.#slowWrites.delete(key);
     const needsRequeue =
@@ -137,14 +137,7 @@ export class Executor {
       [...outcomes.results.values(), ...outcomes.acknowledgements.values()].some(
         ({ kind }) => kind !== "refused",
       );
-    return {
-      plan: mergedPlan,
-      results,
-      acknowledgements: outcomes.acknowledgements,
-      steps,
-      writes: writeCount,
-      needsRequeue,
-    };
+    return { ...outcomes, plan: mergedPlan, results, steps, writes, needsRequeue };
   }
 
   async #send(plan: Plan, context: PlanContext, isAllowed: () => boolean): Promise<StepOutcomes> {
@@ -235,26 +228,22 @@ export class Executor {
   }
 
   #updateCacheAndMetrics(key: ObjectKey, step: Step | AcknowledgeStep, outcome: Outcome): Outcome {
-    const { config, ports } = this.#setup;
+    const { log, metrics } = this.#setup.ports;
+    const stack = this.#setup.config.name;
     if (outcome.object !== undefined) this.#deps.cache.recordWrite(key, outcome.object);
     if (outcome.kind === "deleted") this.#deps.cache.recordDelete(key);
     if ("after" in step) {
       const count = countWrites(step, outcome);
       // The metric's verb `transfer` counts steps that began with a transfer of field ownership.
-      const verb = outcome.kind === "written" && count === 1 ? "apply" : "transfer";
-      if (count > 0) {
-        ports.metrics.written({
-          stack: config.name,
-          verb: outcome.kind === "deleted" ? "delete" : verb,
-          count,
-        });
-      }
+      const writeVerb = outcome.kind === "written" && count === 1 ? "apply" : "transfer";
+      const verb = outcome.kind === "deleted" ? "delete" : writeVerb;
+      if (count > 0) metrics.written({ stack, verb, count });
     } else if (outcome.kind === "written") {
       // The metric's verb `answer` counts removals of a revert or hot-fix annotation.
-      ports.metrics.written({ stack: config.name, verb: "answer", count: 1 });
+      metrics.written({ stack, verb: "answer", count: 1 });
     } else if (outcome.kind === "refused") {
       const { code, message } = outcome.error;
-      ports.log.warn(`cannot complete the revert request: ${message}`, { id: key, code });
+      log.warn(`cannot complete the revert request: ${message}`, { id: key, code });
     }
     return outcome;
   }

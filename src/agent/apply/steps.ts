@@ -84,16 +84,13 @@ export async function acknowledgeRevertRequests(
       (step === undefined ? acknowledge.live : writes.get(objectKey(ref.id))?.object);
     return acknowledge === undefined || live === undefined ? [] : [{ ...acknowledge, live }];
   });
-  return new Map(
-    await pLimit(options.concurrency).map(
-      steps,
-      async (step) =>
-        [
-          objectKey(step.ref.id),
-          await sendIfAllowed(step, options, async () => removeAnnotations(step, options)),
-        ] as const,
-    ),
-  );
+  const outcomes = await pLimit(options.concurrency).map(steps, async (step) => {
+    const outcome = await sendIfAllowed(step, options, async () =>
+      removeAnnotations(step, options),
+    );
+    return [objectKey(step.ref.id), outcome] as const;
+  });
+  return new Map(outcomes);
 }
 
 async function sendIfAllowed(
@@ -125,12 +122,8 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
       isOwnershipTransferred = true;
     }
     const createBody = step.isOnlyIfAbsent === true ? withAbsencePrecondition(desired) : desired;
-    const { object } = await cluster.apply({
-      ref,
-      body: live === undefined ? createBody : withPreconditions(desired, live),
-      isDryRun: false,
-      mayWrite,
-    });
+    const body = live === undefined ? createBody : withPreconditions(desired, live);
+    const { object } = await cluster.apply({ ref, body, isDryRun: false, mayWrite });
     return { kind: "written", object };
   } catch (error) {
     const failure = { ...toFailureOutcome(error), isOwnershipTransferred };
@@ -151,22 +144,14 @@ async function removeAnnotations(
 ): Promise<Outcome> {
   const keys = annotations.filter((key) => annotationOf(live, key) !== undefined);
   if (keys.length === 0) return SKIPPED;
-  return cluster
-    .patchMetadata({ ref, patch: removeAnnotationPatch(live, keys), mayWrite })
-    .then((object): Outcome => ({ kind: "written", object }), toFailureOutcome);
-}
-
-function removeAnnotationPatch(
-  live: JsonObject,
-  keys: readonly string[],
-): readonly JsonPatchOperation[] {
-  return [
-    ...keys.map((key) => ({
-      op: "remove" as const,
-      path: `/metadata/annotations/${escapePathComponent(key)}`,
-    })),
+  const paths = keys.map((key) => `/metadata/annotations/${escapePathComponent(key)}`);
+  const patch: readonly JsonPatchOperation[] = [
+    ...paths.map((path) => ({ op: "remove" as const, path })),
     { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(live) },
   ];
+  return cluster
+    .patchMetadata({ ref, patch, mayWrite })
+    .then((object): Outcome => ({ kind: "written", object }), toFailureOutcome);
 }
 
 function toFailureOutcome(
@@ -184,8 +169,6 @@ export function countWrites(step: Step, outcome: Outcome): number {
   if (outcome.kind === "written") {
     return "why" in step && step.why !== "release" && step.transfer.length > 0 ? 2 : 1;
   }
-  return outcome.kind === "deleted" ||
-    ("isOwnershipTransferred" in outcome && outcome.isOwnershipTransferred)
-    ? 1
-    : 0;
+  if (outcome.kind === "deleted") return 1;
+  return "isOwnershipTransferred" in outcome && outcome.isOwnershipTransferred ? 1 : 0;
 }

@@ -122,11 +122,9 @@ export class FailureResponder {
     const { elector, queue, setup, state } = this.#deps;
     if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
     if (!isLeader() || this.#leadershipTerm !== elector.term) {
-      [this.#trackedStalls, this.#actsAtMs, this.#leadershipTerm] = [
-        undefined,
-        undefined,
-        elector.term,
-      ];
+      this.#trackedStalls = undefined;
+      this.#actsAtMs = undefined;
+      this.#leadershipTerm = elector.term;
     }
     if (isLeader()) {
       await this.#updateFailureAndRollback(snapshot, status, isLeader);
@@ -189,16 +187,9 @@ export class FailureResponder {
       // During a rollback, this obstacle is stored in advance. The status shows it only after the
       // rollback has ended.
       const obstacle = isRolledBack ? "its rollback was ended" : this.#findRollbackObstacle(status);
-      const response = decideFailureResponse(
-        {
-          ...failedRollout,
-          stack: name,
-          hasChildren: declaresChildren(setup.config),
-          snapshot,
-          obstacle,
-        },
-        parseFailure(newest.failure),
-      );
+      const hasChildren = declaresChildren(setup.config);
+      const input = { ...failedRollout, stack: name, hasChildren, snapshot, obstacle };
+      const response = decideFailureResponse(input, parseFailure(newest.failure));
       // Store the failure and the rollback in one write, so that a crash can neither lose nor repeat the
       // rollback.
       return {

@@ -9,13 +9,19 @@ import { compareDocuments } from "../../core/manifests/files/document-merge.ts";
 import { entriesInFootprint, TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
+import { setOrDelete } from "../../core/model/base/collections.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { canonicalText } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { FileChange } from "../../ports/proposal-branch-port.ts";
 import { readEditable } from "../adopt/draft-commit.ts";
-import { draftSource, type EntriesByPath } from "../adopt/draft-source.ts";
+import {
+  differingPaths,
+  draftSource,
+  type EntriesByPath,
+  indexByPath,
+} from "../adopt/draft-source.ts";
 import { mayOpenPullRequests } from "../publish/branch-pull-request.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { type ParsedContent, readContent } from "../source/render/content.ts";
@@ -157,11 +163,8 @@ export class RevertDraft {
       }
       // Skip a declaration that did not exist at the good commit, because restoring would remove the child.
       if (select(goodContent).length > 0) {
-        const paths = this.#pathsIn(
-          [...goodContent.footprint, ...newerContent.footprint],
-          config,
-          good,
-        );
+        const footprint = [...goodContent.footprint, ...newerContent.footprint];
+        const paths = this.#pathsIn(footprint, config, good);
         await this.#restoreNeeded(paths, createSearch(good, render, goodContent, select));
       }
       const { missing } = findDeclaringDocuments(wantedRefs, documentsOf(goodContent));
@@ -203,10 +206,8 @@ export class RevertDraft {
     newer: EntriesByPath,
     { good, isRestored }: Search,
   ): Promise<void> {
-    const [goodText, newerText] = [
-      await this.#readText(good.tree, path),
-      await this.#readText(newer, path),
-    ];
+    const goodText = await this.#readText(good.tree, path);
+    const newerText = await this.#readText(newer, path);
     const merge = goodText && newerText ? compareDocuments(goodText, newerText) : undefined;
     if (merge === undefined || merge.changed.length < 2) return;
     const treeWith = (text: string): EntriesByPath => {
@@ -258,11 +259,8 @@ export class RevertDraft {
   }
 
   #rendererOf({ setup, source: { inputs } }: RegisteredStack): RenderTree {
-    const purpose = {
-      kind: "trial",
-      inputs: inputs.current,
-      running: inputs.activeOptions,
-    } as const;
+    const { current, activeOptions: running } = inputs;
+    const purpose = { kind: "trial", inputs: current, running } as const;
     const { options } = new StackRenderer(toRenderable(setup), purpose);
     const variables = options.variables?.ok === true ? options.variables.value : undefined;
     return async (tree) => {
@@ -281,8 +279,7 @@ export class RevertDraft {
 }
 
 async function readTree({ ports }: StackSetup, commit: string): Promise<EntriesByPath> {
-  const entries = await ports.source.readRepositoryTree(commit);
-  return new Map(entries.map((entry) => [entry.path, entry]));
+  return indexByPath(await ports.source.readRepositoryTree(commit));
 }
 
 function withEntries(
@@ -291,18 +288,8 @@ function withEntries(
   from: EntriesByPath,
 ): EntriesByPath {
   const result = new Map(tree);
-  for (const path of paths) {
-    const entry = from.get(path);
-    if (entry === undefined) result.delete(path);
-    else result.set(path, entry);
-  }
+  for (const path of paths) setOrDelete(result, path, from.get(path));
   return result;
-}
-
-function differingPaths(a: EntriesByPath, b: EntriesByPath): readonly string[] {
-  return [...new Set([...a.keys(), ...b.keys()])].filter(
-    (path) => a.get(path)?.oid !== b.get(path)?.oid || a.get(path)?.kind !== b.get(path)?.kind,
-  );
 }
 
 function objectsOf({ objects }: ParsedContent): readonly ParsedManifest[] {

@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { declaresChildren } from "../../core/config/children/tree.ts";
+import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import {
@@ -196,9 +196,7 @@ export class RevertPublisher {
     const { registry, setup } = this.#deps;
     const { config } = setup;
     const family = declaresChildren(config)
-      ? setup.stacks.current.all.filter(
-          ({ name, parent }) => (parent?.lineage[0] ?? name) === config.name,
-        )
+      ? setup.stacks.current.all.filter((each) => rootNameOf(each) === config.name)
       : [config];
     return family.flatMap(({ name }) => {
       const stack = registry.get(name);

@@ -193,23 +193,15 @@ export class HotfixTracker {
 
   #advance(stored: StoredHotfixes, plan: Plan | undefined, committed: PathsById): StoredHotfixes {
     const { records, requests } = this.#withRequestsAndExpiry(stored);
-    return {
-      requests,
-      records: records.flatMap((record) => {
-        const editedPaths = findEdits(record, plan)?.map(({ drift }) => drift.path);
-        return (
-          advanceHotfix(
-            record,
-            {
-              editedPaths,
-              committedPaths: committed.get(record.id),
-              ...this.pullRequests.observe(record),
-            },
-            this.#now(),
-          ) ?? []
-        );
-      }),
-    };
+    const advanced = records.flatMap((record) => {
+      const observation = {
+        editedPaths: findEdits(record, plan)?.map(({ drift }) => drift.path),
+        committedPaths: committed.get(record.id),
+        ...this.pullRequests.observe(record),
+      };
+      return advanceHotfix(record, observation, this.#now()) ?? [];
+    });
+    return { requests, records: advanced };
   }
 
   #withRequestsAndExpiry(stored: StoredHotfixes): StoredHotfixes {

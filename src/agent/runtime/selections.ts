@@ -5,6 +5,7 @@ import { idOf, resourceVersionOf } from "../../core/model/object/live-object.ts"
 import {
   groupOf,
   kindKey,
+  type ObjectId,
   type ObjectKey,
   type ObjectRef,
 } from "../../core/model/object/object-id.ts";
@@ -23,13 +24,8 @@ export function memberSelection(
   { apiVersion, kind }: KindAtVersion,
   applySetId: string,
 ): ObjectSelection {
-  return {
-    apiVersion,
-    kind,
-    namespace: "",
-    labelSelector: memberLabelSelector(applySetId),
-    name: "",
-  };
+  const labelSelector = memberLabelSelector(applySetId);
+  return { apiVersion, kind, namespace: "", labelSelector, name: "" };
 }
 
 export function isMemberSelection({ labelSelector }: ObjectSelection): boolean {
@@ -37,13 +33,7 @@ export function isMemberSelection({ labelSelector }: ObjectSelection): boolean {
 }
 
 export function namedSelection({ id, apiVersion }: ObjectRef): ObjectSelection {
-  return {
-    apiVersion,
-    kind: id.kind,
-    namespace: id.namespace,
-    labelSelector: "",
-    name: id.name,
-  };
+  return { apiVersion, kind: id.kind, namespace: id.namespace, labelSelector: "", name: id.name };
 }
 
 export function podSelection(kind: "Pod" | "ReplicaSet", namespace: string): ObjectSelection {
@@ -62,10 +52,7 @@ export function kindKeyOf({ apiVersion, kind }: KindAtVersion): string {
 }
 
 /** The kind key and namespace of an object key. */
-export function kindAndNamespaceOf(key: ObjectKey): {
-  readonly kind: string;
-  readonly namespace: string;
-} {
+export function kindAndNamespaceOf(key: ObjectKey): Pick<ObjectId, "kind" | "namespace"> {
   const [kind = "", namespace = "", name] = key.split("/");
   return { kind, namespace: name === undefined ? "" : namespace };
 }
@@ -75,13 +62,9 @@ export function kindAndNamespaceOf(key: ObjectKey): {
  * the object is gone.
  */
 export function hasCaughtUp(state: WatchState, object: JsonObject): boolean {
-  return (
-    state.kind === "synced" &&
-    compareVersions(
-      state.resourceVersionAt?.(idOf(object)) ?? state.resourceVersion,
-      resourceVersionOf(object),
-    ) >= 0
-  );
+  if (state.kind !== "synced") return false;
+  const reached = state.resourceVersionAt?.(idOf(object)) ?? state.resourceVersion;
+  return compareVersions(reached, resourceVersionOf(object)) >= 0;
 }
 
 export function isNewer(object: JsonObject, other: JsonObject): boolean {

@@ -62,9 +62,8 @@ export function guardWithLogin(logins: Logins, checkMs: number): RouteGuard {
     if (route.hasButtons === true) await visitor.refreshVerbs(stack);
     const reply = await route.handle(visit);
     if (!("open" in reply)) return reply;
-    if (
-      [...streams.values()].filter((user) => user === visitor.user).length >= STREAMS_PER_USER_MAX
-    ) {
+    const ownStreams = [...streams.values()].filter((user) => user === visitor.user);
+    if (ownStreams.length >= STREAMS_PER_USER_MAX) {
       return errorReply(visit, 429, "You have too many open pages. Close another tab and retry.");
     }
     async function isStillAllowed(): Promise<boolean> {
@@ -124,25 +123,17 @@ export function denyRight(visit: Visit, right: Right): WebResponse {
     return errorReply(visit, 403, `${user} may not get pods/log in namespace ${right.namespace}.`);
   }
   const { stack, verb } = right;
-  return verb === "get" && visit.request.method === "GET"
-    ? errorReply(visit, 404, "No such stack.")
-    : errorReply(
-        visit,
-        403,
-        `${user} lacks the verb ${verb} on stack ${stack}, or on one below it.`,
-      );
+  const isRead = verb === "get" && visit.request.method === "GET";
+  if (isRead) return errorReply(visit, 404, "No such stack.");
+  const message = `${user} lacks the verb ${verb} on stack ${stack}, or on one below it.`;
+  return errorReply(visit, 403, message);
 }
 
 function askForLogin(visit: Visit, logins: Logins): WebResponse {
   const { method, path, query } = visit.request;
   const next = method === "GET" ? `${path}?${query.toString()}`.replace(/\?$/, "") : "/";
-  const reply = wantsHtml(visit)
-    ? showLogin(visit, logins, next)
-    : errorReply(
-        visit,
-        401,
-        "Send a valid Kubernetes token as a bearer token, or log in at /login.",
-      );
+  const advice = "Send a valid Kubernetes token as a bearer token, or log in at /login.";
+  const reply = wantsHtml(visit) ? showLogin(visit, logins, next) : errorReply(visit, 401, advice);
   return { ...reply, headers: { "WWW-Authenticate": 'Bearer realm="lockstep"' } };
 }
 

@@ -45,11 +45,8 @@ export class Logins {
     const id = { group: "", kind: "Secret", namespace, name: sessionsSecretName(name) };
     const secret = { id, apiVersion: "v1" };
     const { audiences, oidc } = options.config;
-    this.#sessions = new SessionStore({
-      ...options,
-      secret,
-      settings: JSON.stringify([audiences, oidc]),
-    });
+    const settings = JSON.stringify([audiences, oidc]);
+    this.#sessions = new SessionStore({ ...options, secret, settings });
   }
 
   /** A request with an `Authorization` header never counts by its cookie. */

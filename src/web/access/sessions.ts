@@ -1,8 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
 import pLimit from "p-limit";
 import { z } from "zod";
+import { retryConflicts } from "../../agent/runtime/errors.ts";
 import { takeFitting } from "../../core/model/base/encoding.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
 import { type JsonObject, parseJson, textAt } from "../../core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectRef } from "../../core/model/object/object-id.ts";
@@ -10,7 +10,7 @@ import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { UserIdentity, VerifiedLogin } from "../../ports/login-ports.ts";
 
 /** `cacheMs` is how long another replica may accept a session that has ended. */
-const LIMITS = { perUser: 10, bytes: 700_000, cacheMs: 2_000, writeAttempts: 5 } as const;
+const LIMITS = { perUser: 10, bytes: 700_000, cacheMs: 2_000 } as const;
 
 const texts = z.array(z.string());
 const sessionsSchema = z.array(
@@ -102,27 +102,20 @@ export class SessionStore {
 
   async #change(
     change: (sessions: readonly StoredSession[]) => readonly StoredSession[],
-    attempt = 1,
   ): Promise<void> {
     const { cluster, now, secret: ref } = this.#options;
-    try {
-      await this.#inTurn(async () => {
+    await retryConflicts(async () =>
+      this.#inTurn(async () => {
         const live = await this.#read();
         const sessions = change(this.#sessions.filter(({ endsAtMs }) => endsAtMs > now()));
-        const preconditions = live && {
-          uid: uidOf(live),
-          resourceVersion: resourceVersionOf(live),
-        };
-        const metadata = { name: ref.id.name, namespace: ref.id.namespace, ...preconditions };
+        const { name, namespace } = ref.id;
+        const version = live && { uid: uidOf(live), resourceVersion: resourceVersionOf(live) };
+        const metadata = { name, namespace, ...version };
         const data = { sessions: Buffer.from(JSON.stringify(sessions)).toString("base64") };
         const body = { apiVersion: "v1", kind: "Secret", metadata, data };
         await cluster.apply({ ref, body, isDryRun: false });
         this.#sessions = sessions;
-      });
-    } catch (error) {
-      const isConflict = error instanceof ClusterError && error.code === "conflict";
-      if (!isConflict || attempt === LIMITS.writeAttempts) throw error;
-      await this.#change(change, attempt + 1);
-    }
+      }),
+    );
   }
 }

@@ -58,45 +58,26 @@ export function openFrameSeries(
  * reference if its content and parent are unchanged.
  */
 export function diffFrame(previous: PageNode, next: PageNode): PageNode {
+  /** By the `id` of the nearest ancestor that has one, and the element's own. */
   const previousElements = new Map<string, PageNode>();
-  indexById(previous, { previousElements, parentId: "" });
-  return diffNode(next, { previousElements, parentId: "" });
-}
-
-interface DiffContext {
-  /** The elements of the previous frame, by parent id and id. */
-  readonly previousElements: Map<string, PageNode>;
-  /** The `id` of the nearest ancestor that has one. */
-  readonly parentId: string;
-}
-
-function indexById(node: PageNode, context: DiffContext): void {
-  const { previousElements, parentId } = context;
-  const { id } = node.attributes;
-  if (id !== undefined) previousElements.set(nodeKey(parentId, id), node);
-  for (const child of node.children) {
-    if (isNode(child)) indexById(child, { previousElements, parentId: id ?? parentId });
+  function index(node: PageNode, parentId: string): void {
+    const { id } = node.attributes;
+    if (id !== undefined) previousElements.set(`${parentId} ${id}`, node);
+    for (const child of node.children.filter(isNode)) index(child, id ?? parentId);
   }
-}
-
-function diffNode(node: PageNode, { previousElements, parentId }: DiffContext): PageNode {
-  const childContext = { previousElements, parentId: node.attributes["id"] ?? parentId };
-  return { ...node, children: node.children.map((child) => diffChild(child, childContext)) };
-}
-
-function diffChild(child: PageChild, context: DiffContext): PageChild {
-  if (!isNode(child)) return child;
-  const { id } = child.attributes;
-  const { previousElements, parentId } = context;
-  if (id === undefined) return diffNode(child, context);
-  const previous = previousElements.get(nodeKey(parentId, id));
-  if (previous === undefined || !dequal(previous, child)) return diffNode(child, context);
-  // Tells the client to keep its element with this id.
-  return { kept: id };
-}
-
-function nodeKey(parentId: string, id: string): string {
-  return `${parentId} ${id}`;
+  function diff(node: PageNode, outerId: string): PageNode {
+    const parentId = node.attributes["id"] ?? outerId;
+    const children = node.children.map((child) => {
+      if (!isNode(child)) return child;
+      const { id } = child.attributes;
+      const isSame = id !== undefined && dequal(previousElements.get(`${parentId} ${id}`), child);
+      // `kept` tells the client to keep its element with this id.
+      return isSame ? { kept: id } : diff(child, parentId);
+    });
+    return { ...node, children };
+  }
+  index(previous, "");
+  return diff(next, "");
 }
 
 function isNode(child: PageChild): child is PageNode {

@@ -56,11 +56,7 @@ export class EventHubPool {
   #createHub(route: Route, visitor: Visitor): EventHub {
     this.#openedCount += 1;
     const id = `${this.#startedAtMs.toString(36)}-${this.#openedCount}`;
-    return new EventHub({
-      series: openFrameSeries(() => visitor.read(), route, id),
-      watch: (onChange) => visitor.watch(onChange),
-      now: this.#now,
-      limits: this.#limits,
-    });
+    const series = openFrameSeries(() => visitor.read(), route, id);
+    return new EventHub({ series, visitor, now: this.#now, limits: this.#limits });
   }
 }

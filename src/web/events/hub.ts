@@ -1,6 +1,7 @@
 import type { Writable } from "node:stream";
 import { once } from "../../core/model/base/memoize.ts";
 import type { PageNode } from "../html/node.ts";
+import type { Visitor } from "../http/route-table.ts";
 import { diffFrame, type Frame, type FrameSeries } from "./frames.ts";
 
 export const DEFAULT_LIMITS = {
@@ -22,11 +23,7 @@ export type HubLimits = { readonly [Key in keyof typeof DEFAULT_LIMITS]: number 
 
 interface HubOptions {
   readonly series: FrameSeries;
-  /**
-   * Registers a callback for when the page may have changed, and returns a function that
-   * unregisters it.
-   */
-  readonly watch: (onChange: () => void) => () => void;
+  readonly visitor: Pick<Visitor, "watch">;
   /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
   readonly limits: HubLimits;
@@ -49,11 +46,11 @@ export class EventHub {
   /** How long the last frame took to render and send, in milliseconds. */
   #lastFrameMs = 0;
 
-  constructor({ series, watch, now, limits }: HubOptions) {
+  constructor({ series, visitor, now, limits }: HubOptions) {
     this.#series = series;
     this.#now = now;
     this.#limits = limits;
-    this.#stopWatching = watch(() => {
+    this.#stopWatching = visitor.watch(() => {
       this.#isStale = true;
       if (this.#clients.size > 0) this.#refreshSoon();
     });
@@ -141,11 +138,9 @@ export class EventHub {
 /** Prepares both forms of a frame's event. Each is serialized only when a client first needs it. */
 function frameEvents(frame: Frame, previousFrame: Frame | undefined, nowMs: number): FrameEvents {
   const full = once(() => frameEvent(frame, frame.main, nowMs));
-  const delta = once(() => {
-    const main =
-      previousFrame === undefined ? frame.main : diffFrame(previousFrame.main, frame.main);
-    return frameEvent(frame, main, nowMs);
-  });
+  const delta = previousFrame
+    ? once(() => frameEvent(frame, diffFrame(previousFrame.main, frame.main), nowMs))
+    : full;
   return { id: frame.id, full, delta, previousFrameId: previousFrame?.id ?? "" };
 }
 
@@ -195,13 +190,9 @@ interface ClientOptions {
 /** A client that stays under backpressure for more heartbeats than this is dropped. */
 const MISSED_HEARTBEATS_MAX = 3;
 
-export function openEventClient({
-  body,
-  endsAtMs,
-  clientFrameId,
-  newestFrameEvents,
-}: ClientOptions): EventClient {
-  let frameId = clientFrameId;
+export function openEventClient(options: ClientOptions): EventClient {
+  const { body, endsAtMs, newestFrameEvents } = options;
+  let frameId = options.clientFrameId;
   let missedHeartbeats = 0;
   let hasBackpressure = false;
   function writeEvent(event: string): void {
@@ -228,9 +219,7 @@ export function openEventClient({
       else if (nowMs >= endsAtMs) body.end();
       else if (!hasBackpressure) writeEvent(event);
     },
-    end() {
-      body.end();
-    },
+    end: () => body.end(),
   };
 }
 

@@ -54,43 +54,28 @@ export async function startListener(options: ListenerOptions): Promise<RunningSe
   return { port: portOf(server.address()), close: async () => closeServer(server) };
 }
 
-const LISTEN_ERRORS: ReadonlyMap<
-  unknown,
-  { readonly code: ListenErrorCode; readonly reason: string }
-> = new Map([
-  ["EADDRINUSE", { code: "port-in-use", reason: "the address is already in use" }],
-  [
-    "EACCES",
-    {
-      code: "port-forbidden",
-      reason: "permission denied (ports below 1024 are privileged)",
-    },
-  ],
-  [
-    "EADDRNOTAVAIL",
-    { code: "no-such-address", reason: "the address is not available on this machine" },
-  ],
-  ["ENOTFOUND", { code: "no-such-address", reason: "the host name does not resolve" }],
-  ["EAI_AGAIN", { code: "no-such-address", reason: "the host name does not resolve" }],
+/** The code and reason for each of Node's error codes. */
+const LISTEN_ERRORS = new Map<unknown, readonly [ListenErrorCode, string]>([
+  ["EADDRINUSE", ["port-in-use", "the address is already in use"]],
+  ["EACCES", ["port-forbidden", "permission denied (ports below 1024 are privileged)"]],
+  ["EADDRNOTAVAIL", ["no-such-address", "the address is not available on this machine"]],
+  ["ENOTFOUND", ["no-such-address", "the host name does not resolve"]],
+  ["EAI_AGAIN", ["no-such-address", "the host name does not resolve"]],
 ]);
 
 function toListenError(error: Error, { listen, key }: ListenerOptions): Error {
-  const listenError = LISTEN_ERRORS.get("code" in error ? error.code : undefined);
-  if (listenError === undefined) return error;
+  const [code, reason] = LISTEN_ERRORS.get("code" in error ? error.code : undefined) ?? [];
+  if (code === undefined) return error;
   const host = listen.host.includes(":") ? `[${listen.host}]` : listen.host;
-  const message = `Cannot listen on ${host}:${listen.port}: ${listenError.reason}; change ${key} in the configuration.`;
-  return new ListenError(listenError.code, message, error);
+  const message = `Cannot listen on ${host}:${listen.port}: ${reason}; change ${key} in the configuration.`;
+  return new ListenError(code, message, error);
 }
 
 async function closeServer(server: Server): Promise<void> {
-  await new Promise<void>((resolve) => {
-    const forceCloseTimer = setTimeout(() => server.closeAllConnections(), LIMITS.closeMs);
-    server.close(() => {
-      clearTimeout(forceCloseTimer);
-      resolve();
-    });
-    server.closeIdleConnections();
-  });
+  const forceCloseTimer = setTimeout(() => server.closeAllConnections(), LIMITS.closeMs);
+  // `close` also closes the idle connections.
+  await new Promise((resolve) => server.close(resolve));
+  clearTimeout(forceCloseTimer);
 }
 
 function portOf(address: AddressInfo | string | null): number {

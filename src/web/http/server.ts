@@ -36,8 +36,9 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     async respond(request, response) {
       const result = await answer(request, options);
       const isHead = request.method === "HEAD";
-      if ("open" in result) sendStream(response, result, isHead);
-      else sendResponse(response, result, isHead);
+      if ("open" in result) return sendStream(response, result, isHead);
+      writeHead(response, result);
+      response.end(isHead ? undefined : result.body);
     },
   });
 }
@@ -76,11 +77,6 @@ async function readBody(request: IncomingMessage): Promise<string | undefined> {
     request.on("end", () => resolve(body.toString("utf8")));
     request.on("close", () => resolve(undefined));
   });
-}
-
-function sendResponse(response: ServerResponse, reply: WebResponse, isHead: boolean): void {
-  writeHead(response, reply);
-  response.end(isHead ? undefined : reply.body);
 }
 
 function sendStream(response: ServerResponse, streaming: StreamingResponse, isHead: boolean): void {

@@ -27,13 +27,9 @@ const RETRY_MS = 5_000;
 /**
  * Subscribes to the server's events until the user leaves the page, and shows the connection state.
  */
-export function watchEvents({
-  initialFrameId,
-  connection,
-  onFrame,
-  onHeartbeat,
-}: EventOptions): void {
-  let lastFrameId = initialFrameId;
+export function watchEvents(options: EventOptions): void {
+  const { connection, onFrame, onHeartbeat } = options;
+  let lastFrameId = options.initialFrameId;
   let lastEventAtMs = Date.now();
   let source: EventSource | undefined;
   let retryTimer: ReturnType<typeof setTimeout> | undefined;
@@ -41,15 +37,16 @@ export function watchEvents({
   function markAlive(nowMs: number): void {
     lastEventAtMs = Date.now();
     onHeartbeat(nowMs);
-    showConnection(connection, { state: "live", text: "Live" });
+    showConnection(connection, "live", "Live");
   }
-  function connect(): void {
+  function disconnect(): void {
     clearTimeout(retryTimer);
     source?.close();
-    const query = new URLSearchParams({
-      page: location.pathname + location.search,
-      frame: lastFrameId,
-    });
+  }
+  function connect(): void {
+    disconnect();
+    const page = location.pathname + location.search;
+    const query = new URLSearchParams({ page, frame: lastFrameId });
     source = new EventSource(`/events?${query.toString()}`);
     source.addEventListener("frame", (event) => {
       const frame = readMessage(event);
@@ -58,9 +55,7 @@ export function watchEvents({
       markAlive(frame.nowMs);
     });
     // The server's heartbeat.
-    source.addEventListener("beat", (event) => {
-      markAlive(readMessage(event).nowMs);
-    });
+    source.addEventListener("beat", (event) => markAlive(readMessage(event).nowMs));
     source.addEventListener("error", () => {
       if (source?.readyState !== EventSource.CLOSED) return;
       retryTimer = setTimeout(connect, RETRY_MS);
@@ -75,19 +70,15 @@ export function watchEvents({
     const silentMs = Date.now() - lastEventAtMs;
     const isDisconnected = source?.readyState !== EventSource.OPEN;
     if (silentMs < (isDisconnected ? RECONNECT_GRACE_MS : SILENCE_MS)) return;
-    showConnection(connection, {
-      state: "lost",
-      text: `Connection lost; showing the status as of ${formatTime(lastEventAtMs)}. Reconnecting.`,
-    });
+    const time = new Date(lastEventAtMs).toLocaleTimeString();
+    const text = `Connection lost; showing the status as of ${time}. Reconnecting.`;
+    showConnection(connection, "lost", text);
     // The browser never times out an open but silent connection.
     if (!isDisconnected && silentMs > SILENCE_MS * 2) connect();
   }
   connect();
   setInterval(checkConnection, 1000);
-  addEventListener("pagehide", () => {
-    clearTimeout(retryTimer);
-    source?.close();
-  });
+  addEventListener("pagehide", disconnect);
   addEventListener("pageshow", (event) => {
     if (event.persisted) connect();
   });
@@ -97,18 +88,11 @@ export function watchEvents({
  * Shows the connection state. It writes only on a change, because screen readers announce every
  * write to a live region.
  */
-function showConnection(
-  connectionIndicator: HTMLElement,
-  next: { readonly state: "live" | "lost"; readonly text: string },
-): void {
-  if (connectionIndicator.dataset["connection"] === next.state) return;
-  connectionIndicator.dataset["connection"] = next.state;
-  connectionIndicator.textContent = next.text;
-  document.body.toggleAttribute("data-lost", next.state === "lost");
-}
-
-function formatTime(atMs: number): string {
-  return new Date(atMs).toLocaleTimeString();
+function showConnection(indicator: HTMLElement, state: "live" | "lost", text: string): void {
+  if (indicator.dataset["connection"] === state) return;
+  indicator.dataset["connection"] = state;
+  indicator.textContent = text;
+  document.body.toggleAttribute("data-lost", state === "lost");
 }
 
 function readMessage(event: MessageEvent<unknown>): FrameMessage {

@@ -17,9 +17,7 @@ function start(): void {
   watchEvents({
     initialFrameId,
     connection,
-    onHeartbeat: (nowMs) => {
-      ages.setNow(nowMs);
-    },
+    onHeartbeat: ages.setNow,
     onFrame: ({ title, main: next, nowMs }) => {
       document.title = title;
       ages.setNow(nowMs);

@@ -45,10 +45,7 @@ export function hasValidSignature(
   signatures: readonly WebhookSignature[],
   { secret, hmac }: { readonly secret: string; readonly hmac: Buffer },
 ): boolean {
-  const expectedDigests = {
-    hmac,
-    token: sha256(Buffer.from(secret, "utf8")),
-  };
+  const expectedDigests = { hmac, token: sha256(Buffer.from(secret, "utf8")) };
   return signatures.some(({ kind, digest }) => timingSafeEqual(digest, expectedDigests[kind]));
 }
 

@@ -7,6 +7,7 @@ import {
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import { differingPaths, indexByPath, isSameEntry } from "../../adopt/draft-source.ts";
 import { decodeEditableText } from "../../source/editable-text.ts";
 
 /**
@@ -37,17 +38,10 @@ export async function readChanges(
   source: SourcePort,
   { mergeBase, head }: Omit<MergeCommits, "tip">,
 ): Promise<PullRequestChanges> {
-  const before = byPath(await source.readRepositoryTree(mergeBase));
-  const after = byPath(await source.readRepositoryTree(head));
-  return new Map(
-    [...new Set([...before.keys(), ...after.keys()])]
-      .filter((path) => !isSameEntry(before.get(path), after.get(path)))
-      .map((path) => [path, [before.get(path), after.get(path)]]),
-  );
-}
-
-function byPath(entries: readonly TreeEntry[]): Map<string, TreeEntry> {
-  return new Map(entries.map((each) => [each.path, each]));
+  const before = indexByPath(await source.readRepositoryTree(mergeBase));
+  const after = indexByPath(await source.readRepositoryTree(head));
+  const paths = differingPaths(before, after);
+  return new Map(paths.map((path) => [path, [before.get(path), after.get(path)]]));
 }
 
 /**
@@ -105,7 +99,7 @@ function applyChanges(
   tipEntries: readonly TreeEntry[],
   changes: PullRequestChanges,
 ): readonly TreeEntry[] {
-  const entries = byPath(tipEntries);
+  const entries = indexByPath(tipEntries);
   for (const [path, [base, theirs]] of changes) {
     const ours = entries.get(path);
     if (isSameEntry(theirs, ours)) continue;
@@ -116,10 +110,6 @@ function applyChanges(
     setOrDelete(entries, path, merged);
   }
   return [...entries.values()];
-}
-
-function isSameEntry(a: TreeEntry | undefined, b: TreeEntry | undefined): boolean {
-  return a?.oid === b?.oid && a?.kind === b?.kind;
 }
 
 async function mergeBlobs(source: SourcePort, blobIds: readonly string[]): Promise<Uint8Array> {

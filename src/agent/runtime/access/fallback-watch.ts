@@ -1,3 +1,4 @@
+import type { WatchedEdit } from "../../../core/drift/watched-edits.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import type { ObjectId, ObjectKey } from "../../../core/model/object/object-id.ts";
@@ -26,9 +27,6 @@ interface FallbackOptions {
   readonly mayWatchAll: boolean;
 }
 
-/** The individual writes that a watch saw for one object. */
-type Edits = NonNullable<ReturnType<NonNullable<WatchState["edits"]>["get"]>>;
-
 /**
  * Watches a kind cluster-wide. If RBAC or the stack's allowed namespaces forbid that, it watches
  * the stack's namespaces or named objects one by one.
@@ -42,7 +40,7 @@ export class FallbackWatch implements ResourceWatch {
   readonly #forbiddenOptionalParts = new Map<string, WatchState>();
   readonly #objects = new Map<ObjectKey, JsonObject>();
   readonly #deletedJobs = new Map<ObjectKey, JsonObject>();
-  readonly #edits = new Map<ObjectKey, Edits>();
+  readonly #edits = new Map<ObjectKey, readonly WatchedEdit[]>();
   /**
    * The state of a syncing part, else of a failed one, else of any. `undefined` while the
    * cluster-wide watch is in use.
@@ -87,13 +85,7 @@ export class FallbackWatch implements ResourceWatch {
    * changed.
    */
   rescope(): void {
-    if (
-      this.#worstPartState !== undefined ||
-      this.#clusterWideWatch === undefined ||
-      isForbidden(this.#clusterWideWatch.state())
-    ) {
-      this.#handleChange(undefined);
-    }
+    if (this.#worstPartState !== undefined || this.#needsFallback) this.#handleChange(undefined);
   }
 
   relist(): void {
@@ -103,6 +95,10 @@ export class FallbackWatch implements ResourceWatch {
 
   stop(): void {
     for (const watch of [this.#clusterWideWatch, ...this.#partWatches.values()]) watch?.stop();
+  }
+
+  get #needsFallback(): boolean {
+    return this.#clusterWideWatch === undefined || isForbidden(this.#clusterWideWatch.state());
   }
 
   readonly #resourceVersionAt = (id: ObjectId): string =>
@@ -126,9 +122,7 @@ export class FallbackWatch implements ResourceWatch {
   }
 
   #update(): void {
-    const needsFallback =
-      this.#clusterWideWatch === undefined || isForbidden(this.#clusterWideWatch.state());
-    this.#watchParts(needsFallback ? this.#options.findParts() : []);
+    this.#watchParts(this.#needsFallback ? this.#options.findParts() : []);
     if (this.#partWatches.size === 0 && this.#options.mayWatchAll) {
       this.#clusterWideWatch ??= this.#watch(this.selection);
     }
@@ -179,12 +173,8 @@ export class FallbackWatch implements ResourceWatch {
     setOrDelete(this.#edits, key, partState.edits?.get(key));
     setOrDelete(this.#deletedJobs, key, partState.deletedJobs.get(key));
     const [oldest] = this.#deletedJobs.keys();
-    if (
-      oldest !== undefined &&
-      this.#deletedJobs.size > DELETED_JOBS_PER_PART_MAX * this.#partWatches.size
-    ) {
-      this.#deletedJobs.delete(oldest);
-    }
+    const sizeMax = DELETED_JOBS_PER_PART_MAX * this.#partWatches.size;
+    if (oldest !== undefined && this.#deletedJobs.size > sizeMax) this.#deletedJobs.delete(oldest);
   }
 }
 

@@ -25,6 +25,7 @@ import type {
   WatchHandler,
   WatchState,
 } from "../../../ports/cluster-port.ts";
+import { kindKeyOf } from "../selections.ts";
 import { FallbackWatch, isForbidden, type WatchPart } from "./fallback-watch.ts";
 
 /**
@@ -68,16 +69,11 @@ export class ScopedCluster implements ClusterPort {
     }
     for (const { id } of refs) {
       const kind = kindKey(id);
-      this.#gitNamespacesByKind.set(
-        kind,
-        (this.#gitNamespacesByKind.get(kind) ?? new Set<string>()).add(id.namespace),
-      );
-      if (id.namespace === "") {
-        this.#clusterScopedNames.set(
-          kind,
-          (this.#clusterScopedNames.get(kind) ?? new Map<string, boolean>()).set(id.name, true),
-        );
-      }
+      const namespaces = this.#gitNamespacesByKind.get(kind) ?? new Set<string>();
+      this.#gitNamespacesByKind.set(kind, namespaces.add(id.namespace));
+      if (id.namespace !== "") continue;
+      const names = this.#clusterScopedNames.get(kind) ?? new Map<string, boolean>();
+      this.#clusterScopedNames.set(kind, names.set(id.name, true));
     }
     this.#rescope();
   }
@@ -92,7 +88,7 @@ export class ScopedCluster implements ClusterPort {
   /** Returns an error for each forbidden watch that is needed to detect drift or health. */
   findErrors(): readonly ErrorStatus[] {
     return [...this.#watches].flatMap((watch) => {
-      const kind = kindKey(idOfSelection(watch.selection));
+      const kind = kindKeyOf(watch.selection);
       const isNeeded =
         watch instanceof FallbackWatch
           ? this.#gitNamespacesByKind.has(kind)
@@ -221,21 +217,17 @@ export class ScopedCluster implements ClusterPort {
     return servedKind;
   };
 
-  apply = this.#withWritePolicy(async (request: RequestOf<"apply">) =>
-    this.#cluster.apply(request),
-  );
-  create = this.#withWritePolicy(async (request: RequestOf<"create">) =>
-    this.#cluster.create(request),
-  );
-  dryRunCreate = this.#withWritePolicy(async (request: RequestOf<"dryRunCreate">) =>
-    this.#cluster.dryRunCreate(request),
-  );
-  patchMetadata = this.#withWritePolicy(async (request: RequestOf<"patchMetadata">) =>
-    this.#cluster.patchMetadata(request),
-  );
-  delete = this.#withWritePolicy(async (request: RequestOf<"delete">) =>
-    this.#cluster.delete(request),
-  );
+  apply: ClusterPort["apply"] = async (request) =>
+    this.#cluster.apply(await this.#allowed(request));
+  create: ClusterPort["create"] = async (request) =>
+    this.#cluster.create(await this.#allowed(request));
+  dryRunCreate: ClusterPort["dryRunCreate"] = async (request) =>
+    this.#cluster.dryRunCreate(await this.#allowed(request));
+  patchMetadata: ClusterPort["patchMetadata"] = async (request) =>
+    this.#cluster.patchMetadata(await this.#allowed(request));
+  delete: ClusterPort["delete"] = async (request) =>
+    this.#cluster.delete(await this.#allowed(request));
+
   async *readLog(request: LogRequest, signal: AbortSignal): AsyncIterable<readonly string[]> {
     yield* this.#cluster.readLog?.(request, signal) ?? [];
   }
@@ -246,29 +238,21 @@ export class ScopedCluster implements ClusterPort {
   requestCounts: ClusterPort["requestCounts"] = () => this.#cluster.requestCounts();
   close: ClusterPort["close"] = async () => this.#cluster.close();
 
-  #withWritePolicy<Request extends { readonly ref: ObjectRef }, Result>(
-    send: (request: Request) => Promise<Result>,
-  ): (request: Request) => Promise<Result> {
-    return async (request) => {
-      const { id } = request.ref;
-      // Look up the kind's real scope before checking the policy: the server ignores the namespace
-      // of a cluster-scoped object.
-      const servedKind =
-        this.policy.namespaces.length === 0
-          ? undefined
-          : await this.findKind({ group: id.group, kind: id.kind });
-      if (this.policy.namespaces.length > 0 && servedKind === undefined) {
-        throw new ClusterError(
-          "unknown-kind",
-          `${objectKey(id)}: the cluster does not serve ${id.kind}`,
-        );
-      }
-      const reason = this.policy.denyWrite(
-        servedKind?.isNamespaced === false ? { ...id, namespace: "" } : id,
-      );
-      if (reason !== undefined) throw new ClusterError("forbidden", describeDenial(id, reason));
-      return send(request);
-    };
+  /** Returns a write request if the policy allows it. @throws {ClusterError} */
+  async #allowed<Request extends { readonly ref: ObjectRef }>(request: Request): Promise<Request> {
+    const { id } = request.ref;
+    const isLimited = this.policy.namespaces.length > 0;
+    // Look up the kind's real scope before checking the policy: the server ignores the namespace
+    // of a cluster-scoped object.
+    const served = isLimited ? await this.findKind({ group: id.group, kind: id.kind }) : undefined;
+    if (isLimited && served === undefined) {
+      const message = `${objectKey(id)}: the cluster does not serve ${id.kind}`;
+      throw new ClusterError("unknown-kind", message);
+    }
+    const scopedId = served?.isNamespaced === false ? { ...id, namespace: "" } : id;
+    const reason = this.policy.denyWrite(scopedId);
+    if (reason !== undefined) throw new ClusterError("forbidden", describeDenial(id, reason));
+    return request;
   }
 
   #findReadDenial(id: ObjectId): string | undefined {
@@ -307,10 +291,7 @@ export class ScopedCluster implements ClusterPort {
 
   /** Whether the access policy allows a cluster-wide list. RBAC may still forbid it. */
   #mayListAll(selection: ObjectSelection): boolean {
-    return (
-      this.policy.namespaces.length === 0 ||
-      this.#isClusterScoped(kindKey(idOfSelection(selection)))
-    );
+    return this.policy.namespaces.length === 0 || this.#isClusterScoped(kindKeyOf(selection));
   }
 
   /** Before discovery, a kind counts as cluster-scoped if Git has used it without a namespace. */
@@ -323,7 +304,7 @@ export class ScopedCluster implements ClusterPort {
     selection: ObjectSelection,
     extraNamespaces: readonly string[] = [],
   ): readonly WatchPart[] {
-    const kind = kindKey(idOfSelection(selection));
+    const kind = kindKeyOf(selection);
     if (this.#isClusterScoped(kind)) {
       const names = [...(this.#clusterScopedNames.get(kind) ?? [])];
       return names.length > NAMES_MAX
@@ -361,8 +342,6 @@ interface PartLists {
   /** The cluster-wide list was permitted. */
   readonly isComplete: boolean;
 }
-
-type RequestOf<Method extends keyof ClusterPort> = Parameters<Required<ClusterPort>[Method]>[0];
 
 function isClusterWide({ namespace, name }: ObjectSelection): boolean {
   return namespace === "" && name === "";
