@@ -19,6 +19,7 @@ import { listWarnings } from "../../core/rollout/owned/warning-event.ts";
 import { terminationMessageOf } from "../../core/rollout/pods/containers.ts";
 import { findAllOwnedPods, findOwnedReplicaSets } from "../../core/rollout/pods/owned-pods.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
+import { warningSelection } from "../runtime/selections.ts";
 import { pause } from "../runtime/timers.ts";
 
 /** The limits on lists of Events for pages, so that visitors cannot slow down the passes. */
@@ -87,12 +88,8 @@ export class ObjectInspector {
     if (this.#eventLists.pendingCount >= EVENT_LISTS_MAX.waiting) {
       throw new ClusterError("throttled", "too many pages are reading Events");
     }
-    // Events about cluster-scoped objects are in the default namespace.
-    const namespace = idOf(object).namespace || "default";
-    const selection = { apiVersion: "v1", kind: "Event", namespace, labelSelector: "", name: "" };
-    const events = await this.#eventLists(async () =>
-      ports.cluster.list({ ...selection, fieldSelector: "type=Warning" }),
-    );
+    const selection = warningSelection(idOf(object).namespace);
+    const events = await this.#eventLists(async () => ports.cluster.list(selection));
     const byUid = groupBy(events, (each) => textAt(each, "involvedObject", "uid") ?? "");
     return [...new Map(objects.map((each) => [uidOf(each), titleOf(each)]))]
       .flatMap(([uid, about]) =>

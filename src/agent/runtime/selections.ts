@@ -41,6 +41,14 @@ export function podSelection(kind: "Pod" | "ReplicaSet", namespace: string): Obj
   return { apiVersion, kind, namespace, labelSelector: "", name: "" };
 }
 
+/** The Warning Events in an object's namespace, or only those about the object with this uid. */
+export function warningSelection(objectNamespace: string, uid?: string): ObjectSelection {
+  // Events about cluster-scoped objects are in the default namespace.
+  const namespace = objectNamespace || "default";
+  const fieldSelector = `${uid === undefined ? "" : `involvedObject.uid=${uid},`}type=Warning`;
+  return { apiVersion: "v1", kind: "Event", namespace, labelSelector: "", name: "", fieldSelector };
+}
+
 export function selectionKey(selection: ObjectSelection): string {
   const { apiVersion, kind, namespace, labelSelector, name } = selection;
   return [apiVersion, kind, namespace, labelSelector, name].join("\n");

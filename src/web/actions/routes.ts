@@ -96,13 +96,9 @@ async function perform(
   }
   const isPreview = visit.request.method === "GET";
   const request = { ...fields, isPreview, object, stack, verb, user: visitor.user ?? "" };
-  const { status, ...result } = await runAction(request, act);
-  return showResult(
-    visit,
-    request,
-    { ...result, message: visitor.conceal(result.message) },
-    status,
-  );
+  const { status, ...outcome } = await runAction(request, act);
+  const result = { ...outcome, message: visitor.conceal(outcome.message) };
+  return showResult(visit, request, result, status);
 }
 
 async function runAction(

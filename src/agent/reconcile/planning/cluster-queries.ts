@@ -5,8 +5,7 @@ import {
   objectKey,
   versionOfApiVersion,
 } from "../../../core/model/object/object-id.ts";
-import type { Observation } from "../../../core/model/object/observation.ts";
-import { unreadable } from "../../../core/model/object/observation.ts";
+import { type Observation, unreadable } from "../../../core/model/object/observation.ts";
 import type { Query } from "../../../core/plan/model/plan.ts";
 import type {
   DryRunCreateResult,
@@ -29,7 +28,7 @@ import type { ClusterCache } from "../../cache/cluster-cache.ts";
 import { NO_FACTS } from "../../cache/kind-facts.ts";
 import type { OwnedLists } from "../../cache/owned-lists.ts";
 import { listRelated } from "../../cache/related-objects.ts";
-import { namedSelection, podSelection } from "../../runtime/selections.ts";
+import { namedSelection, podSelection, warningSelection } from "../../runtime/selections.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 import { listPodsAndControllers } from "./pod-users.ts";
 
@@ -186,15 +185,7 @@ async function readWarning(
   { managers }: RolloutScope,
 ): Promise<WarningEvent | null> {
   try {
-    const events = await cluster.list({
-      apiVersion: "v1",
-      kind: "Event",
-      // Events about cluster-scoped objects are in the default namespace.
-      namespace: namespace || "default",
-      labelSelector: "",
-      name: "",
-      fieldSelector: `involvedObject.uid=${uid},type=Warning`,
-    });
+    const events = await cluster.list(warningSelection(namespace, uid));
     return listWarnings(events, managers)[0] ?? null;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;

@@ -25,7 +25,6 @@ import type {
   WatchHandler,
   WatchState,
 } from "../../../ports/cluster-port.ts";
-import { kindKeyOf } from "../selections.ts";
 import { FallbackWatch, isForbidden, type WatchPart } from "./fallback-watch.ts";
 
 /**
@@ -88,7 +87,7 @@ export class ScopedCluster implements ClusterPort {
   /** Returns an error for each forbidden watch that is needed to detect drift or health. */
   findErrors(): readonly ErrorStatus[] {
     return [...this.#watches].flatMap((watch) => {
-      const kind = kindKeyOf(watch.selection);
+      const kind = kindKey(idOfSelection(watch.selection));
       const isNeeded =
         watch instanceof FallbackWatch
           ? this.#gitNamespacesByKind.has(kind)
@@ -291,7 +290,10 @@ export class ScopedCluster implements ClusterPort {
 
   /** Whether the access policy allows a cluster-wide list. RBAC may still forbid it. */
   #mayListAll(selection: ObjectSelection): boolean {
-    return this.policy.namespaces.length === 0 || this.#isClusterScoped(kindKeyOf(selection));
+    return (
+      this.policy.namespaces.length === 0 ||
+      this.#isClusterScoped(kindKey(idOfSelection(selection)))
+    );
   }
 
   /** Before discovery, a kind counts as cluster-scoped if Git has used it without a namespace. */
@@ -304,7 +306,7 @@ export class ScopedCluster implements ClusterPort {
     selection: ObjectSelection,
     extraNamespaces: readonly string[] = [],
   ): readonly WatchPart[] {
-    const kind = kindKeyOf(selection);
+    const kind = kindKey(idOfSelection(selection));
     if (this.#isClusterScoped(kind)) {
       const names = [...(this.#clusterScopedNames.get(kind) ?? [])];
       return names.length > NAMES_MAX
