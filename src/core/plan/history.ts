@@ -54,22 +54,21 @@ export function findHistoryUpdates(
   );
   const objectHistories = plan.active.map((each) => {
     const key = objectKey(each.ref.id);
-    const history = recordOrphansAtRejection(
-      recordOutcome(each, outcomes.get(key), snapshot),
-      orphans,
-    );
+    const history = recordOutcome(each, outcomes.get(key), snapshot);
     // `refused` is the last write that the API server rejected.
     if (history.refused === undefined) return [key, history] as const;
-    if (hasWebhookChanged && history.refused.error.code === "webhook-failed") {
+    // Pruning one of the current orphans may free a quota or an address, so they are stored too.
+    const hasSameOrphans = haveSameItems(history.refused.orphans ?? [], orphans);
+    const refused = hasSameOrphans ? history.refused : { ...history.refused, orphans };
+    if (hasWebhookChanged && refused.error.code === "webhook-failed") {
       // The API server takes a moment to load the new configuration.
       const retry = { attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS, isOutdated: true } as const;
-      return [key, { ...history, refused: { ...history.refused, ...retry } }] as const;
+      return [key, { ...history, refused: { ...refused, ...retry } }] as const;
     }
+    // Writing a dependency may have fixed the error, so the retry is then due at once.
     const edges = snapshot.memos.call(indexEdges, snapshot.desired.graph.edges).get(key) ?? [];
-    const wasTargetWritten = edges.some(
-      ({ target }) => outcomes.get(objectKey(target))?.kind === "written",
-    );
-    return [key, wasTargetWritten ? withoutBackOff(history) : history] as const;
+    const isDue = edges.some(({ target }) => outcomes.get(objectKey(target))?.kind === "written");
+    return [key, { ...history, refused: isDue ? { ...refused, retryAtMs: 0 } : refused }] as const;
   });
   const updated = new Map([
     ...objectHistories,
@@ -79,19 +78,6 @@ export function findHistoryUpdates(
     ...[...updated].filter(([key, history]) => !isSameHistory(snapshot.history.get(key), history)),
     ...plan.forgotten.map((key) => [key, undefined] as const),
   ]);
-}
-
-/**
- * Stores the current orphans with a rejected write. Pruning one of them may free a quota or an
- * address.
- */
-function recordOrphansAtRejection(
-  history: ObjectHistory,
-  orphans: readonly ObjectKey[],
-): ObjectHistory {
-  const { refused } = history;
-  if (refused === undefined || haveSameItems(refused.orphans ?? [], orphans)) return history;
-  return { ...history, refused: { ...refused, orphans } };
 }
 
 /**
@@ -125,16 +111,12 @@ function recordOutcome(
   outcome: Outcome | undefined,
   snapshot: Snapshot,
 ): ObjectHistory {
-  const conflictCount = countConflicts(plan, outcome);
-  const fights = countReverts(plan, outcome, snapshot);
-  const transferred = recordTransferred(plan, outcome);
-  const restarts = countRestarts(plan, outcome, snapshot);
   return {
     ...recordWriteOrRejection(plan, outcome, snapshot),
-    conflictCount,
-    fights,
-    restarts,
-    transferred,
+    conflictCount: countConflicts(plan, outcome),
+    fights: countReverts(plan, outcome, snapshot),
+    restarts: countRestarts(plan, outcome, snapshot),
+    transferred: recordTransferred(plan, outcome),
   };
 }
 
@@ -273,28 +255,14 @@ function backOff(
   const isNewOutage =
     error.code === "webhook-failed" &&
     (lastRejection?.error.code !== error.code || lastRejection.isOutdated === true);
-  if (
-    isNewOutage ||
-    (lastRejection !== undefined && wasOrphanRemovedSince(lastRejection, snapshot))
-  ) {
-    return {
-      refused: { desiredHash, error, attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS },
-    };
+  if (isNewOutage || (lastRejection && wasOrphanRemovedSince(lastRejection, snapshot))) {
+    return { refused: { desiredHash, error, attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS } };
   }
   const attempts = lastRejection?.desiredHash === desiredHash ? lastRejection.attempts + 1 : 1;
   const { firstMs, longestMs } = BACK_OFF[error.retry];
   const waitMs = Math.min(firstMs * 2 ** (attempts - 1), longestMs);
   const retryAtMs = snapshot.nowMs + waitMs;
   return { refused: { desiredHash, error, attempts, retryAtMs } };
-}
-
-/**
- * Makes a rejected write due at once. Used after one of the object's dependencies was written,
- * which may have fixed the error.
- */
-function withoutBackOff(history: ObjectHistory): ObjectHistory {
-  const { refused } = history;
-  return refused === undefined ? history : { ...history, refused: { ...refused, retryAtMs: 0 } };
 }
 
 function indexEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {

@@ -104,15 +104,15 @@ function decideAll(state: PlanState): PlanDecisions {
     (key) => !orphanKeys.has(key),
   );
   const deadlocks = findDeadlocks(context, orphans);
-  const capacityDeadlocks = new Map(
-    orphans.flatMap(({ deadlock }) =>
-      deadlock ? [[deadlock.with, deadlock.message] as const] : [],
-    ),
+  // These are workloads that lack quota or nodes while an orphan exists.
+  const capacityDeadlocks = orphans.flatMap(({ deadlock }) =>
+    deadlock ? [[deadlock.with, deadlock.message] as const] : [],
   );
-  if (deadlocks.size + capacityDeadlocks.size === 0) return { objects, active, orphans, forgotten };
+  const all = new Map([...capacityDeadlocks, ...deadlocks]);
+  if (all.size === 0) return { objects, active, orphans, forgotten };
   return {
-    objects: objects.map((each) => withDeadlock(each, deadlocks, capacityDeadlocks)),
-    active: active.map((each) => withDeadlock(each, deadlocks, capacityDeadlocks)),
+    objects: objects.map((each) => withDeadlock(each, all)),
+    active: active.map((each) => withDeadlock(each, all)),
     orphans: orphans.map((each) => orphanWithDeadlock(each, deadlocks)),
     forgotten,
   };
@@ -131,14 +131,8 @@ function withDataLoss(orphan: OrphanPlan, context: PlanContext): OrphanPlan {
   return dataLoss === undefined ? orphan : { ...orphan, dataLoss };
 }
 
-/** @param capacityDeadlocks Workloads that lack quota or nodes while an orphan exists. */
-function withDeadlock(
-  plan: ObjectPlan,
-  deadlocks: Deadlocks,
-  capacityDeadlocks: Deadlocks,
-): ObjectPlan {
-  const key = objectKey(plan.ref.id);
-  const message = deadlocks.get(key) ?? capacityDeadlocks.get(key);
+function withDeadlock(plan: ObjectPlan, deadlocks: Deadlocks): ObjectPlan {
+  const message = deadlocks.get(objectKey(plan.ref.id));
   if (message === undefined) return plan;
   return { ...plan, conditions: [...plan.conditions, { type: "Deadlock", message }] };
 }

@@ -2,7 +2,7 @@ import { findProtections, type ProtectionMark } from "../../catalogue/protection
 import type { JsonObject } from "../../model/object/json.ts";
 import { hasPath } from "../ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../ownership/fields/manager-entry.ts";
-import { type FieldPath, fieldPath, formatPath } from "../ownership/fields/path.ts";
+import { formatPath, metadataPath } from "../ownership/fields/path.ts";
 import { matchesPattern } from "../ownership/fields/pattern.ts";
 import type { OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import { controllerPath, type UnmanagedPath } from "./unmanaged-path.ts";
@@ -27,7 +27,9 @@ export function findLiveProtections(
   return protections.filter(
     (protection) =>
       !inGit.some((each) => isSameProtection(each, protection)) &&
-      !ownEntries.some(({ fields }) => hasPath(fields, pathOf(protection))),
+      !ownEntries.some(({ fields }) =>
+        hasPath(fields, metadataPath(protection.field, protection.key)),
+      ),
   );
 }
 
@@ -41,7 +43,7 @@ export function findProtectedPaths(
 ): readonly UnmanagedPath[] {
   if (live === undefined || rules === undefined) return [];
   return findLiveProtections(live, body, rules).flatMap((protection): readonly UnmanagedPath[] => {
-    const path = formatPath(pathOf(protection));
+    const path = formatPath(metadataPath(protection.field, protection.key));
     if (rules.revertPaths?.some((pattern) => matchesPattern(pattern, path)) === true) return [];
     const advice = "add the protection to the manifest, or remove it from the object";
     return [{ ...controllerPath(path, "a protection on the live object"), advice }];
@@ -50,8 +52,4 @@ export function findProtectedPaths(
 
 function isSameProtection(a: ProtectionMark, b: ProtectionMark): boolean {
   return a.field === b.field && a.key === b.key && a.value === b.value;
-}
-
-function pathOf({ field, key }: ProtectionMark): FieldPath {
-  return fieldPath(["metadata", field, key]);
 }

@@ -25,6 +25,24 @@ export function uniqueBy<Item>(items: readonly Item[], keyOf: (item: Item) => st
   return [...new Map(items.map((each) => [keyOf(each), each])).values()];
 }
 
+export function mapValues<Key, Value, Result>(
+  map: ReadonlyMap<Key, Value>,
+  transform: (value: Value) => Result,
+): Map<Key, Result> {
+  return new Map(Array.from(map, ([key, value]) => [key, transform(value)]));
+}
+
+/** The start items and all that they lead to, in breadth-first order. */
+export function findReachable<Item>(
+  start: Iterable<Item>,
+  successorsOf: (item: Item) => Iterable<Item>,
+): Set<Item> {
+  const found = new Set(start);
+  // The set grows while it is walked; each item enters it once.
+  for (const item of found) for (const successor of successorsOf(item)) found.add(successor);
+  return found;
+}
+
 /** Sets of items by key. Empty sets are removed. */
 export class Index<Item, Key = string> {
   readonly #sets = new Map<Key, Set<Item>>();

@@ -19,6 +19,11 @@ export function didYouMean(correct: string): Pick<Problem, "expected" | "isSugge
   return { expected: `did you mean "${correct}"?`, isSuggestion: true };
 }
 
+/** A problem as one sentence, without its location. */
+export function explainProblem({ what, expected }: Problem): string {
+  return expected === "" ? what : `${what}; expected ${expected}`;
+}
+
 /** The result of a parser: a value, or all validation errors. */
 export type Parsed<Value> =
   | { readonly ok: true; readonly value: Value }

@@ -1,5 +1,5 @@
 import { isJsonObject, type Json, type JsonObject, numberAt, objectAt } from "./json.ts";
-import { groupOf, type ObjectId } from "./object-id.ts";
+import { groupOf, type ObjectId, type ObjectRef } from "./object-id.ts";
 
 /** The value of a label, or `undefined` if it is missing or not a string. */
 export function labelOf(body: JsonObject, key: string): string | undefined {
@@ -19,6 +19,11 @@ export function idOf(body: JsonObject): ObjectId {
     namespace: asText(namespace) ?? "",
     name: asText(name) ?? "",
   };
+}
+
+/** The id of an object, with the API version that it was read at. */
+export function refOf(body: JsonObject): ObjectRef {
+  return { id: idOf(body), apiVersion: asText(body["apiVersion"]) ?? "" };
 }
 
 export function uidOf(body: JsonObject): string {

@@ -50,8 +50,8 @@ export function decidePreflight(input: PreflightInput, context: PlanContext): Pr
   if (write.kind === "revert" || !context.snapshot.rules.isPreflighted) {
     return WITHOUT_DRY_RUN.passed;
   }
-  const lastDryRun = findPassedDryRun(item, write);
-  if (lastDryRun !== undefined) return { kind: "passed", nextHistory: lastDryRun };
+  const lastDryRun = findLastDryRun(item, write);
+  if (typeof lastDryRun?.outcome === "string") return { kind: "passed", nextHistory: lastDryRun };
   if (input.isRecreatable && isKnownImmutable(item, write)) return WITHOUT_DRY_RUN.deferred;
   return decideFirstDryRun(input, context);
 }
@@ -84,18 +84,15 @@ function decideByDryRun(input: PreflightInput, context: PlanContext): PreflightD
   if (result === undefined) {
     const desired = { ...write.desired, ...withoutAllowedPaths(write.desired, item, drift) };
     const body = dryRunBody(item, desired);
-    return {
-      kind: "needs-dry-run",
-      queries: [{ type: "dry-run", ref: item.ref, key, body }],
-      nextHistory: undefined,
-    };
+    const queries: Query[] = [{ type: "dry-run", ref: item.ref, key, body }];
+    return { kind: "needs-dry-run", queries, nextHistory: undefined };
   }
   // In a preview, the Namespace may be missing only because an ancestor stack has yet to create it.
   const willAncestorCreateNamespace =
     isNamespaceMissing(result) &&
     context.snapshot.ancestorNamespaces?.has(item.ref.id.namespace) === true;
   if (willAncestorCreateNamespace) return WITHOUT_DRY_RUN.passed;
-  const outcome = outcomeOf(result, () => transfersOwnership(input, context));
+  const outcome = outcomeOf(result, input, context);
   const nextHistory = { desiredHash: write.desired.hash, outcome };
   return typeof outcome === "string"
     ? { kind: "passed", nextHistory }
@@ -113,11 +110,13 @@ export function isNamespaceMissing(result: DryRunResult): boolean {
  */
 function outcomeOf(
   result: DryRunResult,
-  transfersFields: () => boolean,
+  input: PreflightInput,
+  context: PlanContext,
 ): "passed" | "unverified" | WriteError {
   if (result.kind === "accepted") return "passed";
   const { code } = result.error;
-  const isInconclusive = code === "webhook-failed" || (code !== "immutable" && transfersFields());
+  const isInconclusive =
+    code === "webhook-failed" || (code !== "immutable" && transfersOwnership(input, context));
   return isInconclusive ? "unverified" : result.error;
 }
 
@@ -131,18 +130,17 @@ function transfersOwnership(
   );
 }
 
-/** The recorded dry run of this desired object, if its outcome was `passed` or `unverified`. */
-function findPassedDryRun(item: ObjectState, write: CandidateWrite): ObjectHistory["preflight"] {
-  const lastDryRun = item.history.preflight;
-  const isPassed =
-    lastDryRun?.desiredHash === write.desired.hash && typeof lastDryRun.outcome === "string";
-  return isPassed ? lastDryRun : undefined;
+/** The recorded dry run of this desired object. */
+function findLastDryRun(
+  { history }: ObjectState,
+  write: CandidateWrite,
+): ObjectHistory["preflight"] {
+  return history.preflight?.desiredHash === write.desired.hash ? history.preflight : undefined;
 }
 
 /** Whether an earlier dry run of this desired object failed on an immutable field. */
 export function isKnownImmutable(item: ObjectState, write: CandidateWrite): boolean {
-  const lastDryRun = item.history.preflight;
-  const outcome = lastDryRun?.desiredHash === write.desired.hash ? lastDryRun.outcome : undefined;
+  const outcome = findLastDryRun(item, write)?.outcome;
   return typeof outcome === "object" && outcome.code === "immutable";
 }
 

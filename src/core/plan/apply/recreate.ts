@@ -43,11 +43,8 @@ function findProtection(
   if (isProtectedKind(manifest.id)) {
     return `deleting a ${manifest.id.kind} also deletes other objects or data`;
   }
-  const protection = [manifest.body, live]
-    .map((each) => each && findDeleteProtection(each))
-    .find(Boolean);
-  if (protection !== undefined) return protection;
-  return live === undefined ? undefined : findDataLoss(live, rules);
+  const liveProtection = live && (findDeleteProtection(live) ?? findDataLoss(live, rules));
+  return findDeleteProtection(manifest.body) ?? liveProtection;
 }
 
 /**
@@ -62,14 +59,8 @@ export function dryRunRecreation(
   const queryKey = [RECREATE_KEY_PREFIX, key, hash].join("\n");
   const value = context.snapshot.dryRunCreates.get(queryKey);
   if (value !== undefined) return { value, queries: [] };
-  const bodyWithoutAddresses =
-    live === undefined ? created : withoutAllocatedAddresses(created, live);
-  return {
-    value,
-    queries: [
-      { type: "dry-run-create", ref, key: queryKey, body: dryRunCreateBody(bodyWithoutAddresses) },
-    ],
-  };
+  const body = dryRunCreateBody(live ? withoutAllocatedAddresses(created, live) : created);
+  return { value, queries: [{ type: "dry-run-create", ref, key: queryKey, body }] };
 }
 
 const RECREATE_ANNOTATION = `${CONTROL_KEYS.recreate}: "allowed"`;
@@ -84,12 +75,8 @@ export function explainImmutable(
   if (error.code !== "immutable" || error.isReplacementRejected === true) return error;
   if (item.live === undefined) return asCreateError(error);
   if (write.kind === "revert") return error;
-  const parts = [
-    error.message,
-    ...describeChangedFields(item, error.message),
-    describeRemedy(item, rules),
-  ];
-  return { ...error, message: parts.join("; ") };
+  const details = [...describeChangedFields(item, error.message), describeRemedy(item, rules)];
+  return { ...error, message: [error.message, ...details].join("; ") };
 }
 
 /** Turns an `immutable` error into `invalid`, because a create cannot change an immutable field. */

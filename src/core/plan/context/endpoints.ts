@@ -1,12 +1,11 @@
-import { type JsonObject, textAt } from "../../model/object/json.ts";
-import { idOf } from "../../model/object/live-object.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { idOf, refOf } from "../../model/object/live-object.ts";
 import {
   type ObjectId,
   type ObjectKey,
   type ObjectRef,
   objectKey,
 } from "../../model/object/object-id.ts";
-import type { Observation } from "../../model/object/observation.ts";
 import type { EdgeEndpoint } from "../../rollout/edge-endpoint.ts";
 import { assessRolledOut } from "../../rollout/gates/rolled-out.ts";
 import { continueAwaitingReaction } from "../../rollout/owned/operator-reaction.ts";
@@ -139,7 +138,7 @@ function findRefWithoutStatus(context: PlanContext, key: ObjectKey): ObjectRef |
   const observation = snapshot.observations.get(key);
   if (observation?.kind === "present") return states.get(key)?.ref;
   const dependent = observation === undefined ? findListedDependent(context, key) : undefined;
-  return dependent && { id: idOf(dependent), apiVersion: textAt(dependent, "apiVersion") ?? "" };
+  return dependent && refOf(dependent);
 }
 
 /** The object as a `dependents` query of this pass found it. */
@@ -203,31 +202,17 @@ function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): Planne
  * absent object is read too, because the absence of a dependent allows a downgrade of its target.
  */
 export function findFreshQueries(
-  context: PlanContext,
+  { snapshot }: PlanContext,
   refs: readonly ObjectRef[],
 ): readonly Query[] {
-  return refs.flatMap((ref) => findFreshQuery(context, ref) ?? []);
-}
-
-function findFreshQuery({ snapshot }: PlanContext, ref: ObjectRef): Query | undefined {
-  const key = objectKey(ref.id);
-  switch (observationKindOf(snapshot, key)) {
-    case "present":
-      return snapshot.rollouts.get(key)?.freshness === "fresh"
-        ? undefined
-        : { type: "rollout", ref };
-    case "absent":
-      return snapshot.freshlyRead.has(key) ? undefined : { type: "object", ref };
-    case "not-served":
-    case "unreadable":
-    case undefined:
-      return undefined;
-  }
-}
-
-function observationKindOf(snapshot: Snapshot, key: ObjectKey): Observation["kind"] | undefined {
-  const isInOtherStack = findOtherStackStatus(snapshot, key) !== undefined;
-  return isInOtherStack ? "present" : snapshot.observations.get(key)?.kind;
+  return refs.flatMap((ref): Query | [] => {
+    const key = objectKey(ref.id);
+    const isInOtherStack = findOtherStackStatus(snapshot, key) !== undefined;
+    const kind = isInOtherStack ? "present" : snapshot.observations.get(key)?.kind;
+    if (kind === "absent") return snapshot.freshlyRead.has(key) ? [] : { type: "object", ref };
+    const isCached = kind === "present" && snapshot.rollouts.get(key)?.freshness !== "fresh";
+    return isCached ? { type: "rollout", ref } : [];
+  });
 }
 
 /** Whether the object waits for a dependent to be downgraded or rolled back first. */

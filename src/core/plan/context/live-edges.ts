@@ -1,6 +1,7 @@
 import { dequal } from "dequal";
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
+import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { groupBy } from "../../model/base/group-by.ts";
@@ -18,7 +19,7 @@ import { type GraphInput, indexManifests } from "../../rollout/graph/input.ts";
 import { type Edge, edgeKey } from "../../rollout/graph/model/edge.ts";
 import { type GraphObject, graphObjectOf } from "../../rollout/graph/model/object-set.ts";
 import { isFoundByLabels, isPodSetupEdge } from "../../rollout/graph/structure/edges.ts";
-import { findFieldOwners, metadataPath, PART_OF_LABEL_PATH } from "../inventory/membership.ts";
+import { findFieldOwners, PART_OF_LABEL_PATH } from "../inventory/membership.ts";
 import { belongsToStack, findLive } from "../model/snapshot.ts";
 import type { PlanContext } from "./plan-context.ts";
 

@@ -32,7 +32,7 @@ export function findSharedCrd(
   if (rendering?.isInRelease !== true || !isCrd(manifest.id)) return undefined;
   if (live === undefined || isTerminating(live)) return undefined;
   if (owner.kind === "other" && takeOver.kind !== "wanted") {
-    return shareWithStack(manifest, { live, stack: owner.name }, snapshot);
+    return shareWithStack(manifest, live, owner.name, snapshot);
   }
   const { isChartCrd, crdPolicy } = rendering;
   if (crdPolicy === "create") return leaveExisting(manifest, live, snapshot);
@@ -58,7 +58,8 @@ function leaveExisting(manifest: Manifest, live: JsonObject, { memos, rules }: S
  */
 function shareWithStack(
   manifest: Manifest,
-  { live, stack }: { readonly live: JsonObject; readonly stack: string },
+  live: JsonObject,
+  stack: string,
   { memos }: Snapshot,
 ): Sharing | undefined {
   if (memos.call(areEquivalent, live, manifest.body)) return asReadOnly(manifest);

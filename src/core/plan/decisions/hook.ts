@@ -75,10 +75,8 @@ function describeFailure({ hook, key }: ObjectState, { snapshot }: PlanContext):
 }
 
 function planPendingRun(item: ObjectState, context: PlanContext): ObjectPlan {
-  const {
-    holds: [hold],
-    untilMs,
-  } = runRules(HOOK_RULES, { item, context });
+  const { holds, untilMs } = runRules(HOOK_RULES, { item, context });
+  const [hold] = holds;
   const decision =
     hold === undefined ? decideDeleteOfPreviousRun(item, context) : { ...hold, untilMs };
   return decision === undefined
@@ -98,11 +96,8 @@ function decideDeleteOfPreviousRun(
   const write = { kind: "change", desired: item.wanted } as const;
   const error = findBackoff(item, write, context);
   if (error !== undefined) return { error };
-  const { blockers, hasQueries, after, untilMs } = decideGates(item, context, {
-    kind: "change",
-    body: item.wanted.body,
-    isRecreate: true,
-  });
+  const gatedWrite = { kind: write.kind, body: item.wanted.body, isRecreate: true };
+  const { blockers, hasQueries, after, untilMs } = decideGates(item, context, gatedWrite);
   if (blockers.length > 0) return { blockers, untilMs };
   const step = planStep(item, { ...write, drift: NOTHING_DECIDED.drift, after }, context.snapshot);
   return {

@@ -26,7 +26,13 @@ import { findUnknownVersionOverrides } from "../gates/edges.ts";
 import { requestExternals } from "../gates/external.ts";
 import { isPreHookDue } from "../hooks/pause.ts";
 import { withHookPause } from "../hooks/paused-object.ts";
-import { earliest, isRevertOrBookkeeping, type ObjectPlan, type Query } from "../model/plan.ts";
+import {
+  earliest,
+  isRevertOrBookkeeping,
+  type ObjectPlan,
+  type Query,
+  type WriteStep,
+} from "../model/plan.ts";
 import type { WriteError } from "../model/snapshot.ts";
 import type { RevertScope } from "../policy/revert-request.ts";
 import { findSourceQueries } from "../restart/sources.ts";
@@ -48,17 +54,11 @@ export function decideObject(item: ObjectState, context: PlanContext): ObjectPla
 
 function planObject(item: ObjectState, context: PlanContext): ObjectPlan {
   if (item.jobOutcome !== undefined) return completePlan(item, context, NOTHING_DECIDED);
-  const {
-    holds: [hold],
-    untilMs,
-  } = runRules(OBJECT_RULES, { item, context });
+  const { holds, untilMs } = runRules(OBJECT_RULES, { item, context });
+  const [hold] = holds;
   if (hold !== undefined) {
-    const held = { ...NOTHING_DECIDED, ...hold, untilMs };
-    return completePlan(
-      withHookPause(item, undefined, context),
-      context,
-      withHeldStep(item, held, context),
-    );
+    const held = withHeldStep(item, { ...NOTHING_DECIDED, ...hold, untilMs }, context);
+    return completePlan(withHookPause(item, undefined, context), context, held);
   }
   const drift =
     item.live === undefined || item.unmanaged.ignoresAllDrift === true
@@ -76,12 +76,9 @@ function planWithDrift(item: ObjectState, drift: DriftDecision, context: PlanCon
     return completePlan(item, context, skipped);
   }
   const writes = decideWrites(item, decideHotfix(item, drift, context.snapshot), context);
-  const decision = acknowledgeRevertRequest(item, withOwnershipRelease(item, writes, context));
-  return completePlan(
-    item,
-    context,
-    withHeldStep(item, acknowledgeHotfixRequest(item, decision), context),
-  );
+  const released = withOwnershipRelease(item, writes, context);
+  const decision = acknowledgeHotfixRequest(item, acknowledgeRevertRequest(item, released));
+  return completePlan(item, context, withHeldStep(item, decision, context));
 }
 
 /** Turns a decision into the object's plan, and requests the reads that describing it needs. */
@@ -103,10 +100,8 @@ function withHeldStep(item: ObjectState, decision: Decision, { snapshot }: PlanC
   const { step, drift, hasQueries } = decision;
   const staysPending = item.isPending && (step === undefined || isRevertOrBookkeeping(step));
   if (snapshot.isSinglePass !== true || hasQueries || !staysPending) return decision;
-  return {
-    ...decision,
-    heldStep: planStep(item, { ...changeOf(item), drift, after: [] }, snapshot),
-  };
+  const heldStep = planStep(item, { ...changeOf(item), drift, after: [] }, snapshot);
+  return { ...decision, heldStep };
 }
 
 /**
@@ -130,11 +125,7 @@ function decideWrites(
   { drift, hotfix }: Pick<Decision, "drift" | "hotfix">,
   context: PlanContext,
 ): Decision {
-  const {
-    overrides = [],
-    externals = [],
-    queries = [],
-  } = item.isPending ? {} : findUnknownVersionOverrides(item, context);
+  const { overrides, externals, queries } = findUnknownVersionOverrides(item, context);
   requestQueries(context, queries);
   requestExternals(context, externals);
   const fight = decideFights(item, drift, context.snapshot);
@@ -229,10 +220,9 @@ function decideWriteAfterHooks(attempt: WriteAttempt, context: PlanContext): Dec
 
 function decideWrite(attempt: WriteAttempt, context: PlanContext): Decision {
   const { item, write, before } = attempt;
-  const {
-    holds: [hold],
-    untilMs,
-  } = runRules(WRITE_RULES, { item, write, earlierError: before.error, context });
+  const subject = { item, write, earlierError: before.error, context };
+  const { holds, untilMs } = runRules(WRITE_RULES, subject);
+  const [hold] = holds;
   if (hold === undefined) return checkGatesAndPreflight(attempt, context);
   return { ...before, ...hold, untilMs: earliest([before.untilMs, untilMs]) };
 }
@@ -254,9 +244,10 @@ function checkGatesAndPreflight(attempt: WriteAttempt, context: PlanContext): De
     return decideRecreation(attempt, { preflight, error }, context);
   }
   const decision = withGatesAndPreflight(attempt, gates, preflight, context);
-  return mayProceed(gates, preflight)
-    ? acceptWrite(attempt, { decision, gates }, context)
-    : decision;
+  // Outstanding queries are assumed to succeed.
+  const mayProceed =
+    areGatesOpen && (preflight.kind === "passed" || preflight.kind === "needs-dry-run");
+  return mayProceed ? acceptWrite(attempt, decision, gates, context) : decision;
 }
 
 /** Adds the results of the gates and the dry run to the decision so far. */
@@ -287,11 +278,6 @@ function errorOf(preflight: PreflightDecision): WriteError | undefined {
   return preflight.kind === "refused" ? preflight.error : undefined;
 }
 
-/** Whether the write may proceed. Outstanding queries are assumed to succeed. */
-function mayProceed(gates: GateDecision, preflight: PreflightDecision): boolean {
-  return isOpen(gates) && (preflight.kind === "passed" || preflight.kind === "needs-dry-run");
-}
-
 function isOpen({ blockers, waitsForNextPass }: GateDecision): boolean {
   return blockers.length === 0 && !waitsForNextPass;
 }
@@ -305,7 +291,8 @@ function isOpen({ blockers, waitsForNextPass }: GateDecision): boolean {
  */
 function acceptWrite(
   { item, write, drift }: WriteAttempt,
-  checkResults: { readonly decision: Decision; readonly gates: GateDecision },
+  decision: Decision,
+  { after }: GateDecision,
   context: PlanContext,
 ): Decision {
   const isAbsenceUnconfirmed =
@@ -316,11 +303,11 @@ function acceptWrite(
   ];
   requestQueries(context, queries);
   return {
-    ...checkResults.decision,
+    ...decision,
     // An error about the last applied state no longer matters once a change replaces it.
-    error: write.kind === "change" ? undefined : checkResults.decision.error,
-    hasQueries: checkResults.decision.hasQueries || queries.length > 0,
-    step: planStep(item, { drift, after: checkResults.gates.after, ...write }, context.snapshot),
+    error: write.kind === "change" ? undefined : decision.error,
+    hasQueries: decision.hasQueries || queries.length > 0,
+    step: planStep(item, { drift, after, ...write }, context.snapshot),
   };
 }
 
@@ -341,18 +328,19 @@ function decideRecreation(
     error: before.error,
   };
   if (!isOpen(gates)) return heldDecision;
-  const {
-    holds: [hold],
-    hasQueries,
-  } = runRules(RECREATE_RULES, { item, write, drift, updateError: rejection.error, context });
+  const subject = { item, write, drift, updateError: rejection.error, context };
+  const { holds, hasQueries } = runRules(RECREATE_RULES, subject);
+  const [hold] = holds;
   if (hold !== undefined) {
     return { ...heldDecision, ...hold, hasQueries: heldDecision.hasQueries || hasQueries };
   }
   const step = planStep(item, { ...write, drift, after: gates.after }, context.snapshot);
-  const keepsPodsField = canKeepPods(item) ? { keepsPods: true } : {};
-  return {
-    ...heldDecision,
-    error: undefined,
-    step: { ...step, why: "recreate", transfer: [], ...keepsPodsField },
+  const keepsPods = canKeepPods(item);
+  const deleteStep: WriteStep = {
+    ...step,
+    why: "recreate",
+    transfer: [],
+    ...(keepsPods && { keepsPods }),
   };
+  return { ...heldDecision, error: undefined, step: deleteStep };
 }

@@ -68,12 +68,8 @@ function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPl
   }
   if (keepReason === undefined) return undefined;
   const action = keepReason.keptAs === "observed" ? "hold" : "keep";
-  return {
-    ...plan,
-    action,
-    ...keepReason,
-    isActiveHook: isActiveHook(object, context.snapshot.rules.profile),
-  };
+  const { profile } = context.snapshot.rules;
+  return { ...plan, action, ...keepReason, isActiveHook: isActiveHook(object, profile) };
 }
 
 function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
@@ -81,28 +77,19 @@ function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
   const plan = { ref, blockingStacks: [], ...carryOverHistory(orphan, inputs.context) };
   const { snapshot } = inputs.context;
   const isOverdueHook = isHookTask(object, snapshot.rules.profile) && isOverdue(object, snapshot);
-  const {
-    holds: [hold],
-    untilMs,
-  } = runRules(isOverdueHook ? OVERDUE_HOOK_RULES : PRUNE_RULES, {
-    orphan,
-    inputs,
-    context: inputs.context,
-  });
+  const rules = isOverdueHook ? OVERDUE_HOOK_RULES : PRUNE_RULES;
+  const { holds, untilMs } = runRules(rules, { orphan, inputs, context: inputs.context });
+  const [hold] = holds;
   if (hold !== undefined) {
     return { ...plan, action: "hold", step: undefined, requeueAtMs: untilMs, ...hold };
   }
   const cycle = inputs.cyclicComponents.get(key);
+  const after = cycle === undefined ? [] : findEarlierInCycle(key, cycle, inputs);
   return {
     ...plan,
     action: "prune",
     reason: ["removed from Git", ...explainCycles(orphan, inputs)].join("; "),
-    step: {
-      ref,
-      uid: uidOf(object),
-      resourceVersion: resourceVersionOf(object),
-      after: cycle === undefined ? [] : findEarlierInCycle(key, cycle, inputs),
-    },
+    step: { ref, uid: uidOf(object), resourceVersion: resourceVersionOf(object), after },
   };
 }
 

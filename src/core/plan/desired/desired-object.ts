@@ -94,11 +94,8 @@ export function withRevisionAnnotations(
   revision: string,
   digest?: string,
 ): JsonObject {
-  const digestAnnotation = digest === undefined ? {} : { [CONTROL_KEYS.rendered]: digest };
-  return withMetadata(body, "annotations", {
-    [CONTROL_KEYS.revision]: revision,
-    ...digestAnnotation,
-  });
+  const rendered = digest === undefined ? {} : { [CONTROL_KEYS.rendered]: digest };
+  return withMetadata(body, "annotations", { [CONTROL_KEYS.revision]: revision, ...rendered });
 }
 
 /**

@@ -56,17 +56,14 @@ export function describeHookRollout(snapshot: Snapshot, states: ObjectStates): H
   }
   const state = advanceRuns(snapshot, states);
   const { hooks } = states;
-  const hooksWithProgress =
-    state === undefined ? hooks.map(asUnknown) : describeHooks(hooks, snapshot, state, order);
-  const unfinished = new Set(
-    hooksWithProgress.filter((item) => isUnfinished(item, snapshot)).map(({ key }) => key),
-  );
+  const progress = state ? describeHooks(hooks, snapshot, state, order) : hooks.map(asUnknown);
+  const unfinished = progress.filter((item) => isUnfinished(item, snapshot)).map(({ key }) => key);
   // A pause must end even if its hook is only observed now.
   const hasPause = parseHookState(snapshot.hooks?.state ?? "")?.pause !== undefined;
   const shouldRecord = state !== undefined && (hasPause || !hooks.every(isReadOnly));
   return {
-    states: hooksWithProgress,
-    unfinished,
+    states: progress,
+    unfinished: new Set(unfinished),
     state: shouldRecord ? serializeHookState(state) : undefined,
   };
 }
@@ -89,12 +86,7 @@ export function findGatedEdges(
 }
 
 function findTargetsOfNonHooks({ stages, edges }: HookOrder): ReadonlySet<ObjectKey> {
-  const hooks = new Set(
-    stages
-      .flat()
-      .filter(({ hook }) => hook !== undefined)
-      .map(({ key }) => key),
-  );
+  const hooks = new Set(stages.flat().flatMap(({ hook, key }) => (hook ? key : [])));
   const nonHookEdges = edges.filter(({ dependent }) => !hooks.has(objectKey(dependent)));
   return new Set(nonHookEdges.map(({ target }) => objectKey(target)));
 }
@@ -140,6 +132,7 @@ function describeHooks(
 function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapshot): ObjectState {
   if (run === undefined) return asDone(item, { status: "idle", isNotRun: !item.isMember });
   const { status } = run;
+  const deleteAtMs = findDeleteTime(item, run);
   switch (status) {
     case "pending": {
       const created = buildRunTask(item.wanted.created, run);
@@ -157,19 +150,11 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
       };
     }
     case "complete":
-      return asDone(item, {
-        status,
-        isNotRun: run.isSkipped === true,
-        deleteAtMs: findDeleteTime(item, run),
-      });
+      return asDone(item, { status, isNotRun: run.isSkipped === true, deleteAtMs });
     // `lost`: the task was deleted before its outcome was recorded.
     case "failed":
     case "lost": {
-      const hook = {
-        status,
-        verdict: failed("the hook did not complete"),
-        deleteAtMs: findDeleteTime(item, run),
-      };
+      const hook = { status, verdict: failed("the hook did not complete"), deleteAtMs };
       return { ...item, jobOutcome: "failed", isPending: false, hook };
     }
   }

@@ -246,11 +246,8 @@ function keepOrAddRun(
     endedAtMs: 0,
     continuesInstall: continuesInstall(lastRun, context),
   };
-  return observeRun(
-    context.recordedState === undefined ? reuseAppliedTask(run, item, context) : run,
-    item,
-    snapshot,
-  );
+  const newRun = context.recordedState === undefined ? reuseAppliedTask(run, item, context) : run;
+  return observeRun(newRun, item, snapshot);
 }
 
 /** A complete run, if Flux, Argo CD or Helm has applied the current content and run its hooks. */
@@ -280,10 +277,8 @@ function wasRolledOutByOtherTool({ snapshot, states, operation }: RunInputs): bo
  * Namespace of `createNamespace` cannot. Nor can a chart's `crds/`, which Helm never updates, or
  * a Namespace that another stack owns.
  */
-function canShowRollout({
-  manifest: { hook, isImplicit, rendering },
-  sharing,
-}: ObjectState): boolean {
+function canShowRollout({ manifest, sharing }: ObjectState): boolean {
+  const { hook, isImplicit, rendering } = manifest;
   if (sharing?.isReadOnly === true) return false;
   return hook === undefined && isImplicit !== true && rendering?.isChartCrd !== true;
 }
@@ -342,11 +337,8 @@ function reuseAppliedTask(run: Run, item: ObjectState, { states, snapshot }: Run
 function observeRun(run: Run, item: ObjectState, snapshot: Snapshot): Run {
   if (run.status !== "pending" && run.status !== "running") return run;
   const status = observeStatus(run, item, snapshot);
-  return {
-    ...run,
-    status,
-    endedAtMs: status === "pending" || status === "running" ? 0 : snapshot.nowMs,
-  };
+  const isOpen = status === "pending" || status === "running";
+  return { ...run, status, endedAtMs: isOpen ? 0 : snapshot.nowMs };
 }
 
 /** The status of a run. `lost`: its task was deleted before its outcome was recorded. */

@@ -89,10 +89,7 @@ function staysDeleted(snapshot: Snapshot): boolean {
 }
 
 function queryFor({ id, apiVersion, isGeneratedClaim }: Candidate): Query {
-  return {
-    type: isGeneratedClaim === true ? "object-via-list" : "object",
-    ref: { id, apiVersion },
-  };
+  return { type: isGeneratedClaim ? "object-via-list" : "object", ref: { id, apiVersion } };
 }
 
 /**

@@ -58,15 +58,8 @@ export function withDeletedJobResult(
   if (isGone && job.hasEarlierDigest === true && history.ended !== undefined) {
     return { ...history, ended: { ...history.ended, desiredHash } };
   }
-  if (
-    !isGone ||
-    !isManifestUnchanged ||
-    finalState === undefined ||
-    uidOf(finalState) !== history.uid
-  ) {
-    return history;
-  }
-  const outcome = outcomeOf(finalState);
+  if (!isGone || !isManifestUnchanged || finalState === undefined) return history;
+  const outcome = uidOf(finalState) === history.uid ? outcomeOf(finalState) : undefined;
   return outcome === undefined ? history : { ...history, ended: { desiredHash, outcome } };
 }
 
@@ -75,14 +68,8 @@ export function withDeletedJobResult(
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#terminal-job-conditions
  */
-export function findJobResultToStore({
-  manifest,
-  live,
-  isPending,
-  jobOutcome,
-  wanted,
-  history,
-}: JobState): JobResult | undefined {
+export function findJobResultToStore(item: JobState): JobResult | undefined {
+  const { manifest, live, isPending, jobOutcome, wanted, history } = item;
   if (kindKey(manifest.id) !== JOB) return undefined;
   const matchesGit = live !== undefined && !isPending && jobOutcome === undefined;
   const outcome = matchesGit ? outcomeOf(live) : undefined;

@@ -109,11 +109,7 @@ export function isStoredAs(rendered: Json, live: Json | undefined): boolean {
  * Whether the last applied state equals the desired one, apart from restart marks that are still to
  * be recorded.
  */
-export function isDesiredApplied({
-  lastApplied,
-  restart,
-  wanted,
-}: Pick<ObjectState, "lastApplied" | "restart" | "wanted">): boolean {
+export function isDesiredApplied({ lastApplied, restart, wanted }: ObjectState): boolean {
   if (lastApplied.kind !== "known") return false;
   return (restart.lastAppliedWithMarks ?? lastApplied.desired).hash === wanted.hash;
 }

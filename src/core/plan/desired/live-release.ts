@@ -49,10 +49,8 @@ export function isReleaseLive(snapshot: Snapshot): boolean {
 /** Whether a live object has the manifest's values, ignoring generated fields. */
 export function hasFixedFields(live: JsonObject, { body, rendering }: Manifest): boolean {
   const fields = rendering?.generated ?? [];
-  return isStoredAs(
-    fields.reduce((rest, { path }) => setField(rest, path, null), body),
-    live,
-  );
+  const fixedFields = fields.reduce((rest, { path }) => setField(rest, path, null), body);
+  return isStoredAs(fixedFields, live);
 }
 
 /**
@@ -75,9 +73,7 @@ export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
       lookedUpValue === textAt(manifest?.body, "data", name)
     );
   });
-  if (edits.length === 0) return lookup;
-  const data = { ...objectAt(lookedUp, "data"), ...Object.fromEntries(edits) };
-  return { ...lookup, objects: [{ ...lookedUp, data }] };
+  return edits.length === 0 ? lookup : { ...lookup, objects: [withData(lookedUp, edits)] };
 }
 
 /**
@@ -99,8 +95,7 @@ export function withEditedValues(
     const edits = dataEntriesOf(object).filter(
       ([name, value]) => value !== textAt(original, "data", name),
     );
-    const data = { ...objectAt(manifest.body, "data"), ...Object.fromEntries(edits) };
-    edited[index] = { ...manifest, body: { ...manifest.body, data } };
+    edited[index] = { ...manifest, body: withData(manifest.body, edits) };
   }
   return edited;
 }
@@ -135,6 +130,9 @@ function withPreservedData(earlier: Manifest, current: Manifest, lookedUp: JsonO
       (textAt(earlier.body, "data", name) ?? value) !== value,
   );
   if (preservedEntries.length === 0) return earlier;
-  const data = { ...objectAt(earlier.body, "data"), ...Object.fromEntries(preservedEntries) };
-  return { ...earlier, body: { ...earlier.body, data } };
+  return { ...earlier, body: withData(earlier.body, preservedEntries) };
+}
+
+function withData(object: JsonObject, entries: readonly (readonly [string, string])[]): JsonObject {
+  return { ...object, data: { ...objectAt(object, "data"), ...Object.fromEntries(entries) } };
 }

@@ -1,3 +1,4 @@
+import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
 import { readDataWriters } from "../../drift/ownership/rules/controller-fields.ts";
 import {
@@ -21,7 +22,7 @@ import {
 } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
 import { findSharedCrd } from "../crds/sharing.ts";
-import { isMember, isOwnPath, metadataPath } from "../inventory/membership.ts";
+import { isMember, isOwnPath } from "../inventory/membership.ts";
 import { type ChosenMode, LEFT_DELETED, modeOf } from "../model/mode.ts";
 import type { Query } from "../model/plan.ts";
 import { findSkip, type SkipFinding } from "../model/skip.ts";
@@ -320,10 +321,12 @@ function buildDesiredObjects(
     const withPath = withSourcePath(desired, of, snapshot);
     return withSharedMark(withDataWriters(withPath, writers), sharing?.isMarked === true);
   }
+  const current = { rules, revision, digest, memos };
   const { desired, warnings, ownsUnmanagedPaths } = withoutUnmanagedPaths(
     manifest,
-    { rules, revision, digest, memos },
-    { live, unmanaged },
+    current,
+    live,
+    unmanaged,
   );
   const fromGit = {
     wanted: withMarks(desired, manifest, dataWriters),
@@ -335,11 +338,9 @@ function buildDesiredObjects(
   // Placeholders (empty values in Git) that a controller has filled stay unmanaged in the last
   // applied state. Otherwise a revert would blank them while Git's change is held.
   const filledPlaceholders = findFilledPlaceholders({ body: applied.manifest.body, live }, rules);
-  const lastAppliedObject = withoutUnmanagedPaths(
-    applied.manifest,
-    { rules, revision: applied.revision, digest, memos },
-    { live, unmanaged: { ...unmanaged, paths: [...unmanaged.paths, ...filledPlaceholders] } },
-  );
+  const earlier = { ...current, revision: applied.revision };
+  const unmanagedBefore = { ...unmanaged, paths: [...unmanaged.paths, ...filledPlaceholders] };
+  const lastAppliedObject = withoutUnmanagedPaths(applied.manifest, earlier, live, unmanagedBefore);
   const marked = withMarks(lastAppliedObject.desired, applied.manifest, readDataWriters(live));
   return { lastApplied: { kind: "known", desired: marked }, ...fromGit };
 }
@@ -370,11 +371,12 @@ function ownerOf(
   return findUnlabelledOwner({ key, live, history }, snapshot) ?? owner;
 }
 
+type ObjectPolicy = Pick<ObjectState, "manifest" | "live" | "mode" | "sharing">;
+
 /** Whether the object is missing, or a change from Git or a restart is still to be applied. */
 export function needsApply(
   wanted: DesiredObject,
-  item: Pick<ObjectState, "manifest" | "live" | "mode" | "sharing"> &
-    Pick<DesiredObjects, "lastApplied">,
+  item: ObjectPolicy & Pick<DesiredObjects, "lastApplied">,
 ): boolean {
   return (
     item.live === undefined ||
@@ -387,12 +389,8 @@ export function needsApply(
  * That applies in mode `create-only` or `off`, to a read-only shared object, and to the Namespace of
  * `createNamespace`. Gates use its live state, and do not wait for its pending change.
  */
-export function isTreatedAsExternal({
-  manifest,
-  live,
-  mode,
-  sharing,
-}: Pick<ObjectState, "manifest" | "live" | "mode" | "sharing">): boolean {
+export function isTreatedAsExternal(item: ObjectPolicy): boolean {
+  const { manifest, live, mode, sharing } = item;
   if (sharing?.isReadOnly === true) return true;
   const isNeverUpdated =
     manifest.isImplicit === true || mode.mode === "create-only" || mode.mode === "off";
@@ -420,11 +418,7 @@ function findAppliedRevision(observed: OwnedObject, { rules }: Snapshot): string
 /** The manifest that was last applied; `undefined` until its commit has been queried. */
 function findAppliedManifest(
   manifest: Manifest,
-  observed: {
-    readonly live: JsonObject | undefined;
-    readonly revision: string;
-    readonly digest: string | undefined;
-  },
+  observed: { live: JsonObject | undefined; revision: string; digest: string | undefined },
   snapshot: Snapshot,
 ): AppliedManifest | undefined {
   const { revision } = observed;

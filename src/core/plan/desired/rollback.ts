@@ -37,10 +37,8 @@ function protectData(item: ObjectState, live: JsonObject): ObjectState {
   const applied = item.lastApplied.kind === "known" ? item.lastApplied.desired.body : undefined;
   const field = findLossyScaleDown({ live, wanted: wanted.body, applied });
   if (field === undefined) return protectedItem;
-  return asLeftUnchanged(
-    item,
-    `scaling down may delete claims; to roll it back too, lower ${field} by hand`,
-  );
+  const reason = `scaling down may delete claims; to roll it back too, lower ${field} by hand`;
+  return asLeftUnchanged(item, reason);
 }
 
 const IMMUTABLE_REASON =

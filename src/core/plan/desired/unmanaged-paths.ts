@@ -38,10 +38,8 @@ export interface DesiredWithoutUnmanaged {
 export function withoutUnmanagedPaths(
   inGit: Manifest,
   inputs: DesiredInputs,
-  {
-    live,
-    unmanaged,
-  }: { readonly live: JsonObject | undefined; readonly unmanaged: UnmanagedPaths },
+  live: JsonObject | undefined,
+  unmanaged: UnmanagedPaths,
 ): DesiredWithoutUnmanaged {
   const manifest =
     markedReleaseOf(inputs.rules) === undefined
@@ -65,10 +63,8 @@ export function withoutUnmanagedPaths(
     choose: () => undefined,
   };
   const { body } = replaceUnmanaged(manifest.body, options);
-  const { unmanagedValues } = replaceUnmanaged(manifest.body, {
-    ...options,
-    unmanaged: unmanaged.paths,
-  });
+  const allPaths = { ...options, unmanaged: unmanaged.paths };
+  const { unmanagedValues } = replaceUnmanaged(manifest.body, allPaths);
   const labelledBody = withStackLabels(body, inputs.rules);
   const applyBody =
     live === undefined ? labelledBody : withLiveValues(labelledBody, live, unmanaged.paths);

@@ -50,10 +50,8 @@ export function decideHotfix(
   if (request === undefined && drift.found.length === 0) return { hotfix: NO_HOTFIX, drift };
   const { objects, requests } = snapshot.hotfixes ?? {};
   const isNew = request !== undefined && isNewRequest(request, requests ?? new Map());
-  const requestDecision = {
-    ...NO_HOTFIX,
-    ...(isNew ? { newRequest: request } : { hasUsedRequest: request !== undefined }),
-  };
+  const use = isNew ? { newRequest: request } : { hasUsedRequest: request !== undefined };
+  const requestDecision = { ...NO_HOTFIX, ...use };
   // A new request with an end time activates the hot-fix. Otherwise the stored state applies.
   const hotfixState = isNew && request.end !== undefined ? "active" : objects?.get(item.key);
   if (hotfixState === undefined) return { hotfix: requestDecision, drift };

@@ -25,18 +25,12 @@ import { type DriftDecision, needsRevert } from "./detection.ts";
  * What a revert covers. Mode `enforce` reverts everything, and other modes only what is requested.
  * Without a request the scope is `all`, so that the plan shows what `enforce` would do.
  */
-export function revertScopeOf({
-  mode,
-  revertRequest,
-}: Pick<ObjectState, "mode" | "revertRequest">): RevertScope {
+export function revertScopeOf({ mode, revertRequest }: ObjectState): RevertScope {
   return (mode.mode === "enforce" ? undefined : revertRequest?.scope) ?? "all";
 }
 
 /** Whether a user requested a revert in a mode that does not revert by itself. */
-export function isRevertRequested({
-  mode,
-  revertRequest,
-}: Pick<ObjectState, "mode" | "revertRequest">): boolean {
+export function isRevertRequested({ mode, revertRequest }: ObjectState): boolean {
   return mode.mode !== "enforce" && revertRequest?.scope !== undefined;
 }
 
@@ -101,30 +95,23 @@ export function findUnenforcedPaths(
   if (fights === NO_FIGHTS) return ALL_ENFORCED;
   const reason = explainUnenforced(item) ?? (isSuspended ? "the stack is suspended" : undefined);
   if (reason !== undefined) return new Map([["", reason]]);
-  return new Map(
-    [...fights.paths].flatMap(([path, { managers, isDrifted }]) => {
-      const unmanagedPath = path === "" ? undefined : findUnmanaged(item.unmanaged.paths, path);
-      if (unmanagedPath === undefined) {
-        const field = { id: item.manifest.id, path };
-        const [rule, ...otherRules] = managers.map((each) =>
-          findUnconditionalRule(each, field, rules),
-        );
-        // No rule allows removing a field (which leaves `isDrifted` set) or deleting the object
-        // (the empty path).
-        const isAllowed = rule !== undefined && !otherRules.includes(undefined) && !isDrifted;
-        return isAllowed && path !== "" ? [[path, describeAllowRule(rule)] as const] : [];
-      }
-      const { by, controllerOrRule } = unmanagedPath;
-      return [
-        [
-          path,
-          by === "ignore"
-            ? `ignored by a rule (${controllerOrRule})`
-            : `${controllerOrRule} sets it`,
-        ] as const,
-      ];
-    }),
-  );
+  const unenforced = new Map<string, string>();
+  for (const [path, { managers, isDrifted }] of fights.paths) {
+    // No rule allows deleting the object.
+    if (path === "") continue;
+    const unmanagedPath = findUnmanaged(item.unmanaged.paths, path);
+    if (unmanagedPath !== undefined) {
+      const { by, controllerOrRule: name } = unmanagedPath;
+      unenforced.set(path, by === "ignore" ? `ignored by a rule (${name})` : `${name} sets it`);
+      continue;
+    }
+    const field = { id: item.manifest.id, path };
+    const [rule, ...otherRules] = managers.map((each) => findUnconditionalRule(each, field, rules));
+    // No rule allows removing a field, which leaves `isDrifted` set.
+    const isAllowed = rule !== undefined && !otherRules.includes(undefined) && !isDrifted;
+    if (isAllowed) unenforced.set(path, describeAllowRule(rule));
+  }
+  return unenforced;
 }
 
 const ALL_ENFORCED: UnenforcedPaths = new Map();

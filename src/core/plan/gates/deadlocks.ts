@@ -1,3 +1,4 @@
+import { mapValues } from "../../model/base/collections.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { explainDeadlock, type PermanentWait } from "../../report/messages/blockers.ts";
@@ -38,24 +39,13 @@ export function findDeadlocks(context: PlanContext, orphans: readonly OrphanPlan
  * is not reported while any of its objects may still make progress.
  */
 function findWaitCycles(context: PlanContext, orphans: readonly OrphanPlan[]): Deadlocks {
-  if (!mayHaveCycle(context)) return NO_DEADLOCKS;
+  // Every cycle requires a held downgrade. All other waits follow Git's acyclic edges, or start at
+  // an orphan.
+  if (context.findPlans(waitsForDependent).length === 0) return NO_DEADLOCKS;
   const waits = filterStuck(findPermanentWaits(context, orphans), context);
-  const successors = new Map(
-    [...waits].map(([key, objectWaits]) => [
-      key,
-      objectWaits.map(({ target }) => objectKey(target)),
-    ]),
-  );
+  const successors = mapValues(waits, (each) => each.map(({ target }) => objectKey(target)));
   const components = findStronglyConnectedComponents(successors).filter(({ length }) => length > 1);
   return new Map(components.flatMap((component) => describeComponent(component, waits)));
-}
-
-/**
- * Whether a downgrade is held, which every cycle requires. All other waits follow Git's
- * acyclic edges, or start at an orphan.
- */
-function mayHaveCycle(context: PlanContext): boolean {
-  return context.findPlans(waitsForDependent).length > 0;
 }
 
 function waitsForDependent({ blockers }: ObjectPlan): boolean {
@@ -74,12 +64,7 @@ function filterStuck(candidateWaits: Waits, context: PlanContext): Waits {
       if (!objectWaits.some(isStuckWait)) stuck.delete(key);
     }
   }
-  return new Map(
-    [...stuck].map(([key, objectWaits]) => [
-      key,
-      objectWaits.filter(isStuckWait).toSorted(byTarget),
-    ]),
-  );
+  return mapValues(stuck, (objectWaits) => objectWaits.filter(isStuckWait).toSorted(byTarget));
 
   function isStuckWait({ reason, target }: PermanentWait): boolean {
     const key = objectKey(target);

@@ -67,10 +67,8 @@ export function evaluateEdges(
         context,
       )
     : gitEdges;
-  const withoutExternalResults = evaluate(
-    edges.map((edge) => resolveEdge(context, edge, edge.target)),
-    [],
-  );
+  const resolvedEdges = edges.map((edge) => resolveEdge(context, edge, edge.target));
+  const withoutExternalResults = evaluate(resolvedEdges, []);
   if (edges.every(({ externalKind }) => externalKind === "")) return withoutExternalResults;
   // An edge to a target outside the cluster points at the Secret that says how to reach it. Query
   // the target only if its gate is closed without the result, and that Secret is not about to
@@ -113,28 +111,20 @@ interface Overrides extends Pick<WriteEdges, "externals" | "queries"> {
  * the object is applied, until the version is known.
  */
 export function findUnknownVersionOverrides(item: ObjectState, context: PlanContext): Overrides {
-  const resolvedEdges = (context.edgesFrom.get(item.key) ?? [])
+  const resolvedEdges = (item.isPending ? [] : (context.edgesFrom.get(item.key) ?? []))
     .filter((edge) => withUnknownVersionPolicy(context, edge).unknownVersion === "allow")
     .map((edge) => resolveEdge(context, edge, edge.target));
   if (resolvedEdges.length === 0) return { overrides: [], externals: [], queries: [] };
   const { targets, externals } = withExternals(resolvedEdges, context, () => true);
   const self = resolveEndpoint(context, item.manifest.id);
-  const write = {
-    kind: "change",
-    body: item.wanted.expected,
-    self,
-    targets,
-    dependents: [],
-  } as const;
+  const body = item.wanted.expected;
+  const write = { kind: "change", body, self, targets, dependents: [] } as const;
   const versionPaths = context.snapshot.rules.versionPaths;
   const gates = targets.map((resolvedEdge) => evaluateGate(resolvedEdge, versionPaths));
   return {
     overrides: [...gates, checkSkew(write, versionPaths)].flatMap((each) => each.overrides),
     externals,
-    queries: findStatusQueries(context, [
-      ...resolvedEdges.map(({ endpoint }) => endpoint.id),
-      self.id,
-    ]),
+    queries: findStatusQueries(context, [...targets.map(({ endpoint }) => endpoint.id), self.id]),
   };
 }
 

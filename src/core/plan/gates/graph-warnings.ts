@@ -1,5 +1,6 @@
 import { formatLocation, type Manifest, type Warning } from "../../manifests/manifest.ts";
 import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
+import { explainProblem } from "../../model/base/problem.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { indexManifests } from "../../rollout/graph/input.ts";
 import type { Edge, Graph } from "../../rollout/graph/model/edge.ts";
@@ -56,10 +57,7 @@ function findTargetWarnings(context: PlanContext): readonly Warning[] {
   return missing
     .filter(({ edge }) => !objects.byKey.has(objectKey(edge.target)))
     .flatMap(({ edge, manifest }) => findMisspelledTarget(edge, manifest, objects))
-    .map(({ problem: { where, what, expected } }) => ({
-      where,
-      what: expected === "" ? what : `${what}; expected ${expected}`,
-    }))
+    .map(({ problem }) => ({ where: problem.where, what: explainProblem(problem) }))
     .filter(({ what }) => !known.has(what));
 }
 

@@ -1,4 +1,5 @@
 import { formatLocation, type Manifest } from "../../manifests/manifest.ts";
+import { findReachable } from "../../model/base/collections.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
@@ -31,11 +32,9 @@ export function findExits({ edges, tiers }: Graph): Exits {
   );
   if (targets.size === 0) return { targets, edgesFrom: new Map() };
   const edgesTo = groupBy(gated, ({ target }) => objectKey(target));
-  // The set grows while it is walked.
-  const reached = new Set(targets);
-  for (const key of reached) {
-    for (const { dependent } of edgesTo.get(key) ?? []) reached.add(objectKey(dependent));
-  }
+  const reached = findReachable(targets, (key) =>
+    (edgesTo.get(key) ?? []).map(({ dependent }) => objectKey(dependent)),
+  );
   const edgesFrom = groupBy(
     gated.filter(({ target }) => reached.has(objectKey(target))),
     ({ dependent }) => objectKey(dependent),
@@ -188,7 +187,7 @@ export function explainByOtherStacks(
   if (outside.length === 0 || snapshot.isRollback === true) return withoutQueries(blockers);
   const value = blockers.map((blocker) => {
     const other = outside.includes(blocker) && snapshot.foreign?.find(objectKey(blocker.to));
-    return other ? explainBlocker(blocker, { item, other }, context) : blocker;
+    return other ? explainBlocker(blocker, item, other, context) : blocker;
   });
   const mustCheck =
     snapshot.foreign?.needsCheck === true ||
@@ -200,11 +199,10 @@ export function explainByOtherStacks(
   return { value, queries: mustCheck ? checkOtherStacks(item, context) : [] };
 }
 
+type Explanation = Pick<Blocker, "reason" | "want" | "have">;
+
 /** A held stack does not run what Git declares, so only the end of its hold opens the gate. */
-function explainHold({
-  hold,
-  stack,
-}: ForeignObject): Pick<Blocker, "reason" | "want" | "have"> | undefined {
+function explainHold({ hold, stack }: ForeignObject): Explanation | undefined {
   if (hold === "window") return { reason: "WaitingForWindow", want: "", have: "" };
   return hold && { reason: "Stalled", want: "", have: `its stack ${stack} is rolled back` };
 }
@@ -213,7 +211,7 @@ function explainHold({
 function explainFault(
   { reason }: Blocker,
   { fault, stack }: ForeignObject,
-): Pick<Blocker, "reason" | "want" | "have"> | undefined {
+): Explanation | undefined {
   const { becomesStalled, endsBy, needsTargetChange } = reasonInfo(reason);
   if (fault === "rejected" && (endsBy === "write" || needsTargetChange)) {
     return { reason: "Refused", want: "applied", have: `its change is rejected in stack ${stack}` };
@@ -224,7 +222,8 @@ function explainFault(
 
 function explainBlocker(
   blocker: Blocker,
-  { item, other }: { readonly item: ObjectState; readonly other: ForeignObject },
+  item: ObjectState,
+  other: ForeignObject,
   { edgesFrom, snapshot }: PlanContext,
 ): Blocker {
   const { to, gate, origin, reason } = blocker;
@@ -253,9 +252,6 @@ function explainBlocker(
   if (reason !== "TargetNotFound") return blocker;
   // A preview does not fail for a target that the same commit creates.
   const code = snapshot.foreign?.needsCheck === true ? "TargetNotApplied" : reason;
-  return {
-    ...blocker,
-    reason: code,
-    have: `it is in stack ${other.stack}, which has not created it`,
-  };
+  const have = `it is in stack ${other.stack}, which has not created it`;
+  return { ...blocker, reason: code, have };
 }

@@ -1,7 +1,6 @@
 import { type Hook } from "../../manifests/hook-annotations.ts";
 import { cannotStart, taskStatusOf } from "../../manifests/hooks/task.ts";
-import { textAt } from "../../model/object/json.ts";
-import { idOf, isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
+import { isTerminating, refOf, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
 import { findFreshQueries } from "../context/endpoints.ts";
 import { type PlanContext, type Queried } from "../context/plan-context.ts";
@@ -21,15 +20,9 @@ export function planHookDeletes(context: PlanContext): readonly OrphanPlan[] {
     const { refused } = item.history;
     if (live === undefined || (hook?.deleteAtMs ?? Infinity) > nowMs) return [];
     if (!isDeletable(item) || findDeleteProtection(live) !== undefined) return [];
-    const plan = {
-      ref,
-      hook: true,
-      blockingStacks: [],
-      requeueAtMs: undefined,
-      step: undefined,
-    } as const;
+    const plan = { ref, hook: true, blockingStacks: [], requeueAtMs: undefined } as const;
     if (refused?.desiredHash === DELETE_HASH && nowMs < refused.retryAtMs) {
-      return [{ ...plan, action: "hold", reason: refused.error.message }];
+      return [{ ...plan, action: "hold", reason: refused.error.message, step: undefined }];
     }
     const step = { ref, uid: uidOf(live), resourceVersion: resourceVersionOf(live), after: [] };
     const reason = "the hook has finished, and its delete policy or TTL removes it";
@@ -71,7 +64,7 @@ export function findActiveTask(
 ): Queried<ObjectId> | undefined {
   const object = findLive(key, context.snapshot);
   if (object === undefined || taskStatusOf(object) !== "running") return undefined;
-  const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
+  const ref = refOf(object);
   const pods = ref.id.kind === "Pod" ? [object] : (context.snapshot.rollouts.get(key)?.pods ?? []);
   if (pods.length === 0 || !pods.every(cannotStart)) return { value: ref.id, queries: [] };
   const queries = findFreshQueries(context, [ref]);

@@ -174,8 +174,6 @@ export function withPauseRecord(
     )
     .slice(0, DRIFTED_MAX)
     .map(({ ref }) => objectKey(ref.id));
-  return serializeHookState({
-    ...state,
-    pause: paused.length > 0 ? { ...record, keys } : undefined,
-  });
+  const pause = paused.length > 0 ? { ...record, keys } : undefined;
+  return serializeHookState({ ...state, pause });
 }

@@ -28,10 +28,8 @@ export function withHookPause(
   const hookPause = { stage, isDrifted, endsAtMs };
   if (stage !== "apply") return { ...item, hookPause };
   const applied = withSelfHeal(item, context);
-  const hasDriftToRestore = mayBeDrifted(
-    item,
-    drift && decideHotfix(item, drift, context.snapshot).drift,
-  );
+  const driftToRestore = drift && decideHotfix(item, drift, context.snapshot).drift;
+  const hasDriftToRestore = mayBeDrifted(item, driftToRestore);
   const willBeApplied =
     isWritable(applied) &&
     applied.skipStatus.skip === undefined &&

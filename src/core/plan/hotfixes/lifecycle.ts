@@ -225,23 +225,15 @@ export function describeHotfixes(records: readonly HotfixRecord[], nowMs: number
   };
 }
 
-function commonFieldsOf({
-  id,
-  reason,
-  sinceMs,
-  pullRequest,
-}: HotfixRecord): Omit<NonNullable<StackStatus["endedHotfixes"]>[number], "at" | "why"> {
+type CommonFields = Omit<NonNullable<StackStatus["endedHotfixes"]>[number], "at" | "why">;
+
+function commonFieldsOf({ id, reason, sinceMs, pullRequest }: HotfixRecord): CommonFields {
   return { id, reason, since: formatTime(sinceMs), ...(pullRequest && { pullRequest }) };
 }
 
 /** Replaces the hot-fixes of a status. A stack is not in sync while a hot-fix has live edits. */
 export function withHotfixes(status: StackStatus, fields: HotfixFields): StackStatus {
-  if (
-    (status.hotfixes ?? status.endedHotfixes ?? fields.hotfixes ?? fields.endedHotfixes) ===
-    undefined
-  ) {
-    return status;
-  }
-  const { hotfixes: _, endedHotfixes: __, ...otherFields } = status;
+  const { hotfixes, endedHotfixes, ...otherFields } = status;
+  if (!(hotfixes ?? endedHotfixes ?? fields.hotfixes ?? fields.endedHotfixes)) return status;
   return withVerdict({ ...otherFields, ...fields }, status.inSync);
 }

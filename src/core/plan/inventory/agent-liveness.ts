@@ -23,27 +23,16 @@ const SLACK_MS = 30_000;
  * Whether an agent is watching a stack, and as of when. An idle agent does not write the state
  * ConfigMap, so only its Lease renewals show that it is alive.
  */
-export function assessAgentLiveness({
-  lease,
-  stateConfigMap,
-  manager,
-  nowMs,
-}: LivenessInputs): WatchStatus {
+export function assessAgentLiveness(inputs: LivenessInputs): WatchStatus {
+  const { lease, stateConfigMap, manager, nowMs } = inputs;
   const writtenAt = lastWriteTimeOf(stateConfigMap, manager);
-  switch (lease.kind) {
-    case "unreadable":
-      return { state: "unknown", asOf: writtenAt, holder: "" };
-    case "absent":
-    case "not-served":
-      return { state: "unwatched", asOf: writtenAt, holder: "" };
-    case "present": {
-      const spec = objectAt(lease.object, "spec");
-      const renewedAt = textAt(spec, "renewTime") ?? "";
-      const holder = currentHolder(spec, renewedAt, nowMs);
-      if (holder !== "") return { state: "watched", asOf: renewedAt, holder };
-      return { state: "unwatched", asOf: laterOf(renewedAt, writtenAt), holder: "" };
-    }
-  }
+  if (lease.kind === "unreadable") return { state: "unknown", asOf: writtenAt, holder: "" };
+  if (lease.kind !== "present") return { state: "unwatched", asOf: writtenAt, holder: "" };
+  const spec = objectAt(lease.object, "spec");
+  const renewedAt = textAt(spec, "renewTime") ?? "";
+  const holder = currentHolder(spec, renewedAt, nowMs);
+  if (holder !== "") return { state: "watched", asOf: renewedAt, holder };
+  return { state: "unwatched", asOf: laterOf(renewedAt, writtenAt), holder: "" };
 }
 
 /**
@@ -56,12 +45,8 @@ const FIRST_PASS_MS = 120_000;
  * Whether the stored status was written by an earlier leader, and the current leader may not have checked it
  * yet.
  */
-export function isStatusInherited({
-  lease,
-  stateConfigMap,
-  manager,
-  nowMs,
-}: LivenessInputs): boolean {
+export function isStatusInherited(inputs: LivenessInputs): boolean {
+  const { lease, stateConfigMap, manager, nowMs } = inputs;
   if (lease.kind !== "present") return false;
   const acquiredMs = parseTime(textAt(lease.object, "spec", "acquireTime") ?? "") ?? -Infinity;
   return (

@@ -33,10 +33,8 @@ export interface RecordedChild extends ChildRecord {
 
 /** Reads a child's record. `undefined` unless the object is the state ConfigMap of a child stack. */
 export function readRecordedChild(stateConfigMap: JsonObject): RecordedChild | undefined {
-  const [parent, root] = [
-    labelOf(stateConfigMap, CHILD_LABELS.parent),
-    labelOf(stateConfigMap, CHILD_LABELS.root),
-  ];
+  const parent = labelOf(stateConfigMap, CHILD_LABELS.parent);
+  const root = labelOf(stateConfigMap, CHILD_LABELS.root);
   // Check the name too: a tenant can set these labels, but cannot use this name prefix in the
   // agent's namespace.
   const prefix = stackObjectName("");

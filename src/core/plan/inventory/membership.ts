@@ -5,7 +5,7 @@ import {
   readEntriesOf,
   readManagerEntries,
 } from "../../drift/ownership/fields/manager-entry.ts";
-import { type FieldPath, fieldPath } from "../../drift/ownership/fields/path.ts";
+import { type FieldPath, metadataPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { labelOf } from "../../model/object/live-object.ts";
@@ -36,10 +36,6 @@ export function isMember(
       managerNames.some((name) => isOwnEntry(entry, name)) &&
       hasPath(entry.fields, PART_OF_LABEL_PATH),
   );
-}
-
-export function metadataPath(field: "labels" | "annotations", key: string): FieldPath {
-  return fieldPath(["metadata", field, key]);
 }
 
 /** The entries of `managedFields` that own a path. */

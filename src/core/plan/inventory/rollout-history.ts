@@ -28,11 +28,8 @@ export function parseRollouts(text = ""): readonly RolloutRecord[] {
 export function serializeRollouts(records: readonly RolloutRecord[], unreportedCount = 0): string {
   // Allow three more than the unreported ones: a rollout in progress, and two older good rollouts.
   const countMax = Math.max(ROLLOUTS_MAX, Math.min(unreportedCount, UNREPORTED_MAX) + 3);
-  const byPriority = new Set([
-    ...records.slice(0, 1),
-    ...listGood(records).slice(0, 2),
-    ...records,
-  ]);
+  const lastGood = listGood(records).slice(0, 2);
+  const byPriority = new Set([...records.slice(0, 1), ...lastGood, ...records]);
   const keptRecords = new Set(takeFitting([...byPriority].slice(0, countMax), BYTES_MAX));
   return records.flatMap((each) => (keptRecords.has(each) ? JSON.stringify(each) : [])).join("\n");
 }

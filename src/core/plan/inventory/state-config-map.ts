@@ -322,10 +322,8 @@ const DATA_BYTES_MAX = 1_000_000;
 /** Adds as many `receipts` as still fit. They only save dry runs, so all other data comes first. */
 function withReceipts(allReceipts: string, data: JsonObject): JsonObject {
   const sizes = Object.values(data).map((each) => (typeof each === "string" ? utf8Size(each) : 0));
-  const receipts = fitReceipts(
-    allReceipts,
-    sizes.reduce((room, size) => room - size, DATA_BYTES_MAX),
-  );
+  const roomBytes = sizes.reduce((room, size) => room - size, DATA_BYTES_MAX);
+  const receipts = fitReceipts(allReceipts, roomBytes);
   return receipts === "" ? data : { ...data, receipts };
 }
 

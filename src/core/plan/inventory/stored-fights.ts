@@ -104,11 +104,7 @@ function toStoredFight(fight: Fight): StoredFight {
   };
 }
 
-function readFight({
-  slowed: delayedCount,
-  hasSpent: hasExhaustedBudget,
-  isTaken: isDrifted,
-  ...fields
-}: StoredFight): Fight {
-  return { ...fields, delayedCount, hasExhaustedBudget, isDrifted, lastActivityMs: fields.lastMs };
+function readFight({ slowed, hasSpent, isTaken, ...fields }: StoredFight): Fight {
+  const renamed = { delayedCount: slowed, hasExhaustedBudget: hasSpent, isDrifted: isTaken };
+  return { ...fields, ...renamed, lastActivityMs: fields.lastMs };
 }

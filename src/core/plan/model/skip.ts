@@ -4,13 +4,14 @@ import {
   type ProtectionMark,
 } from "../../catalogue/protections/matching.ts";
 import { attributeToOwners } from "../../drift/attribution.ts";
+import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { findLiveProtections } from "../../drift/unmanaged/live-protections.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskCredentials, maskedExcerpt } from "../../model/base/masking.ts";
 import { parseTime } from "../../model/base/time.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
-import { findFieldOwners, metadataPath } from "../inventory/membership.ts";
+import { findFieldOwners } from "../inventory/membership.ts";
 
 /** A label or annotation on a live object that stops all writes to it. */
 export interface Skip {
@@ -103,29 +104,16 @@ function findLabelSkip(live: JsonObject, rules: SkipRules, nowMs: number): SkipF
     const disabledNote = `label ${label} is ignored, because skipping is disabled (allowSkip: false)`;
     return { skip: undefined, notes: [...notes, disabledNote] };
   }
-  const found = applySkipUntil(live, { label, until }, nowMs);
-  return { skip: found.skip, notes: [...notes, ...found.notes] };
-}
-
-function applySkipUntil(
-  live: JsonObject,
-  { label, until }: { readonly label: string; readonly until: string | undefined },
-  nowMs: number,
-): SkipFinding {
   const endsAtMs = until === undefined ? undefined : parseTime(until);
+  const untilText = maskedExcerpt(until ?? "");
   if (endsAtMs !== undefined && endsAtMs <= nowMs) {
-    const expiredNote = `its skip expired at ${maskedExcerpt(until ?? "")}; remove label ${label}`;
-    return { skip: undefined, notes: [expiredNote] };
+    const expiredNote = `its skip expired at ${untilText}; remove label ${label}`;
+    return { skip: undefined, notes: [...notes, expiredNote] };
   }
-  const skip = {
-    label,
-    ...findAuthor(live, label, "labels"),
-    until: maskedExcerpt(until ?? ""),
-    endsAtMs,
-  };
-  if (until === undefined || endsAtMs !== undefined) return { skip, notes: [] };
-  const invalidNote = `annotation ${CONTROL_KEYS.skipUntil} is "${maskedExcerpt(until)}", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed`;
-  return { skip, notes: [invalidNote] };
+  const skip = { label, ...findAuthor(live, label, "labels"), until: untilText, endsAtMs };
+  if (until === undefined || endsAtMs !== undefined) return { skip, notes };
+  const invalidNote = `annotation ${CONTROL_KEYS.skipUntil} is "${untilText}", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed`;
+  return { skip, notes: [...notes, invalidNote] };
 }
 
 function findAuthor(

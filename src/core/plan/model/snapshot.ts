@@ -577,6 +577,14 @@ export function findLive(
   return observation?.kind === "present" ? observation.object : undefined;
 }
 
+/** The other stack that has the object in Git. */
+export function findStackWithKey(
+  key: ObjectKey,
+  { otherStacks }: Pick<Snapshot, "otherStacks">,
+): OtherStack | undefined {
+  return otherStacks.all().find(({ keys }) => keys?.has(key) === true);
+}
+
 export function keysOf(manifests: readonly Manifest[]): ReadonlySet<ObjectKey> {
   return new Set(manifests.map(({ id }) => objectKey(id)));
 }

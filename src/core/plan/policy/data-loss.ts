@@ -8,7 +8,8 @@ import type { StackRules } from "../model/snapshot.ts";
 
 const NEVER_RECREATED = CATALOGUE.flatMap(({ apply }) => apply?.neverRecreate ?? []);
 
-const DATA_LOSS_BY_KIND: ReadonlyMap<string, string> = new Map([
+/** Deleting an object of these kinds also deletes other objects, or data that cannot be restored. */
+export const DATA_LOSS_BY_KIND: ReadonlyMap<string, string> = new Map([
   ["CustomResourceDefinition.apiextensions.k8s.io", "all objects of its kind would be deleted too"],
   ["Namespace", "everything in it would be deleted too"],
   ["PersistentVolume", "its storage would be deleted too, unless its reclaim policy is Retain"],

@@ -1,5 +1,6 @@
 import { parseDuration } from "../../config/values/duration.ts";
 import { attributeToOwners } from "../../drift/attribution.ts";
+import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
@@ -7,7 +8,7 @@ import { parseTime } from "../../model/base/time.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
-import { findFieldOwners, metadataPath } from "../inventory/membership.ts";
+import { findFieldOwners } from "../inventory/membership.ts";
 import type { AnnotatedRequest, HotfixRequest, HotfixView } from "../model/hotfix.ts";
 
 /** The longest time from the start of a hot-fix to its expiry. */

@@ -10,18 +10,19 @@ import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.
 import { explainSkip } from "../../report/messages/outcomes.ts";
 import type { KeepReason } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
-import type { Snapshot } from "../model/snapshot.ts";
+import { findStackWithKey, type Snapshot } from "../model/snapshot.ts";
+import { DATA_LOSS_BY_KIND } from "./data-loss.ts";
 import { findOtherGitOpsTool } from "./owner.ts";
 
 /** Why an orphan is kept instead of pruned; `undefined` if it may be pruned. */
 export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReason | undefined {
-  const { desired, rules, otherStacks } = snapshot;
+  const { desired, rules } = snapshot;
   const key = objectKey(idOf(object));
   if (desired.skipped?.has(key) === true) {
     const alternative = rules.profile.hookNames === "exact" ? ", or with an unknown hook" : "";
     return { reason: `Git marks it with argocd.argoproj.io/hook: Skip${alternative}` };
   }
-  const movingTo = otherStacks.all().find(({ keys }) => keys?.has(key) === true)?.name;
+  const movingTo = findStackWithKey(key, snapshot)?.name;
   if (movingTo !== undefined) return { reason: `it is moving to stack ${movingTo}`, movingTo };
   // Deleting an object of Flux or Argo CD would uninstall an application.
   if (rules.tools?.owns(object) === true) {
@@ -83,20 +84,12 @@ function explainKeptByRules(object: JsonObject, rules: Snapshot["rules"]): strin
     : undefined;
 }
 
-/** Deleting one of these also deletes other objects, or data that cannot be restored. */
-const PROTECTED_KINDS: ReadonlySet<string> = new Set([
-  "CustomResourceDefinition.apiextensions.k8s.io",
-  "Namespace",
-  "PersistentVolume",
-  "PersistentVolumeClaim",
-]);
-
 /** The effects of other tools' labels and annotations that forbid deleting an object. */
 const PROTECTING_EFFECTS: readonly Effect[] = ["keep", "hands-off", "unmanaged"];
 
 /** Whether pruning this kind needs an explicit opt-in. */
 export function isProtectedKind(id: Pick<ObjectId, "group" | "kind">): boolean {
-  return PROTECTED_KINDS.has(kindKey(id));
+  return DATA_LOSS_BY_KIND.has(kindKey(id));
 }
 
 /**

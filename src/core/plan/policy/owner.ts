@@ -1,5 +1,6 @@
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { readEntriesOf } from "../../drift/ownership/fields/manager-entry.ts";
+import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
 import type { ToolName } from "../../manifests/files/conventions.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
@@ -7,9 +8,10 @@ import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { metadataPath, ownEntryOf } from "../inventory/membership.ts";
+import { ownEntryOf } from "../inventory/membership.ts";
 import {
   type EarlierManifest,
+  findStackWithKey,
   manifestAtKey,
   type ObjectHistory,
   type Snapshot,
@@ -143,7 +145,7 @@ export function findUnlabelledOwner(
     (name) => ownEntryOf(object.live, name) !== undefined,
   );
   if (!isApplied || isImplicitNamespace(object.live) || wasReleased(object.live)) return undefined;
-  const otherStack = otherStacks.all().find(({ keys }) => keys?.has(object.key) === true);
+  const otherStack = findStackWithKey(object.key, { otherStacks });
   return otherStack && { kind: "other", name: otherStack.name, partOf: otherStack.applySetId };
 }
 
@@ -179,15 +181,16 @@ export function findOtherGitOpsTool(
 ): OtherGitOpsTool | undefined {
   const flux = ignoredTools.includes("flux")
     ? undefined
-    : (findFlux(live, manifest, { kind: "Kustomization", group: "kustomize" }) ??
-      findFlux(live, manifest, { kind: "HelmRelease", group: "helm" }));
+    : (findFlux(live, manifest, "Kustomization", "kustomize") ??
+      findFlux(live, manifest, "HelmRelease", "helm"));
   return flux ?? (ignoredTools.includes("argocd") ? undefined : findArgo(live, manifest));
 }
 
 function findFlux(
   live: JsonObject,
   manifest: JsonObject,
-  { kind, group }: { readonly kind: string; readonly group: string },
+  kind: string,
+  group: string,
 ): OtherGitOpsTool | undefined {
   const key = `${group}.toolkit.fluxcd.io/name`;
   const name = labelOf(live, key);

@@ -1,12 +1,13 @@
 import type { FoundDrift } from "../../drift/analysis.ts";
 import { attributeToOwners } from "../../drift/attribution.ts";
 import { isOwnEntry, readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
+import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { isReleaseMarker } from "../../drift/ownership/release.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskCredentials, maskedExcerpt } from "../../model/base/masking.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
-import { findFieldOwners, metadataPath } from "../inventory/membership.ts";
+import { findFieldOwners } from "../inventory/membership.ts";
 import type { ChosenMode } from "../model/mode.ts";
 import type { ObjectHistory, StackRules } from "../model/snapshot.ts";
 
@@ -59,12 +60,9 @@ export function findRevertRequest(
 
 function describeInvalidRequest(text: string, managerNames: readonly string[]): string {
   const shownNames = managerNames.slice(0, NAMES_SHOWN_MAX).map(maskedExcerpt);
-  const more =
-    managerNames.length > shownNames.length
-      ? [`${managerNames.length - shownNames.length} more`]
-      : [];
-  const managerList =
-    managerNames.length === 0 ? "none besides Lockstep" : [...shownNames, ...more].join(", ");
+  const omittedCount = managerNames.length - shownNames.length;
+  if (omittedCount > 0) shownNames.push(`${omittedCount} more`);
+  const managerList = shownNames.length === 0 ? "none besides Lockstep" : shownNames.join(", ");
   const error =
     text === "" ? "empty" : `"${maskedExcerpt(text)}", which owns no field of the object`;
   return `annotation ${CONTROL_KEYS.revert} is ${error}; expected "all" or one of the object's field managers: ${managerList}`;

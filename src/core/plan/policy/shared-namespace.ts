@@ -32,7 +32,7 @@ export function findSharedNamespace(
   if (kindKey(id) !== "Namespace" || isImplicit === true || live === undefined) return undefined;
   if (owner.kind === "other" && takeOver.kind !== "wanted") {
     const what = `${objectKey(id)} is left as it is: stack ${owner.name} manages it, and this copy differs; make the copies equal, or remove one`;
-    const isEqual = isEqualCopy(manifest, { live, stack: owner.name }, snapshot);
+    const isEqual = isEqualCopy(manifest, live, owner.name, snapshot);
     const warnings = isEqual ? [] : [{ where: fileAndLine(location), what }];
     return { isReadOnly: true, isMarked: false, warnings };
   }
@@ -52,7 +52,8 @@ export function findSharedNamespace(
  */
 function isEqualCopy(
   { id, body }: Manifest,
-  { live, stack }: { readonly live: JsonObject; readonly stack: string },
+  live: JsonObject,
+  stack: string,
   { otherStacks }: Snapshot,
 ): boolean {
   const original = otherStacks

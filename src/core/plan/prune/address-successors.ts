@@ -34,11 +34,8 @@ export function findAddressSuccessors(
     );
     // Delete the old Service only if the API server would accept the new one without the node ports
     // and cluster IPs that the old one holds.
-    const dryRunCreate = dryRunRecreation(
-      item,
-      { ...item.wanted, created: bodyWithoutAddresses },
-      context,
-    );
+    const desired = { ...item.wanted, created: bodyWithoutAddresses };
+    const dryRunCreate = dryRunRecreation(item, desired, context);
     queries.push(...dryRunCreate.queries);
     if (dryRunCreate.value?.kind !== "created") continue;
     for (const { key } of addressHolders) successors.set(key, item.key);
@@ -69,12 +66,10 @@ export function withoutDependentsAwaitingSuccessor(
     const heldKeys = new Set(
       [...findHeldBehind(context, [successor])].map(({ ref }) => objectKey(ref.id)),
     );
-    result.set(
-      orphan,
-      (dependents.get(orphan) ?? []).filter(
-        ({ id, isInGit }) => isInGit || !heldKeys.has(objectKey(id)),
-      ),
-    );
+    const remaining = dependents
+      .get(orphan)
+      ?.filter(({ id, isInGit }) => isInGit || !heldKeys.has(objectKey(id)));
+    result.set(orphan, remaining ?? []);
   }
   return result;
 }

@@ -197,11 +197,8 @@ function findBehindSameService(
   if (commit === undefined) return withoutQueries([]);
   const unready = findFirstUnready(plans, context);
   if (unready.value === undefined) return withoutQueries([]);
-  const { value: earlierManifest, queries } = findEarlierManifest(
-    { id, apiVersion: "v1" },
-    commit,
-    context,
-  );
+  const ref = { id, apiVersion: "v1" };
+  const { value: earlierManifest, queries } = findEarlierManifest(ref, commit, context);
   // `lost`: that commit is gone or lacks the Service. If the commit is unread or unreachable,
   // assume that the Service selected the workload.
   const wasSelected =

@@ -36,10 +36,8 @@ export function findConfirmationRequest(
   const isRemovedChild = family?.removal !== undefined;
   const ownCause = explainOwnCause(orphans, snapshot);
   if (ownCause !== undefined) return requestFor(ownCause, rules.name, snapshot);
-  const ownCount = countPrunes(
-    orphans.filter(({ keepReason }) => keepReason === undefined),
-    snapshot,
-  );
+  const prunable = orphans.filter(({ keepReason }) => keepReason === undefined);
+  const ownCount = countPrunes(prunable, snapshot);
   if (ownCount === 0) return undefined;
   if (desired.manifests.length === 0 && desired.hasChildren !== true && !isRemovedChild) {
     return requestFor("Git contains no objects", rules.name, snapshot);

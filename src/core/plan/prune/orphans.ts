@@ -1,6 +1,5 @@
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import { textAt } from "../../model/object/json.ts";
-import { annotationOf, idOf, uidOf } from "../../model/object/live-object.ts";
+import { annotationOf, refOf, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
 import {
   findEarlierManifest,
@@ -36,11 +35,7 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
   const found = orphanCandidates.flatMap(([key, object]) => {
     // Git has the same object under another API group.
     if (uidsInGit.has(uidOf(object))) return [];
-    const orphan = {
-      key,
-      ref: { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" },
-      object,
-    };
+    const orphan = { key, ref: refOf(object), object };
     const protection = findKeepReason(object, context.snapshot);
     const { value: reason, queries } =
       protection === undefined ? explainKeptByMode(orphan, context) : withoutQueries(undefined);
@@ -71,16 +66,12 @@ function explainKeptByMode(
 ): Queried<string | undefined> {
   const { history } = context.snapshot;
   const rules = configuredModesOf(context);
-  const { id } = orphan.ref;
   const recordedMode = history.get(orphan.key)?.ownMode;
-  if (recordedMode !== undefined) {
-    return withoutQueries(
-      explainMode(chooseMode(id, recordedMode === "none" ? undefined : recordedMode, rules)),
-    );
-  }
-  const configuredMode = chooseMode(id, undefined, rules);
-  if (configuredMode.mode !== "enforce") return withoutQueries(explainMode(configuredMode));
-  return explainModeAtAppliedCommit(orphan, context);
+  const mode = chooseMode(orphan.ref.id, recordedMode === "none" ? undefined : recordedMode, rules);
+  const isSettled = recordedMode !== undefined || mode.mode !== "enforce";
+  return isSettled
+    ? withoutQueries(explainMode(mode))
+    : explainModeAtAppliedCommit(orphan, context);
 }
 
 function explainModeAtAppliedCommit(

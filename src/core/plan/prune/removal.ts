@@ -6,7 +6,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { createdAt } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { KeepReason, Plan } from "../model/plan.ts";
-import { findLive, type Snapshot } from "../model/snapshot.ts";
+import { findLive, findStackWithKey, type Snapshot } from "../model/snapshot.ts";
 import { findDataLoss, holdsData } from "../policy/data-loss.ts";
 import type { Orphan } from "./dependents.ts";
 
@@ -22,7 +22,7 @@ function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot): readon
     ({ key, ref, object, keepReason }) =>
       holdsData(object, snapshot.rules) &&
       (keepReason === undefined ||
-        (!ENCLOSING_KINDS.has(kindKey(ref.id)) && findReceivingStack(key, snapshot) === undefined)),
+        (!ENCLOSING_KINDS.has(kindKey(ref.id)) && findStackWithKey(key, snapshot) === undefined)),
   );
 }
 
@@ -130,12 +130,8 @@ export function findMoves({ orphans }: Plan, snapshot: Snapshot): ReadonlyMap<Ob
   return new Map(
     orphans.flatMap(({ ref, action }) => {
       const key = objectKey(ref.id);
-      const receivingStack = action === "keep" ? findReceivingStack(key, snapshot) : undefined;
+      const receivingStack = action === "keep" ? findStackWithKey(key, snapshot)?.name : undefined;
       return receivingStack === undefined ? [] : [[key, receivingStack] as const];
     }),
   );
-}
-
-function findReceivingStack(key: ObjectKey, { otherStacks }: Snapshot): string | undefined {
-  return otherStacks.all().find(({ keys }) => keys?.has(key) === true)?.name;
 }

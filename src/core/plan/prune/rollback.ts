@@ -28,7 +28,7 @@ export function keepRollbackData(
   ]);
   const namespacesWithData = new Set(context.select(selectDataNamespace).values());
   const { keptDependent, predatesRollback } = snapshot.family?.removal ?? {};
-  const removedChildDataHolder =
+  const holder =
     snapshot.family?.removal && holders.find(({ ref }) => !ENCLOSING_KINDS.has(kindKey(ref.id)));
   for (const { key, ref, object } of orphans) {
     if (keepReasons.has(key)) continue;
@@ -40,11 +40,8 @@ export function keepRollbackData(
       keepReasons.set(key, `stack ${keptDependent} needs it, and a rollback keeps that`);
     } else if (predatesRollback === true) {
       keepReasons.set(key, "a rollback removes no child stack that came from another parent");
-    } else if (removedChildDataHolder !== undefined) {
-      keepReasons.set(
-        key,
-        `a rollback removes no child stack with data, such as ${removedChildDataHolder.key}`,
-      );
+    } else if (holder !== undefined) {
+      keepReasons.set(key, `a rollback removes no child stack with data, such as ${holder.key}`);
     } else if (mayBePassword && namespacesWithData.has(ref.id.namespace)) {
       keepReasons.set(key, "a rollback deletes no Secret that may have the password of data");
     }
@@ -93,10 +90,8 @@ function keepTargetsOfKeptObjects(
   context: PlanContext,
   keptInGit: readonly ObjectKey[],
 ): void {
-  const { byOrphan } = findLiveDependents(
-    context,
-    new Map(orphans.map((each) => [each.key, each])),
-  );
+  const orphansByKey = new Map(orphans.map((each) => [each.key, each]));
+  const { byOrphan } = findLiveDependents(context, orphansByKey);
   const targetsByDependent = new Map(orphans.map((each) => [each.key, findGoverningService(each)]));
   for (const key of keptInGit) targetsByDependent.set(key, []);
   for (const [target, dependents] of byOrphan) {

@@ -178,10 +178,8 @@ function findChangedAwaitingRead(
       (plan.appliedRevision === revision && plan.phase === "Ready") ||
       isUnreadyButUpToDate(plan, context),
   );
-  return findFirstNeedingFreshRead(
-    changedPlans.filter((plan) => !isInObserveMode(plan)),
-    context,
-  );
+  const enforcedPlans = changedPlans.filter((plan) => !isInObserveMode(plan));
+  return findFirstNeedingFreshRead(enforcedPlans, context);
 }
 
 /** The first of these objects that was not read in this pass, with the queries for all of them. */
@@ -214,9 +212,7 @@ interface PossibleUse {
   readonly queries: readonly Query[];
 }
 
-function possibleUseIf(isPossible: boolean): PossibleUse | undefined {
-  return isPossible ? { queries: [] } : undefined;
-}
+const IN_USE: PossibleUse = { queries: [] };
 
 /** Whether an unfinished rollout may use an orphan that no listed pod refers to. */
 function findPossibleUse(
@@ -225,15 +221,14 @@ function findPossibleUse(
   context: PlanContext,
 ): PossibleUse | undefined {
   const id = idOf(orphan);
-  const { rollouts, memos } = context.snapshot;
-  const rollout = rollouts.get(objectKey(plan.ref.id));
-  if (rollout === undefined) return possibleUseIf(true);
+  const rollout = context.snapshot.rollouts.get(objectKey(plan.ref.id));
+  if (rollout === undefined) return IN_USE;
   if (isBuiltInKind(rollout.object)) return findWorkloadUse(plan, rollout, orphan, context);
   // A custom resource's operator may still run an older spec, so check the live spec, the earlier
   // manifest and the pods.
-  if (memos.call(possibleReferencesIn, rollout.object).has(id.name)) return possibleUseIf(true);
+  if (mayReferTo(rollout.object, orphan, context)) return IN_USE;
   if (UNUSED_BY_PODS.has(kindKey(id))) return findUseInEarlierManifest(plan, orphan, context);
-  if (!isGenerationObserved(rollout)) return possibleUseIf(true);
+  if (!isGenerationObserved(rollout)) return IN_USE;
   return findUseInEarlierManifest(plan, orphan, context) ?? findOperatorPodUse(plan, id, context);
 }
 
@@ -245,18 +240,12 @@ function findWorkloadUse(
 ): PossibleUse | undefined {
   const id = idOf(orphan);
   if (UNUSED_BY_PODS.has(kindKey(id))) return undefined;
-  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(rollout)) {
-    return possibleUseIf(true);
-  }
+  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(rollout)) return IN_USE;
   const templates = [
     rollout.object,
     ...findOwnedReplicaSets(rollout).filter((each) => statusCount(each, "replicas") !== 0),
   ];
-  if (
-    templates.some((each) => context.snapshot.memos.call(possibleReferencesIn, each).has(id.name))
-  ) {
-    return possibleUseIf(true);
-  }
+  if (templates.some((each) => mayReferTo(each, orphan, context))) return IN_USE;
   return mayRunOlderSpec(rollout) ? findUseInEarlierManifest(plan, orphan, context) : undefined;
 }
 
@@ -285,12 +274,12 @@ function findUseInEarlierManifest(
   const { value: earlierManifest, queries } = findEarlierManifest(ref, commit, context);
   if (earlierManifest === undefined || earlierManifest === "unreachable") return { queries };
   // `lost`: the commit is gone or lacks the resource.
-  return possibleUseIf(
-    earlierManifest !== "lost" &&
-      context.snapshot.memos
-        .call(possibleReferencesIn, earlierManifest.body)
-        .has(idOf(orphan).name),
-  );
+  if (earlierManifest === "lost") return undefined;
+  return mayReferTo(earlierManifest.body, orphan, context) ? IN_USE : undefined;
+}
+
+function mayReferTo(body: JsonObject, orphan: JsonObject, { snapshot }: PlanContext): boolean {
+  return snapshot.memos.call(possibleReferencesIn, body).has(idOf(orphan).name);
 }
 
 /**
@@ -332,17 +321,15 @@ function findOperatorPodUse(
     return { queries: results.flatMap(({ queries }) => queries) };
   }
   const key = objectKey(orphan);
-  if (lists.some((each) => context.snapshot.memos.call(indexUsers, each).has(key))) {
-    return possibleUseIf(true);
-  }
+  if (lists.some((each) => context.snapshot.memos.call(indexUsers, each).has(key))) return IN_USE;
   const pods = lists.flat().filter((each) => idOf(each).kind === "Pod" && !isPodFinished(each));
   // A pod's spec shows what it mounts, but not what it connects to.
   if (pods.some((pod) => mayBelongTo(pod, ref.id, context))) {
-    return possibleUseIf(!USED_BY_PODS.has(kindKey(orphan)));
+    return USED_BY_PODS.has(kindKey(orphan)) ? undefined : IN_USE;
   }
   // The resource has no pods in these namespaces. If it reports a running version, its pods run
   // elsewhere and may use the orphan.
-  return possibleUseIf(version.running.length > 0);
+  return version.running.length > 0 ? IN_USE : undefined;
 }
 
 /**

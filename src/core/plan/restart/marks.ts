@@ -73,11 +73,9 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
   ) {
     return withoutQueries(item);
   }
+  const inputs = { item, templatePath, liveMarks, observedSources, labelOnly };
   return {
-    value: withRestartDecision(
-      { item, templatePath, liveMarks, observedSources, labelOnly },
-      context,
-    ),
+    value: withRestartDecision(inputs, context),
     queries: [...observedSources, ...operatorSources].flatMap(({ queries }) => queries),
   };
 }
@@ -109,11 +107,8 @@ function withRestartDecision(inputs: RestartInputs, context: PlanContext): Objec
     return { ...item, restart: { ...item.restart, recordedSources } };
   }
   const markOptions = { template: templatePath, digest: context.snapshot.digest };
-  const wanted = withRestartMarks(
-    item.wanted,
-    timing.isDue ? ifRestarted : ifNotRestarted,
-    markOptions,
-  );
+  const marks = timing.isDue ? ifRestarted : ifNotRestarted;
+  const wanted = withRestartMarks(item.wanted, marks, markOptions);
   const lastApplied = markLastApplied(item.lastApplied, liveMarks ?? ifNotRestarted, markOptions);
   const withMarksToRecord = markLastApplied(item.lastApplied, ifNotRestarted, markOptions);
   return {
@@ -194,12 +189,8 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   const sources = observedSources.map(({ current, predicted }) =>
     isRestartOnly ? current : (predicted ?? current),
   );
-  const markDecision = decideSourceMarks(
-    inputs,
-    sources,
-    findBaselineMarks(inputs, context),
-    context,
-  );
+  const baseline = findBaselineMarks(inputs, context);
+  const markDecision = decideSourceMarks(inputs, sources, baseline, context);
   const { isSinglePass = false, nowMs, rules } = context.snapshot;
   const notDue = { markDecision, isRestartOnly, ...NOT_DUE };
   if (markDecision.changed.length === 0) return notDue;
@@ -207,21 +198,14 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   const isWaitOver = isSinglePass || nowMs >= dueAtMs;
   if (!isRestartOnly) return { ...notDue, dueAtMs, isDue: true };
   if (!isWaitOver || isSourceBeingWritten(observedSources)) return { ...notDue, dueAtMs };
-  const deferredUntilMs = findRateLimitEnd(item, keysOf(item, markDecision.changed), context);
+  const changed = keysOf(item, markDecision.changed);
+  const limit = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
+  const deferredUntilMs = findDeferredUntil(item.history.restarts, changed, limit);
   if (deferredUntilMs !== undefined) {
     return { ...notDue, dueAtMs: deferredUntilMs, deferredUntilMs };
   }
   const waitsForRollout = mustWaitForRollout(item, context);
   return { ...notDue, isDue: !waitsForRollout, waitsForRollout };
-}
-
-function findRateLimitEnd(
-  { history }: ObjectState,
-  changed: readonly ObjectKey[],
-  { snapshot: { nowMs, rules } }: PlanContext,
-): number | undefined {
-  const rateLimitContext = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
-  return findDeferredUntil(history.restarts, changed, rateLimitContext);
 }
 
 /**
@@ -316,13 +300,8 @@ function findSourcesMarkedAbsent(
 function findPredictedChanges(inputs: RestartInputs, context: PlanContext): readonly ObjectKey[] {
   const predictions = inputs.observedSources.flatMap(({ predicted }) => predicted ?? []);
   if (predictions.length === 0) return [];
-  const { changed } = decideSourceMarks(
-    inputs,
-    predictions,
-    findBaselineMarks(inputs, context),
-    context,
-  );
-  return keysOf(inputs.item, changed);
+  const baseline = findBaselineMarks(inputs, context);
+  return keysOf(inputs.item, decideSourceMarks(inputs, predictions, baseline, context).changed);
 }
 
 function keysOf(item: ObjectState, sources: readonly ConfigSource[]): readonly ObjectKey[] {

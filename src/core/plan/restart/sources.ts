@@ -1,5 +1,5 @@
 import type { JsonObject } from "../../model/object/json.ts";
-import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { ConfigSource, ConfigSourceState } from "../../rollout/restart/decision.ts";
 import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../rollout/restart/marks.ts";
 import {
@@ -58,12 +58,8 @@ export function observeConfigSource(
   const predictedState: ConfigSourceState = triggersRestarts(prediction, consumer.item, context)
     ? { kind: "present", object: prediction, isLive: false }
     : { kind: "unwatched" };
-  return {
-    current,
-    predicted: { ...source, state: predictedState },
-    isContentUnknown: false,
-    queries,
-  };
+  const predicted = { ...source, state: predictedState };
+  return { current, predicted, isContentUnknown: false, queries };
 }
 
 /**
@@ -84,17 +80,15 @@ function findState(
   context: PlanContext,
 ): Queried<ConfigSourceState> {
   const { rules, sources } = context.snapshot;
-  if (
-    rules.restarts.watch === "off" ||
-    restartAnnotationOf(consumer.item.manifest.body) === "off"
-  ) {
-    return withoutQueries({ kind: "unwatched" });
-  }
+  const isOff =
+    rules.restarts.watch === "off" || restartAnnotationOf(consumer.item.manifest.body) === "off";
+  if (isOff) return withoutQueries({ kind: "unwatched" });
   // Without the keys for content digests, changes cannot be detected.
   if (sources?.keys === undefined) return withoutQueries({ kind: "unknown" });
   const key = objectKey(id);
   const directRead = sources.read.get(key);
-  const cached = findCachedSource(key, context);
+  // A source that is in Git is watched whatever its labels are.
+  const cached = sources.watched.get(key) ?? context.states.get(key)?.live;
   // A failed read does not override the cache.
   const isFreshlyRead =
     directRead?.isFresh === true && directRead.observation.kind !== "unreadable";
@@ -104,14 +98,6 @@ function findState(
   return directRead === undefined
     ? stateOfUnlisted(usedSource, id, consumer, context)
     : withoutQueries(stateOfRead(directRead.observation, consumer.item, context));
-}
-
-/** The source as a watch shows it. A source that is in Git is watched whatever its labels are. */
-function findCachedSource(
-  key: ObjectKey,
-  { states, snapshot }: PlanContext,
-): JsonObject | undefined {
-  return snapshot.sources?.watched.get(key) ?? states.get(key)?.live;
 }
 
 /**
@@ -138,16 +124,10 @@ function stateOfRead(
   item: ObjectState,
   context: PlanContext,
 ): ConfigSourceState {
-  switch (observation.kind) {
-    case "absent":
-      return { kind: "absent" };
-    case "unreadable":
-      return { kind: "unknown" };
-    case "present":
-      return observation.object === undefined
-        ? { kind: "unwatched" }
-        : stateOfObject(observation.object, item, context);
-  }
+  if (observation.kind === "absent") return { kind: "absent" };
+  if (observation.kind === "unreadable") return { kind: "unknown" };
+  if (observation.object === undefined) return { kind: "unwatched" };
+  return stateOfObject(observation.object, item, context);
 }
 
 function stateOfObject(

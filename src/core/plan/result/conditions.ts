@@ -34,10 +34,8 @@ import { describeRestart } from "./restarts.ts";
 export function describeConditions(
   item: ObjectState,
   decision: Decision,
-  {
-    snapshot,
-    versions,
-  }: { readonly snapshot: Snapshot; readonly versions: VersionStatus | undefined },
+  snapshot: Snapshot,
+  versions: VersionStatus | undefined,
 ): readonly Condition[] {
   return [
     ...scaledToZeroConditions(versions),
@@ -221,13 +219,8 @@ function driftConditions(item: ObjectState, decision: Decision): readonly Condit
 export function acknowledgeRevertRequest(item: ObjectState, decision: Decision): Decision {
   const { live, ref, revertRequest } = item;
   if (live === undefined || revertRequest?.scope === undefined) return decision;
-  if (
-    decision.hasQueries ||
-    decision.waitsForNextPass ||
-    !isRevertRequestFulfilled(item, decision)
-  ) {
-    return decision;
-  }
+  if (decision.hasQueries || decision.waitsForNextPass) return decision;
+  if (!isRevertRequestFulfilled(item, decision)) return decision;
   return { ...decision, acknowledge: { ref, live, annotations: [CONTROL_KEYS.revert] } };
 }
 
@@ -276,14 +269,10 @@ const CONTROL_ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil, CONTROL_KEYS
 function findInvalidKeys(item: ObjectState): readonly string[] {
   const { live, revertRequest, isOwnedByOther } = item;
   if (live === undefined || isOwnedByOther) return [];
-  const error = revertRequest?.error ?? "";
-  const pruneError = findPruneAnnotationError(live);
-  return [
-    ...(error === "" ? [] : [error]),
-    ...(pruneError === undefined ? [] : [pruneError]),
-    ...findLiveUseOfGitOnlyKeys(item, live),
-    ...findMisplacedKeys(live),
-  ];
+  const errors = [revertRequest?.error, findPruneAnnotationError(live)].flatMap(
+    (each) => each || [],
+  );
+  return [...errors, ...findLiveUseOfGitOnlyKeys(item, live), ...findMisplacedKeys(live)];
 }
 
 function findLiveUseOfGitOnlyKeys(

@@ -48,12 +48,8 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
         return plannedDrift({ ...drift, ...rule }, actionOf(comparedDrift, decision, item), item);
       }),
   );
-  const ignoredDrifts = [...(decision.step?.retainedFields ?? []), ...decision.drift.ignored].map(
-    (drift) => ({
-      drift,
-      action: "ignored" as const,
-    }),
-  );
+  const ignored = [...(decision.step?.retainedFields ?? []), ...decision.drift.ignored];
+  const ignoredDrifts = ignored.map((drift): PlannedDrift => ({ drift, action: "ignored" }));
   // An unreadable object does not count as deleted.
   const isAbsent = item.observation?.kind === "absent";
   const hasJobEnded = item.jobOutcome !== undefined;

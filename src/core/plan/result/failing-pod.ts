@@ -7,7 +7,6 @@ import { findStallCause, findUnreadyPod } from "../../rollout/health/stall-cause
 import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { StallCause } from "../../rollout/verdict.ts";
-import type { Queried } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { Condition, Query } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
@@ -51,18 +50,13 @@ export function describeFailingPod(
   const nextReadMs = EVENT_READS_MS.find((each) => progress.sinceMs + each > nowMs);
   const requeueAtMs = nextReadMs && progress.sinceMs + nextReadMs;
   if (!isCertain && nextReadMs === EVENT_READS_MS[0]) return { ...NONE, requeueAtMs };
-  const { value: warning, queries } = readWarning(
-    pod,
-    ref,
-    `${cause.reason} ${requeueAtMs}`,
-    warnings,
-  );
-  return {
-    conditions: warning === undefined ? conditions : waiting,
-    warning,
-    queries,
-    requeueAtMs,
-  };
+  // The Events are read once for each reason and time.
+  const [uid, { namespace }] = [uidOf(pod), idOf(pod)];
+  const readKey = `${uid} ${cause.reason} ${requeueAtMs}`;
+  const warning = warnings.get(readKey);
+  if (warning) return { conditions: waiting, warning, requeueAtMs };
+  const query: Query = { type: "warning", ref, key: readKey, uid, namespace };
+  return { conditions, queries: warning === null ? [] : [query], requeueAtMs };
 }
 
 /** A pod that is only unready may still be starting, so it is not certain to be a cause. */
@@ -78,24 +72,6 @@ function findPod({ object, pods, owned }: RolloutStatus, name: string): JsonObje
   return [object, ...pods, ...(owned?.objects ?? [])].find(
     (each) => each["kind"] === "Pod" && idOf(each).name === name,
   );
-}
-
-/** @param occasion The Events are read once for each. */
-function readWarning(
-  pod: JsonObject,
-  ref: ObjectState["ref"],
-  occasion: string,
-  warnings: NonNullable<Snapshot["warnings"]>,
-): Queried<WarningEvent | undefined> {
-  const key = `${uidOf(pod)} ${occasion}`;
-  const query: Query = {
-    type: "warning",
-    ref,
-    key,
-    uid: uidOf(pod),
-    namespace: idOf(pod).namespace,
-  };
-  return { value: warnings.get(key) ?? undefined, queries: warnings.has(key) ? [] : [query] };
 }
 
 function waitingCondition(cause: StallCause, { rules }: Snapshot): Condition {

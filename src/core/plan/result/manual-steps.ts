@@ -22,10 +22,8 @@ export function findManualSteps(
   const steps: ManualStep[] = [];
   const claimsMessage = explainOutdatedClaims(item, context);
   if (claimsMessage !== undefined) {
-    steps.push({
-      message: claimsMessage,
-      cause: { pod: "", reason: "ClaimsDiffer", message: claimsMessage },
-    });
+    const cause = { pod: "", reason: "ClaimsDiffer", message: claimsMessage };
+    steps.push({ message: claimsMessage, cause });
   }
   const unreplaced = findUnreplacedPods(rollout);
   if (unreplaced !== undefined) {

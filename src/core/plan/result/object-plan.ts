@@ -30,7 +30,6 @@ import {
   type ObjectPlan,
   type PendingChange,
   type PlannedDrift,
-  type WriteStep,
 } from "../model/plan.ts";
 import type { ObjectHistory, Snapshot, StackRules } from "../model/snapshot.ts";
 import { findUnappliedProtection } from "../policy/keep.ts";
@@ -77,7 +76,7 @@ export function buildObjectPlan(
     conditions: [
       ...phase.conditions,
       ...failingPod.conditions,
-      ...describeConditions(item, permittedDecision, { versions, snapshot: context.snapshot }),
+      ...describeConditions(item, permittedDecision, context.snapshot, versions),
       ...fight.conditions,
       ...rateLimit.conditions,
     ],
@@ -111,10 +110,7 @@ export function buildObjectPlan(
     unenforced: fight.unenforced,
     waitsForNextPass: decision.waitsForNextPass && isWritable(item),
     isDriftUnknown: decision.drift.isDriftUnknown,
-    requeueAtMs: earliest([
-      decision.untilMs,
-      findRequeueTime(item, [phase, fight, rateLimit, failingPod]),
-    ]),
+    requeueAtMs: findRequeueTime(item, decision, [phase, fight, rateLimit, failingPod]),
     nextHistory: updateHistory(item, decision, nextHistory, context.snapshot),
   };
   return { value: plan, queries: [phase, failingPod].flatMap(({ queries = [] }) => queries) };
@@ -127,23 +123,18 @@ function markSensitive(planned: PlannedDrift, item: ObjectState): PlannedDrift {
 
 function findRequeueTime(
   { restart, skipStatus }: ObjectState,
+  { untilMs }: Decision,
   parts: readonly Pick<ObjectPlan, "requeueAtMs">[],
 ): number | undefined {
-  return earliest([
-    ...parts.map(({ requeueAtMs }) => requeueAtMs),
-    skipStatus.skip?.endsAtMs,
-    restart.isDue ? undefined : restart.dueAtMs,
-  ]);
+  const restartAtMs = restart.isDue ? undefined : restart.dueAtMs;
+  const timesMs = parts.map(({ requeueAtMs }) => requeueAtMs);
+  return earliest([untilMs, ...timesMs, skipStatus.skip?.endsAtMs, restartAtMs]);
 }
 
 function versionsOf(item: ObjectState, { snapshot }: PlanContext): VersionStatus | undefined {
   const rollout = snapshot.rollouts.get(item.key);
-  if (rollout === undefined) return undefined;
-  return readVersions(
-    rollout,
-    { paths: snapshot.rules.versionPaths, trust: "status" },
-    snapshot.memos,
-  );
+  const source = { paths: snapshot.rules.versionPaths, trust: "status" } as const;
+  return rollout && readVersions(rollout, source, snapshot.memos);
 }
 
 /** The object's history, updated with this pass's observations. */
@@ -171,48 +162,31 @@ function updateHistory(
       typeof item.revertRequest?.scope === "object" ? item.revertRequest.scope.manager : "",
     // Forget the last rejected write once the object has no error.
     refused: decision.error === undefined ? undefined : item.history.refused,
-    sourcesChangedAtMs: findSourceChangeTime(item, nowMs),
+    sourcesChangedAtMs:
+      item.restart.changedSources.length === 0
+        ? undefined
+        : (item.history.sourcesChangedAtMs ?? nowMs),
     recordedSources: item.restart.recordedSources,
   };
-}
-
-/** When a changed Secret or ConfigMap was first observed. */
-function findSourceChangeTime(
-  { history, restart }: ObjectState,
-  nowMs: number,
-): number | undefined {
-  return restart.changedSources.length === 0 ? undefined : (history.sourcesChangedAtMs ?? nowMs);
 }
 
 function chooseAction(item: ObjectState, decision: Decision): ObjectAction {
   if (decision.isSkipped) return "skip";
   const { step } = decision;
-  if (step !== undefined && !isBookkeeping(step)) return ACTIONS[step.why];
-  if (!decision.waitsForNextPass) return predictRestart(item) ?? actionWithoutWrite(item, decision);
-  return item.restart.waitsForConfigWrite ? "apply" : "revert";
-}
-
-/** Predicts a restart in a later pass if this pass changes the workload's Secrets or ConfigMaps. */
-function predictRestart({ mode, restart }: ObjectState): ObjectAction | undefined {
-  return mode.mode === "enforce" && restart.predictedSources.length > 0 ? "restart" : undefined;
+  if (step?.why === "create" || step?.why === "change") return "apply";
+  // A step that only does bookkeeping leaves the desired state unchanged.
+  if (step !== undefined && step.why !== "release" && step.why !== "record") return step.why;
+  return actionWithoutWrite(item, decision);
 }
 
 function actionWithoutWrite(item: ObjectState, decision: Decision): ObjectAction {
+  if (decision.waitsForNextPass) return item.restart.waitsForConfigWrite ? "apply" : "revert";
+  // A restart follows in a later pass if this pass changes the workload's Secrets or ConfigMaps.
+  if (item.mode.mode === "enforce" && item.restart.predictedSources.length > 0) return "restart";
   const isHeld = decision.blockers.length > 0 || decision.error !== undefined;
   const isMissing = item.live === undefined && item.jobOutcome === undefined;
   return isHeld || isMissing ? "hold" : "keep";
 }
-
-const ACTIONS: Readonly<Record<WriteStep["why"], ObjectAction>> = {
-  create: "apply",
-  change: "apply",
-  revert: "revert",
-  recreate: "recreate",
-  restart: "restart",
-  // These two write only bookkeeping, and leave the desired state unchanged.
-  release: "keep",
-  record: "keep",
-};
 
 function appliedRevisionOf(item: ObjectState, rules: StackRules): string {
   const live = findOwnLiveObject(item);

@@ -108,7 +108,7 @@ export function phaseOfRollout(
   if (verdict.kind === "ok") {
     return plainPhase(kindKey(item.manifest.id) === "Job.batch" ? "Done" : "Ready");
   }
-  const progress = trackProgress(item.history.progress, { verdict, rollout }, context.snapshot);
+  const progress = trackProgress(item.history.progress, verdict, rollout, context.snapshot);
   const { sinceMs, failsAtMs, reaction } = progress;
   if (isHealthUnknown(rollout)) {
     const graceEndsAtMs = sinceMs + HEALTH_GRACE_MS;
@@ -120,11 +120,8 @@ export function phaseOfRollout(
   }
   const deadlineMs = Math.min(sinceMs + rules.progressDeadlineMs, failsAtMs ?? Infinity);
   if (nowMs >= deadlineMs) {
-    const { value: cause, queries } = explainStall(
-      item,
-      { verdict: explainMissingStatus(verdict, rollout), rollout },
-      context,
-    );
+    const unready = explainMissingStatus(verdict, rollout);
+    const { value: cause, queries } = explainStall(item, unready, rollout, context);
     return { ...plainPhase("Stalled"), progress, cause, queries };
   }
   return {
@@ -139,15 +136,13 @@ export function phaseOfRollout(
 
 function trackProgress(
   previous: ObjectHistory["progress"],
-  { verdict, rollout }: { readonly verdict: Unready; readonly rollout: RolloutStatus },
+  verdict: Unready,
+  rollout: RolloutStatus,
   { nowMs, rules }: Snapshot,
 ): NonNullable<ObjectHistory["progress"]> {
   const fingerprint = fingerprintProgress(rollout, { paths: rules.versionPaths, trust: "status" });
   const sinceMs = previous?.fingerprint === fingerprint ? previous.sinceMs : nowMs;
-  const failsAtMs = findFailureTime(verdict, rollout, {
-    previousFailsAtMs: previous?.failsAtMs,
-    nowMs,
-  });
+  const failsAtMs = findFailureTime(verdict, rollout, previous?.failsAtMs, nowMs);
   const reaction = continueAwaitingReaction(previous?.reaction, rollout, nowMs);
   return {
     fingerprint,

@@ -23,22 +23,13 @@ export function restartsPods(
   const revertedPaths = inputs.drifts.flatMap(({ drift, action }) =>
     action === "reverted" ? [drift.path] : [],
   );
-  const templateChangeReplacesPods = templateChangeRollsPods(ref.id, {
-    live,
-    desired: step.desired,
-    revertedPaths,
-  });
-  if (templateChangeReplacesPods === undefined) return undefined;
+  const rollsPods = templateChangeRollsPods(ref.id, { live, desired: step.desired, revertedPaths });
+  if (rollsPods === undefined) return undefined;
   const dryRun = inputs.snapshot.dryRuns.get(preflightKey(key, step.desiredHash));
   if (dryRun?.kind !== "accepted") return undefined;
   const revertsTemplate = revertedPaths.some((path) => path.startsWith("/spec/template"));
-  const [templateBefore, templateAfter] = [
-    podTemplateOf(live) ?? null,
-    podTemplateOf(dryRun.object) ?? null,
-  ];
-  return (
-    templateChangeReplacesPods && (revertsTemplate || !isJsonEqual(templateBefore, templateAfter))
-  );
+  const keepsTemplate = isJsonEqual(podTemplateOf(live), podTemplateOf(dryRun.object));
+  return rollsPods && (revertsTemplate || !keepsTemplate);
 }
 
 /** What is needed to predict a field of the object's `spec` after a write. */

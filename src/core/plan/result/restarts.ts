@@ -1,4 +1,4 @@
-import { countText } from "../../model/base/text.ts";
+import { countText, listText } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import {
   listRateLimitedSources,
@@ -22,7 +22,7 @@ export function describeRestart(
   const names =
     restart.changedSources.length > 0 ? restart.changedSources : restart.predictedSources;
   if (names.length === 0) return [];
-  const cause = `${listNames(names)} changed`;
+  const cause = `${listText(names, NAMES_MAX)} changed`;
   const isSuspended = snapshot.isSuspended === true && mode.mode === "enforce";
   const timeText = isSuspended ? SUSPENDED_TEXT : explainRestartTiming(item, decision);
   const message = `${timeText}: ${cause}`;
@@ -33,12 +33,6 @@ const SUSPENDED_TEXT = "its pods are not restarted while the stack is suspended"
 
 /** The maximum number of Secrets and ConfigMaps that one message names. */
 const NAMES_MAX = 3;
-
-function listNames(names: readonly string[]): string {
-  const more = names.length - NAMES_MAX;
-  const shown = names.slice(0, NAMES_MAX).join(", ");
-  return more > 0 ? `${shown} and ${more} more` : shown;
-}
 
 function explainRestartTiming({ mode, restart }: ObjectState, decision: Decision): string {
   if (mode.mode !== "enforce") return `its pods are not restarted in mode ${mode.mode}`;
@@ -70,21 +64,14 @@ export function describeRestartRateLimit(
   { history, restart }: ObjectState,
   { rules, nowMs }: Snapshot,
 ): RateLimitDescription {
-  const rateLimitContext = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
-  const nextHistory = recordChangedSources(
-    history.restarts,
-    restart.changedSources,
-    rateLimitContext,
-  );
-  const rateLimitedSources = listRateLimitedSources(nextHistory, rateLimitContext);
+  const limit = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
+  const nextHistory = recordChangedSources(history.restarts, restart.changedSources, limit);
+  const rateLimitedSources = listRateLimitedSources(nextHistory, limit);
   const requeueAtMs = earliest(rateLimitedSources.map(({ endsMs }) => endsMs));
   return { conditions: rateLimitConditions(rateLimitedSources), requeueAtMs, nextHistory };
 }
 
-function rateLimitConditions([
-  first,
-  ...others
-]: readonly RateLimitedSource[]): RateLimitDescription["conditions"] {
+function rateLimitConditions([first, ...others]: readonly RateLimitedSource[]): Condition[] {
   if (first === undefined) return [];
   const { source, count, firstMs } = first;
   const sourceText = source === "" ? "its Secrets and ConfigMaps" : source;

@@ -23,10 +23,8 @@ export type Unready = Exclude<Verdict, { kind: "ok" }>;
 export function findFailureTime(
   verdict: Unready,
   { object }: RolloutStatus,
-  {
-    previousFailsAtMs,
-    nowMs,
-  }: { readonly previousFailsAtMs: number | undefined; readonly nowMs: number },
+  previousFailsAtMs: number | undefined,
+  nowMs: number,
 ): number | undefined {
   if (verdict.kind !== "failed") return undefined;
   if (isBuiltInKind(object)) return previousFailsAtMs ?? nowMs;
@@ -39,7 +37,8 @@ export function findFailureTime(
 /** The cause of a stall. For a custom resource it quotes the last Warning Event. */
 export function explainStall(
   { ref }: ObjectState,
-  { verdict, rollout }: { readonly verdict: Unready; readonly rollout: RolloutStatus },
+  verdict: Unready,
+  rollout: RolloutStatus,
   context: PlanContext,
 ): Queried<StallCause> {
   const { object } = rollout;
@@ -66,11 +65,6 @@ function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {
   }
   // Prefer a failure that the operator reports over a pod that is only waiting.
   const isReportedByOperator = verdict.kind === "failed" && verdictCause === undefined;
-  return (
-    (isReportedByOperator ? undefined : (podCause ?? verdictCause)) ?? {
-      pod: podCause?.pod ?? "",
-      reason,
-      message,
-    }
-  );
+  const operatorCause = { pod: podCause?.pod ?? "", reason, message };
+  return isReportedByOperator ? operatorCause : (podCause ?? verdictCause ?? operatorCause);
 }

@@ -4,6 +4,7 @@ import { describeAllowRule } from "../../drift/ownership/rules/allow-rules.ts";
 import { selectsObject } from "../../drift/unmanaged/ignore-scope.ts";
 import { describeIgnoreRule } from "../../drift/unmanaged/unmanaged-path.ts";
 import type { Warning } from "../../manifests/manifest.ts";
+import { listText } from "../../model/base/text.ts";
 import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
 import { type ObjectKey } from "../../model/object/object-id.ts";
 import { escapedSegments } from "../../model/object/pointer.ts";
@@ -64,14 +65,10 @@ function listRules(rules: StackRules): readonly PathRule[] {
         ({ isPointer }) => isPointer !== true && rules.tools?.names.includes("argocd") !== true,
       )
       .map((rule) => ({ ...rule, where: describeIgnoreRule(rule) })),
-    ...rules.allow.flatMap((rule) =>
-      rule.paths.map((path) => ({
-        kinds: rule.kinds,
-        names: [],
-        path,
-        where: describeAllowRule(rule),
-      })),
-    ),
+    ...rules.allow.flatMap((rule) => {
+      const where = describeAllowRule(rule);
+      return rule.paths.map((path) => ({ kinds: rule.kinds, names: [], path, where }));
+    }),
   ].filter(({ path }) => !path.split("/").some((segment) => FREE_FORM_MAPS.includes(segment)));
 }
 
@@ -104,14 +101,9 @@ function listWarningsPerRule(
       return [{ where, what: "has no effect: no object in the stack matches its kinds and names" }];
     }
     if (selectedObjects.some(([, matches]) => matches[index] === true)) return [];
-    const objectsText =
-      selectedObjects.length === 1 ? first : `${first} and ${selectedObjects.length - 1} more`;
-    return [
-      {
-        where,
-        what: `has no effect now: neither Git nor the cluster has ${path} on ${objectsText}`,
-      },
-    ];
+    const objectsText = listText([first], 1, selectedObjects.length);
+    const what = `has no effect now: neither Git nor the cluster has ${path} on ${objectsText}`;
+    return [{ where, what }];
   });
 }
 

@@ -150,11 +150,9 @@ function describeRunning(
   return { state: "running", message };
 }
 
-function describeUnknown({
-  title,
-  reason,
-}: Extract<KindActivity, { state: "unknown" }>): OtherAgentStatus {
-  return { state: "unknown", message: `cannot tell whether ${title} still runs: ${reason}` };
+function describeUnknown(activity: Extract<KindActivity, { state: "unknown" }>): OtherAgentStatus {
+  const message = `cannot tell whether ${activity.title} still runs: ${activity.reason}`;
+  return { state: "unknown", message };
 }
 
 /** The stack's rules while Flux or Argo CD still runs: at most mode `observe`, whatever an annotation says. */

@@ -18,13 +18,9 @@ export function applyOverrides(
 ): { readonly desired: DesiredState; readonly warnings: readonly Warning[] } {
   const definitions = laterStacks.flatMap(({ name, positions: later }) => {
     const { manifests = [], skipped = [] } = desiredOf(name) ?? {};
+    const rendered = [...positionsByKey(manifests, later)];
     return [
-      ...Array.from(positionsByKey(manifests, later), ([key, position]) => ({
-        key,
-        position,
-        name,
-        isSkipped: false,
-      })),
+      ...rendered.map(([key, position]) => ({ key, position, name, isSkipped: false })),
       ...Array.from(skipped, (key) => ({ key, position: later.chart, name, isSkipped: true })),
     ];
   });

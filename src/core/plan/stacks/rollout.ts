@@ -1,6 +1,7 @@
-import { groupBy } from "../../model/base/group-by.ts";
+import { findReachable } from "../../model/base/collections.ts";
+import { addTo } from "../../model/base/group-by.ts";
 import { shortCommit } from "../../model/base/text.ts";
-import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { objectKey } from "../../model/object/object-id.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { isSettled } from "../../report/documents/status-predicates.ts";
 import { createObjectNamer } from "../../report/messages/objects.ts";
@@ -41,46 +42,34 @@ export function createStackWait(name: string, reason: ReasonCode, have: string):
  */
 export function checkDependency(dependency: Dependency, graph: Graph): StackWait | undefined {
   const { status, tip } = dependency;
-  if (status.rollback !== undefined) {
-    return createStackWait(status.name, "Stalled", "it is rolled back");
+  function wait(reason: ReasonCode, have: string): StackWait {
+    return createStackWait(status.name, reason, have);
   }
-  if (status.window !== undefined) return createStackWait(status.name, ...WINDOW_EXPLANATION);
+  if (status.rollback !== undefined) return wait("Stalled", "it is rolled back");
+  if (status.window !== undefined) return wait(...WINDOW_EXPLANATION);
   const assessedCommit = status.heldAfterUpgrade === true ? status.tip : status.revision;
   const rollout = assessedCommit === tip ? rolloutOf(status) : undefined;
   if (rollout === "complete" || rollout === "pruning") {
     if (dependency.hasNewVersion !== true) return undefined;
-    return createStackWait(status.name, "NotObserved", "it has not reported on a new version yet");
+    return wait("NotObserved", "it has not reported on a new version yet");
   }
-  if (rollout === undefined) return createStackWait(status.name, ...explainNotStarted(dependency));
-
-  if (status.manualRepairs !== undefined) {
-    return createStackWait(status.name, "Stalled", "it was changed by hand during its rollout");
-  }
+  if (rollout === undefined) return wait(...explainNotStarted(dependency));
+  if (status.manualRepairs) return wait("Stalled", "it was changed by hand during its rollout");
 
   const tiersInThisStack: ReadonlyMap<string, number> = graph.tiers;
   const blockersOnThisStack = status.objects.flatMap(({ blockers }) =>
     blockers.filter(({ to }) => tiersInThisStack.has(to)),
   );
-  const cycleBlocker = blockersOnThisStack.find(
-    ({ reason }) => reasonInfo(reason).needsTargetChange === true,
-  );
-  if (cycleBlocker !== undefined) {
-    return createStackWait(
-      status.name,
-      "Cycle",
-      `it waits for ${cycleBlocker.to} of this stack; remove that dependency or dependsOn`,
-    );
+  const to = blockersOnThisStack.find(({ reason }) => reasonInfo(reason).needsTargetChange)?.to;
+  if (to !== undefined) {
+    return wait("Cycle", `it waits for ${to} of this stack; remove that dependency or dependsOn`);
   }
   const tooNewKeys = blockersOnThisStack
     .filter(({ reason }) => reason === "VersionAhead")
-    .map(({ to }) => to);
-  if (tooNewKeys.length === 0) {
-    return createStackWait(status.name, ...explainUnfinished(dependency));
-  }
-  return {
-    ...createStackWait(status.name, "RollingOut", `its downgrade follows that of ${tooNewKeys[0]}`),
-    exempt: findObjectsToDowngradeFirst(tooNewKeys, graph),
-  };
+    .map((each) => each.to);
+  if (tooNewKeys.length === 0) return wait(...explainUnfinished(dependency));
+  const exempt = findObjectsToDowngradeFirst(tooNewKeys, graph);
+  return { ...wait("RollingOut", `its downgrade follows that of ${tooNewKeys[0]}`), exempt };
 }
 
 /** A blocker's reason code, and its text for what was observed. */
@@ -146,19 +135,11 @@ function findObjectsToDowngradeFirst(
   tooNewKeys: readonly string[],
   { edges }: Graph,
 ): ReadonlySet<string> {
-  const links = edges
-    .filter(({ informational }) => !informational)
-    .flatMap((edge): [string, ObjectKey][] => {
-      const [dependent, target] = [objectKey(edge.dependent), objectKey(edge.target)];
-      return edge.gate.kind === "lockstep"
-        ? [
-            [dependent, target],
-            [target, dependent],
-          ]
-        : [[dependent, target]];
-    });
-  const linksByKey = groupBy(links, ([from]) => from);
-  const found = new Set(tooNewKeys);
-  for (const key of found) for (const [, to] of linksByKey.get(key) ?? []) found.add(to);
-  return found;
+  const links = new Map<string, string[]>();
+  for (const edge of edges.filter(({ informational }) => !informational)) {
+    const [dependent, target] = [objectKey(edge.dependent), objectKey(edge.target)];
+    addTo(links, dependent, target);
+    if (edge.gate.kind === "lockstep") addTo(links, target, dependent);
+  }
+  return findReachable(tooNewKeys, (key) => links.get(key) ?? []);
 }

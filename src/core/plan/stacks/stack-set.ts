@@ -1,6 +1,7 @@
 import type { StackConfig } from "../../config/agent-config.ts";
 import { describeRef } from "../../config/git/ref.ts";
 import { repositoryOrFolderKey } from "../../config/values/git.ts";
+import { findReachable } from "../../model/base/collections.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { once } from "../../model/base/memoize.ts";
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
@@ -24,14 +25,10 @@ export class StackSet {
 
   /** The stacks and everything that they depend on, directly or not. */
   withDependencies(stacks: readonly StackConfig[]): readonly StackConfig[] {
-    const found = new Set(stacks);
-    for (const { dependsOn = [] } of found) {
+    const found = findReachable(stacks, ({ dependsOn = [] }) => {
       const indexes = dependsOn.flatMap((name) => this.#indexByName().get(name) ?? []);
-      for (const index of indexes.toSorted((a, b) => a - b)) {
-        const dependency = this.all[index];
-        if (dependency !== undefined) found.add(dependency);
-      }
-    }
+      return indexes.toSorted((a, b) => a - b).flatMap((index) => this.all[index] ?? []);
+    });
     return [...found];
   }
 
@@ -70,17 +67,12 @@ function findNamesInCycles(stacks: readonly StackConfig[]): ReadonlySet<string> 
   const graph = new Map<string, readonly string[]>();
   for (const stack of stacks) {
     const { name, dependsOn = [] } = stack;
-    graph.set(
-      name,
-      dependsOn.map((each) => (descendsFrom(stack, each) ? each : `${each}/*`)),
-    );
+    const targets = dependsOn.map((each) => (descendsFrom(stack, each) ? each : `${each}/*`));
+    graph.set(name, targets);
     graph.set(`${name}/*`, [name, ...(childrenOf.get(name) ?? []).map((each) => `${each.name}/*`)]);
   }
-  return new Set(
-    findStronglyConnectedComponents(graph)
-      .filter(({ length }) => length > 1)
-      .flat(),
-  );
+  const cycles = findStronglyConnectedComponents(graph).filter(({ length }) => length > 1);
+  return new Set(cycles.flat());
 }
 
 /** Whether two stacks follow the same ref of the same repository. */

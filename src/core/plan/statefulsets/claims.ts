@@ -47,10 +47,8 @@ export function findClaimsHold(item: ObjectState, context: PlanContext): WriteEr
   if (live === undefined) return undefined;
   const templateDifferences = claimTemplatesOf(wanted.expected).flatMap((template) => {
     const liveTemplate = findTemplate(live, template);
-    const difference =
-      liveTemplate === undefined
-        ? undefined
-        : compareWithTemplate(liveTemplate, template, liveTemplate);
+    if (liveTemplate === undefined) return [];
+    const difference = compareWithTemplate(liveTemplate, template, liveTemplate);
     return difference === undefined ? [] : [{ ...difference, template }];
   });
   if (templateDifferences.length === 0) return undefined;
@@ -59,7 +57,7 @@ export function findClaimsHold(item: ObjectState, context: PlanContext): WriteEr
   const mismatches =
     related === undefined
       ? templateDifferences.flatMap((each) => inferMismatchesFromTemplate(live, each))
-      : findMismatches(live, claimTemplatesOf(wanted.expected), { related, context }).filter(
+      : findMismatches(live, claimTemplatesOf(wanted.expected), related, context).filter(
           ({ remedy }) => remedy !== "delete",
         );
   if (mismatches.length === 0) return undefined;
@@ -85,7 +83,7 @@ export function explainOutdatedClaims(
   const templates = live === undefined ? [] : claimTemplatesOf(live);
   if (live === undefined || templates.length === 0) return undefined;
   const related = context.snapshot.rollouts.get(key)?.related ?? [];
-  const mismatches = findMismatches(live, templates, { related, context });
+  const mismatches = findMismatches(live, templates, related, context);
   if (mismatches.length === 0) return undefined;
   const nextStep = mismatches.some(({ remedy }) => remedy === "none")
     ? "; move the data to new claims, or make the template in Git match them"
@@ -141,7 +139,8 @@ function findTemplate(statefulSet: JsonObject, template: Json): Json | undefined
 function findMismatches(
   statefulSet: JsonObject,
   templates: readonly Json[],
-  { related, context }: { readonly related: readonly JsonObject[]; readonly context: PlanContext },
+  related: readonly JsonObject[],
+  context: PlanContext,
 ): readonly Mismatch[] {
   const claims = related.filter((each) => each["kind"] === "PersistentVolumeClaim");
   return templates.flatMap((template) =>

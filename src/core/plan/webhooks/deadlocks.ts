@@ -42,7 +42,7 @@ export function findOutageDeadlocks(
     const configuration = configurations.find((each) => findWebhook(each, rejection.webhook));
     const backend = findBlockedBackend(rejection, configuration, context);
     if (backend === undefined) return [];
-    const advice = findRemedy(rejection, configuration, { context, orphans });
+    const advice = findRemedy(rejection, configuration, orphans, context);
     const rejectedText = rejection.isPodCreation ? `the pods of ${rejection.key}` : rejection.key;
     const backendText = backend === rejection.key ? "which is" : `which holds ${backend},`;
     const message = `admission webhook "${rejection.webhook}" does not answer and so rejects ${rejectedText}, ${backendText} its own backend; ${advice}`;
@@ -108,7 +108,8 @@ function mayRecover(key: ObjectKey, context: PlanContext): boolean {
 function findRemedy(
   { webhook }: Rejection,
   configuration: JsonObject | undefined,
-  { context, orphans }: { readonly context: PlanContext; readonly orphans: readonly OrphanPlan[] },
+  orphans: readonly OrphanPlan[],
+  context: PlanContext,
 ): string | undefined {
   if (configuration === undefined) {
     return `set failurePolicy: Ignore on ${webhook} until the backend is repaired; to find its configuration, run: kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations -o 'custom-columns=KIND:.kind,NAME:.metadata.name,WEBHOOKS:.webhooks[*].name'`;

@@ -1,6 +1,8 @@
+import { findReachable } from "../../model/base/collections.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
 import { podTemplateOf } from "../../model/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { namespaceId } from "../../rollout/graph/model/object-set.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -51,12 +53,10 @@ export function isUnfinished({ phase, step }: ObjectPlan): boolean {
 
 /** The rejections of an object and of those that it waits for, directly or not. */
 export function findBlockingRejections(key: ObjectKey, context: PlanContext): readonly Rejection[] {
-  const keys = new Set([key]);
-  for (const each of keys) {
+  const keys = findReachable([key], (each) => {
     const { blockers = [], step } = context.decided.get(each) ?? {};
-    for (const { to } of blockers) keys.add(objectKey(to));
-    for (const earlier of step?.after ?? []) keys.add(earlier);
-  }
+    return [...blockers.map(({ to }) => objectKey(to)), ...(step?.after ?? [])];
+  });
   return [...keys].flatMap((each) => findRejection(each, context) ?? []);
 }
 
@@ -103,15 +103,8 @@ function requestOf(
   { snapshot }: PlanContext,
 ): AdmissionRequest {
   const { namespace } = id;
-  const namespaceLabels = {
-    ...labelsOf(
-      findLive(
-        objectKey({ group: "", kind: "Namespace", namespace: "", name: namespace }),
-        snapshot,
-      ),
-    ),
-    "kubernetes.io/metadata.name": namespace,
-  };
+  const liveNamespace = findLive(objectKey(namespaceId(namespace)), snapshot);
+  const namespaceLabels = { ...labelsOf(liveNamespace), "kubernetes.io/metadata.name": namespace };
   if (isPodCreation) {
     const labels = [labelsOf(live && podTemplateOf(live))];
     const pod = { group: "", kind: "Pod", namespace };

@@ -22,12 +22,8 @@ import { type DiffOptions, diffFields } from "./fields.ts";
  */
 export function diffManifests(id: ObjectId, change: PendingChange): ObjectDiff | undefined {
   const { applied, wanted, live } = change;
-  return (
-    applied && {
-      source: "git",
-      fields: diffFields(applied, wanted, diffOptions(id, change, [live])),
-    }
-  );
+  if (applied === undefined) return undefined;
+  return { source: "git", fields: diffFields(applied, wanted, diffOptions(id, change, [live])) };
 }
 
 /**
@@ -46,38 +42,29 @@ export function diffChange(
   const options = diffOptions(id, change, [live, dryRun]);
   // For a new object, show the manifest. The dry run's defaults would bury what the author wrote.
   if (live === undefined) {
-    return {
-      diff: { source: "git", isNew: true, fields: diffFields(undefined, step.desired, options) },
-    };
+    const fields = diffFields(undefined, step.desired, options);
+    return { diff: { source: "git", isNew: true, fields } };
   }
   if (dryRun === undefined) {
-    return {
-      diff: diffManifests(id, change) ?? {
-        source: "git",
-        fields: diffFields(undefined, step.desired, options),
-      },
-    };
+    const fields =
+      diffManifests(id, change)?.fields ?? diffFields(undefined, step.desired, options);
+    return { diff: { source: "git", fields } };
   }
+
   const after = withoutFieldsRemovedByTransfer(dryRun, step, manager);
-  const canReplacePods = templateChangeRollsPods(id, {
-    live: after,
-    desired: undefined,
-    revertedPaths: [],
-  });
+  const write = { live: after, desired: undefined, revertedPaths: [] };
+  const canReplacePods = templateChangeRollsPods(id, write);
   // Known secrets are masked only in live values that the last applied manifest does not contain.
   // Masking a value from Git would tell its author that it matches a secret.
   const appliedJson = JSON.stringify(change.applied ?? null);
   function maskOld(text: string): string {
     return appliedJson.includes(JSON.stringify(text).slice(1, -1)) ? text : secrets.maskValue(text);
   }
-  return {
-    diff: { source: "server", fields: diffFields(live, after, { ...options, maskOld }) },
-    ...(canReplacePods === undefined
-      ? {}
-      : {
-          restartsPods: canReplacePods && !isJsonEqual(podTemplateOf(live), podTemplateOf(after)),
-        }),
-  };
+  const fields = diffFields(live, after, { ...options, maskOld });
+  const diff = { source: "server", fields } as const;
+  if (canReplacePods === undefined) return { diff };
+  const restartsPods = canReplacePods && !isJsonEqual(podTemplateOf(live), podTemplateOf(after));
+  return { diff, restartsPods };
 }
 
 export function diffOptions(

@@ -3,6 +3,7 @@ import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.t
 import { shapeOf } from "../../drift/ownership/fields/merge-shape.ts";
 import { formatPath, type PathElement } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES, LAST_APPLIED } from "../../model/base/control-keys.ts";
+import { WITHHELD } from "../../model/base/credential-names.ts";
 import { maskCredentials } from "../../model/base/masking.ts";
 import { maskValue } from "../../model/object/credentials.ts";
 import {
@@ -17,8 +18,6 @@ import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
 import { redactPath } from "../documents/redaction.ts";
 import { type FieldDiff } from "../documents/status-document.ts";
-
-const SECRET_MASK = "(secret)";
 
 /** Lockstep writes these keys itself, so diffs leave them out. */
 const BOOKKEEPING_KEYS: ReadonlySet<string> = new Set([
@@ -75,7 +74,7 @@ export function diffFields(
     // A list item's path contains one of its values, which may be secret. Container names are
     // visible in every pod anyway.
     const displayPath = options.isSensitive
-      ? maskedPath.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET_MASK}]`)
+      ? maskedPath.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${WITHHELD}]`)
       : maskedPath;
     return {
       path: redactPath(options.mask?.(displayPath) ?? displayPath),
@@ -113,19 +112,8 @@ export function maskManifest(object: JsonObject, options: DiffOptions): JsonObje
 }
 
 function contentOf(object: JsonObject): JsonObject {
-  const {
-    apiVersion: _,
-    kind: __,
-    status: ___,
-    metadata: ____,
-    ...content
-  } = withoutBookkeeping(object);
-  const {
-    labels = {},
-    annotations = {},
-    finalizers,
-    ownerReferences,
-  } = withoutBookkeeping(objectAt(object, "metadata") ?? {});
+  const { apiVersion: _, kind: __, status: ___, metadata, ...content } = withoutBookkeeping(object);
+  const { labels = {}, annotations = {}, finalizers, ownerReferences } = objectAt(metadata) ?? {};
   return {
     ...content,
     metadata: {
@@ -169,8 +157,8 @@ function maskField(value: Json, path: string, { id, isSensitive, mask }: DiffOpt
   if (!isHidden) return maskValue(path, mask === undefined ? value : mapStrings(value, mask));
   const showsKeys = isSecret && pointerSegments(path).length === 1 && isJsonObject(value);
   return showsKeys
-    ? Object.fromEntries(Object.keys(value).map((key) => [maskText(key), SECRET_MASK]))
-    : SECRET_MASK;
+    ? Object.fromEntries(Object.keys(value).map((key) => [maskText(key), WITHHELD]))
+    : WITHHELD;
 }
 
 /** Maps the texts of a path element. A formatted path escapes them, so a secret would not match. */

@@ -1,4 +1,5 @@
 import { uniqueBy } from "../../model/base/collections.ts";
+import { explainProblem } from "../../model/base/problem.ts";
 import { countText } from "../../model/base/text.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import {
@@ -61,10 +62,10 @@ function findFailures(status: StackStatus): readonly PredictedFailure[] {
   const tenant = status.refusals.find((each) => each.tenant)?.tenant;
   const unconfirmedOrphan = status.orphans.find(({ confirm }) => confirm !== undefined);
   return [
-    ...status.problems.map(({ where, what, expected }) => ({
-      where,
+    ...status.problems.map((each) => ({
+      where: each.where,
       code: "validation",
-      message: expected === "" ? what : `${what}; expected ${expected}`,
+      message: explainProblem(each),
     })),
     // `refusals` are API errors.
     ...status.refusals

@@ -112,13 +112,11 @@ function describeOwnObjects(
   const rolledOut = `rolled out ${shortCommit(commit)}`;
   const text = isOnHold ? rolledOut : explainState(ownStatus, verdict, isPruning);
   const isUnknown = verdict.group === "paused" || verdict.reasons.includes("Reconciling");
-  return state === "success" || isUnknown || changesOwnObjects(stack, [commit])
-    ? { state, text, isPruning }
-    : {
-        state: "success",
-        text: `${rolledOut}; unchanged ${stack.name}: ${text}`,
-        isPruning: false,
-      };
+  if (state === "success" || isUnknown || changesOwnObjects(stack, [commit])) {
+    return { state, text, isPruning };
+  }
+  const unchangedText = `${rolledOut}; unchanged ${stack.name}: ${text}`;
+  return { state: "success", text: unchangedText, isPruning: false };
 }
 
 /** Leaves out the children, newer commits, and errors of the whole stack, such as outages. */

@@ -1,7 +1,7 @@
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan, Plan } from "../../plan/model/plan.ts";
-import type { Snapshot } from "../../plan/model/snapshot.ts";
+import { findLive, type Snapshot } from "../../plan/model/snapshot.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -72,7 +72,7 @@ function replacesData({ step }: ObjectPlan): boolean {
 
 /** What the plan's writes change, and whether they start a hook. A held change counts once it is written. */
 export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): RolloutChanges {
-  const { desired, observations, rules } = snapshot;
+  const { desired, rules } = snapshot;
   function versionOf(body: JsonObject | undefined): string | null {
     return (body && declaredVersion(body, rules.versionPaths)) ?? null;
   }
@@ -80,8 +80,7 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Roll
     id: ObjectKey,
     body: JsonObject | undefined,
   ): RolloutRecord["versions"] {
-    const observation = observations.get(id);
-    const before = versionOf(observation?.kind === "present" ? observation.object : undefined);
+    const before = versionOf(findLive(id, snapshot));
     const after = versionOf(body);
     return before === after ? [] : [{ id, before, after }];
   }

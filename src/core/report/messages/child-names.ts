@@ -7,8 +7,8 @@ export function nameChild({
   name,
   below,
 }: {
-  readonly name: string;
-  readonly below?: readonly string[] | undefined;
+  name: string;
+  below?: readonly string[] | undefined;
 }): string {
   return below === undefined ? name : `${name} (${below.join(", ")})`;
 }

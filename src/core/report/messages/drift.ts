@@ -18,12 +18,10 @@ const ACTION_TEXTS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Describes what was done about a drift: `reverted`, `left unchanged (mode create-only)`. */
-export function explainAction({
-  action,
-  mode,
-  rollsPods,
-  rule,
-}: Pick<DriftStatus, "action" | "mode" | "rollsPods" | "rule">): string {
+export function explainAction(
+  drift: Pick<DriftStatus, "action" | "mode" | "rollsPods" | "rule">,
+): string {
+  const { action, mode, rollsPods, rule } = drift;
   const actionText = ACTION_TEXTS.get(action) ?? action;
   if (rollsPods === true) return `${actionText}, which restarted its pods`;
   if (rule !== undefined) return `${actionText} (${rule})`;
@@ -166,32 +164,21 @@ export const ALLOW_HINT = "to accept these changes, add to ownership.allow: ";
 export function explainFightState(
   fight: Pick<FightStatus, "contested" | "stopped" | "state" | "left">,
 ): string {
-  switch (fight.state ?? legacyStateOf(fight)) {
-    case "in-budget":
-      return "reverted each time, within the budget";
-    case "contested":
-      return "further reverts are rate-limited";
-    case "stopped":
-      return "reverts are paused until the changes stop";
-    case "quiet":
-      return "contested earlier, unchanged since";
-    case "again":
-      return "contested earlier, since then reverted within the budget";
-    case "left":
-      return `no longer reverted: ${fight.left ?? "it is left unchanged"}`;
-    case "uncontested":
-      return "not contested now";
-  }
+  // Older Lockstep versions stored a fight without `state`.
+  const activeState = fight.contested ? "contested" : "uncontested";
+  const state = fight.state ?? (fight.stopped === true ? "stopped" : activeState);
+  if (state !== "left") return FIGHT_STATE_TEXTS[state];
+  return `no longer reverted: ${fight.left ?? "it is left unchanged"}`;
 }
 
-/** Derives the state of a fight that an older Lockstep version stored without `state`. */
-function legacyStateOf({
-  contested,
-  stopped,
-}: Pick<FightStatus, "contested" | "stopped">): "uncontested" | "contested" | "stopped" {
-  if (stopped === true) return "stopped";
-  return contested ? "contested" : "uncontested";
-}
+const FIGHT_STATE_TEXTS = {
+  "in-budget": "reverted each time, within the budget",
+  contested: "further reverts are rate-limited",
+  stopped: "reverts are paused until the changes stop",
+  quiet: "contested earlier, unchanged since",
+  again: "contested earlier, since then reverted within the budget",
+  uncontested: "not contested now",
+};
 
 /** The maximum number of paths that one sentence names. */
 const PATHS_MAX = 5;

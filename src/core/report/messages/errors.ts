@@ -118,12 +118,9 @@ function hasAdvice(code: string): code is keyof typeof ADVICE {
 /** Explains the effect of a last-applied commit that cannot be fetched, and what to do. */
 export function explainLostCommit(commit: string, cause: "unreachable" | "lost"): string {
   const what = `commit ${shortCommit(commit)}, which objects in the cluster were last applied from,`;
-  switch (cause) {
-    case "unreachable":
-      return `${what} cannot be read: these objects are held until it can be`;
-    case "lost":
-      return `${what} is not in the repository: drift on these objects cannot be distinguished from changes in Git, so held ones keep their edits and the others are reapplied; this is expected after a sync from a folder; if the commit was removed from Git, push it again to have the drift reported`;
-  }
+  return cause === "unreachable"
+    ? `${what} cannot be read: these objects are held until it can be`
+    : `${what} is not in the repository: drift on these objects cannot be distinguished from changes in Git, so held ones keep their edits and the others are reapplied; this is expected after a sync from a folder; if the commit was removed from Git, push it again to have the drift reported`;
 }
 
 /** A restricted service account may be forbidden to list dozens of kinds. */
@@ -151,17 +148,9 @@ type PathKind = "file" | "folder";
  * Explains a file system error for a path that the user gave; `undefined` for other error codes.
  */
 export function explainFileError(code: unknown, pathKind: PathKind): string | undefined {
-  switch (code) {
-    case "ENOENT":
-    case "ENOTDIR":
-      return explainMissing(pathKind);
-    case "EISDIR":
-      return "it is a folder";
-    case "EACCES":
-      return "permission denied";
-    default:
-      return undefined;
-  }
+  if (code === "ENOENT" || code === "ENOTDIR") return explainMissing(pathKind);
+  if (code === "EISDIR") return "it is a folder";
+  return code === "EACCES" ? "permission denied" : undefined;
 }
 
 export function explainMissing(pathKind: PathKind): string {

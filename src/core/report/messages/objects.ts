@@ -26,14 +26,12 @@ const findKinds = memoizeScan((objects: readonly ObjectStatus[]) => {
 });
 
 function findAmbiguousKinds(stack: StackStatus): ReadonlySet<string> {
+  const others = [...stack.drift, ...stack.orphans, ...stack.refusals].map(({ id }) => id);
   const groups = new Map<string, Set<string>>();
-  function addKind(id: string): void {
+  for (const id of [...findKinds(stack.objects), ...others, ...stack.cycles.flat()]) {
     const { kind, group } = partsOf(id);
     groups.set(kind, (groups.get(kind) ?? new Set()).add(group));
   }
-  for (const kind of findKinds(stack.objects)) addKind(kind);
-  for (const { id } of [...stack.drift, ...stack.orphans, ...stack.refusals]) addKind(id);
-  for (const id of stack.cycles.flat()) addKind(id);
   return new Set([...groups].flatMap(([kind, { size }]) => (size > 1 ? [kind] : [])));
 }
 

@@ -34,7 +34,7 @@ export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
     case "observed":
       return `not reverted: ${drift.rule ?? explainObserved(drift)}`;
     default:
-      return `not reverted yet: ${explainPendingRevert(drift, { stack, object })}`;
+      return `not reverted yet: ${explainPendingRevert(drift.id, stack, object)}`;
   }
 }
 
@@ -53,15 +53,16 @@ function explainObserved({ class: driftClass, manager, mode }: DriftStatus): str
 }
 
 function explainPendingRevert(
-  { id }: DriftStatus,
-  context: { readonly stack: StackStatus; readonly object: ObjectStatus | undefined },
+  id: string,
+  stack: StackStatus,
+  object: ObjectStatus | undefined,
 ): string {
-  const error = context.stack.refusals.find((each) => each.id === id);
+  const error = stack.refusals.find((each) => each.id === id);
   if (error !== undefined) return describeApiError(error);
-  const [blocker] = context.object?.blockers ?? [];
+  const [blocker] = object?.blockers ?? [];
   return blocker === undefined
     ? "it waits for another write of the same sync"
-    : explainHeld(blocker, createObjectNamer(context.stack));
+    : explainHeld(blocker, createObjectNamer(stack));
 }
 
 /** Describes what happens to an orphan: `no longer in Git, kept: pruning is off`. */
@@ -84,15 +85,10 @@ function explainOrphanAction(
   { action, reason, terminating }: Pick<OrphanStatus, "action" | "reason" | "terminating">,
   tense: "done" | "planned",
 ): string {
-  switch (action) {
-    case "prune":
-      if (terminating) return reason;
-      return tense === "done" ? "deleted" : "would be deleted";
-    case "hold":
-      return `not deleted yet: ${reason}`;
-    default:
-      return `kept: ${reason}`;
-  }
+  if (action === "hold") return `not deleted yet: ${reason}`;
+  if (action !== "prune") return `kept: ${reason}`;
+  if (terminating) return reason;
+  return tense === "done" ? "deleted" : "would be deleted";
 }
 
 /** Describes a restart: `restarted 2 consumers because Secret/shop/db changed`. */
@@ -104,11 +100,8 @@ export function explainRestart({ source, consumers }: RestartStatus): string {
  * Describes a skip: `no changes are applied until 2030-01-31T18:00:00Z (label …, set by
  * kubectl-label)`. An invalid `until` is left out, because it does not end the skip.
  */
-export function explainSkip({
-  label,
-  by,
-  until,
-}: Pick<SkipStatus, "label" | "by" | "until">): string {
+export function explainSkip(skip: Pick<SkipStatus, "label" | "by" | "until">): string {
+  const { label, by, until } = skip;
   const who = by === "" ? "" : `, set by ${by}`;
   const end = parseTime(until) === undefined ? "" : ` until ${until}`;
   const skipKind = protectionsWithKey(label).length === 0 ? "label" : "protection";

@@ -170,12 +170,12 @@ function explainErrors({
   problems,
   revision,
 }: StackStatus): string | undefined {
-  const rejectedCount = children?.rejected.length ?? 0;
-  const parts = [
-    ...(refusals.length === 0 ? [] : [countText(refusals.length, "error")]),
-    ...(problems.length === 0 ? [] : [countText(problems.length, "validation error")]),
-    ...(rejectedCount === 0 ? [] : [countText(rejectedCount, "rejected declaration")]),
-  ];
+  const counts = {
+    error: refusals.length,
+    "validation error": problems.length,
+    "rejected declaration": children?.rejected.length ?? 0,
+  };
+  const parts = Object.entries(counts).flatMap(([noun, n]) => (n === 0 ? [] : countText(n, noun)));
   if (parts.length === 0) return undefined;
   return `${shortCommit(revision)} is active with ${parts.join(" and ")}`;
 }

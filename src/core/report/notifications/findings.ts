@@ -115,12 +115,8 @@ function mentionFirstFailedCommit({ status, rollouts }: FindingsInput): string {
     : `, which still has the change of ${shortCommit(firstFailedCommit)}`;
 }
 
-function adviseOnStall({
-  status,
-  rollouts,
-  isAutomaticRollbackOn,
-  explainNoRollback,
-}: FindingsInput): string {
+function adviseOnStall(input: FindingsInput): string {
+  const { status, rollouts, isAutomaticRollbackOn, explainNoRollback } = input;
   const { name, rollback } = status;
   if (rollback !== undefined) return `lockstep status ${name}`;
   const [newest, ...earlier] = rollouts;

@@ -1,4 +1,5 @@
 import { groupBy } from "../../model/base/group-by.ts";
+import { listText } from "../../model/base/text.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { NotificationEvent } from "../documents/notification.ts";
 import type { ErrorStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
@@ -37,11 +38,8 @@ export interface AssessedStack {
   readonly isObserveMode: boolean;
 }
 
-export function assessObstacles({
-  status,
-  failingAncestorServices,
-  isObserveMode,
-}: AssessedStack): ObstacleAssessment {
+export function assessObstacles(stack: AssessedStack): ObstacleAssessment {
+  const { status, failingAncestorServices, isObserveMode } = stack;
   const { refusals, suspended } = status;
   // A `manual` suspension only means that the stack waits for `lockstep sync` (`apply.manual`).
   if (suspended !== undefined && suspended.manual !== true) return { kind: "paused" };
@@ -178,7 +176,7 @@ function findRootBlockers(
   );
   return [...groupBy(causes, ({ blocker }) => blocker.to).values()].flatMap(([first, ...more]) => {
     if (first === undefined) return [];
-    const subject = more.length === 0 ? first.id : `${first.id} and ${more.length} more`;
+    const subject = listText([first.id], 1, more.length + 1);
     return { text: `${subject} ${explainHeld(first.blocker, (id) => id)}` };
   });
 }

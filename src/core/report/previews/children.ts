@@ -42,9 +42,7 @@ export function withoutValues(review: Review): Review {
   return {
     ...review,
     changes: review.changes.map((each) =>
-      each.diff === undefined
-        ? each
-        : { ...each, diff: { ...each.diff, source: "git", fields: [] } },
+      each.diff ? { ...each, diff: { ...each.diff, source: "git", fields: [] } } : each,
     ),
     failures: review.failures.map((each) =>
       isMissingPermission(each.message) || each.code === "prune-limit"

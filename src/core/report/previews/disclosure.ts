@@ -156,11 +156,8 @@ function quotesTargetState(
   return !isFromOtherStack && reason !== "NotServed" && !isMissingPermission(have);
 }
 
-function withoutTargetState({
-  denied: _denied,
-  unreportedVersion: _unreported,
-  ...blocker
-}: BlockerStatus): BlockerStatus {
+function withoutTargetState(quoting: BlockerStatus): BlockerStatus {
+  const { denied: _, unreportedVersion: __, ...blocker } = quoting;
   return { ...blocker, have: "" };
 }
 
@@ -208,10 +205,9 @@ function withGitDiff(
   { comparison, placeholders }: PreviewInput,
 ): ObjectStatus {
   const { diff: _, restartsPods, ...object } = planned;
-  const [oldManifest, manifest] = [
-    comparison.before.get(object.id) ?? (live && comparison.movedManifests.get(object.id)),
-    comparison.after.get(object.id),
-  ];
+  const oldManifest =
+    comparison.before.get(object.id) ?? (live && comparison.movedManifests.get(object.id));
+  const manifest = comparison.after.get(object.id);
   if (manifest === undefined) return object;
   const [before, after] = [oldManifest && stableBody(oldManifest), stableBody(manifest)];
   const { id } = manifest;

@@ -208,9 +208,7 @@ function explainOwner(
   rules: StackRules,
 ): Pick<OwnerBlame, "standing" | "why"> {
   const role = managerRoleOf(entry, rules);
-  if (field.unmanagedPath !== undefined) {
-    return explainUnmanagedOwner(field.unmanagedPath, role);
-  }
+  if (field.unmanagedPath !== undefined) return explainUnmanagedOwner(field.unmanagedPath, role);
   if (role === "own") return { standing: role, why: explainLockstepOwnership(field) };
   const allowanceReason = explainAllowance(entry, field, rules);
   const nestedUnmanagedPath = findUnmanagedInside(field.unmanaged, field.path);
@@ -228,10 +226,8 @@ function explainOwner(
     return { standing: "left", why: "ignored unless Git sets it" };
   }
   if (role === "legacy") {
-    return {
-      standing: role,
-      why: "predates Lockstep: the next apply takes over the fields that Git sets",
-    };
+    const why = "predates Lockstep: the next apply takes over the fields that Git sets";
+    return { standing: role, why };
   }
   return { standing: "foreign", why: explainForeign(field) };
 }

@@ -31,10 +31,7 @@ export function healthOfStatus(status: StackStatus): StatusHealth {
 }
 
 /** The `outcome` label in the metrics of a pass that had no API error. */
-export function passOutcomeOf({
-  inSync,
-  problems,
-}: StackStatus): "in-sync" | "problem" | "out-of-sync" {
-  if (inSync) return "in-sync";
-  return problems.length > 0 ? "problem" : "out-of-sync";
+export function passOutcomeOf(status: StackStatus): "in-sync" | "problem" | "out-of-sync" {
+  if (status.inSync) return "in-sync";
+  return status.problems.length > 0 ? "problem" : "out-of-sync";
 }

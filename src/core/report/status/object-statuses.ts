@@ -32,7 +32,12 @@ export class ObjectStatuses {
     const changedByIndex = new Map<number, ObjectStatus>();
     const indexesWithWrites: number[] = [];
     const previousById = once(() => indexStatuses(previous));
-    for (const index of this.#findOutdatedIndexes(plans, previous)) {
+    const outdatedIndexes = new Set([
+      ...this.#indexesWithWrites,
+      ...findDifferingIndexes(plans, this.#plans),
+      ...findDifferingIndexes(previous, this.#objects),
+    ]);
+    for (const index of outdatedIndexes) {
       const plan = plans[index];
       if (plan === undefined) continue;
       const id = objectKey(plan.ref.id);
@@ -51,17 +56,6 @@ export class ObjectStatuses {
       this.#replaceStatuses(changedByIndex, plans.length);
     }
     return { objects: this.#objects, positions: this.#positions };
-  }
-
-  #findOutdatedIndexes(
-    plans: readonly ObjectPlan[],
-    previous: readonly ObjectStatus[],
-  ): ReadonlySet<number> {
-    return new Set([
-      ...this.#indexesWithWrites,
-      ...findDifferingIndexes(plans, this.#plans),
-      ...findDifferingIndexes(previous, this.#objects),
-    ]);
   }
 
   #replaceStatuses(changedByIndex: ReadonlyMap<number, ObjectStatus>, length: number): void {

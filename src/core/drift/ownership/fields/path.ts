@@ -28,6 +28,10 @@ export function fieldPath(names: readonly string[]): FieldPath {
   return names.map((name) => ({ kind: "field", name }));
 }
 
+export function metadataPath(field: "labels" | "annotations", key: string): FieldPath {
+  return fieldPath(["metadata", field, key]);
+}
+
 /**
  * A parsed FieldsV1 key. An `unknown` one has a prefix from a newer server, and is skipped with its
  * children.

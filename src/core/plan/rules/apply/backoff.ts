@@ -10,21 +10,15 @@ import type { ApplyCheck, WriteSubject } from "./subject.ts";
  * After the API server has rejected a write, holds it until its retry time, unless the object can
  * be recreated instead.
  */
-export function checkWriteBackoff({
-  item,
-  write,
-  earlierError,
-  context,
-}: WriteSubject): ApplyCheck {
+export function checkWriteBackoff(subject: WriteSubject): ApplyCheck {
+  const { item, write, earlierError, context } = subject;
   const { rules } = context.snapshot;
   const lastError = findBackoff(item, write, context);
   if (lastError === undefined || (recreateMayFix(lastError) && mayRecreate(item, write, rules))) {
     return PASS;
   }
-  return holdWith(
-    { error: earlierError ?? explainImmutable(item, write, lastError, rules) },
-    "backoff",
-  );
+  const error = earlierError ?? explainImmutable(item, write, lastError, rules);
+  return holdWith({ error }, "backoff");
 }
 
 /**

@@ -37,15 +37,11 @@ export function recheckDependentsRolledBack(subject: GateSubject): ApplyCheck {
   const { item, context } = subject;
   const edges =
     context.snapshot.memos.call(indexReversibleEdges, context.gatedEdges).get(item.key) ?? [];
-  const dependents = edges.flatMap(
-    ({ dependent }) => context.states.get(objectKey(dependent)) ?? [],
-  );
-  return needs(
-    findFreshQueries(
-      context,
-      dependents.filter((each) => isWorkload(each, context)).map(({ ref }) => ref),
-    ),
-  );
+  const refs = edges.flatMap(({ dependent }) => {
+    const each = context.states.get(objectKey(dependent));
+    return each !== undefined && isWorkload(each, context) ? each.ref : [];
+  });
+  return needs(findFreshQueries(context, refs));
 }
 
 /**

@@ -17,11 +17,8 @@ const CRD_ORIGIN = "structure:CustomResourceDefinition";
 export function checkKindServed({ item, context }: ObjectSubject): ApplyCheck {
   if (item.observation?.kind !== "not-served") return PASS;
   const { value: stackBlockers, queries } = findStackBlockers(item.ref, context);
-  return holdWith(
-    { blockers: stackBlockers.length > 0 ? stackBlockers : [notServedBlocker(item, context)] },
-    "event",
-    queries,
-  );
+  const blockers = stackBlockers.length > 0 ? stackBlockers : [notServedBlocker(item, context)];
+  return holdWith({ blockers }, "event", queries);
 }
 
 /**

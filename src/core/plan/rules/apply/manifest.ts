@@ -26,12 +26,8 @@ export function rejectionOf(problems: readonly Problem[]): WriteError {
  * Finds `${…}` expressions that Flux substituted and this stack does not. A take-over would
  * overwrite the live values with the literal expressions.
  */
-function findUnsubstitutedVariables({
-  key,
-  manifest,
-  live,
-  lastApplied,
-}: ObjectState): readonly Problem[] | undefined {
+function findUnsubstitutedVariables(item: ObjectState): readonly Problem[] | undefined {
+  const { key, manifest, live, lastApplied } = item;
   if (live === undefined || lastApplied.kind !== "none") return undefined;
   const names = findUnfilledVariables(manifest.body, live);
   if (names.length === 0) return undefined;

@@ -1,13 +1,13 @@
 import type { TakeOver } from "../../policy/owner.ts";
 import { PASS } from "../rule.ts";
-import { type ApplyCheck, blockWith, type ObjectSubject, selfBlocker } from "./subject.ts";
+import { type ApplyCheck, blockSelf, type ObjectSubject } from "./subject.ts";
 
 /** Holds an object that belongs to another stack, unless Git takes it over. */
 export function checkOwner({ item }: ObjectSubject): ApplyCheck {
   if (!item.isOwnedByOther || item.owner.kind !== "other") return PASS;
   const { name } = item.owner;
   const want = explainTakeOver(item.takeOver, name);
-  return blockWith([selfBlocker(item, { reason: "OwnedByOther", want, have: name })], "event");
+  return blockSelf(item, { reason: "OwnedByOther", want, have: name });
 }
 
 function explainTakeOver({ kind }: TakeOver, owner: string): string {

@@ -1,5 +1,5 @@
 import { PASS } from "../rule.ts";
-import { type ApplyCheck, blockWith, type ObjectSubject, selfBlocker } from "./subject.ts";
+import { type ApplyCheck, blockSelf, type ObjectSubject } from "./subject.ts";
 
 /**
  * Holds an object if it cannot be read, or if its last applied commit cannot. That commit may be
@@ -8,22 +8,11 @@ import { type ApplyCheck, blockWith, type ObjectSubject, selfBlocker } from "./s
 export function checkReadable({ item }: ObjectSubject): ApplyCheck {
   const { observation, lastApplied } = item;
   if (observation?.kind === "unreadable") {
-    return blockWith(
-      [
-        selfBlocker(item, {
-          reason: "Unreadable",
-          want: "readable",
-          have: observation.reason,
-          ...(observation.isForbidden === true && { denied: true }),
-        }),
-      ],
-      "event",
-    );
+    const denied = observation.isForbidden === true && { denied: true as const };
+    const have = observation.reason;
+    return blockSelf(item, { reason: "Unreadable", want: "readable", have, ...denied });
   }
   if (lastApplied.kind !== "unreachable") return PASS;
   const have = `it was last applied from commit ${lastApplied.revision.slice(0, 10)}, which cannot be read because the repository is unreachable`;
-  return blockWith(
-    [selfBlocker(item, { reason: "Unreadable", want: "a known commit", have })],
-    "event",
-  );
+  return blockSelf(item, { reason: "Unreadable", want: "a known commit", have });
 }

@@ -43,11 +43,15 @@ export function blockWith(blockers: readonly Blocker[], until: Until): ApplyChec
   return blockers.length === 0 ? PASS : holdWith({ blockers }, until);
 }
 
+type Cause = Pick<Blocker, "reason" | "want" | "have" | "denied">;
+
+/** Holds the write for a cause in the object itself, until that changes. */
+export function blockSelf(item: ObjectState, cause: Cause): ApplyCheck {
+  return holdWith({ blockers: [selfBlocker(item, cause)] }, "event");
+}
+
 /** A blocker that names the object itself. */
-export function selfBlocker(
-  { manifest }: ObjectState,
-  cause: Pick<Blocker, "reason" | "want" | "have" | "denied">,
-): Blocker {
+export function selfBlocker({ manifest }: ObjectState, cause: Cause): Blocker {
   return { to: manifest.id, gate: "exists", origin: SELF_BLOCKER_ORIGIN, ...cause };
 }
 

@@ -8,11 +8,8 @@ import type { PruneCheck, PruneSubject } from "./subject.ts";
  * Holds a prune until the commit is confirmed, if that is needed: for example, if the prune limit
  * is exceeded or the orphan asks for confirmation.
  */
-export function checkConfirmation({
-  orphan: { key, ref },
-  inputs,
-  context,
-}: PruneSubject): PruneCheck {
+export function checkConfirmation({ orphan, inputs, context }: PruneSubject): PruneCheck {
+  const { key, ref } = orphan;
   // Why confirmation is needed, and which commit trailer gives it.
   const trailerRequest =
     inputs.confirmationRequest?.text ?? explainMissingConfirmation(key, inputs);
@@ -28,15 +25,9 @@ export function checkConfirmation({
   // A commit trailer cannot confirm the prunes of a rollback, so only the command is offered.
   const textBeforeCommand =
     isRollback === true ? "; to confirm," : " (it lapses with the next commit), or";
-  return holdWith(
-    {
-      reason: `${trailerRequest}${textBeforeCommand} run: ${command}`,
-      trailerRequest,
-      confirm: desired.revision,
-    },
-    "event",
-    needsStackCheck ? [{ type: "other-stacks", ref }] : [],
-  );
+  const reason = `${trailerRequest}${textBeforeCommand} run: ${command}`;
+  const hold = { reason, trailerRequest, confirm: desired.revision };
+  return holdWith(hold, "event", needsStackCheck ? [{ type: "other-stacks", ref }] : []);
 }
 
 /**

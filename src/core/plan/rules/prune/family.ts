@@ -1,3 +1,4 @@
+import { findReachable } from "../../../model/base/collections.ts";
 import type { ObjectKey } from "../../../model/object/object-id.ts";
 import { findOrphanWaits, type OrphanGraph } from "../../prune/waits.ts";
 import { holdWith, PASS } from "../rule.ts";
@@ -51,9 +52,5 @@ export function checkReplacingStack({ orphan, inputs, context }: PruneSubject): 
 
 /** These orphans, and the objects that must be deleted before them. */
 function withDependents(graph: OrphanGraph, keys: readonly ObjectKey[]): ReadonlySet<ObjectKey> {
-  const found = new Set(keys);
-  for (const key of found) {
-    for (const each of findOrphanWaits(key, graph)?.waits ?? []) found.add(each);
-  }
-  return found;
+  return findReachable(keys, (key) => findOrphanWaits(key, graph)?.waits ?? []);
 }

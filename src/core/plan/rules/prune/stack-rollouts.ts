@@ -4,10 +4,8 @@ import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /** Holds a prune until the stacks of `dependsOn` have rolled out. */
 export function checkStackRollouts({ orphan, context }: PruneSubject): PruneCheck {
-  const {
-    value: [first],
-    queries,
-  } = findStackBlockers(orphan.ref, context);
+  const { value, queries } = findStackBlockers(orphan.ref, context);
+  const [first] = value;
   if (queries.length > 0) {
     return holdWith({ reason: "checking the stacks that it depends on" }, "event", queries);
   }

@@ -11,19 +11,13 @@ export interface PruneSubject {
 }
 
 /** What a prune rule puts into the orphan's plan. */
-export type PruneHold = Pick<OrphanPlan, "reason"> &
-  Partial<
-    Pick<
-      OrphanPlan,
-      | "blockingStacks"
-      | "confirm"
-      | "deadlock"
-      | "endsByItself"
-      | "trailerRequest"
-      | "user"
-      | "waits"
-    >
-  >;
+export interface PruneHold
+  extends Pick<
+    OrphanPlan,
+    "reason" | "confirm" | "deadlock" | "endsByItself" | "trailerRequest" | "user" | "waits"
+  > {
+  readonly blockingStacks?: OrphanPlan["blockingStacks"];
+}
 
 export type PruneCheck = Check<PruneHold>;
 
