@@ -17,11 +17,8 @@ const OBJECT_ANNOTATIONS: ReadonlySet<string> = new Set([
  * restored but not reported, because users change them unintentionally: `kubectl rollout undo`
  * copies old ones from a ReplicaSet, and `kubectl replace` drops them.
  */
-export function isOwnAnnotation({
-  path,
-  desired,
-  live,
-}: Pick<Drift, "path" | "desired" | "live">): boolean {
+export function isOwnAnnotation(drift: Pick<Drift, "path" | "desired" | "live">): boolean {
+  const { path, desired, live } = drift;
   const segments = pointerSegments(path);
   const metadataIndex = segments.lastIndexOf("metadata");
   const [field, key, ...deeperSegments] = segments.slice(metadataIndex + 1);

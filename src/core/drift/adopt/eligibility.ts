@@ -10,23 +10,19 @@ import {
 } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { Drift } from "../drift.ts";
-import { type FieldPath, parsePath } from "../ownership/fields/path.ts";
+import { SECURITY_GROUPS } from "../fights/security-fields.ts";
+import { parsePath } from "../ownership/fields/path.ts";
 import type { AdoptableDrift, UnadoptedDrift, UnadoptedReason } from "./adoption.ts";
 import { changesControlKeys, followPath, hasValueAt, pathHasControlKey } from "./paths.ts";
 
 /** The largest live value that is adopted, in characters of JSON. */
 const VALUE_LENGTH_MAX = 64 * 1024;
-/** API groups whose kinds grant or restrict permissions. */
-const PERMISSION_GROUPS: ReadonlySet<string> = new Set([
-  "rbac.authorization.k8s.io",
-  "admissionregistration.k8s.io",
-]);
 
 /** The inputs for checking a drift before any file is read. */
 interface EligibilityInput {
   /** `undefined` if Git has no such object. */
   readonly manifest: Manifest | undefined;
-  /** Allows adopting the kinds in `PERMISSION_GROUPS`. */
+  /** Allows adopting the kinds in `SECURITY_GROUPS`. */
   readonly includesRights: boolean;
 }
 
@@ -94,14 +90,12 @@ interface ClassifiedDrifts<D extends AdoptableDrift> {
 export function classifyDrifts<D extends AdoptableDrift>(
   drifts: readonly D[],
   manifests: readonly Manifest[],
-  {
-    includesRights,
-    findPrivateReason,
-  }: {
+  options: {
     readonly includesRights: boolean;
     readonly findPrivateReason: (drift: D) => UnadoptedReason | undefined;
   },
 ): ClassifiedDrifts<D> {
+  const { includesRights, findPrivateReason } = options;
   const byKey = new Map(manifests.map((each) => [objectKey(each.id), each]));
   const classified: ClassifiedDrifts<D> = { plain: [], built: [], unadopted: [] };
   for (const drift of drifts) {
@@ -127,21 +121,13 @@ function findExclusion(
   drift: AdoptableDrift,
   includesRights: boolean,
 ): UnadoptedReason | undefined {
-  const { id, live } = drift;
+  const { id, live, desired } = drift;
   if (id.kind === "Secret" && id.group === "") return "secret";
-  if (PERMISSION_GROUPS.has(id.group) && !includesRights) return "rights";
-  const size = live === undefined ? 0 : canonicalText(live).length;
+  if (SECURITY_GROUPS.has(id.group) && !includesRights) return "rights";
   const classReason = REASON_BY_CLASS.get(drift.class);
-  return (
-    classReason ??
-    (size > VALUE_LENGTH_MAX ? "too-large" : findPathOrValueReason(parsePath(drift.path), drift))
-  );
-}
-
-function findPathOrValueReason(
-  path: FieldPath | undefined,
-  { live, desired }: AdoptableDrift,
-): UnadoptedReason | undefined {
+  if (classReason !== undefined) return classReason;
+  if (live !== undefined && canonicalText(live).length > VALUE_LENGTH_MAX) return "too-large";
+  const path = parsePath(drift.path);
   if (path === undefined || path.length === 0) return "unclear-path";
   if (live !== undefined && mayLosePrecision(live)) return "no-safe-edit";
   return pathHasControlKey(path) || changesControlKeys(live, desired) ? "control-key" : undefined;

@@ -92,11 +92,8 @@ export function recordReverts(
   const managers = foreignChanges.flatMap((each) => each.managers);
   const previousObjectFight =
     fights.whole !== undefined && isWorthKeeping(fights.whole, context) ? fights.whole : undefined;
-  const whole = countRevert(
-    previousObjectFight,
-    { managers, isNeverStopped: true },
-    { ...context, rules: wholeObjectFightRules(context.rules) },
-  );
+  const wholeContext = { ...context, rules: wholeObjectFightRules(context.rules) };
+  const whole = countRevert(previousObjectFight, { managers, isNeverStopped: true }, wholeContext);
   return { whole, paths: new Map([...paths].slice(-PATHS_MAX)) };
 }
 

@@ -4,7 +4,7 @@ import { escapedSegments } from "../../model/object/pointer.ts";
 import type { Drift } from "../drift.ts";
 
 /** The API groups in which every kind affects permissions: RBAC and admission. */
-const SECURITY_GROUPS: ReadonlySet<string> = new Set([
+export const SECURITY_GROUPS: ReadonlySet<string> = new Set([
   "rbac.authorization.k8s.io",
   "admissionregistration.k8s.io",
 ]);
@@ -28,12 +28,8 @@ const DEPTH_MAX = 32;
  * `fights.onBudget: stop` does not apply to such drift, so it is still reverted after a fight
  * exceeds its limit of reverts (`fights.budget`).
  */
-export function affectsSecurity({
-  id,
-  path,
-  desired,
-  live,
-}: Pick<Drift, "id" | "path" | "desired" | "live">): boolean {
+export function affectsSecurity(drift: Pick<Drift, "id" | "path" | "desired" | "live">): boolean {
+  const { id, path, desired, live } = drift;
   if (isSecurityKind(id)) return true;
   const segments = escapedSegments(path);
   const [topLevelField] = segments;

@@ -60,16 +60,12 @@ export function listFights(
   const objectNextRevertMs = isContested(whole, objectOptions)
     ? nextRevertMs(whole, options.rules)
     : undefined;
-  const rows = new Map(
-    [...paths]
-      .filter(([, fight]) => fight.count > 1)
-      .map(
-        ([path, fight]) =>
-          [path, toListedFight({ path, fight, objectNextRevertMs }, options)] as const,
-      ),
-  );
+  const rows = new Map<string, ListedFight>();
+  for (const [path, fight] of paths) {
+    if (fight.count > 1) rows.set(path, toListedFight(path, fight, objectNextRevertMs, options));
+  }
   if (whole?.hasExhaustedBudget === true) {
-    const row = toListedFight({ path: "", fight: whole, objectNextRevertMs }, objectOptions);
+    const row = toListedFight("", whole, objectNextRevertMs, objectOptions);
     rows.set("", areAllRevertsStopped(paths, options) ? { ...row, nextRevertMs: undefined } : row);
   }
   return [...rows.values()];
@@ -91,14 +87,12 @@ function stopsWhenContested(fight: Fight, { rules }: SummaryOptions): boolean {
   return rules.onBudget === "stop" && !fight.isNeverStopped;
 }
 
-interface FightAtPath {
-  readonly path: string;
-  readonly fight: Fight;
-  readonly objectNextRevertMs: number | undefined;
-}
-
-function toListedFight(entry: FightAtPath, options: SummaryOptions): ListedFight {
-  const { path, fight } = entry;
+function toListedFight(
+  path: string,
+  fight: Fight,
+  objectNextRevertMs: number | undefined,
+  options: SummaryOptions,
+): ListedFight {
   const { managers, count, firstMs, lastMs } = fight;
   const unenforcedReason = options.unenforced?.get("") ?? options.unenforced?.get(path);
   const common = { path, managers, count, firstMs, lastMs, unenforcedReason };
@@ -106,7 +100,7 @@ function toListedFight(entry: FightAtPath, options: SummaryOptions): ListedFight
   if (!isContested(fight, options)) {
     return { ...common, ...NOT_CONTESTED, state: uncontestedState(fight) };
   }
-  const nextMs = Math.max(nextRevertMs(fight, options.rules), entry.objectNextRevertMs ?? 0);
+  const nextMs = Math.max(nextRevertMs(fight, options.rules), objectNextRevertMs ?? 0);
   const isStopped = stopsWhenContested(fight, options);
   return {
     ...common,

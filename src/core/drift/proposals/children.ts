@@ -1,4 +1,5 @@
-import { driftIdentity, type ProposalList, type ProposedChange } from "./proposal.ts";
+import { haveSameItems } from "../../model/base/memoize.ts";
+import { byIdentity, driftIdentity, type ProposalList, type ProposedChange } from "./proposal.ts";
 import { isSameProposal } from "./tracking.ts";
 
 /**
@@ -52,11 +53,5 @@ export function applyPullRequestOutcomes(
     const isSame = pullRequest === proposal.pullRequest && isDeclined === proposal.isDeclined;
     return isSame ? [proposal] : [{ ...proposal, pullRequest, isDeclined }];
   });
-  const isSame =
-    next.length === proposals.length && next.every((each, index) => each === proposals[index]);
-  return isSame ? proposals : next;
-}
-
-function byIdentity(proposals: ProposalList): ReadonlyMap<string, ProposedChange> {
-  return new Map(proposals.map((each) => [driftIdentity(each.drift), each]));
+  return haveSameItems(next, proposals) ? proposals : next;
 }

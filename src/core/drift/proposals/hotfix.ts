@@ -4,7 +4,6 @@ import { readablePath } from "../../model/object/pointer.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { explainUnadopted } from "../../report/messages/adoption.ts";
 import {
-  codeOfValue,
   codeOrUnknown,
   escapeForgeCommands,
   markdownCode,
@@ -15,7 +14,7 @@ import {
 } from "../../report/messages/markdown.ts";
 import type { Adoption } from "../adopt/adoption.ts";
 import type { ProposedDrift } from "./proposal.ts";
-import type { RenderedPullRequest } from "./pull-request.ts";
+import { describeEdit, type RenderedPullRequest } from "./pull-request.ts";
 
 interface HotfixContent {
   readonly stack: string;
@@ -38,15 +37,8 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
   );
   const subject = `Hot-fix of ${sanitizeForCommitMessage(hotfix.id.replace(/^(\w+)\.[^/]*/, "$1"))} in ${cluster}`;
   const title = reason === "" ? subject : `${subject}: ${truncate(reason, 60)}`;
-  const editedRows = adoption.edited.map(({ drift, file, line }) =>
-    markdownRow([
-      [
-        markdownCode(readablePath(drift.path)),
-        `${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
-        `in ${markdownCode(`${file}:${line}`)}`,
-      ].join("<br>"),
-      codeOrUnknown(drift.manager),
-    ]),
+  const editedRows = adoption.edited.map((each) =>
+    markdownRow([describeEdit(each), codeOrUnknown(each.drift.manager)]),
   );
   const unadoptedRows = adoption.unadopted.map((each) =>
     markdownRow([markdownCode(readablePath(each.drift.path)), explainUnadopted(each.reason)]),

@@ -105,6 +105,10 @@ export const PROPOSALS_MAX = 100;
 /** The most drifts that are tracked, adoptable or not. The newest are kept. */
 export const TRACKED_PROPOSALS_MAX = 1_000;
 
+export function byIdentity(proposals: ProposalList): ReadonlyMap<string, ProposedChange> {
+  return new Map(proposals.map((each) => [driftIdentity(each.drift), each]));
+}
+
 /** A map key for a drift: object, path, manager and live value. */
 export function driftIdentity({ id, path, manager, live }: ProposedDrift): string {
   const value = live === undefined ? "" : canonicalText(live);

@@ -14,7 +14,7 @@ import {
   markdownTable,
   sanitizeForCommitMessage,
 } from "../../report/messages/markdown.ts";
-import type { Adoption, AdoptionRequest, UnadoptedDrift } from "../adopt/adoption.ts";
+import type { AdoptedDrift, Adoption, AdoptionRequest, UnadoptedDrift } from "../adopt/adoption.ts";
 import { planAdoption } from "../adopt/plan.ts";
 import type { ProposedChange, ProposedDrift } from "./proposal.ts";
 import { type ProposalBudget, serializeAtMaxSize } from "./storage.ts";
@@ -45,6 +45,8 @@ interface PullRequestContent {
   /** The forge's limit on the length of a body, in characters. */
   readonly bodyMax: number;
 }
+
+type AdoptedProposals = Pick<PullRequestContent, "adoption" | "proposals">;
 
 /** The row limits that are tried in turn until the body fits. */
 const ROW_LIMITS: readonly number[] = [100, 25, 5, 0];
@@ -156,19 +158,20 @@ function countReverted({ adoption, proposals }: PullRequestContent): number {
 function editedTable({ adoption, proposals }: PullRequestContent): MarkdownTable {
   return {
     columns: ["Difference: Git → cluster", "Changed by", "State"],
-    rows: adoption.edited.map(({ drift, file, line }) =>
-      markdownRow([
-        [
-          `**${markdownCode(objectKey(drift.id))}**`,
-          markdownCode(readablePath(drift.path)),
-          `${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
-          `in ${markdownCode(`${file}:${line}`)}${childStackSuffix(proposals.get(drift))}`,
-        ].join("<br>"),
-        codeOrUnknown(drift.manager),
-        describeOutcome(proposals.get(drift)),
-      ]),
-    ),
+    rows: adoption.edited.map((edit) => {
+      const { drift } = edit;
+      const proposal = proposals.get(drift);
+      const difference = `**${markdownCode(objectKey(drift.id))}**<br>${describeEdit(edit)}${childStackSuffix(proposal)}`;
+      return markdownRow([difference, codeOrUnknown(drift.manager), describeOutcome(proposal)]);
+    }),
   };
+}
+
+/** An edit in the lines of one table cell: the field, its values and its location. */
+export function describeEdit({ drift, file, line }: AdoptedDrift<ProposedDrift>): string {
+  const values = `${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`;
+  const where = `in ${markdownCode(`${file}:${line}`)}`;
+  return [markdownCode(readablePath(drift.path)), values, where].join("<br>");
 }
 
 function formatField({ id, path }: ProposedDrift): string {
@@ -192,10 +195,7 @@ function childStackSuffix(proposal: ProposedChange | undefined): string {
  * Renders a Markdown list of child stacks' unadopted changes, or `undefined` if there are none.
  * This file gives the pull request something to commit when it has no edits.
  */
-export function renderChildChanges({
-  adoption,
-  proposals,
-}: Pick<PullRequestContent, "adoption" | "proposals">): string | undefined {
+export function renderChildChanges({ adoption, proposals }: AdoptedProposals): string | undefined {
   const unadopted = adoption.unadopted.filter(
     ({ drift }) => proposals.get(drift)?.stack !== undefined,
   );
@@ -204,10 +204,7 @@ export function renderChildChanges({
   return `${["# Changes to child stacks that were not adopted", "", ...renderTable(table, unadopted.length)].join("\n")}\n`;
 }
 
-function unadoptedTable({
-  adoption: { unadopted },
-  proposals,
-}: Pick<PullRequestContent, "adoption" | "proposals">): MarkdownTable {
+function unadoptedTable({ adoption: { unadopted }, proposals }: AdoptedProposals): MarkdownTable {
   return {
     columns: ["Difference", "Reason"],
     rows: unadopted.map((each) =>
@@ -226,13 +223,10 @@ function renderUnadoptedReason({ reason, file, line }: UnadoptedDrift<ProposedDr
 }
 
 function renderTable(table: MarkdownTable, rowLimit: number): readonly string[] {
-  return markdownTable(table, rowLimit, (omittedCount) =>
-    omittedCount === 0
-      ? []
-      : [
-          `${countText(omittedCount, "more row")} ${omittedCount === 1 ? "does" : "do"} not fit here.`,
-        ],
-  );
+  return markdownTable(table, rowLimit, (count) => {
+    const verb = count === 1 ? "does" : "do";
+    return count === 0 ? [] : [`${countText(count, "more row")} ${verb} not fit here.`];
+  });
 }
 
 /** The edits that fit into one pull request. */

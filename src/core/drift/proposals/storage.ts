@@ -80,12 +80,8 @@ const OVERHEAD_LENGTH_MAX = 500;
  * newest.
  */
 export function serializeProposals({ proposals, notes }: StoredProposals): string {
-  if (
-    proposals.length === 0 &&
-    JSON.stringify(notes) === JSON.stringify(EMPTY_PULL_REQUEST_RECORD)
-  ) {
-    return "";
-  }
+  const hasRecord = JSON.stringify(notes) !== JSON.stringify(EMPTY_PULL_REQUEST_RECORD);
+  if (proposals.length === 0 && !hasRecord) return "";
   const newestFirst = proposals.toReversed();
   const byPriority = newestFirst.toSorted((a, b) => storagePriorityOf(b) - storagePriorityOf(a));
   const budget = SERIALIZED_LENGTH_MAX - JSON.stringify({ notes, offers: [] }).length;
@@ -135,12 +131,8 @@ export function spendProposalBudget(
  * stored size. Optional fields, such as `stack`, are not counted.
  */
 export function serializeAtMaxSize(drift: ProposedDrift): string {
-  const longestMetadata = {
-    state: "reverted",
-    foundAtMs: 8.6e15,
-    pullRequest: Number.MAX_SAFE_INTEGER,
-  } as const;
-  return serializeProposal({ drift, ...longestMetadata, isDeclined: false });
+  const numbers = { foundAtMs: 8.6e15, pullRequest: Number.MAX_SAFE_INTEGER };
+  return serializeProposal({ drift, state: "reverted", ...numbers, isDeclined: false });
 }
 
 function serializeProposal(proposal: ProposedChange): string {
@@ -161,10 +153,8 @@ export function parseProposals(stored: string): StoredProposals {
   return { proposals: offers.flatMap(parseProposal).slice(-TRACKED_PROPOSALS_MAX), notes };
 }
 
-function toStoredProposal({
-  drift,
-  ...proposalFields
-}: ProposedChange): z.input<typeof storedProposal> {
+function toStoredProposal(proposal: ProposedChange): z.input<typeof storedProposal> {
+  const { drift, ...proposalFields } = proposal;
   const { id, class: driftClass, path, desired, live, manager, withheld } = drift;
   return {
     id: objectKey(id),
@@ -195,14 +185,9 @@ function parseProposal(stored: unknown): readonly ProposedChange[] {
   if ((live === undefined) !== (liveText === undefined)) return [];
   const drift = { id, class: driftClass, path, desired, live, manager };
   if (withheld !== undefined && isReportable(drift)) {
-    const withheldDrift: ProposedDrift = {
-      ...drift,
-      class: path === "" ? "missing" : "changed",
-      desired: undefined,
-      live: undefined,
-      withheld,
-    };
-    return [{ drift: withheldDrift, ...proposalFields }];
+    const values = { desired: undefined, live: undefined, withheld };
+    const valuelessClass = path === "" ? "missing" : "changed";
+    return [{ drift: { ...drift, class: valuelessClass, ...values }, ...proposalFields }];
   }
   return isProposable(drift) ? [{ drift, ...proposalFields }] : [];
 }

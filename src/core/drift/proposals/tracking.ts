@@ -1,10 +1,12 @@
+import { haveSameItems } from "../../model/base/memoize.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { redactValue } from "../../report/documents/redaction.ts";
 import type { DeclinedStatus } from "../../report/documents/status-document.ts";
-import { isHotfixDrift } from "../drift.ts";
+import { type DriftAction, isHotfixDrift } from "../drift.ts";
 import { isPersonLike, type ManagerPattern } from "../ownership/rules/field-managers.ts";
 import {
+  byIdentity,
   driftIdentity,
   type ProposalCandidate,
   type ProposalList,
@@ -39,15 +41,13 @@ export function updateProposals(
   scan: DriftScan,
   rules: ProposalRules,
 ): ProposalList {
-  const proposalsByIdentity = new Map(
-    proposals.map((proposal) => [driftIdentity(proposal.drift), proposal]),
-  );
+  const proposalsByIdentity = byIdentity(proposals);
   const hotfixCandidates = new Set(
     scan.proposalCandidates.filter(({ action, drift }) => isHotfixDrift({ ...drift, action })),
   );
   const foundProposals = scan.proposalCandidates
     .filter((each) => !hotfixCandidates.has(each))
-    .flatMap((each) => toProposal(each, proposalsByIdentity, { scan, rules }));
+    .flatMap((each) => toProposal(each, proposalsByIdentity, scan, rules));
   // A hot-fix's own pull request replaces an earlier proposal for the same field.
   const foundFields = new Set([...foundProposals, ...hotfixCandidates].map(fieldKey));
   const keptProposals = proposals.filter(
@@ -63,56 +63,38 @@ export function updateProposals(
 function toProposal(
   { drift, action, mode }: ProposalCandidate,
   proposals: ReadonlyMap<string, ProposedChange>,
-  { scan, rules }: { readonly scan: DriftScan; readonly rules: ProposalRules },
-): readonly ProposedChange[] {
-  const state = stateOf(action, mode);
-  if (state === undefined) return [];
+  scan: DriftScan,
+  rules: ProposalRules,
+): ProposedChange | [] {
+  const state = STATE_BY_ACTION[action];
+  if (state === undefined || (action === "observed" && mode === "create-only")) return [];
   // A change that was reverted, or is in a fight (`contested`), is proposed only if a person made
   // it, not a controller.
   const isPerson = isPersonLike(drift.manager, rules.people);
   if ((state === "reverted" || action === "contested") && !isPerson) return [];
   const { id, path, desired, live, manager, withheld } = drift;
   const existing = proposals.get(driftIdentity(drift));
-  return [
-    {
-      drift: {
-        id,
-        class: drift.class,
-        path,
-        desired,
-        live,
-        manager,
-        ...(withheld && { withheld }),
-      },
-      state,
-      foundAtMs: scan.nowMs,
-      pullRequest: existing?.pullRequest ?? 0,
-      isDeclined: existing?.isDeclined ?? false,
-      ...(existing?.reportedIn === undefined ? {} : { reportedIn: existing.reportedIn }),
-    },
-  ];
+  return {
+    drift: { id, class: drift.class, path, desired, live, manager, ...(withheld && { withheld }) },
+    state,
+    foundAtMs: scan.nowMs,
+    pullRequest: existing?.pullRequest ?? 0,
+    isDeclined: existing?.isDeclined ?? false,
+    ...(existing?.reportedIn === undefined ? {} : { reportedIn: existing.reportedIn }),
+  };
 }
 
 /** The state of a drift's proposal, or `undefined` if it is not proposed. */
-function stateOf(
-  action: ProposalCandidate["action"],
-  mode: ProposalCandidate["mode"],
-): ProposedChange["state"] | undefined {
-  switch (action) {
-    case "reverted":
-      return "reverted";
-    case "observed":
-      return mode === "create-only" ? undefined : "open";
-    case "open":
-    case "failed":
-    case "contested":
-      return "open";
-    case "ignored":
-    case "skipped":
-    case "hotfix":
-      return undefined;
-  }
-}
+const STATE_BY_ACTION: Readonly<Record<DriftAction, ProposedChange["state"] | undefined>> = {
+  reverted: "reverted",
+  observed: "open",
+  open: "open",
+  failed: "open",
+  contested: "open",
+  ignored: undefined,
+  skipped: undefined,
+  hotfix: undefined,
+};
 
 function isStillProposed(proposal: ProposedChange, scan: DriftScan, rules: ProposalRules): boolean {
   if (proposal.state === "open") return !scan.checkedKeys.has(objectKey(proposal.drift.id));
@@ -167,12 +149,8 @@ export function applyPullRequestState(
   pullRequest: ObservedPullRequest | undefined,
   syncedBranch: string,
 ): ProposalList {
-  if (
-    pullRequest === undefined ||
-    (pullRequest.state === "merged" && pullRequest.base === syncedBranch)
-  ) {
-    return proposals;
-  }
+  if (pullRequest === undefined) return proposals;
+  if (pullRequest.state === "merged" && pullRequest.base === syncedBranch) return proposals;
   const isDeclined = pullRequest.state !== "open";
   return mapOrReuse(proposals, (proposal) =>
     proposal.pullRequest === pullRequest.number && proposal.isDeclined !== isDeclined
@@ -251,16 +229,13 @@ function mapOrReuse(
   change: (proposal: ProposedChange) => ProposedChange,
 ): ProposalList {
   const next = proposals.map(change);
-  return next.every((proposal, index) => proposal === proposals[index]) ? proposals : next;
+  return haveSameItems(next, proposals) ? proposals : next;
 }
 
 /** The stack's own declined changes, for the status. */
 export function describeDeclined(
   proposals: ProposalList,
-  {
-    proposalMs,
-    timeText,
-  }: { readonly proposalMs: number; readonly timeText: (ms: number) => string },
+  options: { readonly proposalMs: number; readonly timeText: (ms: number) => string },
 ): readonly DeclinedStatus[] {
   return proposals
     .filter(({ isDeclined, stack }) => isDeclined && stack === undefined)
@@ -271,6 +246,6 @@ export function describeDeclined(
       manager: drift.manager,
       pullRequest,
       // Open drift stays declined until its value changes.
-      ...(state === "open" ? {} : { until: timeText(foundAtMs + proposalMs) }),
+      ...(state === "open" ? {} : { until: options.timeText(foundAtMs + options.proposalMs) }),
     }));
 }

@@ -59,10 +59,8 @@ export function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
           : isSelectedManifest(folder === "." ? path : path.slice(folder.length + 1), settings)),
     );
     const problems = entriesToRead.flatMap(({ path }) => findUnsupportedFileProblem(path) ?? []);
-    return {
-      entries: problems.length > 0 ? overrides : [...overrides, ...entriesToRead],
-      problems,
-    };
+    if (problems.length > 0) return { entries: overrides, problems };
+    return { entries: [...overrides, ...entriesToRead], problems };
   };
 }
 

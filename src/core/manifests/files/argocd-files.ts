@@ -41,13 +41,9 @@ export function checkOverrideFile(path: string, text: string): readonly Problem[
   if (keys.length === 0 && document?.isBroken !== true) return [];
   const destination =
     keys.flatMap((key) => NEW_LOCATION_BY_KEY.get(key) ?? [])[0] ?? "the manifests";
-  return [
-    {
-      where: path,
-      what: "Lockstep does not apply Argo CD's parameter overrides, so a sync would undo them",
-      expected: `its settings moved into ${destination}, and this file deleted or listed in .lockstepignore`,
-    },
-  ];
+  const what = "Lockstep does not apply Argo CD's parameter overrides, so a sync would undo them";
+  const expected = `its settings moved into ${destination}, and this file deleted or listed in .lockstepignore`;
+  return [{ where: path, what, expected }];
 }
 
 function hasSetting(value: Json): boolean {

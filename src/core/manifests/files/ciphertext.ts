@@ -1,9 +1,9 @@
 import {
-  isJsonList,
-  isJsonObject,
   type Json,
   type JsonObject,
+  membersOf,
   type PathSegment,
+  textAt,
 } from "../../model/object/json.ts";
 
 /** A value that SOPS encrypted. It looks the same in YAML, JSON, dotenv, INI and binary files. */
@@ -15,10 +15,7 @@ const ENCODED_CIPHERTEXT =
 
 /** Whether an operator in the cluster decrypts the object, so that it must be applied as it is. */
 export function isDecryptedInCluster(object: Json): boolean {
-  return (
-    isJsonObject(object) &&
-    (object["kind"] === "SopsSecret" || object["kind"] === "GlobalSopsSecret")
-  );
+  return ["SopsSecret", "GlobalSopsSecret"].includes(textAt(object, "kind") ?? "");
 }
 
 /** The path of the first field that holds SOPS ciphertext, as text or in base64. */
@@ -33,8 +30,7 @@ function findCiphertextPath(value: Json): readonly PathSegment[] | undefined {
       CIPHERTEXT.test(value) || ENCODED_CIPHERTEXT.test(value.replaceAll("\n", ""));
     return isCiphertext ? [] : undefined;
   }
-  if (value === null || typeof value !== "object") return undefined;
-  for (const [step, child] of isJsonList(value) ? value.entries() : Object.entries(value)) {
+  for (const [step, child] of membersOf(value)) {
     const path = findCiphertextPath(child);
     if (path !== undefined) return [step, ...path];
   }

@@ -38,11 +38,8 @@ export function findFluxExclusions(
     .toSorted(([a], [b]) => ancestorsOf(a).length - ancestorsOf(b).length)
     .flatMap(([path, text]) => parseRules(path, text));
   const excluded = new Map<string, FluxRule>();
-  for (const rule of [
-    ...DEFAULT_RULES,
-    ...fileRules,
-    ...parseRules("source.ignore", configuredRules),
-  ]) {
+  const rules = [...DEFAULT_RULES, ...fileRules, ...parseRules("source.ignore", configuredRules)];
+  for (const rule of rules) {
     for (const path of findMatches(rule, paths)) {
       if (rule.pattern.startsWith("!")) excluded.delete(path);
       else excluded.set(path, rule);

@@ -1,3 +1,4 @@
+import { findReachable, mapValues } from "../../model/base/collections.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
@@ -11,6 +12,7 @@ import {
   ancestorsOf,
   folderOf,
   isWithin,
+  lastSegmentOf,
   normalizeFolder,
   type ResolvedPath,
   SourceTree,
@@ -241,10 +243,9 @@ function walk(
         target:
           entry.kind === "file" ? ({ kind: "file", entry } as const) : tree.resolve(entry.path),
       }));
-    for (const ignoreFile of listedEntries.filter(
-      ({ path, kind }) => kind === "file" && isIgnoreFile(path),
-    )) {
-      ignoreFiles.set(folderOf(ignoreFile.checkoutPath), options.textOf(ignoreFile.path) ?? "");
+    for (const { path, kind, checkoutPath } of listedEntries) {
+      if (kind !== "file" || !isIgnoreFile(path)) continue;
+      ignoreFiles.set(folderOf(checkoutPath), options.textOf(path) ?? "");
     }
     const isIgnored = buildIgnoreMatcher(ignoreFiles);
     const includedEntries = listedEntries.filter(
@@ -309,7 +310,7 @@ function isInsideAny(path: string, folders: ReadonlySet<string>): boolean {
 }
 
 export function isBuildFile(path: string, { markers }: Pick<SelectOptions, "markers">): boolean {
-  return markers.includes(path.slice(path.lastIndexOf("/") + 1));
+  return markers.includes(lastSegmentOf(path));
 }
 
 export function hasManifestExtension({ path }: { readonly path: string }): boolean {
@@ -339,14 +340,11 @@ const IGNORE_FILE = ".lockstepignore";
 export function buildIgnoreMatcher(
   files: ReadonlyMap<string, string>,
 ): (path: string, isFolder: boolean) => boolean {
-  const rules = new Map(
-    Array.from(files, ([folder, text]) => [
-      folder,
-      text
-        .replace(/^\uFEFF/, "")
-        .split(/\r?\n/)
-        .flatMap((line) => compileIgnoreLine(line) ?? []),
-    ]),
+  const rules = mapValues(files, (text) =>
+    text
+      .replace(/^\uFEFF/, "")
+      .split(/\r?\n/)
+      .flatMap((line) => compileIgnoreLine(line) ?? []),
   );
   const verdictsByFolder = new Map<string, Verdicts>([[".", new Map()]]);
 
@@ -400,13 +398,7 @@ function chooseOutermost(kustomizations: ReadonlyMap<string, string>): Kustomize
 }
 
 /** The fields of a kustomization that may name other folders. */
-const REFERENCE_FIELDS = [
-  "resources",
-  "bases",
-  "components",
-  "generators",
-  "transformers",
-] as const;
+const REFERENCE_FIELDS = ["resources", "bases", "components", "generators", "transformers"];
 
 /**
  * Decides which kustomizations are built on their own. A referenced kustomization is built as part
@@ -422,14 +414,14 @@ function chooseKustomizeRoots(
   tree: SourceTree,
 ): KustomizeRoots {
   const folders = [...kustomizations.keys()].toSorted();
-  const directReferences = new Map(
+  const references = new Map(
     Array.from(kustomizations, ([folder, text]) => [
       folder,
-      new Set(referencesOf(folder, text, tree).filter((each) => kustomizations.has(each))),
+      referencesOf(folder, text, tree).filter((each) => kustomizations.has(each)),
     ]),
   );
-  const reachable = new Map(
-    folders.map((folder) => [folder, reachableFrom(folder, directReferences)]),
+  const reachable = mapValues(references, (direct) =>
+    findReachable(direct, (each) => references.get(each) ?? []),
   );
   const candidateRoots = folders.filter((folder) => isCandidateRoot(folder, reachable));
   const roots = candidateRoots.filter(
@@ -469,16 +461,4 @@ function referencesOf(folder: string, text: string, tree: SourceTree): readonly 
     const found = tree.resolve(`${folder}/${target}`);
     return found.kind === "folder" ? [found.path] : [];
   });
-}
-
-function reachableFrom(
-  folder: string,
-  directReferences: ReadonlyMap<string, ReadonlySet<string>>,
-): ReadonlySet<string> {
-  const reachable = new Set(directReferences.get(folder));
-  // The loop also visits the folders that it adds.
-  for (const each of reachable) {
-    for (const next of directReferences.get(each) ?? []) reachable.add(next);
-  }
-  return reachable;
 }

@@ -91,13 +91,8 @@ function withUniqueName(manifest: Manifest, hook: Hook, usedKeys: Set<ObjectKey>
 function findProblems(manifests: readonly Manifest[], profile: Profile): readonly Problem[] {
   const firstOverLimit = manifests.filter(({ hook }) => hook !== undefined)[HOOKS_MAX];
   if (firstOverLimit !== undefined) {
-    return [
-      {
-        where: formatLocation(firstOverLimit.location),
-        what: "the stack has too many hooks",
-        expected: `at most ${HOOKS_MAX}`,
-      },
-    ];
+    const where = formatLocation(firstOverLimit.location);
+    return [{ where, what: "the stack has too many hooks", expected: `at most ${HOOKS_MAX}` }];
   }
   return manifests
     .filter(({ hook, body }) => hook === undefined && hookEventsOf(body, profile).length > 0)

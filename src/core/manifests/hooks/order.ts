@@ -23,19 +23,14 @@ export function orderHooks(
   profile?: Profile,
 ): HookOrder {
   const positions = rankPositions(manifests, profile);
-  const hookKeys = new Set(
-    positions.filter(({ hook }) => hook !== undefined).map(({ key }) => key),
-  );
+  const hookKeys = new Set(positions.flatMap(({ hook, key }) => (hook ? key : [])));
   // A selector that happens to match a hook's pods, such as a PodDisruptionBudget's, must not move
   // the hook to an earlier stage. Pod setup edges from or to a hook are dropped too.
-  const relevantEdges = graphEdges.filter(
-    (edge) =>
-      !(isFoundByLabels(edge) && hookKeys.has(objectKey(edge.target))) &&
-      !(
-        isPodSetupEdge(edge) &&
-        [edge.dependent, edge.target].some((id) => hookKeys.has(objectKey(id)))
-      ),
-  );
+  const relevantEdges = graphEdges.filter((edge) => {
+    const isToHook = hookKeys.has(objectKey(edge.target));
+    if (isToHook && isFoundByLabels(edge)) return false;
+    return !(isPodSetupEdge(edge) && (isToHook || hookKeys.has(objectKey(edge.dependent))));
+  });
   const edges = [...relevantEdges, ...findBindingEdges(relevantEdges, hookKeys)];
   const dependencies = groupBy(
     edges.filter((edge) => !edge.informational),
@@ -95,10 +90,8 @@ function findTwinRank({
   body,
   hook,
   twins,
-}: Manifest): { readonly phase: number; readonly weight: number } | undefined {
-  if (twins === undefined || hook !== undefined || workloadFamilyOf(body) !== undefined) {
-    return undefined;
-  }
+}: Manifest): { phase: number; weight: number } | undefined {
+  if (twins === undefined || hook !== undefined || workloadFamilyOf(body)) return undefined;
   const weights = twins.filter(({ phase }) => phase === "pre").map(({ weight }) => weight);
   if (weights.length === 0) return undefined;
   return { phase: PHASE_RANK.pre, weight: Math.min(...weights) - 0.5 };
@@ -190,28 +183,21 @@ function buildChainEdges(
   stages: HookOrder["stages"],
   isChainHook: (position: RolloutPosition) => boolean,
 ): readonly Edge[] {
-  const edges: (readonly Edge[])[] = [];
-  let lastChainHook: readonly RolloutPosition[] = [];
+  const edges: Edge[] = [];
+  let lastChainHook: RolloutPosition | undefined;
   let objectsSinceLastChainHook: (readonly RolloutPosition[])[] = [];
   for (const stage of stages) {
     const otherObjects = stage.filter((position) => !isChainHook(position));
-    edges.push(
-      lastChainHook.flatMap((chainHook) =>
-        otherObjects.map((position) => edgeOf(position, chainHook)),
-      ),
-    );
+    if (lastChainHook) for (const each of otherObjects) edges.push(edgeOf(each, lastChainHook));
     for (const chainHook of stage.filter(isChainHook)) {
-      edges.push(
-        [...lastChainHook, ...objectsSinceLastChainHook.flat()].map((position) =>
-          edgeOf(chainHook, position),
-        ),
-      );
-      lastChainHook = [chainHook];
+      if (lastChainHook) edges.push(edgeOf(chainHook, lastChainHook));
+      for (const each of objectsSinceLastChainHook.flat()) edges.push(edgeOf(chainHook, each));
+      lastChainHook = chainHook;
       objectsSinceLastChainHook = [];
     }
     objectsSinceLastChainHook.push(otherObjects);
   }
-  return edges.flat();
+  return edges;
 }
 
 function edgeOf(dependent: RolloutPosition, target: RolloutPosition): Edge {

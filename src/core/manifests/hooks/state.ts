@@ -66,15 +66,9 @@ export function hasFailed(run: Run | undefined): boolean {
 }
 
 /** Serializes the state as a header and a line for each run and for the pause, with space-separated fields. */
-export function serializeHookState({
-  operation,
-  contentDigest,
-  retryDigest,
-  runs,
-  reinstallTimesMs,
-  isResetting,
-  pause,
-}: HookState): string {
+export function serializeHookState(state: HookState): string {
+  const { operation, contentDigest, retryDigest, runs, reinstallTimesMs, isResetting, pause } =
+    state;
   const lines = [...runs].map(([key, run]) => {
     const flags = RUN_FLAGS.filter((flag) => run[flag] === true);
     return [key, run.status, run.id, run.contentDigest, run.endedAtMs, ...flags].join(" ");
@@ -125,9 +119,8 @@ export function isHookStateIntact(text: string): boolean {
   );
 }
 
-function readPause([, stageText, start, end, ...keyTexts]: readonly string[]):
-  | RecordedPause
-  | undefined {
+function readPause(words: readonly string[]): RecordedPause | undefined {
+  const [, stageText, start, end, ...keyTexts] = words;
   const stage = PAUSE_STAGES.find((each) => each === stageText);
   const [startedAtMs, hookEndedAtMs] = [Number(start), Number(end)];
   if (stage === undefined || !Number.isFinite(startedAtMs + hookEndedAtMs)) return undefined;

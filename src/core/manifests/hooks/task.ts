@@ -12,6 +12,7 @@ import { annotationOf, createdAt, isTerminating, uidOf } from "../../model/objec
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
 import { isHookTask } from "../hook-annotations.ts";
+import { setField } from "../inputs/generated/generated-fields.ts";
 import type { Run } from "./state.ts";
 
 /** The annotation that holds the run's id on a hook's Job or Pod. */
@@ -32,14 +33,9 @@ const START_ERRORS: ReadonlySet<string> = new Set([
 
 /** The Job or Pod to create for a run. */
 export function buildRunTask(body: JsonObject, run: Run): JsonObject {
-  const annotations = { ...objectAt(body, "metadata", "annotations"), [RUN_ID_ANNOTATION]: run.id };
-  const annotated = { ...body, metadata: { ...objectAt(body, "metadata"), annotations } };
-  return shortTtlMsOf(body) === undefined
-    ? annotated
-    : {
-        ...annotated,
-        spec: { ...objectAt(body, "spec"), ttlSecondsAfterFinished: TTL_SECONDS_MIN },
-      };
+  const annotated = setField(body, ["metadata", "annotations", RUN_ID_ANNOTATION], run.id);
+  if (shortTtlMsOf(body) === undefined) return annotated;
+  return setField(annotated, ["spec", "ttlSecondsAfterFinished"], TTL_SECONDS_MIN);
 }
 
 /** The Job's `ttlSecondsAfterFinished` in milliseconds, if it is below `TTL_SECONDS_MIN`. */

@@ -87,12 +87,8 @@ function findTwins(manifests: readonly Manifest[]): readonly Twins[] {
     const others = group.filter((each) => each !== primary);
     const argoPhases = group.flatMap(({ hook }) => (hook?.tool === "argo" ? [hook.phase] : []));
     const hasDuplicateArgoPhase = new Set(argoPhases).size < argoPhases.length;
-    return primary !== undefined &&
-      others.length > 0 &&
-      others.every(isHook) &&
-      !hasDuplicateArgoPhase
-      ? [{ primary, others }]
-      : [];
+    if (primary === undefined || others.length === 0 || hasDuplicateArgoPhase) return [];
+    return others.every(isHook) ? [{ primary, others }] : [];
   });
 }
 

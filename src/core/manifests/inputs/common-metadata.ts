@@ -71,16 +71,16 @@ function withMetadata(
   metadata: CommonMetadata,
   isSensitive: boolean,
 ): ParsedManifest {
-  const fields = (["labels", "annotations"] as const).flatMap((field) =>
-    Object.entries(metadata[field] ?? {}).map(([key, value]) => ({
-      path: ["metadata", field, key],
-      value,
-    })),
-  );
-  if (fields.length === 0) return manifest;
+  let { body } = manifest;
+  for (const field of ["labels", "annotations"] as const) {
+    for (const [key, value] of Object.entries(metadata[field] ?? {})) {
+      body = setField(body, ["metadata", field, key], value);
+    }
+  }
+  if (body === manifest.body) return manifest;
   return {
     ...manifest,
-    body: fields.reduce((body, { path, value }) => setField(body, path, value), manifest.body),
+    body,
     rendering: {
       generated: [],
       isSensitive,

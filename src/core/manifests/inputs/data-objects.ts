@@ -1,16 +1,13 @@
 import { base64Of, decodeBase64Utf8 } from "../../model/base/encoding.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
+import type { ObjectId } from "../../model/object/object-id.ts";
 import type { ParsedManifest } from "../manifest.ts";
 import { isPlaceholder } from "./placeholders.ts";
 import { findSecretFields, secretsIn } from "./secret-fields.ts";
 
 /** A ConfigMap or Secret that a stack takes variables or values from. */
-export interface DataObjectId {
-  readonly kind: string;
-  readonly namespace: string;
-  readonly name: string;
-}
+export type DataObjectId = Omit<ObjectId, "group">;
 
 export interface DataObject extends DataObjectId {
   readonly data: Readonly<Record<string, string>>;

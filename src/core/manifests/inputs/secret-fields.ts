@@ -1,4 +1,4 @@
-import { isJsonObject, type Json, type PathSegment } from "../../model/object/json.ts";
+import { type Json, membersOf, type PathSegment } from "../../model/object/json.ts";
 import type { ParsedManifest, SecretField } from "../manifest.ts";
 import { scalarStringsOf } from "./secret-values.ts";
 import { parseValues } from "./values/merge.ts";
@@ -17,9 +17,7 @@ export function findSecretFields({ body, rendering }: ParsedManifest): readonly 
   function visit(value: Json, path: readonly PathSegment[]): readonly SecretField[] {
     if (value === null || typeof value === "boolean") return [];
     if (typeof value === "object") {
-      return isJsonObject(value)
-        ? Object.entries(value).flatMap(([key, member]) => visit(member, [...path, key]))
-        : value.flatMap((item, index) => visit(item, [...path, index]));
+      return membersOf(value).flatMap(([step, member]) => visit(member, [...path, step]));
     }
     const text = String(value);
     const secretsInField = encryptedOnlySecrets.filter((each) => holdsSecret(text, each));

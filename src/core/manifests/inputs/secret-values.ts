@@ -187,12 +187,8 @@ export class SecretValues {
   #matchLengthAt(text: string, index: number): number {
     let longest = 0;
     for (const length of this.#fragmentLengths) {
-      if (
-        length > longest &&
-        this.#fragments.has(text.slice(index, index + length).toLowerCase())
-      ) {
-        longest = length;
-      }
+      if (length <= longest) continue;
+      if (this.#fragments.has(text.slice(index, index + length).toLowerCase())) longest = length;
     }
     return longest;
   }

@@ -1,9 +1,10 @@
 import { PROFILES, type Profile } from "../../catalogue/profiles/profiles.ts";
+import { uniqueBy } from "../../model/base/collections.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { compareUtf16, quoted } from "../../model/base/text.ts";
 import { objectAt, textAt } from "../../model/object/json.ts";
-import { CLUSTER_SCOPED_KINDS } from "../../model/object/kind-family.ts";
+import { CLUSTER_SCOPED_KINDS, isCrd } from "../../model/object/kind-family.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { expandHooks } from "../hooks/expansion.ts";
@@ -117,13 +118,13 @@ export function assembleManifests(
 
 function findDefinedScopes(parsed: readonly ParsedManifest[]): Scopes {
   return new Map(
-    parsed.flatMap(({ id, body }) => {
-      if (kindKey(id) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
-      const group = textAt(body, "spec", "group") ?? "";
-      const kind = textAt(body, "spec", "names", "kind") ?? "";
-      const scope = textAt(body, "spec", "scope") === "Cluster" ? "cluster" : "namespaced";
-      return [[kindKey({ group, kind }), scope] as const];
-    }),
+    parsed
+      .filter(({ id }) => isCrd(id))
+      .map(({ body }) => {
+        const group = textAt(body, "spec", "group") ?? "";
+        const kind = kindKey({ group, kind: textAt(body, "spec", "names", "kind") ?? "" });
+        return [kind, textAt(body, "spec", "scope") === "Cluster" ? "cluster" : "namespaced"];
+      }),
   );
 }
 
@@ -150,14 +151,8 @@ function withNamespace(
     return { manifest, warnings: [{ where: formatLocation(parsed.location), what, topic }] };
   }
   const namespace = id.namespace === "" ? defaultNamespace : id.namespace;
-  return {
-    manifest: {
-      ...parsed,
-      id: { ...id, namespace },
-      body: { ...body, metadata: { ...metadata, namespace } },
-    },
-    warnings: [],
-  };
+  const namespacedBody = { ...body, metadata: { ...metadata, namespace } };
+  return { manifest: { ...parsed, id: { ...id, namespace }, body: namespacedBody }, warnings: [] };
 }
 
 /** Reports each repeated definition of an object, with the location of the first. */
@@ -166,11 +161,8 @@ function findDuplicates(manifests: readonly Manifest[]): readonly Problem[] {
   return manifests.flatMap(({ id, location }) => {
     const key = objectKey(id);
     const first = firstLocations.get(key);
-    if (first === undefined) {
-      firstLocations.set(key, location);
-      return [];
-    }
-    return duplicateProblem({ id, location }, first);
+    if (first === undefined) firstLocations.set(key, location);
+    return first === undefined ? [] : duplicateProblem({ id, location }, first);
   });
 }
 
@@ -200,24 +192,17 @@ function validateManifest(
     })),
     ...(ownObjects.has(key) ? [{ what: reservedText, expected: "another name or namespace" }] : []),
   ];
-  return errors.map(({ what, expected }) => ({
-    where: formatLocation(location),
-    what: `${key}: ${what}`,
-    expected,
-  }));
+  const where = formatLocation(location);
+  return errors.map(({ what, expected }) => ({ where, what: `${key}: ${what}`, expected }));
 }
 
 /** Finds ownership labels and annotations, which only the agent may write. */
 function findReservedKeys({ body }: Manifest): readonly string[] {
-  const keys = Object.keys(objectAt(body, "metadata", "labels") ?? {});
-  return [
-    ...keys
-      .filter((key) => key === CONTROL_KEYS.stack || key.startsWith(APPLY_SET_PREFIX))
-      .map((key) => `label ${key}`),
-    ...(annotationOf(body, CONTROL_KEYS.revision) === undefined
-      ? []
-      : [`annotation ${CONTROL_KEYS.revision}`]),
-  ];
+  const labels = Object.keys(objectAt(body, "metadata", "labels") ?? {})
+    .filter((key) => key === CONTROL_KEYS.stack || key.startsWith(APPLY_SET_PREFIX))
+    .map((key) => `label ${key}`);
+  const hasRevision = annotationOf(body, CONTROL_KEYS.revision) !== undefined;
+  return hasRevision ? [...labels, `annotation ${CONTROL_KEYS.revision}`] : labels;
 }
 
 /** The error for exceeding `OBJECTS_MAX`. It gives no total, because reading stops at the limit. */
@@ -230,8 +215,7 @@ export function tooManyObjects(where: string): Problem {
 }
 
 function uniqueByKey(manifests: readonly Manifest[]): readonly Manifest[] {
-  const reversedEntries = manifests.toReversed().map((each) => [objectKey(each.id), each] as const);
-  return sortedByKey([...new Map(reversedEntries).values()]);
+  return sortedByKey(uniqueBy(manifests.toReversed(), ({ id }) => objectKey(id)));
 }
 
 /** Sorts by object key in UTF-16 order, which unlike a locale is the same on every machine. */

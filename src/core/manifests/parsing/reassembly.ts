@@ -34,13 +34,8 @@ export function reassemble(
   const scopeOf = combineScopes(base.definedScopes, options.scopeOf);
   const before = assembleInIsolation(edit.before, { ...options, scopeOf });
   const after = before && assembleInIsolation(edit.after, { ...options, scopeOf });
-  if (
-    before === undefined ||
-    after === undefined ||
-    serializeStructure(before) !== serializeStructure(after)
-  ) {
-    return undefined;
-  }
+  if (before === undefined || after === undefined) return undefined;
+  if (serializeStructure(before) !== serializeStructure(after)) return undefined;
   const manifests = base.manifests.slice();
   for (const manifest of after.manifests) {
     const index = indexOfKey(manifests, objectKey(manifest.id));

@@ -77,14 +77,12 @@ const EXCERPT_LENGTH_MAX = 40;
 
 /** Masks and shortens an untrusted value for use in a message. */
 export function maskedExcerpt(text: string): string {
-  const masked = maskCredentials(text);
-  return truncate(masked, EXCERPT_LENGTH_MAX);
+  return truncate(maskCredentials(text), EXCERPT_LENGTH_MAX);
 }
 
 const NAME_LENGTH_MAX = 1024;
 
 /** Masks an untrusted name and limits its length. */
 export function maskedName(text: string): string {
-  const masked = maskCredentials(text);
-  return truncate(masked, NAME_LENGTH_MAX);
+  return truncate(maskCredentials(text), NAME_LENGTH_MAX);
 }

@@ -113,10 +113,8 @@ export class KnownCredentials {
       const forms = this.#formsByPrefix.get(prefix) ?? [];
       if (form.length < PREFIX_LENGTH) this.#shortForms.add(form);
       else if (!forms.includes(form)) {
-        this.#formsByPrefix.set(
-          prefix,
-          [...forms, form].toSorted((a, b) => b.length - a.length),
-        );
+        const longestFirst = [...forms, form].toSorted((a, b) => b.length - a.length);
+        this.#formsByPrefix.set(prefix, longestFirst);
       }
     }
   }

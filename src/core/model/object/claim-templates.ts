@@ -31,10 +31,7 @@ export function findPodOfClaim(
   return index >= 0 && index < count ? `${setName}-${ordinal}` : undefined;
 }
 
-export function ordinalsOf(statefulSet: JsonObject): {
-  readonly start: number;
-  readonly count: number;
-} {
+export function ordinalsOf(statefulSet: JsonObject): Readonly<Record<"start" | "count", number>> {
   return {
     start: numberAt(statefulSet, "spec", "ordinals", "start") ?? 0,
     count: numberAt(statefulSet, "spec", "replicas") ?? 1,

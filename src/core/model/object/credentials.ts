@@ -97,13 +97,10 @@ function maskInScope(scope: Scope, value: Json, depth: number): Json {
   }
   if (depth >= DEPTH_MAX) return "(too deep to show)";
   if (isJsonList(value)) {
-    return value.map((item, index) =>
-      maskInScope(
-        followsCredentialFlag(value[index - 1], item) ? "credential" : scope,
-        item,
-        depth + 1,
-      ),
-    );
+    return value.map((item, index) => {
+      const itemScope = followsCredentialFlag(value[index - 1], item) ? "credential" : scope;
+      return maskInScope(itemScope, item, depth + 1);
+    });
   }
   return Object.fromEntries(
     Object.entries(value).map(([name, member]) => [

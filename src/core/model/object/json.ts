@@ -19,6 +19,12 @@ export function isJsonList(value: unknown): value is readonly Json[] {
   return Array.isArray(value);
 }
 
+/** The items of a list with their indexes, or the members of an object with their keys. */
+export function membersOf(value: Json | undefined): readonly (readonly [PathSegment, Json])[] {
+  if (isJsonList(value)) return [...value.entries()];
+  return isJsonObject(value) ? Object.entries(value) : [];
+}
+
 /** Whether a value is null, `[]` or `{}`, which the server omits. */
 export function isEmptyValue(value: Json | undefined): boolean {
   if (isJsonList(value)) return value.length === 0;

@@ -55,18 +55,10 @@ export function matchesLabelSelector(labels: Json | undefined, selector: Json): 
 function matchesExpression(labels: Json | undefined, expression: Json): boolean {
   const value = textAt(labels, textAt(expression, "key") ?? "");
   const isListed = value !== undefined && listAt(expression, "values").includes(value);
-  switch (textAt(expression, "operator") ?? "") {
-    case "In":
-      return isListed;
-    case "NotIn":
-      return !isListed;
-    case "Exists":
-      return value !== undefined;
-    case "DoesNotExist":
-      return value === undefined;
-    default:
-      return false;
-  }
+  const operator = textAt(expression, "operator");
+  if (operator === "In") return isListed;
+  if (operator === "NotIn") return !isListed;
+  return operator === (value === undefined ? "DoesNotExist" : "Exists");
 }
 
 function pairText(key: string, value: string): string {

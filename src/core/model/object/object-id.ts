@@ -45,13 +45,8 @@ export function versionOfApiVersion(apiVersion: string): string {
 }
 
 /** A group and a version as an `apiVersion`. */
-export function apiVersionOf(groupVersion: {
-  readonly group: string;
-  readonly version: string;
-}): string {
-  return groupVersion.group === ""
-    ? groupVersion.version
-    : `${groupVersion.group}/${groupVersion.version}`;
+export function apiVersionOf({ group, version }: Record<"group" | "version", string>): string {
+  return group === "" ? version : `${group}/${version}`;
 }
 
 /** The group in an `apiVersion`: `apps` for `apps/v1`, empty for `v1`. */

@@ -16,13 +16,10 @@ import { checkUpgradeAndRolloutRules } from "./target-skew.ts";
  * - Downgrade rule: a target's version is lowered only once no live dependent runs a higher one.
  */
 export function checkSkew(write: SkewWrite, paths: VersionPaths): GateResult {
+  const { targets, dependents } = write;
   const results = [
-    ...write.targets
-      .filter(isSkewEdge)
-      .map((resolvedEdge) => checkUpgradeAndRolloutRules(write, resolvedEdge, paths)),
-    ...write.dependents
-      .filter(isSkewEdge)
-      .map((resolvedEdge) => checkDowngradeRule(write, resolvedEdge, paths)),
+    ...targets.filter(isSkewEdge).map((each) => checkUpgradeAndRolloutRules(write, each, paths)),
+    ...dependents.filter(isSkewEdge).map((each) => checkDowngradeRule(write, each, paths)),
   ];
   return {
     blockers: results.flatMap((each) => each.blockers),

@@ -35,10 +35,8 @@ export function hasSameRollout(
 function healthAndVersionsOf(rollout: RolloutStatus, paths: VersionPaths): readonly unknown[] {
   const health = assessHealth(rollout);
   const options = { paths, trust: "status" } as const;
-  const versions = [
-    readVersions(rollout, options),
-    readVersions(rollout, { paths, trust: "pods" }),
-  ];
+  const podOptions = { paths, trust: "pods" } as const;
+  const versions = [readVersions(rollout, options), readVersions(rollout, podOptions)];
   if (health.kind === "ok") return versions;
   // Progress postpones the deadline of a rollout, and the cause is shown once it has stalled.
   return [...versions, health, fingerprintProgress(rollout, options), findStallCause(rollout)];

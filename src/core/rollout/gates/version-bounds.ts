@@ -25,14 +25,15 @@ export type VersionBound =
   /** The object exists but its version is unknown, for the reason in `detail`. */
   | ({ readonly kind: "unknown" } & UnknownVersion);
 
+const UNREADABLE: VersionBound = { kind: "unknown", detail: "it could not be read" };
+const UNDECLARED: VersionBound = { kind: "unknown", detail: "it declares no version" };
+
 /**
  * The lowest version that a target runs or is about to run. If it is `unknown`, upgrades of the
  * dependent are held, unless the edge has `unknownVersion: allow`.
  */
 export function minVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): VersionBound {
-  if (endpoint.observation === "unreadable") {
-    return { kind: "unknown", detail: "it could not be read" };
-  }
+  if (endpoint.observation === "unreadable") return UNREADABLE;
   if (endpoint.rollout === undefined) return { kind: "absent" };
   const versions = readVersions(endpoint.rollout, options, endpoint.memos);
   return findUnknownBound(versions) ?? boundOf(versionStringsOf(endpoint, options), lowestOf);
@@ -42,9 +43,7 @@ export function minVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
  * The highest version that an object runs or is about to run, including a write of this pass.
  */
 export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): VersionBound {
-  if (endpoint.observation === "unreadable") {
-    return { kind: "unknown", detail: "it could not be read" };
-  }
+  if (endpoint.observation === "unreadable") return UNREADABLE;
   if (endpoint.rollout === undefined) {
     return endpoint.change === "sent"
       ? boundOf(versionStringsOf(endpoint, options), highestOf)
@@ -90,10 +89,8 @@ export function versionStringsOf(
   endpoint: EdgeEndpoint,
   options: VersionOptions,
 ): readonly string[] {
-  const observedVersions =
-    endpoint.rollout === undefined
-      ? []
-      : readVersions(endpoint.rollout, options, endpoint.memos).all;
+  const { rollout, memos } = endpoint;
+  const observedVersions = rollout === undefined ? [] : readVersions(rollout, options, memos).all;
   const plannedVersion = plannedVersionOf(endpoint, options.paths);
   return plannedVersion === undefined ? observedVersions : [...observedVersions, plannedVersion];
 }
@@ -115,7 +112,7 @@ function isRolloutComplete(
 }
 
 function findUnknownBound(versions: VersionStatus): VersionBound | undefined {
-  if (versions.declared === undefined) return { kind: "unknown", detail: "it declares no version" };
+  if (versions.declared === undefined) return UNDECLARED;
   const unreported = findUnreportedVersion(versions);
   return unreported && { kind: "unknown", ...unreported };
 }
@@ -129,9 +126,7 @@ export function boundOf(
     return { kind: "unknown", detail: `${invalid} is not a valid version` };
   }
   const version = choose(parseVersions(versionStrings));
-  return version === undefined
-    ? { kind: "unknown", detail: "it declares no version" }
-    : { kind: "version", version };
+  return version === undefined ? UNDECLARED : { kind: "version", version };
 }
 
 /** The version in Git, or in the live spec if the stack does not manage or update the object. */

@@ -132,14 +132,9 @@ export function findVersionLocation(pod: JsonObject, template = pod): VersionLoc
  * come first.
  */
 export function versionAt(pod: JsonObject, location: VersionLocation): string | undefined {
-  switch (location.kind) {
-    case "annotation":
-      return nonEmpty(annotationOf(pod, CONTROL_KEYS.version));
-    case "label":
-      return nonEmpty(labelOf(pod, VERSION_LABEL));
-    case "image":
-      return imageVersion(textAt(containerOf(pod, location.container), "image") ?? "");
-  }
+  if (location.kind === "annotation") return annotationOf(pod, CONTROL_KEYS.version) || undefined;
+  if (location.kind === "label") return labelOf(pod, VERSION_LABEL) || undefined;
+  return imageVersion(textAt(containerOf(pod, location.container), "image") ?? "");
 }
 
 /** Whether the spec asks for zero replicas. */
@@ -159,7 +154,7 @@ function imageVersion(image: string): string | undefined {
   const [name = "", digest] = image.split("@");
   const lastSegment = name.slice(name.lastIndexOf("/") + 1);
   const colon = lastSegment.indexOf(":");
-  return colon < 0 ? digest : nonEmpty(lastSegment.slice(colon + 1));
+  return colon < 0 ? digest : lastSegment.slice(colon + 1) || undefined;
 }
 
 function mainContainerNameOf(pod: JsonObject): string {
@@ -199,9 +194,5 @@ function versionStringAt(body: JsonObject, path: ExpressionPath): string | undef
   }
   if (typeof value !== "string") return undefined;
   const isImage = value.includes(":") && !value.startsWith("sha256:");
-  return nonEmpty(isImage ? (imageVersion(value) ?? value) : value);
-}
-
-function nonEmpty(text: string | undefined): string | undefined {
-  return text === "" ? undefined : text;
+  return (isImage ? (imageVersion(value) ?? value) : value) || undefined;
 }

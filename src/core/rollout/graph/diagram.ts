@@ -38,7 +38,8 @@ interface Diagram {
 /** Like `renderGraph`, with a named block for each stack, and the edges between stacks. */
 export function renderStackGraphs(diagram: Diagram, format: "text" | "mermaid"): string {
   const elsewhere = diagram.isComplete ? "not in Git" : "not in a rendered stack";
-  return joinLines((format === "text" ? renderText : renderMermaid)(diagram, elsewhere));
+  const lines = (format === "text" ? renderText : renderMermaid)(diagram, elsewhere);
+  return lines.map((line) => `${line}\n`).join("");
 }
 
 function renderText({ stacks, cycles }: Diagram, elsewhere: string): readonly string[] {
@@ -107,7 +108,7 @@ function renderMermaid({ stacks, cycles }: Diagram, elsewhere: string): readonly
   const mermaidIds = new Map(
     [...drawnIds, ...outside.map(({ to }) => to)].map((id, index) => [id, `n${index}`]),
   );
-  function nodeLine(id: string, mode?: Mode): string {
+  function nodeLine({ id, mode }: { readonly id: string; readonly mode?: Mode }): string {
     const text = mode === undefined ? id : `${id}, mode ${mode}`;
     return `${mermaidIds.get(id)}["${escapeLabel(text)}"]`;
   }
@@ -115,21 +116,15 @@ function renderMermaid({ stacks, cycles }: Diagram, elsewhere: string): readonly
   const blocks = stacks.flatMap(({ name, nodes }) => {
     const prefix = stackIds.get(name) ?? "";
     const tiers = [...groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) =>
-      subgraph(
-        `${prefix}tier${tier}`,
-        `tier ${tier}`,
-        members.map(({ id, mode }) => nodeLine(id, mode)),
-      ),
+      subgraph(`${prefix}tier${tier}`, `tier ${tier}`, members.map(nodeLine)),
     );
     return name === "" ? tiers : subgraph(prefix, `stack ${name}`, tiers);
   });
   const outsideBlocks = [...groupBy(outside, (each) => placeOf(each, elsewhere))].flatMap(
-    ([place, members], index) =>
-      subgraph(
-        `outside${index === 0 ? "" : index}`,
-        place,
-        members.map(({ to }) => nodeLine(to)),
-      ),
+    ([place, members], index) => {
+      const lines = members.map(({ to }) => nodeLine({ id: to }));
+      return subgraph(`outside${index === 0 ? "" : index}`, place, lines);
+    },
   );
   const arrows = edges.map((edge) => {
     const { from, to, informational } = edge;
@@ -148,10 +143,8 @@ function renderMermaid({ stacks, cycles }: Diagram, elsewhere: string): readonly
     cycleMembers === ""
       ? []
       : ["classDef cycle stroke:#c00,stroke-width:3px", `class ${cycleMembers} cycle`];
-  return [
-    "flowchart LR",
-    ...indent([...blocks, ...outsideBlocks, ...arrows, ...stackArrows, ...styles]),
-  ];
+  const lines = [...blocks, ...outsideBlocks, ...arrows, ...stackArrows, ...styles];
+  return ["flowchart LR", ...indent(lines)];
 }
 
 function subgraph(id: string, title: string, lines: readonly string[]): readonly string[] {
@@ -171,8 +164,4 @@ function escapeLabel(text: string): string {
     /[^\p{L}\p{N} ./_-]/gu,
     (character) => `#${character.codePointAt(0) ?? 0};`,
   );
-}
-
-function joinLines(lines: readonly string[]): string {
-  return lines.map((line) => `${line}\n`).join("");
 }

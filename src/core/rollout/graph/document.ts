@@ -1,6 +1,6 @@
 import type { Mode } from "../../model/base/mode.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { type Edge, formatGate, type Graph } from "./model/edge.ts";
+import { formatGate, type Graph } from "./model/edge.ts";
 import { needsVersion } from "./unversioned.ts";
 
 /**
@@ -40,10 +40,6 @@ export function describeGraph(
   modes: ReadonlyMap<ObjectKey, Mode> = new Map(),
   stackByTarget: ReadonlyMap<ObjectKey, string | undefined> = new Map(),
 ): GraphDocument {
-  function describeStack({ target }: Edge): { readonly stack?: string } {
-    const stack = stackByTarget.get(objectKey(target));
-    return stack === undefined ? {} : { stack };
-  }
   return {
     nodes: [...graph.tiers]
       .map(([id, tier]) => {
@@ -51,15 +47,22 @@ export function describeGraph(
         return mode === undefined ? { id, tier } : { id, tier, mode };
       })
       .toSorted((a, b) => a.tier - b.tier || (a.id < b.id ? -1 : 1)),
-    edges: graph.edges.map((edge) => ({
-      from: objectKey(edge.dependent),
-      to: objectKey(edge.target),
-      ...describeStack(edge),
-      gate: formatGate(edge.gate),
-      origin: edge.origin,
-      informational: edge.informational,
-      unversioned: needsVersion(edge) && graph.unversioned.has(objectKey(edge.target)),
-    })),
+    edges: graph.edges.map((edge) => {
+      const { origin, informational } = edge;
+      const [from, to] = [objectKey(edge.dependent), objectKey(edge.target)];
+      const stack = stackByTarget.get(to);
+      const gate = formatGate(edge.gate);
+      const unversioned = needsVersion(edge) && graph.unversioned.has(to);
+      return {
+        from,
+        to,
+        ...(stack !== undefined && { stack }),
+        gate,
+        origin,
+        informational,
+        unversioned,
+      };
+    }),
     cycles: graph.cycles.map(({ ids }) => ids.map(objectKey)),
   };
 }

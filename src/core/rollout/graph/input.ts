@@ -28,17 +28,12 @@ export interface GraphInput {
   readonly isPartial?: boolean;
 }
 
-export function indexManifests({
-  manifests,
-  scopeOf,
-  isPartial,
-  templates,
-  profile,
-}: GraphInput): ObjectSet {
+export function indexManifests(input: GraphInput): ObjectSet {
+  const { manifests, scopeOf, isPartial = false, templates, profile } = input;
   const objects = manifests.map(({ id, body, location }) => ({
     id,
     body,
     where: formatLocation(location),
   }));
-  return indexObjects(objects, scopeOf, { isPartial: isPartial === true, templates, profile });
+  return indexObjects(objects, scopeOf, { isPartial, templates, profile });
 }

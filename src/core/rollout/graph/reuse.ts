@@ -19,23 +19,16 @@ export function isGraphReusable(
   input: GraphInput,
 ): boolean {
   if (before.length !== input.manifests.length) return false;
-  const associationIndex = indexAssociations(input.associations);
+  const associations = indexAssociations(input.associations);
   const warningLocations = new Set(graph.warnings.map(({ where }) => where));
   return input.manifests.every((manifest, index) => {
-    const previousManifest = before[index];
-    if (previousManifest === manifest) return true;
-    if (previousManifest === undefined) return false;
+    const old = before[index];
+    if (old === manifest) return true;
+    if (old === undefined) return false;
     // Errors and warnings quote locations and values, which may have changed.
-    if (
-      graph.refused.has(objectKey(previousManifest.id)) ||
-      warningLocations.has(formatLocation(previousManifest.location))
-    ) {
-      return false;
-    }
-    return (
-      graphInputsOf(previousManifest, associationIndex, input) ===
-      graphInputsOf(manifest, associationIndex, input)
-    );
+    if (graph.refused.has(objectKey(old.id))) return false;
+    if (warningLocations.has(formatLocation(old.location))) return false;
+    return graphInputsOf(old, associations, input) === graphInputsOf(manifest, associations, input);
   });
 }
 

@@ -27,36 +27,23 @@ export function assessDeployment(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
   const desiredCount = numberAt(object, "spec", "replicas") ?? 1;
   const requireCount = createCountCheck(object, desiredCount);
+  const isOverdue =
+    textAt(conditionOf(object, "Progressing"), "reason") === "ProgressDeadlineExceeded";
+  const surgeCount = (statusCount(object, "replicas") ?? 0) - desiredCount;
+  const surgeText = `${countText(surgeCount, "pod")} more than the desired ${desiredCount}`;
   return firstNotOk([
-    assessPause(object),
-    assessDeadline(object),
+    valueAt(object, "spec", "paused") === true
+      ? waiting("RollingOut", "it is paused (spec.paused)")
+      : OK,
+    isOverdue ? failed(formatCondition(object, "Progressing")) : OK,
     assessRevisions(findPodRevisions(rollout), desiredCount),
     requireCount("replicas", "created", "RollingOut"),
     requireCount("updatedReplicas", "updated", "RollingOut"),
-    assessSurgePods(object, desiredCount),
+    surgeCount > 0 ? waiting("RollingOut", surgeText) : OK,
     requireCount("availableReplicas", "available", "NotReady"),
     requireCount("readyReplicas", "ready", "NotReady"),
     assessDeploymentConditions(object),
   ]);
-}
-
-function assessPause(body: JsonObject): Verdict {
-  return valueAt(body, "spec", "paused") === true
-    ? waiting("RollingOut", "it is paused (spec.paused)")
-    : OK;
-}
-
-function assessDeadline(body: JsonObject): Verdict {
-  return textAt(conditionOf(body, "Progressing"), "reason") === "ProgressDeadlineExceeded"
-    ? failed(formatCondition(body, "Progressing"))
-    : OK;
-}
-
-function assessSurgePods(body: JsonObject, desiredCount: number): Verdict {
-  const surgeCount = (statusCount(body, "replicas") ?? 0) - desiredCount;
-  return surgeCount > 0
-    ? waiting("RollingOut", `${countText(surgeCount, "pod")} more than the desired ${desiredCount}`)
-    : OK;
 }
 
 function assessDeploymentConditions(body: JsonObject): Verdict {
@@ -170,12 +157,8 @@ function assessRevisions(
 ): Verdict {
   if (old.length === 0 && updatedNotTerminating >= desiredCount) return OK;
   const updatedText = `${Math.min(updatedNotTerminating, desiredCount)} of ${desiredCount} pods updated`;
-  return waiting(
-    "RollingOut",
-    old.length === 0
-      ? updatedText
-      : `${updatedText}, ${countText(old.length, "old pod")} remaining`,
-  );
+  const oldText = old.length === 0 ? "" : `, ${countText(old.length, "old pod")} remaining`;
+  return waiting("RollingOut", updatedText + oldText);
 }
 
 /**
@@ -188,10 +171,7 @@ export function isPausedByStrategy(body: JsonObject): boolean {
   if (valueAt(body, "spec", "paused") === true) return true;
   if (textAt(body, "spec", "updateStrategy", "type") === "OnDelete") return true;
   const partition = numberAt(body, "spec", "updateStrategy", "rollingUpdate", "partition") ?? 0;
-  return partition > 0 && isPartitionDone(body, partition);
-}
-
-function isPartitionDone(body: JsonObject, partition: number): boolean {
+  if (partition <= 0) return false;
   const desiredCount = numberAt(body, "spec", "replicas") ?? 1;
   const observedGeneration = numberAt(body, "status", "observedGeneration") ?? 0;
   return (

@@ -36,30 +36,19 @@ export function assessTemplateCopies(
   if (original === undefined) return OK;
   const originalName = `${idOf(original).kind} ${idOf(original).name}`;
   const generation = generationOf(original);
-  const observedGeneration = Number(
-    valueAt(object, "status", "workloadObservedGeneration") || Number.NaN,
-  );
-  if (
-    generation !== undefined &&
-    Number.isInteger(observedGeneration) &&
-    observedGeneration !== generation
-  ) {
-    return waiting(
-      "NotObserved",
-      `generation ${generation} of ${originalName}, observed ${observedGeneration}`,
-    );
+  const observed = Number(valueAt(object, "status", "workloadObservedGeneration") || Number.NaN);
+  if (generation !== undefined && Number.isInteger(observed) && observed !== generation) {
+    const message = `generation ${generation} of ${originalName}, observed ${observed}`;
+    return waiting("NotObserved", message);
   }
   const originalSpec = podSpecOf(original);
   const { copySuffix = "" } = rolloutFactsOf(object);
+  const originalNames = containerNamesOf(originalSpec);
   const outdatedWorkload = workloads.find((each) => {
     const copy = podSpecOf(each.object);
     return (
-      containerNamesOf(copy).some((container) =>
-        containerNamesOf(originalSpec).includes(container),
-      ) &&
-      COPIED_FIELDS.some(
-        (field) => !containsOriginal(copy?.[field], originalSpec?.[field], copySuffix),
-      )
+      containerNamesOf(copy).some((name) => originalNames.includes(name)) &&
+      COPIED_FIELDS.some((key) => !containsOriginal(copy?.[key], originalSpec?.[key], copySuffix))
     );
   });
   if (outdatedWorkload === undefined) return OK;

@@ -81,11 +81,9 @@ export function assessReplicaSetCutover(workloads: readonly RolloutStatus[]): Ve
   const replicaSets = workloads.filter(({ object }) => workloadFamilyOf(object) === "ReplicaSet");
   const oldReplicaSet = replicaSets.find(isOldReplicaSet);
   if (oldReplicaSet !== undefined) {
+    const { name } = idOf(oldReplicaSet.object);
     const oldPodsText = countText(findLivePods(oldReplicaSet).length, "old pod");
-    return waiting(
-      "RollingOut",
-      `ReplicaSet ${idOf(oldReplicaSet.object).name}: ${oldPodsText} remaining`,
-    );
+    return waiting("RollingOut", `ReplicaSet ${name}: ${oldPodsText} remaining`);
   }
   const sameSelectorSets = [...groupBy(replicaSets, replicaSetGroupKeyOf).values()].find(
     ({ length }) => length > 1,

@@ -39,21 +39,16 @@ export function findAllOwnedPods(
   rollout: RolloutStatus,
   paths?: VersionPaths,
 ): readonly JsonObject[] {
-  switch (workloadFamilyOf(rollout.object)) {
-    case "Pod":
-      return [rollout.object];
-    case "CronJob":
-      return rollout.pods.filter((pod) => belongsToCronJob(pod, rollout.object));
-    case "Deployment":
-      return selectedPods(rollout).filter((pod) => isOwnedThroughReplicaSet(pod, rollout));
-    case "StatefulSet":
-    case "DaemonSet":
-    case "ReplicaSet":
-    case "Job":
-      return selectedPods(rollout).filter((pod) => controllerUidOf(pod) === uidOf(rollout.object));
-    case undefined:
-      return podsOfCustomKind(rollout, paths);
-  }
+  const { object, pods } = rollout;
+  const family = workloadFamilyOf(object);
+  if (family === undefined) return podsOfCustomKind(rollout, paths);
+  if (family === "Pod") return [object];
+  if (family === "CronJob") return pods.filter((pod) => belongsToCronJob(pod, object));
+  return selectedPods(rollout).filter((pod) =>
+    family === "Deployment"
+      ? isOwnedThroughReplicaSet(pod, rollout)
+      : controllerUidOf(pod) === uidOf(object),
+  );
 }
 
 /** The pods that match the workload's selector. Without a selector there are none. */

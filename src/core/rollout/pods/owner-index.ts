@@ -1,4 +1,4 @@
-import { Index, setOrDelete } from "../../model/base/collections.ts";
+import { findReachable, Index, setOrDelete } from "../../model/base/collections.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type Json, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
@@ -74,13 +74,9 @@ export class OwnerIndex {
     for (const ownerKey of ownerKeys) {
       for (const key of this.#ownedKeys.get(ownerKey)) {
         const object = this.#objects.get(key);
+        if (object === undefined) continue;
         // A match by Deployment name counts only for a pod whose ReplicaSet is gone.
-        if (
-          object === undefined ||
-          (isDeploymentNameKey(ownerKey) && this.#hasIndexedOwner(object))
-        ) {
-          continue;
-        }
+        if (isDeploymentNameKey(ownerKey) && this.#hasIndexedOwner(object)) continue;
         descendants.set(key, object);
         for (const each of keysAsOwner(object)) ownerKeys.add(each);
       }
@@ -90,13 +86,9 @@ export class OwnerIndex {
 
   /** The owner keys of all direct and indirect owners, which include their uids. */
   findAncestors(key: ObjectKey): ReadonlySet<string> {
-    const ownerKeys = new Set(referencedOwnerKeys(this.#objects.get(key) ?? {}));
-    for (const ownerKey of ownerKeys) {
-      for (const each of referencedOwnerKeys(this.#ownersByOwnerKey.get(ownerKey) ?? {})) {
-        ownerKeys.add(each);
-      }
-    }
-    return ownerKeys;
+    return findReachable(referencedOwnerKeys(this.#objects.get(key) ?? {}), (ownerKey) =>
+      referencedOwnerKeys(this.#ownersByOwnerKey.get(ownerKey) ?? {}),
+    );
   }
 
   #hasIndexedOwner(object: JsonObject): boolean {

@@ -9,6 +9,8 @@ import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import { isVersionInPods, type VersionPaths, versionRuleOf } from "../graph/declared-version.ts";
 import { OWNED_KINDS, OwnerIndex } from "./owner-index.ts";
 
+const STORAGE_CLASS = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "" };
+
 /** Other objects that are needed to assess one object. */
 export interface RelatedReads {
   /** What to read. An empty `name` means every object of the kind in the namespace. */
@@ -39,12 +41,7 @@ export function findRelatedReads(
   if (kindKey(id) === "PersistentVolumeClaim") {
     const className = textAt(object, "spec", "storageClassName") ?? "";
     if (className === "" || textAt(object, "status", "phase") !== "Pending") return undefined;
-    return {
-      sources: [
-        { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "", name: className },
-      ],
-      pick: (classes) => classes,
-    };
+    return { sources: [{ ...STORAGE_CLASS, name: className }], pick: (classes) => classes };
   }
   if (claimTemplatesOf(object).length > 0) return claimReadsOf(object);
   const needsPods = isVersionGated && id.namespace !== "" && isVersionInPods(object, versionPaths);
@@ -62,17 +59,16 @@ export function findRelatedReads(
  */
 function claimReadsOf(statefulSet: JsonObject): RelatedReads {
   const { namespace } = idOf(statefulSet);
-  const storageClassRead = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "" };
   const templates = claimTemplatesOf(statefulSet);
   return {
     sources: [
       { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: "" },
-      { ...storageClassRead, name: "", isOptional: true },
+      { ...STORAGE_CLASS, name: "", isOptional: true },
     ],
     pick: (objects) =>
       objects.filter(
         (each) =>
-          each["kind"] === storageClassRead.kind ||
+          each["kind"] === STORAGE_CLASS.kind ||
           templates.some((template) => findPodOfClaim(statefulSet, template, claimNameOf(each))),
       ),
   };

@@ -1,3 +1,4 @@
+import { listText } from "../../model/base/text.ts";
 import { ordinalsOf } from "../../model/object/claim-templates.ts";
 import { type JsonObject, numberAt, textAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
@@ -38,12 +39,9 @@ export function findUnreplacedPods(rollout: RolloutStatus): UnreplacedPods | und
   const oldPods = findPodRevisions(rollout).old.filter((pod) => !isTerminating(pod));
   const unreadyPods = oldPods.filter((pod) => conditionStatus(pod, "Ready") !== "True");
   if (isOnDelete) {
-    const pods = [
-      ...unreadyPods,
-      ...oldPods.filter((pod) => !unreadyPods.includes(pod)).toReversed(),
-    ];
+    const readyPods = oldPods.filter((pod) => !unreadyPods.includes(pod)).toReversed();
     const why = "update strategy OnDelete replaces no pods; delete them one at a time";
-    return describeUnreplaced(pods, why, []);
+    return describeUnreplaced([...unreadyPods, ...readyPods], why, []);
   }
   const blocking = unreadyPods.filter((pod) => isInUpdatedOrdinalRange(pod, object));
   const why =
@@ -67,10 +65,9 @@ function describeUnreplaced(
   const ids = pods.map(idOf);
   const [first] = ids;
   if (first === undefined) return undefined;
-  const names = ids.slice(0, NAMES_MAX).map(({ name }) => name);
-  const omittedText = ids.length > NAMES_MAX ? ` and ${ids.length - NAMES_MAX} more` : "";
+  const names = ids.map(({ name }) => name);
   const subject =
-    ids.length === 1 ? `pod ${first.name} has` : `pods ${names.join(", ")}${omittedText} have`;
+    ids.length === 1 ? `pod ${first.name} has` : `pods ${listText(names, NAMES_MAX)} have`;
   const command = `kubectl delete pod ${first.name} -n ${first.namespace}`;
   return { blocking, message: `${subject} an older template, and ${why}: ${command}` };
 }

@@ -66,26 +66,18 @@ function createUpdatedPodCheck(
   pods: readonly JsonObject[],
 ): (pod: JsonObject) => boolean {
   const { object } = rollout;
-  switch (workloadFamilyOf(object)) {
-    case "Deployment": {
-      const replicaSet = currentReplicaSet(rollout);
-      return (pod) => replicaSet !== undefined && controllerUidOf(pod) === uidOf(replicaSet);
-    }
-    case "StatefulSet": {
-      const revision = textAt(object, "status", "updateRevision");
-      return (pod) => revision !== undefined && labelOf(pod, REVISION_HASH_LABEL) === revision;
-    }
-    case "DaemonSet": {
-      const hash = currentDaemonSetHash(rollout, pods);
-      return (pod) => labelOf(pod, REVISION_HASH_LABEL) === hash;
-    }
-    case "ReplicaSet":
-    case "Job":
-    case "CronJob":
-    case "Pod":
-    case undefined:
-      return () => true;
+  const family = workloadFamilyOf(object);
+  if (family === "Deployment") {
+    const replicaSet = currentReplicaSet(rollout);
+    return (pod) => replicaSet !== undefined && controllerUidOf(pod) === uidOf(replicaSet);
   }
+  if (family === "StatefulSet") {
+    const revision = textAt(object, "status", "updateRevision");
+    return (pod) => revision !== undefined && labelOf(pod, REVISION_HASH_LABEL) === revision;
+  }
+  if (family !== "DaemonSet") return () => true;
+  const hash = currentDaemonSetHash(rollout, pods);
+  return (pod) => labelOf(pod, REVISION_HASH_LABEL) === hash;
 }
 
 /**
@@ -134,13 +126,9 @@ function rolledBackDaemonSetHash(
 }
 
 function withoutHash(template: JsonObject | undefined): Json {
-  const labels = objectAt(template, "metadata", "labels") ?? {};
-  const otherLabels = Object.entries(labels).filter(([key]) => key !== "pod-template-hash");
-  const metadata = objectAt(template, "metadata") ?? {};
-  return {
-    ...template,
-    metadata: withoutEmptyFields({ ...metadata, labels: Object.fromEntries(otherLabels) }),
-  };
+  const { "pod-template-hash": _, ...labels } = objectAt(template, "metadata", "labels") ?? {};
+  const metadata = withoutEmptyFields({ ...objectAt(template, "metadata"), labels });
+  return { ...template, metadata };
 }
 
 /**

@@ -49,19 +49,11 @@ export function formatLabelSelector(selector: JsonObject | undefined): string {
   const expressions = listAt(selector, "matchExpressions").flatMap((expression) => {
     const key = textAt(expression, "key") ?? "";
     const values = listAt(expression, "values").map(String).join(",");
-    switch (textAt(expression, "operator")) {
-      case "In":
-        return [`${key} in (${values})`];
-      case "NotIn":
-        return [`${key} notin (${values})`];
-      case "Exists":
-        return [key];
-      case "DoesNotExist":
-        return [`!${key}`];
-      case undefined:
-      default:
-        return [];
-    }
+    const operator = textAt(expression, "operator");
+    if (operator === "In") return `${key} in (${values})`;
+    if (operator === "NotIn") return `${key} notin (${values})`;
+    if (operator === "Exists") return key;
+    return operator === "DoesNotExist" ? `!${key}` : [];
   });
   return [...equalities, ...expressions].join(",");
 }

@@ -43,8 +43,7 @@ export function findFieldReferences(
   const steps = field.replaceAll("[]", "").split(".");
   return findMatches({ path: "", value: body }, steps).flatMap(({ path, value }) => {
     const name = textAt(value) ?? textAt(value, "name") ?? textAt(value, "secretName") ?? "";
-    const explicitNamespace = textAt(value, "namespace") ?? "";
-    const namespace = explicitNamespace === "" ? defaultNamespace : explicitNamespace;
+    const namespace = textAt(value, "namespace") || defaultNamespace;
     const kindInTypeField = ["Secret", "ConfigMap"].find((each) => each === textAt(value, "type"));
     const isOfKind = (textAt(value, "kind") ?? kindInTypeField ?? kind) === kind;
     return isOfKind && namespace !== "" && OBJECT_NAME.test(name)
@@ -73,15 +72,11 @@ function findMatches(current: FieldValue, steps: readonly string[]): readonly Fi
   if (!isJsonObject(value)) return [];
   const isAnyDepth = step === "**";
   const remainingSteps = steps.slice(1);
+  const childSteps = isAnyDepth ? steps : remainingSteps;
   const childMatches = Object.entries(value)
     .filter(
       ([key]) => isAnyDepth || (step.startsWith("*") ? key.endsWith(step.slice(1)) : key === step),
     )
-    .flatMap(([key, childValue]) =>
-      findMatches(
-        { path: `${path}.${key}`, value: childValue },
-        isAnyDepth ? steps : remainingSteps,
-      ),
-    );
+    .flatMap(([key, child]) => findMatches({ path: `${path}.${key}`, value: child }, childSteps));
   return isAnyDepth ? [...findMatches(current, remainingSteps), ...childMatches] : childMatches;
 }

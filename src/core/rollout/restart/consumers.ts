@@ -76,7 +76,10 @@ function effectOn(
   inputs: ConsumerInputs,
 ): Effect {
   const { id } = manifest;
-  if (podTemplatePathOf(id, inputs.restarts) === undefined) return effectByKind(id);
+  if (podTemplatePathOf(id, inputs.restarts) === undefined) {
+    const fallback = noEffect(`secrets.templates has no pod template path for ${kindKey(id)}`);
+    return EFFECT_BY_KIND.get(kindKey(id)) ?? fallback;
+  }
   const reason = findNoRestartReason(manifest, podReferences, inputs);
   return reason === undefined
     ? { effect: "restart", why: explainRestart(manifest, inputs) }
@@ -90,13 +93,6 @@ const EFFECT_BY_KIND: ReadonlyMap<string, Effect> = new Map([
   ["Pod", noEffect("a standalone Pod has no controller to recreate it")],
   ["ReplicaSet.apps", noEffect("a ReplicaSet does not replace existing pods")],
 ]);
-
-function effectByKind(id: ObjectId): Effect {
-  return (
-    EFFECT_BY_KIND.get(kindKey(id)) ??
-    noEffect(`secrets.templates has no pod template path for ${kindKey(id)}`)
-  );
-}
 
 function noEffect(why: string): Effect {
   return { effect: "none", why };
@@ -113,10 +109,7 @@ function findNoRestartReason(
   if (restartAnnotationOf(manifest.body) === "off") return `${CONTROL_KEYS.restart} is off`;
   const mode = inputs.modeOf(manifest);
   if (mode !== "enforce") return `its mode is ${mode}`;
-  if (
-    !restarts.imagePullSecrets &&
-    podReferences.every(({ isImagePullSecret }) => isImagePullSecret)
-  ) {
+  if (!restarts.imagePullSecrets && podReferences.every((each) => each.isImagePullSecret)) {
     return "it is only used as an image pull secret, and secrets.imagePullSecrets is false";
   }
   return isWatched(manifest, inputs)

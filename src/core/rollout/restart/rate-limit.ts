@@ -38,14 +38,8 @@ export function recordChangedSources(
   changedSources: readonly ObjectKey[],
   rulesAndTime: FightContext,
 ): RestartRateLimit {
-  const updatedHistory = recordForeignChanges(
-    history,
-    changedSources.map(asForeignChange),
-    rulesAndTime,
-  );
-  const isExpired =
-    updatedHistory.whole === undefined || isQuiet(updatedHistory.whole, rulesAndTime);
-  return isExpired ? NO_FIGHTS : updatedHistory;
+  const updated = recordForeignChanges(history, changedSources.map(asForeignChange), rulesAndTime);
+  return updated.whole === undefined || isQuiet(updated.whole, rulesAndTime) ? NO_FIGHTS : updated;
 }
 
 /** Records a restart for these sources. */

@@ -86,8 +86,6 @@ export function hasWatchLabel(source: JsonObject, agent: string): boolean {
 }
 
 /** Indexes the configured pod template paths by kind. */
-export function indexPodTemplatePaths({
-  templates,
-}: Pick<RestartSettings, "templates">): PodTemplatePaths {
-  return new Map(templates.map(({ kind, path }) => [kind, path]));
+export function indexPodTemplatePaths(rules: Pick<RestartSettings, "templates">): PodTemplatePaths {
+  return new Map(rules.templates.map(({ kind, path }) => [kind, path]));
 }

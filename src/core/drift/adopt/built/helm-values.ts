@@ -4,6 +4,7 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
+  membersOf,
   type PathSegment,
   valueAt,
 } from "../../../model/object/json.ts";
@@ -72,10 +73,8 @@ export function* valuesChanges(
 
 function* nodesOf(value: Json, steps: readonly PathSegment[]): Generator<ValueNode> {
   if (steps.length > 0) yield { steps, value };
-  if (steps.length === DEPTH_MAX || typeof value !== "object" || value === null) return;
-  for (const [step, member] of isJsonList(value) ? value.entries() : Object.entries(value)) {
-    yield* nodesOf(member, [...steps, step]);
-  }
+  if (steps.length === DEPTH_MAX) return;
+  for (const [step, member] of membersOf(value)) yield* nodesOf(member, [...steps, step]);
 }
 
 /** Splits a name into singular lower-case words: `podAnnotations` gives `pod` and `annotation`. */
@@ -196,11 +195,6 @@ export function toValuesFileChanges(
   const before = valueAt(merged, ...listSteps);
   if (isJsonEqual(valueAt(fileValues, ...listSteps), before)) return [change];
   if (hasSecrets && !isEmptyValue(before)) return [];
-  return [
-    {
-      kind: "set",
-      steps: listSteps,
-      value: valueAt(withChange(merged, change), ...listSteps) ?? null,
-    },
-  ];
+  const value = valueAt(withChange(merged, change), ...listSteps) ?? null;
+  return [{ kind: "set", steps: listSteps, value }];
 }

@@ -133,10 +133,8 @@ function comparableBodies(objects: readonly ParsedManifest[]): Map<string, Json>
 function withoutEmpty(body: Json, steps: readonly PathSegment[]): Json {
   if (steps.length === 0) return body;
   const isEmpty = isEmptyValue(valueAt(body, ...steps));
-  return withoutEmpty(
-    isEmpty ? withChange(body, { kind: "remove", steps }) : body,
-    steps.slice(0, -1),
-  );
+  const remaining = isEmpty ? withChange(body, { kind: "remove", steps }) : body;
+  return withoutEmpty(remaining, steps.slice(0, -1));
 }
 
 /** A parsed image reference. A missing tag or digest is the empty string. */
@@ -147,11 +145,8 @@ export interface Image {
 }
 
 /** The rendered and the live image, if the field is an image. */
-export function imageChangeOf({
-  change,
-  rendered,
-  live,
-}: RenderedField): { readonly from: Image; readonly to: Image } | undefined {
+export function imageChangeOf(field: RenderedField): Record<"from" | "to", Image> | undefined {
+  const { change, rendered, live } = field;
   return change.steps.at(-1) === "image" && typeof rendered === "string" && typeof live === "string"
     ? { from: parseImage(rendered), to: parseImage(live) }
     : undefined;

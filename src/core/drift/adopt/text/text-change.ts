@@ -53,17 +53,9 @@ function applyAt(
 }
 
 function applyToValue(value: Json | undefined, change: ValueChange): Json {
-  switch (change.kind) {
-    case "set":
-    case "insert":
-      return change.value;
-    case "remove":
-      return null;
-    case "reorder":
-      return isJsonList(value)
-        ? change.order.map((index) => value[index] ?? null)
-        : (value ?? null);
-  }
+  if (change.kind === "remove") return null;
+  if (change.kind !== "reorder") return change.value;
+  return isJsonList(value) ? change.order.map((index) => value[index] ?? null) : (value ?? null);
 }
 
 /** Applies changes whose indexes all refer to the original value. */
@@ -166,23 +158,14 @@ function diffLists(
   }
   const oldItems = before.slice(prefixLength, before.length - suffixLength);
   const newItems = after.slice(prefixLength, after.length - suffixLength);
-  const pairedCount = Math.min(oldItems.length, newItems.length);
-  const changed = newItems
-    .slice(0, pairedCount)
-    .flatMap((value, index) =>
-      diffValues(oldItems[index] ?? null, value, [...steps, prefixLength + index]),
-    );
-  const added = newItems.slice(pairedCount).map((value, index) => ({
-    kind: "insert" as const,
-    steps: [...steps, prefixLength + pairedCount + index],
-    value,
-  }));
+  const changedOrAdded = newItems.flatMap((value, index): readonly ValueChange[] => {
+    const [oldItem, itemSteps] = [oldItems[index], [...steps, prefixLength + index]];
+    return oldItem === undefined
+      ? [{ kind: "insert", steps: itemSteps, value }]
+      : diffValues(oldItem, value, itemSteps);
+  });
   const removed = oldItems
-    .slice(pairedCount)
-    .map((_, index) => ({
-      kind: "remove" as const,
-      steps: [...steps, prefixLength + pairedCount + index],
-    }))
-    .toReversed();
-  return [...changed, ...added, ...removed];
+    .map((_, index): ValueChange => ({ kind: "remove", steps: [...steps, prefixLength + index] }))
+    .slice(newItems.length);
+  return [...changedOrAdded, ...removed.toReversed()];
 }

@@ -67,16 +67,10 @@ function diffLists(
   const after = itemsByKey(lists.after, shape);
   if (before === undefined || after === undefined) return undefined;
   const elements = new Map([...before, ...after].map(([key, { element }]) => [key, element]));
-  const differences = [...elements].flatMap(([key, element]) =>
-    diffAt(
-      {
-        path: [...path, element],
-        before: before.get(key)?.value,
-        after: after.get(key)?.value,
-      },
-      shape.item,
-    ),
-  );
+  const differences = [...elements].flatMap(([key, element]) => {
+    const values = { before: before.get(key)?.value, after: after.get(key)?.value };
+    return diffAt({ path: [...path, element], ...values }, shape.item);
+  });
   const commonKeys = [...before.keys()].filter((key) => after.has(key));
   const isReordered = [...after.keys()]
     .filter((key) => before.has(key))

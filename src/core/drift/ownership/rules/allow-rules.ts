@@ -5,7 +5,7 @@ import { annotationOf } from "../../../model/object/live-object.ts";
 import { kindKey, type ObjectId } from "../../../model/object/object-id.ts";
 import { hasPath } from "../fields/field-set.ts";
 import { isOwnEntry, type ManagerEntry } from "../fields/manager-entry.ts";
-import { type FieldPath, fieldPath, formatPath } from "../fields/path.ts";
+import { type FieldPath, formatPath, metadataPath } from "../fields/path.ts";
 import { matchesPattern } from "../fields/pattern.ts";
 import { explainAllowedAddition, type LiveAndManifest } from "./controller-fields.ts";
 import {
@@ -189,7 +189,7 @@ function matchesKindAndPath(rule: AllowRule, target: RuleTarget): boolean {
 }
 
 function ownsAnnotation({ fields }: ManagerEntry, key: string): boolean {
-  return hasPath(fields, fieldPath(["metadata", "annotations", key]));
+  return hasPath(fields, metadataPath("annotations", key));
 }
 
 /**
@@ -269,12 +269,6 @@ export function describeAllowRule(rule: AllowRule): string {
 
 /** Formats a manager pattern as in the configuration: `helm`, `flux*` or `/^gke-/`. */
 export function formatManagerPattern(pattern: ManagerPattern): string {
-  switch (pattern.kind) {
-    case "exact":
-      return pattern.text;
-    case "prefix":
-      return `${pattern.text}*`;
-    case "regex":
-      return `/${pattern.pattern.source}/`;
-  }
+  if (pattern.kind === "regex") return `/${pattern.pattern.source}/`;
+  return pattern.kind === "prefix" ? `${pattern.text}*` : pattern.text;
 }

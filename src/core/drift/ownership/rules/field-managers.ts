@@ -21,14 +21,8 @@ export function regexOfManagerPattern(text: string): string | undefined {
 }
 
 export function matchesManager(pattern: ManagerPattern, manager: string): boolean {
-  switch (pattern.kind) {
-    case "exact":
-      return manager === pattern.text;
-    case "prefix":
-      return manager.startsWith(pattern.text);
-    case "regex":
-      return pattern.pattern.test(manager);
-  }
+  if (pattern.kind === "regex") return pattern.pattern.test(manager);
+  return pattern.kind === "prefix" ? manager.startsWith(pattern.text) : manager === pattern.text;
 }
 
 /** Manager name prefixes of command-line tools, consoles, browsers and scripts. */

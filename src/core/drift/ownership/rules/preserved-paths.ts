@@ -285,11 +285,8 @@ const PATTERNS_BY_KIND = new Map(
 const COMMON_PATTERNS = patternsByRoot("");
 
 function patternsByRoot(kind: string): ReadonlyMap<string, readonly string[]> {
-  const entries = PRESERVED_PATHS.filter(
-    ({ kinds }) => kinds === undefined || kinds.includes(kind),
+  const patterns = PRESERVED_PATHS.flatMap(({ kinds, paths }) =>
+    kinds === undefined || kinds.includes(kind) ? paths : [],
   );
-  return groupBy(
-    entries.flatMap(({ paths }) => paths),
-    rootOf,
-  );
+  return groupBy(patterns, rootOf);
 }

@@ -75,12 +75,10 @@ export function keepCertificates(
     pemFields.map((each) => [each.field, fillChosenBlocks(each, certificates, new Map(choices))]),
   );
   for (const root of roots) {
-    const chainFields = fieldsOfChain(root, certificates).flatMap(
-      ({ field }) => results.get(field) ?? [],
-    );
-    const holdReason = findChainHoldReason(chainFields);
+    const chainFields = fieldsOfChain(root, certificates).map(({ field }) => field);
+    const holdReason = findChainHoldReason(chainFields.flatMap((each) => results.get(each) ?? []));
     if (holdReason === undefined) continue;
-    for (const { field } of fieldsOfChain(root, certificates)) {
+    for (const field of chainFields) {
       const result = results.get(field) ?? field;
       const canBeHeld = ["writable", "install-only"].includes(field.object.access);
       if (!canBeHeld || result.text === field.live) continue;
@@ -324,11 +322,7 @@ function fillChosenBlocks(
     return { ...field, holdReason: "certificate-issuer" };
   }
   const { text, holdReason } = chooseSurroundingText(field, PEM);
-  return {
-    ...field,
-    text: holdReason === undefined ? fillPemBlocks(text, blocks) : text,
-    holdReason,
-  };
+  return { ...field, text: holdReason ? text : fillPemBlocks(text, blocks), holdReason };
 }
 
 /**

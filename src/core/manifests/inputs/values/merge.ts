@@ -103,10 +103,8 @@ function merge(base: Mapping, override: Mapping): Mapping {
   const merged = new Map(base);
   for (const [key, value] of override) {
     const baseValue = merged.get(key);
-    merged.set(
-      key,
-      value instanceof Map && baseValue instanceof Map ? merge(baseValue, value) : value,
-    );
+    const areMaps = value instanceof Map && baseValue instanceof Map;
+    merged.set(key, areMaps ? merge(baseValue, value) : value);
   }
   return merged;
 }

@@ -5,6 +5,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  membersOf,
   objectAt,
   type PathSegment,
   valueAt,
@@ -47,9 +48,7 @@ interface Substitution {
   readonly secretFields?: readonly SecretField[];
   /** The fields that got a placeholder for an unknown variable. */
   readonly placeholderFields?: readonly (readonly PathSegment[])[];
-  readonly errors: readonly (Expansion["errors"][number] & {
-    readonly path: readonly PathSegment[];
-  })[];
+  readonly errors: readonly (Expansion["errors"][number] & { readonly path: Path })[];
   readonly warnings: ReturnType<typeof describeUnintendedChanges>;
 }
 
@@ -79,7 +78,7 @@ export function substitute(
     hasDefault: boolean,
     path: Path,
     template: string,
-  ): ReturnType<VariableLookup> {
+  ): string | undefined {
     if (variables.multilineNames?.includes(name)) {
       unintendedChanges.push({ cause: "line-break", path });
     }
@@ -101,11 +100,9 @@ export function substitute(
     if (secrets.some((each) => each !== "")) secretFields.push({ path, secrets });
     for (const error of expansion.errors) errors.push({ ...error, path });
     // As in Flux, a default keeps its `$$`.
-    if (
-      losesDollar(isExact ? withoutExpressions(template) : template, object["kind"] === "Secret")
-    ) {
-      unintendedChanges.push({ cause: "lost-dollar", path });
-    }
+    const text = isExact ? withoutExpressions(template) : template;
+    const isInSecret = object["kind"] === "Secret";
+    if (losesDollar(text, isInSecret)) unintendedChanges.push({ cause: "lost-dollar", path });
     flags.isChanged ||= expansion.text !== template;
     return expansion.text;
   }
@@ -171,18 +168,12 @@ function expandWithSecrets(
 }
 
 /** The paths at which the result of `substitute` differs from the original. */
-export function findSubstituted(
-  original: Json | undefined,
-  substituted: Json,
-): readonly (readonly PathSegment[])[] {
+export function findSubstituted(original: Json | undefined, substituted: Json): readonly Path[] {
   if (original === substituted) return [];
   if (typeof original !== "object" || typeof substituted !== "object" || substituted === null) {
     return [[]];
   }
-  const members = isJsonList(substituted)
-    ? [...substituted.entries()]
-    : Object.entries(substituted);
-  return members.flatMap(([step, member]) =>
+  return membersOf(substituted).flatMap(([step, member]) =>
     findSubstituted(valueAt(original, step), member).map((subPath) => [step, ...subPath]),
   );
 }

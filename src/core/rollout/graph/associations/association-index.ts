@@ -75,28 +75,17 @@ const indexBuiltIn = once(() => {
 export function indexAssociations(configured: readonly Association[]): AssociationIndex {
   const resolvedByKind = new Map<string, readonly ResolvedAssociation[]>();
   function get(kind: string): readonly ResolvedAssociation[] {
-    const entries = resolvedByKind.get(kind) ?? resolveKind(kind, configured);
+    const entries = resolvedByKind.get(kind) ?? resolve(kind, configured);
     resolvedByKind.set(kind, entries);
     return entries;
   }
   return { get, has: (kind) => get(kind).length > 0 };
 }
 
-function resolveKind(
-  kind: string,
-  configured: readonly Association[],
-): readonly ResolvedAssociation[] {
+function resolve(kind: string, entries: readonly Association[]): readonly ResolvedAssociation[] {
   const keys = [kind, ...kindPatternsOf(kind)];
-  return merge(
-    keys.flatMap((key) => indexBuiltIn().get(key) ?? []),
-    keys.flatMap((key) => configured.filter((each) => each.kind === key)),
-  );
-}
-
-function merge(
-  builtIn: readonly ResolvedAssociation[],
-  configured: readonly Association[],
-): readonly ResolvedAssociation[] {
+  const builtIn = keys.flatMap((key) => indexBuiltIn().get(key) ?? []);
+  const configured = keys.flatMap((key) => entries.filter((each) => each.kind === key));
   const builtInFormats = new Map(builtIn.map((entry) => [overrideKeyOf(entry), entry.selector]));
   const replacedKeys = new Set(configured.map(overrideKeyOf));
   return [

@@ -66,11 +66,8 @@ export function readCountsOfComponent(
     component["updatedReplicas"] !== undefined &&
     !countsIn(component).some(({ role }) => role === "ready");
   const specReplicas = parentPath.at(-1) === "cluster" ? specReplicasOf(object) : undefined;
-  return compareCounts(
-    omitsZeroReadyCount ? { readyReplicas: 0, ...component } : component,
-    parentPath,
-    specReplicas,
-  );
+  const counts = omitsZeroReadyCount ? { readyReplicas: 0, ...component } : component;
+  return compareCounts(counts, parentPath, specReplicas);
 }
 
 function specReplicasOf(object: JsonObject): number | undefined {
