@@ -80,7 +80,7 @@ export class MemberKinds {
    * namespaced.
    */
   async select(
-    index: RevisionIndex,
+    index: Pick<RevisionIndex, "kinds">,
     unknownKinds: readonly Pick<ObjectId, "group" | "kind">[],
   ): Promise<readonly ObjectSelection[]> {
     const apiWatchVersions = this.#watches.all

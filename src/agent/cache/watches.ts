@@ -82,9 +82,9 @@ export class Watches {
     }
   }
 
-  async waitForInitialLists(): Promise<void> {
+  async waitForInitialLists(waitMs = INITIAL_LIST_WAIT_MS): Promise<void> {
     const { clock } = this.#ports;
-    const deadlineMs = clock.now() + INITIAL_LIST_WAIT_MS;
+    const deadlineMs = clock.now() + waitMs;
     while (
       this.#needsResync &&
       this.all.some((each) => each.state().kind === "syncing") &&

@@ -7,6 +7,7 @@ import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { warnOnApiError } from "../runtime/errors.ts";
 import { pause, Timer, untilAborted } from "../runtime/timers.ts";
+import { acquireSlotIfEdited } from "./missed-edits.ts";
 
 /** How often a running pass checks whether the stack is still in sync. */
 const IN_SYNC_CHECK_MS = 1_000;
@@ -94,8 +95,13 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
     const firstFetch = source.fetchTrigger.wait().then(fetch);
     await Promise.all([
       firstFetch.then(async () => fetchLoop(stack, fetch, signal)),
-      awaitFirstFetch(stack, firstFetch, options)
-        .then(async () => passLoop(stack, { ...options, onStatus }, signal))
+      Promise.all([
+        acquireSlotIfEdited(stack, options.slots),
+        awaitFirstFetch(stack, firstFetch, options),
+      ])
+        .then(async ([release]) =>
+          passLoop(stack, { ...options, onStatus }, signal, release).finally(release),
+        )
         .finally(stopRun),
       // A one-shot `lockstep sync` ends with the rollout, so it cannot observe the healthy period
       // that a promotion needs.
@@ -163,16 +169,19 @@ async function fetchLoop(
   }
 }
 
+/** @param releaseFirstSlot Set if the first pass already has its slot. */
 async function passLoop(
   stack: Reconciler,
   options: RunOptions,
   signal: AbortSignal,
+  releaseFirstSlot: (() => void) | undefined,
 ): Promise<void> {
   const { queue, setup } = stack;
   const { clock } = setup.ports;
   const rateLimit = new PassRateLimit();
   const timer = new Timer(clock);
   let didLastPassTryToApply = false;
+  let hasSlot = releaseFirstSlot !== undefined;
   queue.requestPass();
   while (!signal.aborted) {
     await queue.wait(() => stack.cache.absorbStatusWrites());
@@ -182,8 +191,10 @@ async function passLoop(
     // then runs after the other stacks' writes and handles more watch events at once. Other passes,
     // such as those that revert drift, do not wait.
     const needsSlot = didLastPassTryToApply || !stack.source.isCurrent(stack.status.revision);
-    const slots: Slots | undefined = needsSlot ? options.slots : undefined;
+    const slots: Slots | undefined = needsSlot && !hasSlot ? options.slots : undefined;
     const outcome = await runPass(stack, { ...options, signal, slots });
+    releaseFirstSlot?.();
+    hasSlot = false;
     if (outcome === undefined) break;
     didLastPassTryToApply = outcome.steps.some(({ why }) => why === "create" || why === "change");
     options.onStatus(outcome.status, outcome);

@@ -1,4 +1,3 @@
-import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
 import { compareText } from "../../core/model/base/text.ts";
@@ -139,12 +138,12 @@ export class RevisionKeeper {
    * Storing that commit would cost a write for each child.
    */
   #isIdleRestart({ stored }: LoadedRevision, plan: Plan): boolean {
-    const { config } = this.#setup;
+    const { children = [], toolObjects = [] } = stored?.checkout.declarations ?? {};
     return (
       stored !== undefined &&
       !this.#deps.keptValues.isUnsaved &&
-      config.parent?.sharesCommit === true &&
-      !declaresChildren(config) &&
+      this.#setup.config.parent?.sharesCommit === true &&
+      children.length + toolObjects.length === 0 &&
       stored.content === this.#deps.loader.history.rollouts[0]?.content &&
       plan.active.every(({ step }) => step === undefined)
     );

@@ -169,14 +169,17 @@ export class Builder {
     hidesSecrets: boolean,
   ): Promise<Pick<LoadedBuild, "connection"> & { readonly results: readonly ProgramResult[] }> {
     const { buildSlots } = memoryBudgetFor(this.#host.variables[BUDGET_VARIABLE]);
-    return buildSlots.run(async () => {
-      const connection = await build.connect?.(build.files, hidesSecrets);
-      try {
-        return { results: await this.#runInScratchFolder({ ...build, connection }), connection };
-      } finally {
-        await connection?.close();
-      }
-    }, build.inputs.isDeferrable);
+    return buildSlots.run(
+      async () => {
+        const connection = await build.connect?.(build.files, hidesSecrets);
+        try {
+          return { results: await this.#runInScratchFolder({ ...build, connection }), connection };
+        } finally {
+          await connection?.close();
+        }
+      },
+      build.inputs.isDeferrable ? "deferrable" : "normal",
+    );
   }
 
   async #runInScratchFolder(build: LoadedBuild): Promise<readonly ProgramResult[]> {

@@ -1,3 +1,5 @@
+import { once } from "./memoize.ts";
+
 interface SlotLimits {
   /** The number of slots. A task needs one to start. */
   readonly count: number;
@@ -10,15 +12,29 @@ interface SlotLimits {
 /** Calls `callback` after a delay. @returns a function that cancels the call. */
 type StartTimer = (delayMs: number, callback: () => void) => () => void;
 
-/** At most this many other tasks start ahead of the first deferrable one. */
+/**
+ * An `urgent` task goes first, and no task of another kind starts until it has ended or `URGENT_MS`
+ * have passed since it arrived. Later tasks may start ahead of a `deferrable` one.
+ */
+type SlotPriority = "urgent" | "normal" | "deferrable";
+
+/** It is short, because the urgent task may itself wait for one that it holds back. */
+const URGENT_MS = 1_000;
+
+/** At most this many normal tasks start ahead of the first deferrable one. */
 const OVERTAKES_MAX = 10;
 
 /** Limits concurrent tasks, in order of arrival. Up to `slowMax` slow tasks do not count. */
 export class Slots {
   readonly #limits: SlotLimits;
   readonly #startTimer: StartTimer;
-  readonly #waiting: (() => void)[] = [];
-  readonly #deferred: (() => void)[] = [];
+  readonly #waiting: Record<SlotPriority, (() => void)[]> = {
+    urgent: [],
+    normal: [],
+    deferrable: [],
+  };
+  /** The urgent tasks that hold back the others. */
+  readonly #urgentTasks = new Set<object>();
   #overtakeCount = 0;
   #runningCount = 0;
   #slowCount = 0;
@@ -28,10 +44,20 @@ export class Slots {
     this.#startTimer = startTimer;
   }
 
-  /** @param isDeferrable Whether tasks that arrive later may start first. */
-  async run<Result>(work: () => Promise<Result>, isDeferrable = false): Promise<Result> {
+  async run<Result>(work: () => Promise<Result>, priority?: SlotPriority): Promise<Result> {
+    const release = await this.acquire(priority);
+    try {
+      return await work();
+    } finally {
+      release();
+    }
+  }
+
+  /** Waits for a slot. @returns a function that releases it. Further calls do nothing. */
+  async acquire(priority: SlotPriority = "normal"): Promise<() => void> {
+    const endUrgency = priority === "urgent" ? this.#holdBackOthers() : undefined;
     await new Promise<void>((resolve) => {
-      (isDeferrable ? this.#deferred : this.#waiting).push(resolve);
+      this.#waiting[priority].push(resolve);
       this.#startWaitingTasks();
     });
     let isSlow = false;
@@ -40,25 +66,41 @@ export class Slots {
       this.#slowCount += 1;
       this.#startWaitingTasks();
     });
-    try {
-      return await work();
-    } finally {
+    return once(() => {
       cancelTimer();
       this.#runningCount -= 1;
       if (isSlow) this.#slowCount -= 1;
+      endUrgency?.();
       this.#startWaitingTasks();
-    }
+    });
+  }
+
+  #holdBackOthers(): () => void {
+    const end = (): void => {
+      cancelTimer();
+      this.#urgentTasks.delete(end);
+      this.#startWaitingTasks();
+    };
+    const cancelTimer = this.#startTimer(URGENT_MS, end);
+    this.#urgentTasks.add(end);
+    return end;
   }
 
   #startWaitingTasks(): void {
     const { count, slowMax } = this.#limits;
     while (this.#runningCount < count + Math.min(this.#slowCount, slowMax)) {
-      const overtaker = this.#overtakeCount < OVERTAKES_MAX ? this.#waiting.shift() : undefined;
-      this.#overtakeCount = overtaker && this.#deferred.length > 0 ? this.#overtakeCount + 1 : 0;
-      const start = overtaker ?? this.#deferred.shift();
+      const start = this.#takeNext();
       if (start === undefined) return;
       this.#runningCount += 1;
       start();
     }
+  }
+
+  #takeNext(): (() => void) | undefined {
+    const { urgent, normal, deferrable } = this.#waiting;
+    if (urgent.length + this.#urgentTasks.size > 0) return urgent.shift();
+    const overtaker = this.#overtakeCount < OVERTAKES_MAX ? normal.shift() : undefined;
+    this.#overtakeCount = overtaker && deferrable.length > 0 ? this.#overtakeCount + 1 : 0;
+    return overtaker ?? deferrable.shift();
   }
 }

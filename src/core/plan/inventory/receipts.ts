@@ -123,6 +123,10 @@ export class Receipts {
   }
 }
 
+export function countReceipts(text: string): number {
+  return Math.floor(text.length / RECEIPT_LENGTH);
+}
+
 /** Truncates the text to as many whole receipts as fit in `bytesMax`. */
 export function fitReceipts(text: string, bytesMax: number): string {
   return text.slice(0, Math.max(0, bytesMax - (bytesMax % RECEIPT_LENGTH)));

@@ -89,6 +89,18 @@ test("each rollout of a HelmRelease gets a record, up to maxHistory, and a resta
   expect(await agent.history()).toEqual(["2 superseded b", "3 deployed c"]);
 });
 
+test("a restart at a later commit that leaves a HelmRelease as it is stores no revision for it", async () => {
+  const agent = await runRelease(releaseAt("a"));
+  await agent.uninstall();
+  agent.commit({ "README.md": "unrelated" });
+  agent.cluster.requests.length = 0;
+  agent.declare({ prod: agent.prod });
+  await agent.clock.advance(10_000);
+  expect(agent.statusOf(CHILD)?.inSync).toBe(true);
+  const requests = agent.cluster.requests.filter((line) => line.includes(`${CHILD}.revisions`));
+  expect(requests).toEqual([`read Secret/agents/lockstep-${CHILD}.revisions`]);
+});
+
 test("a take-over that changes nothing leaves Helm's record as the newest", async () => {
   const agent = await runRelease(releaseAt("a"), [helmsRecord(3, "a")]);
   expect(await agent.history()).toEqual(["3 deployed a"]);

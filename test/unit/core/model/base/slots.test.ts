@@ -45,7 +45,44 @@ test("a deferrable task lets ten later tasks go first, and no more", async () =>
   const started: number[] = [];
   const indexes = Array.from({ length: 14 }, (_, index) => index);
   await Promise.all(
-    indexes.map(async (index) => slots.run(async () => started.push(index), index === 1)),
+    indexes.map(async (index) =>
+      slots.run(async () => started.push(index), index === 1 ? "deferrable" : "normal"),
+    ),
   );
   expect(started).toEqual([0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 1, 12, 13]);
+});
+
+test.each([
+  ["until it is released", 10],
+  ["for at most a second", undefined],
+])("an urgent task goes first, and keeps free slots empty %s", async (_, releaseAfterMs) => {
+  const clock = new FakeClock();
+  const slots = new Slots({ count: 2, slowMs: 5_000, slowMax: 0 }, (...timer) =>
+    clock.after(...timer),
+  );
+  const running = [await slots.acquire(), await slots.acquire()];
+  const started: string[] = [];
+  void slots.run(async () => started.push("normal"));
+  const urgent = slots.acquire("urgent");
+  for (const release of running) release();
+  const releaseUrgent = await urgent;
+  if (releaseAfterMs !== undefined) clock.after(releaseAfterMs, releaseUrgent);
+  await clock.advance((releaseAfterMs ?? 1_000) - 1);
+  expect(started).toEqual([]);
+  await clock.advance(1);
+  expect(started).toEqual(["normal"]);
+});
+
+test("a slot that is released twice is freed once", async () => {
+  const clock = new FakeClock();
+  const slots = new Slots({ count: 1, slowMs: 1_000, slowMax: 0 }, (...timer) =>
+    clock.after(...timer),
+  );
+  const release = await slots.acquire();
+  release();
+  release();
+  const started: number[] = [];
+  for (const index of [0, 1]) void slots.acquire().then(() => started.push(index));
+  await clock.advance(1);
+  expect(started).toEqual([0]);
 });

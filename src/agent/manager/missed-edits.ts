@@ -1,0 +1,53 @@
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
+import type { Slots } from "../../core/model/base/slots.ts";
+import { parseTime } from "../../core/model/base/time.ts";
+import { type JsonObject, listAt, textAt } from "../../core/model/object/json.ts";
+import { countReceipts } from "../../core/plan/inventory/receipts.ts";
+import { findWriteTime } from "../../core/rollout/write-times.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
+
+/** How long a stack waits for the lists of its objects before it queues up like any other. */
+const LIST_WAIT_MS = 3_000;
+
+/**
+ * Takes a slot ahead of the other stacks if objects seem to have been edited or deleted since the
+ * stack last stored its state. This only orders the first passes after a restart, each of which
+ * compares every object anyway.
+ * @returns the function that releases the slot, if it took one.
+ */
+export async function acquireSlotIfEdited(
+  stack: Reconciler,
+  slots: Slots | undefined,
+): Promise<(() => void) | undefined> {
+  if (slots === undefined) return undefined;
+  // The first pass reports API errors.
+  const isEdited = await findMissedEdits(stack).catch(tolerate(ClusterError));
+  return isEdited === true ? slots.acquire("urgent") : undefined;
+}
+
+/** Starts the watches of the recorded kinds, which the first pass takes over. @throws {ClusterError} */
+async function findMissedEdits({ cache, setup, state }: Reconciler): Promise<boolean> {
+  const { content, live } = await state.read();
+  const storedAtMs = live && findWriteTime(live);
+  if (storedAtMs === undefined) return false;
+  await setup.ports.clock.takeTurn?.();
+  setup.ports.cluster.setRecordedNamespaces(content.scope.namespaces);
+  cache.watches.set(await cache.kinds.select({ kinds: [] }, []));
+  await cache.watches.waitForInitialLists(LIST_WAIT_MS);
+  const lists = cache.watches.all.map((each) => each.state());
+  const members = lists.flatMap(({ objects }) => [...objects.values()]);
+  const isComplete = lists.every(({ kind }) => kind === "synced");
+  return (
+    (isComplete && members.length < countReceipts(content.receipts)) ||
+    members.some((each) => wasEditedSince(each, storedAtMs, setup.rules.manager))
+  );
+}
+
+function wasEditedSince(object: JsonObject, sinceMs: number, ownManager: string): boolean {
+  return listAt(object, "metadata", "managedFields").some(
+    (entry) =>
+      textAt(entry, "manager") !== ownManager &&
+      textAt(entry, "subresource") !== "status" &&
+      (parseTime(textAt(entry, "time") ?? "") ?? 0) >= sinceMs,
+  );
+}

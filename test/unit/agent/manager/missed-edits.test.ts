@@ -1,0 +1,46 @@
+import { expect, test } from "vitest";
+import { pause } from "../../../../src/agent/runtime/timers.ts";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { editObject, withStatus } from "../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const NAMES = Array.from({ length: 10 }, (_, index) => `app${index}`);
+const LAST = "ConfigMap/app9/x";
+
+/**
+ * Changes an object of the last of ten children while the agent is down. Returns the names of the
+ * children in the order in which they load their revisions after the restart.
+ * @param change Returns `undefined` to delete the object.
+ */
+async function restartAfter(change: (live: JsonObject) => JsonObject | undefined) {
+  const files = NAMES.map((name) => [`apps/${name}/x.yaml`, configMapText("x", "1")]);
+  const agent = await runParent(Object.fromEntries(files));
+  await agent.uninstall();
+  const changed = change(agent.cluster.objects.get(keyFrom(LAST)) ?? {});
+  if (changed === undefined) agent.cluster.remove(LAST);
+  else agent.cluster.put(changed);
+  agent.cluster.requests.length = 0;
+  Object.assign(agent.clock, { takeTurn: async () => pause(agent.clock, 1) });
+  // The children share their lists, which therefore end together.
+  agent.cluster.isListing = true;
+  agent.declare({ prod: agent.prod });
+  await agent.clock.advance(100);
+  agent.cluster.catchUp();
+  await agent.clock.advance(3_000);
+  expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 10 } });
+  expect(agent.cluster.objects.get(keyFrom(LAST))).toMatchObject({ data: { x: "1" } });
+  return agent.cluster.requests.flatMap((line) => /(app\d)\.revisions/.exec(line)?.[1] ?? []);
+}
+
+test.each([
+  ["edited", (live: JsonObject) => editObject(live, "kubectl-edit", { data: { x: "2" } })],
+  ["deleted", () => undefined],
+])("after a restart, a child goes first if one of its objects was %s", async (_, change) => {
+  expect((await restartAfter(change))[0]).toBe("app9");
+});
+
+test("a status write while the agent was down moves no child ahead", async () => {
+  expect((await restartAfter((live) => withStatus(live, { seen: true })))[0]).toBe("app0");
+});
