@@ -103,7 +103,7 @@ test("a helper that hangs is stopped", async () => {
   const { pull } = await openHelpers(100);
   const { host } = await serveWithPassword(() => "");
   expect(await errorOf(pull(host, "hangs"))).toBe(
-    `timed-out: source.credentials for ${host}: docker-credential-hangs timed out after 0.1s`,
+    `timed-out: source.credentials for ${host}: docker-credential-hangs timed out after 0.1s; it may be unable to reach the cloud's identity service; to see why, run: echo ${host} | docker-credential-hangs get`,
   );
 });
 

@@ -33,6 +33,8 @@ export interface RunningProgram {
   readonly stop: (shortage: Shortage) => void;
   /** Whether it runs inside `inTurn`. It is then never displaced. */
   readonly hasTurn: boolean;
+  /** Above this size, it is displaced even if there is room. */
+  readonly bytesMax?: number;
 }
 
 interface Limits {
@@ -88,8 +90,10 @@ export class MemoryBudget {
     // One program always continues, so that it either finishes or proves too large.
     const favoured = samples.find(({ program }) => program.hasTurn) ?? samples[0];
     for (const sample of samples) {
-      if (usedBytes <= roomBytes) return;
-      if (sample.bytes > roomBytes) {
+      if (sample.bytes > (sample.program.bytesMax ?? Infinity)) {
+        sample.program.stop({ kind: "displaced" });
+      } else if (usedBytes <= roomBytes) continue;
+      else if (sample.bytes > roomBytes) {
         const kind = roomBytes < this.bytes ? "no-room" : "over-budget";
         sample.program.stop({ kind, bytes: roomBytes });
       } else if (sample === favoured) continue;

@@ -19,9 +19,12 @@ const OUTPUT_MIB_MAX = 64;
 const STDERR_LENGTH_MAX = 64 * 1024;
 /**
  * By default, Go collects garbage several times while Helm starts, on all cores. These settings save a
- * quarter of the CPU time of a small build, for a few MiB.
+ * quarter of the CPU time of a small build, for a few MiB. Near the soft limit, Go collects more often
+ * again. Without it, a build would grow to five times its live data.
  */
-const SMALL_BUILD_VARIABLES = { GOGC: "400", GOMAXPROCS: "1" };
+const SMALL_BUILD_VARIABLES = { GOGC: "400", GOMEMLIMIT: "80MiB", GOMAXPROCS: "1" };
+/** Room for kustomize and its Helm at the soft limit. A larger build would spend half its time collecting. */
+const SMALL_BUILD_BYTES_MAX = 192 * 2 ** 20;
 /**
  * Limits the downloads and decryptions of all stacks together, so that memory does not grow with
  * the number of stacks. One that waits for a slow server gives up its slot.
@@ -148,6 +151,7 @@ async function runOnce(
   const timer = setTimeout(() => stop(timeoutError(invocation)), timeoutMs);
   const unwatch = budget.watch({
     hasTurn,
+    ...(isTuned && { bytesMax: SMALL_BUILD_BYTES_MAX }),
     readBytes: () => (child.pid === undefined ? 0 : readTreeBytes(child.pid)),
     stop: (shortage) =>
       stop(

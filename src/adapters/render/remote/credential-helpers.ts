@@ -63,6 +63,7 @@ export class CredentialHelpers implements CredentialHelperPort {
     const { timeoutMs = TIMEOUT_MS, recordCredentials } = this.#options;
     const name = `docker-credential-${helper}`;
     const where = `source.credentials for ${host}`;
+    const advice = `to see why, run: echo ${host} | ${name} get`;
     try {
       const path = await findProgram({ names: [name], installUrl: INSTALL_URL }, env, where);
       const result = await runProgram(
@@ -74,13 +75,16 @@ export class CredentialHelpers implements CredentialHelperPort {
       if (secret === "") {
         // The helper's own words are not shown, because they may quote a token that we cannot know.
         const what = `${name} ${result.ok ? "returned no credentials" : "failed"}`;
-        const advice = `to see why, run: echo ${host} | ${name} get`;
         throw new SourceError("unauthorized", `${where}: ${what}; ${advice}`);
       }
       const value = Buffer.from(`${user === "<token>" ? REFRESH_TOKEN_USER : user}:${secret}`);
       recordCredentials?.([secret, value.toString("base64")]);
       return `Basic ${value.toString("base64")}`;
     } catch (error) {
+      if (error instanceof SourceError && error.code === "timed-out") {
+        const cause = "it may be unable to reach the cloud's identity service";
+        throw new SourceError(error.code, `${error.message}; ${cause}; ${advice}`);
+      }
       throw error instanceof RenderError ? new SourceError("unauthorized", error.message) : error;
     }
   }

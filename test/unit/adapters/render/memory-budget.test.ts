@@ -8,7 +8,10 @@ import {
 const MIB = 2 ** 20;
 
 /** Enforces a budget of 500 MiB once. @returns what happens to each program. */
-function enforce(programsMib: number[], options: { turn?: number; roomMib?: number }): string[] {
+function enforce(
+  programsMib: number[],
+  options: { turn?: number; roomMib?: number; mibMax?: number },
+): string[] {
   const budget = new MemoryBudget({
     budgetBytes: 500 * MIB,
     readRoomBytes: () => (options.roomMib ?? Infinity) * MIB,
@@ -17,6 +20,7 @@ function enforce(programsMib: number[], options: { turn?: number; roomMib?: numb
   const unwatchers = programsMib.map((mib, index) =>
     budget.watch({
       hasTurn: index === options.turn,
+      bytesMax: (options.mibMax ?? Infinity) * MIB,
       readBytes: () => mib * MIB,
       stop({ kind }) {
         outcomes[index] = kind;
@@ -34,6 +38,12 @@ test.each<[string, number[], Parameters<typeof enforce>[1], string[]]>([
   ["no more are displaced than needed", [30, 250, 260], {}, ["runs", "displaced", "runs"]],
   ["a program is not displaced twice", [30, 490], { turn: 0 }, ["runs", "displaced"]],
   ["a program that is too large fails in its turn", [501], { turn: 0 }, ["over-budget"]],
+  [
+    "a program above its own limit is displaced",
+    [101, 100],
+    { mibMax: 100 },
+    ["displaced", "runs"],
+  ],
   ["a large agent leaves less room", [30, 201], { roomMib: 200 }, ["runs", "no-room"]],
   ["a small program runs in a full container", [30], { roomMib: 0 }, ["runs"]],
 ])("%s", (_, programsMib, options, outcomes) => {
