@@ -17,7 +17,7 @@ interface VerifierOptions {
   readonly searchPath: string;
 }
 
-interface SignedCommit {
+export interface SignedCommit {
   readonly signature: string;
   /** The commit object without its signature: the bytes that were signed. */
   readonly payload: Buffer;
@@ -59,35 +59,58 @@ export class CommitVerifier {
     const { keysFile } = this.#options;
     const keys = await readKeyFile(keysFile, "source.verify.keysFile", "cannot-verify");
     if (this.#keysTextByVerifiedCommit.get(commit) === keys) return;
-    const rejection = await this.#findRejectionReason(splitSignature(await read()), keys);
+    const rejection = await findRejectionReason(splitSignature(await read()), keys, this.#options);
     if (rejection !== undefined) {
       throw new SourceError("unverified-commit", `commit ${commit} ${rejection}`);
     }
     this.#keysTextByVerifiedCommit.set(commit, keys);
   }
+}
 
-  async #findRejectionReason(
-    commit: SignedCommit | undefined,
-    keys: string,
-  ): Promise<string | undefined> {
-    const { keysFile, workDir, searchPath } = this.#options;
-    const trustedKeys = parseTrustedKeys(keys, keysFile);
-    if (commit === undefined) return "is not signed";
-    const { signature, payload } = commit;
-    const isSsh = signature.startsWith("-----BEGIN SSH SIGNATURE-----");
-    if (!isSsh && !signature.startsWith("-----BEGIN PGP SIGNATURE-----")) {
-      return "has a signature that is neither SSH nor OpenPGP";
-    }
-    const files = { signature, keys: isSsh ? trustedKeys.allowedSigners : trustedKeys.keyring };
-    if (files.keys.length === 0) {
-      return `${UNTRUSTED_SIGNATURE}, which has no ${isSsh ? "SSH" : "OpenPGP"} key`;
-    }
-    const program = await requireProgram(isSsh ? "ssh-keygen" : "gpgv", searchPath);
-    const findRejection = isSsh ? findSshRejection : findOpenPgpRejection;
-    return await withPrivateFiles(workDir, files, async (cwd) =>
-      findRejection(async (...args) => runProgram(program, args, cwd, payload)),
-    );
+/**
+ * Checks the signature of a cluster's status file. A key that may sign commits is refused, because
+ * the cluster that has it could deploy anything.
+ * @returns why the file is rejected, if it is.
+ */
+export async function findReportRejection(
+  signed: SignedCommit | undefined,
+  options: VerifierOptions & { readonly sourceKeysFile: string | undefined },
+): Promise<string | undefined> {
+  async function check(keysFile: string, setting: string): Promise<string | undefined> {
+    const keys = await readKeyFile(keysFile, setting, "cannot-verify");
+    return findRejectionReason(signed, keys, { ...options, keysFile });
   }
+  const { keysFile, sourceKeysFile } = options;
+  const rejection = await check(keysFile, "the keysFile in promote.clusters");
+  if (rejection !== undefined) return rejection.replace("source.verify.keysFile", "its keysFile");
+  const maySignCommits =
+    sourceKeysFile && (await check(sourceKeysFile, "source.verify.keysFile")) === undefined;
+  return maySignCommits
+    ? "is signed by a key of source.verify; give the cluster its own"
+    : undefined;
+}
+
+async function findRejectionReason(
+  commit: SignedCommit | undefined,
+  keys: string,
+  { keysFile, workDir, searchPath }: VerifierOptions,
+): Promise<string | undefined> {
+  const trustedKeys = parseTrustedKeys(keys, keysFile);
+  if (commit === undefined) return "is not signed";
+  const { signature, payload } = commit;
+  const isSsh = signature.startsWith("-----BEGIN SSH SIGNATURE-----");
+  if (!isSsh && !signature.startsWith("-----BEGIN PGP SIGNATURE-----")) {
+    return "has a signature that is neither SSH nor OpenPGP";
+  }
+  const files = { signature, keys: isSsh ? trustedKeys.allowedSigners : trustedKeys.keyring };
+  if (files.keys.length === 0) {
+    return `${UNTRUSTED_SIGNATURE}, which has no ${isSsh ? "SSH" : "OpenPGP"} key`;
+  }
+  const program = await requireProgram(isSsh ? "ssh-keygen" : "gpgv", searchPath);
+  const findRejection = isSsh ? findSshRejection : findOpenPgpRejection;
+  return await withPrivateFiles(workDir, files, async (cwd) =>
+    findRejection(async (...args) => runProgram(program, args, cwd, payload)),
+  );
 }
 
 /**

@@ -152,7 +152,7 @@ export async function readFilesAt(
 type FindEntry = (commit: string, segments: readonly string[]) => Promise<StoredEntry | undefined>;
 
 /** Finds the entry at a path of a commit, or its root for an empty path. Each folder is read once. */
-function createEntryFinder(store: ObjectStore): FindEntry {
+export function createEntryFinder(store: ObjectStore): FindEntry {
   const entriesByFolder = new Map<string, ReadonlyMap<string, StoredEntry>>();
   return async function findEntry(commit, segments): ReturnType<FindEntry> {
     const [folder, name] = [segments.slice(0, -1), segments.at(-1)];
@@ -170,7 +170,7 @@ function createEntryFinder(store: ObjectStore): FindEntry {
 }
 
 /** The entries of a folder by name. Anything but a folder has none. */
-async function readEntries(
+export async function readEntries(
   store: ObjectStore,
   folder: StoredEntry | undefined,
 ): Promise<Map<string, StoredEntry>> {

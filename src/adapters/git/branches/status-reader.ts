@@ -1,0 +1,189 @@
+import { randomUUID } from "node:crypto";
+import { rm } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import type { SourceConfig } from "../../../core/config/agent-config.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import {
+  type BranchReport,
+  clusterOfBranch,
+  OVERSIZED_FILE,
+  parseStatusFile,
+  SIGNATURE_SUFFIX,
+  STATUS_FILE_BYTES_MAX,
+  STATUS_FOLDER,
+} from "../../../core/report/fleet/status-file.ts";
+import type { StatusReaderPort } from "../../../ports/status-reader-port.ts";
+import { translateFileError } from "../../files/errors.ts";
+import { findGitdir } from "../local/gitdir.ts";
+import { listLocalRefs } from "../local/ref-files.ts";
+import { listRemoteRefs, openRemote } from "../remote/advertised-refs.ts";
+import { openTransport, type RepositoryOptions } from "../remote/clone-settings.ts";
+import { translateGitError } from "../remote/errors.ts";
+import { DEFAULT_GIT_LIMITS } from "../remote/limits.ts";
+import { parseRepositoryUrl } from "../remote/location.ts";
+import { fetchTips } from "../remote/tips.ts";
+import { findReportRejection, type SignedCommit } from "../signing/commit-verifier.ts";
+import { removeAbandonedFolders } from "../store/clone-folder.ts";
+import { createEntryFinder, readEntries } from "../store/commit-writer.ts";
+import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
+import { type GitRef, HEADS } from "../store/refs.ts";
+
+/** The number of branches in one fetch. It bounds the memory that a pack needs. */
+const BATCH_MAX = 50;
+
+type StatusSource = Partial<SourceConfig> & Pick<SourceConfig, "url">;
+
+interface Tips {
+  list(prefix: string): Promise<readonly GitRef[]>;
+  withStore(commits: readonly string[], work: (store: ObjectStore) => Promise<void>): Promise<void>;
+  close(): Promise<void>;
+}
+
+interface ReadFile {
+  readonly report: BranchReport;
+  readonly signed?: SignedCommit | undefined;
+}
+
+/** Opens a remote or local repository. Sends no request, and keeps nothing on disk between reads. */
+export function openStatusReader(
+  source: StatusSource,
+  options: RepositoryOptions,
+): StatusReaderPort {
+  const location = parseRepositoryUrl(source.url, options.configFolder);
+  const tips =
+    location.kind === "folder"
+      ? openLocalTips(location.path)
+      : openRemoteTips(source, location.url, options);
+  const cache = new Map<string, { readonly oid: string; readonly files: readonly ReadFile[] }>();
+
+  /** A batch that is too large or damaged is split, so that only the branch at fault is unreadable. */
+  async function load(refs: readonly GitRef[], keepsSignatures: boolean): Promise<void> {
+    try {
+      const commits = refs.map(({ oid }) => oid);
+      await tips.withStore(commits, async (store) => {
+        for (const { ref, oid } of refs) {
+          cache.set(ref, { oid, files: await readTip(store, { ref, oid }, keepsSignatures) });
+        }
+      });
+    } catch (error) {
+      const isTooLarge = error instanceof SourceError && error.code === "too-large";
+      if (!isTooLarge && !(error instanceof DamagedStoreError)) throw error;
+      const [first, second] = refs;
+      if (second !== undefined) for (const each of refs) await load([each], keepsSignatures);
+      else if (first !== undefined) {
+        // Damage may come from one bad transfer, so that branch is fetched again next time.
+        const files = [{ report: unreadableBranch(first, isTooLarge) }];
+        cache.set(first.ref, { oid: isTooLarge ? first.oid : "", files });
+      }
+    }
+  }
+
+  async function verify({ report, signed }: ReadFile, keysFile?: string): Promise<BranchReport> {
+    if (keysFile === undefined || report.kind !== "valid") return report;
+    const { configFolder } = options;
+    const message = await findReportRejection(signed, {
+      ...options,
+      keysFile: resolve(configFolder, keysFile),
+      sourceKeysFile: source.verify && resolve(configFolder, source.verify.keysFile),
+    });
+    const { branch, cluster, stack } = report;
+    return message === undefined ? report : { branch, cluster, stack, kind: "unverified", message };
+  }
+
+  return {
+    async read({ prefix, select, keysFiles }) {
+      const all = await tips.list(HEADS + prefix);
+      const selected = new Set(select(all.map(branchOf).filter((each) => each.startsWith(prefix))));
+      const refs = all.filter((each) => selected.has(branchOf(each)));
+      const moved = refs.filter(({ ref, oid }) => cache.get(ref)?.oid !== oid);
+      for (let start = 0; start < moved.length; start += BATCH_MAX) {
+        await load(moved.slice(start, start + BATCH_MAX), keysFiles !== undefined);
+      }
+      const reports: BranchReport[] = [];
+      for (const file of refs.flatMap(({ ref }) => cache.get(ref)?.files ?? [])) {
+        reports.push(await verify(file, keysFiles?.get(file.report.cluster)));
+      }
+      return reports;
+    },
+    close: async () => tips.close(),
+  };
+}
+
+function branchOf({ ref }: GitRef): string {
+  return ref.slice(HEADS.length);
+}
+
+function unreadableBranch(ref: GitRef, isTooLarge: boolean): BranchReport {
+  const branch = branchOf(ref);
+  return {
+    branch,
+    cluster: clusterOfBranch(branch) ?? branch,
+    stack: branch.slice(branch.lastIndexOf("/") + 1),
+    kind: "unreadable",
+    message: `is on a branch that is ${isTooLarge ? "too large to fetch" : "damaged"}`,
+  };
+}
+
+async function readTip(
+  store: ObjectStore,
+  tip: GitRef,
+  keepsSignatures: boolean,
+): Promise<readonly ReadFile[]> {
+  const files: ReadFile[] = [];
+  const root = await createEntryFinder(store)(tip.oid, [STATUS_FOLDER]);
+  for (const [cluster, folder] of await readEntries(store, root)) {
+    const entries = await readEntries(store, folder);
+    for (const [name, { oid }] of entries) {
+      if (!name.endsWith(".json")) continue;
+      const location = { branch: branchOf(tip), cluster, stack: name.slice(0, -".json".length) };
+      // The server leaves out a file that is over the limit.
+      const bytes = (await store.find(oid))?.bytes;
+      const parsed = bytes === undefined ? OVERSIZED_FILE : parseStatusFile(bytes, location);
+      const entry = keepsSignatures ? entries.get(name + SIGNATURE_SUFFIX) : undefined;
+      const signature = entry && new TextDecoder().decode((await store.find(entry.oid))?.bytes);
+      const signed = signature && bytes ? { signature, payload: Buffer.from(bytes) } : undefined;
+      files.push({ report: { ...location, ...parsed }, signed });
+    }
+  }
+  return files;
+}
+
+function openLocalTips(folder: string): Tips {
+  return {
+    list: async (prefix) => listLocalRefs(await findGitdir(folder), prefix),
+    withStore: async (_, work) => work(new ObjectStore(await findGitdir(folder))),
+    close: async () => undefined,
+  };
+}
+
+function openRemoteTips(source: StatusSource, url: string, options: RepositoryOptions): Tips {
+  const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
+  const transport = openTransport({ ...source, url }, options, limits, source.url);
+  const remote = openRemote(url, transport, limits);
+  const basePath = join(options.workDir, "status", "tips");
+  async function translating<Result>(work: () => Promise<Result>): Promise<Result> {
+    try {
+      return await work();
+    } catch (error) {
+      throw translateGitError(translateFileError(error, basePath), remote);
+    } finally {
+      await transport.release?.();
+    }
+  }
+  return {
+    list: async (prefix) => translating(async () => listRemoteRefs(remote, prefix)),
+    async withStore(commits, work) {
+      const gitdir = `${basePath}.new-${randomUUID()}`;
+      try {
+        await translating(async () => {
+          await removeAbandonedFolders(basePath);
+          await fetchTips(remote, { commits, blobBytesMax: STATUS_FILE_BYTES_MAX }, gitdir);
+        });
+        await work(new ObjectStore(gitdir));
+      } finally {
+        await rm(gitdir, { recursive: true, force: true });
+      }
+    },
+    close: async () => transport.close(),
+  };
+}
