@@ -25,6 +25,7 @@ import { openForge, openProposalPorts, previewSharingKey } from "./adapters/forg
 import { PullRequestPool } from "./adapters/forge/pull-request-pool.ts";
 import { openPromotion } from "./adapters/git/branches/promotion-branch.ts";
 import { openReportBranch } from "./adapters/git/branches/report-branch.ts";
+import { openStatusReader } from "./adapters/git/branches/status-reader.ts";
 import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseAuthorship } from "./adapters/git/signing/commit-signer.ts";
@@ -108,7 +109,7 @@ const log = createLog(
 const shutdown = new Shutdown(process, log);
 
 /** Commands that do not connect to the cluster to read the stacks' Secrets. */
-const OFFLINE_COMMANDS: ReadonlySet<string> = new Set(["graph", "init", "validate"]);
+const OFFLINE_COMMANDS: ReadonlySet<string> = new Set(["fleet", "graph", "init", "validate"]);
 
 /** Commands that print the user's own configuration as a file, which masking would damage. */
 const FILE_COMMANDS: ReadonlySet<string> = new Set(["init", "install"]);
@@ -238,6 +239,10 @@ function createCommandContext(): CommandContext {
       }),
     checkPush: async (config, stack) =>
       checkPushAccess(stack.source, sourceOptionsOf(config, stack)),
+    openStatusReader: (config, stack) =>
+      openStatusReader(stack.source, sourceOptionsOf(config, stack)),
+    serveFleet: async (port, read) =>
+      (await import("./web/fleet-server.ts")).startFleetServer(port, { read, mask, clock }),
     createFile: createConfigFile,
     temporaryFolder: async () => temporaryFolder(process),
     sha256: sha256Base64Url,

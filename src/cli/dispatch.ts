@@ -68,6 +68,9 @@ export async function runCommand(
   if (command.name === "init") {
     return (await import("./commands/setup/init.ts")).initConfig(command, context);
   }
+  if (command.name === "fleet") {
+    return (await import("./commands/fleet.ts")).showFleet(command, context);
+  }
   if (command.name === "plan" || command.name === "sync") {
     return runOnSource(command, withTextWarnings(command, context));
   }
@@ -90,7 +93,7 @@ export async function runCommand(
 
 type StackCommandName = Exclude<
   RunnableCommand["name"],
-  ConfigCommand["name"] | "demo" | "init" | "validate"
+  ConfigCommand["name"] | "demo" | "fleet" | "init" | "validate"
 >;
 
 /** The commands that run on the selected stacks. */

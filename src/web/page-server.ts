@@ -22,7 +22,7 @@ import { parseRoute } from "./views/route.ts";
  * Security headers that allow only the page's own files: no inline scripts or styles, no framing
  * and no HTML from strings. They keep text harmless even if escaping fails.
  */
-const PAGE_HEADERS = {
+export const PAGE_HEADERS = {
   "Content-Security-Policy": [
     "default-src 'none'",
     "script-src 'self'",

@@ -47,6 +47,14 @@ export class CommandLine {
     return Array.isArray(value) ? [...new Set(value.map(String))] : [];
   }
 
+  /** The values of a repeated option of the form `key=value`. */
+  pairs(key: string): readonly (readonly [key: string, value: string])[] {
+    return this.list(key).map((each) => {
+      const [name = "", ...value] = each.split("=");
+      return [name, value.join("=")];
+    });
+  }
+
   /** The value of `--timeout` in milliseconds, or 0 if it is missing or invalid. */
   get timeoutMs(): number {
     const timeoutMs = parseDuration(this.text("timeout") ?? "") ?? 0;

@@ -54,6 +54,10 @@ const URL_OPTIONS: readonly OptionDefinition[] = [
   ["--path <folder>", "the folder in the repository at the URL"],
   TOKEN_ENV,
 ];
+const SSH_OPTIONS: readonly OptionDefinition[] = [
+  ["--ssh-key <file>", "the private key for an SSH URL"],
+  ["--known-hosts <file>", "the trusted host keys for an SSH URL"],
+];
 /** The options that stand in for what Flux or Argo CD knows outside Git. */
 const ROOT_OPTIONS: readonly OptionDefinition[] = [
   ["--values <file>", "with --from, values for a root chart; may be repeated", REPEATED],
@@ -151,6 +155,36 @@ export const COMMANDS = {
       commit: String(line.text("commit")).toLowerCase(),
       timeoutMs: line.timeoutMs,
     }),
+  },
+  fleet: {
+    description: "show what each cluster runs, from the reports in a repository",
+    argument: ["<url>", "a Git URL or a local repository"],
+    options: [
+      ["--cluster <name>", "limit to this cluster or pattern; may be repeated", REPEATED],
+      ["--label <key=value>", "limit to the clusters with this label; may be repeated", REPEATED],
+      [
+        "--wait <commit>",
+        "wait until the clusters run this commit or a descendant, by its full SHA",
+      ],
+      ["--timeout <duration>", "with --wait, the maximum time to wait", "1h"],
+      ["--serve", "show the fleet as a page on loopback"],
+      ["--port <number>", "with --serve, the port; 0 picks a free one", "8090"],
+      TOKEN_ENV,
+      ...SSH_OPTIONS,
+    ],
+    read(line) {
+      const commit = line.text("wait")?.toLowerCase();
+      return {
+        repository: line.args[0] ?? "",
+        tokenEnv: line.text("tokenEnv"),
+        sshKeyFile: line.text("sshKey"),
+        knownHostsFile: line.text("knownHosts"),
+        filter: { clusters: line.list("cluster"), labels: line.pairs("label") },
+        isMarkdown: line.text("output") === "markdown",
+        ...(commit !== undefined && { wait: { commit, timeoutMs: line.timeoutMs } }),
+        ...(line.has("serve") && { port: Number(line.text("port")) }),
+      };
+    },
   },
   history: {
     ...ON_STACK,
@@ -319,8 +353,7 @@ export const COMMANDS = {
     options: [
       ...ROOT_OPTIONS,
       ...URL_OPTIONS,
-      ["--ssh-key <file>", "the private key for an SSH URL"],
-      ["--known-hosts <file>", "the trusted host keys for an SSH URL"],
+      ...SSH_OPTIONS,
       [
         "--children <pattern>",
         'a child stack for each matching folder, such as "/apps/*"; may be repeated',

@@ -144,15 +144,11 @@ function readCommand(line: CommandLine): Parsed<Command> {
 function optionsOf(line: CommandLine, stackArgument: string | undefined): CommandOptions {
   const logFormat = line.text("logFormat");
   const valuesFiles = line.list("values");
-  const labels = line.list("clusterLabel").map((each) => {
-    const [key = "", ...value] = each.split("=");
-    return [key, value.join("=")] as const;
-  });
   const argocd = withoutUnset({
     name: line.text("clusterName"),
     servers: line.list("clusterServer"),
   });
-  const cluster = withoutUnset({ labels: Object.fromEntries(labels), argocd });
+  const cluster = withoutUnset({ labels: Object.fromEntries(line.pairs("clusterLabel")), argocd });
   return {
     ...(valuesFiles.length > 0 && { valuesFiles }),
     ...(Object.keys(cluster).length > 0 && { cluster }),

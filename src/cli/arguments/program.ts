@@ -32,7 +32,7 @@ export function buildProgram(version: string, captured: CapturedOutput): Program
     .option("--config <file>", "path to the configuration file", DEFAULT_CONFIG)
     .option(
       "-o, --output <format>",
-      "text or json; markdown for plan; mermaid for graph; helm-values for install",
+      "text or json; markdown for plan and fleet; mermaid for graph; helm-values for install",
       "text",
     )
     .option("--stack <name>", "limit the command to this stack")

@@ -27,7 +27,7 @@ export function findProblems(line: CommandLine, stack: string | undefined): read
     }),
     ...validateConfirmation(line, "confirmPrune", "whose deletions to confirm"),
     ...validateConfirmation(line, "confirmReset", "to apply"),
-    ...(line.name === "wait" ? validateCommit(line) : []),
+    ...(line.name === "wait" ? validateCommit(line, "commit") : []),
     ...(namesTwoStacks ? line.exclude(["stack"], `the stack ${stack}`) : findConflicts(line)),
     ...validateAgent(line),
     ...line.check("until", {
@@ -51,6 +51,7 @@ function findEmptyOptions(line: CommandLine): readonly Problem[] {
 
 const OUTPUT_FORMATS_BY_COMMAND: ReadonlyMap<string, readonly string[]> = new Map([
   ["plan", ["text", "json", "markdown"]],
+  ["fleet", ["text", "json", "markdown"]],
   ["graph", ["text", "mermaid", "json"]],
   ["install", ["text", "yaml", "json", "helm-values"]],
 ]);
@@ -79,11 +80,11 @@ function validateConfirmation(line: CommandLine, key: string, purpose: string): 
   });
 }
 
-/** Requires a full SHA for `--commit`, because a Git server cannot look up an abbreviated one. */
-function validateCommit(line: CommandLine): readonly Problem[] {
+/** Requires a full SHA, because a Git server cannot look up an abbreviated one. */
+function validateCommit(line: CommandLine, key: string): readonly Problem[] {
   const expected = "40 hex digits, as printed by git rev-parse HEAD";
-  if (!line.has("commit")) return [{ where: "--commit", what: "is missing", expected }];
-  return line.check("commit", {
+  if (!line.has(key)) return [{ where: `--${key}`, what: "is missing", expected }];
+  return line.check(key, {
     noun: "commit SHA",
     test: (value) => /^[0-9a-f]{40}$/i.test(value),
     expected,
@@ -135,6 +136,8 @@ function findConflicts(line: CommandLine): readonly Problem[] {
       return findFromOptionProblems(line, ["path", "ref", "tokenEnv"]);
     case "init":
       return findInitConflicts(line);
+    case "fleet":
+      return findFleetConflicts(line);
     case "install":
       return line.exclude(
         ["stack", "namespace"],
@@ -148,6 +151,31 @@ function findConflicts(line: CommandLine): readonly Problem[] {
     default:
       return [];
   }
+}
+
+function findFleetConflicts(line: CommandLine): readonly Problem[] {
+  return [
+    ...line.exclude(
+      ["config", "context", "kubeconfig", "namespace"],
+      "fleet, which reads only Git",
+    ),
+    ...line.excludeWith("serve", ["wait", "output"]),
+    ...(line.has("wait")
+      ? validateCommit(line, "wait")
+      : line.reject(["timeout"], "needs --wait", "--wait <commit>")),
+    ...(line.has("serve") ? [] : line.reject(["port"], "needs --serve", "--serve")),
+    ...line.check("port", {
+      noun: "port",
+      test: (value) => /^\d{1,5}$/.test(value) && Number(value) < 65_536,
+      expected: "a number from 0 to 65535",
+    }),
+    ...validateLabels(line, "label"),
+  ];
+}
+
+function validateLabels(line: CommandLine, key: string): readonly Problem[] {
+  const isValid = line.list(key).every((each) => /^[^=]+=/.test(each));
+  return isValid ? [] : line.reject([key], "is not a label", "key=value");
 }
 
 /** `suspend` and `resume` need either a stack or `--all`. */
@@ -191,10 +219,7 @@ function findFromOptionProblems(
   const expected = `${line.name} <url or folder> --path <folder> --from <tool>`;
   return [
     ...(line.tool ? [] : line.reject(["from"], describeUnknownTool(line), EXPECTED_FROM_OPTION)),
-    ...line
-      .list("clusterLabel")
-      .filter((each) => !/^[^=]+=/.test(each))
-      .map(() => ({ where: "--cluster-label", what: "is not a label", expected: "key=value" })),
+    ...validateLabels(line, "clusterLabel"),
     ...(line.args.length > 0 ? [] : line.reject(["from"], "needs a repository", expected)),
     ...(line.name === "validate" ? line.exclude(["config"], "--from") : []),
   ];

@@ -70,7 +70,7 @@ export async function resolveAdHocStack(
 }
 
 /** Replaces the configuration keys in a Git error with the equivalent flags. */
-function withFlagNames(message: string): string {
+export function withFlagNames(message: string): string {
   return message
     .replace(/(?:source\.tokenFile or )?source\.tokenEnv/, "--token-env")
     .replace("source.sshKeyFile", "--ssh-key")

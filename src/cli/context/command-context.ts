@@ -9,6 +9,7 @@ import type {
   StackConfig,
 } from "../../core/config/agent-config.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
+import type { FleetDocument } from "../../core/report/fleet/fleet.ts";
 import type { ForgePort } from "../../ports/forge-port.ts";
 import type { ClusterInspector } from "../../ports/inspector.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
@@ -19,6 +20,7 @@ import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { SourceLocator } from "../../ports/source-locator.ts";
 import type { LocalPath, SourcePort } from "../../ports/source-port.ts";
 import type { StackActions } from "../../ports/stack-actions.ts";
+import type { StatusReaderPort } from "../../ports/status-reader-port.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { PreviewSource } from "../arguments/command.ts";
 import type { Palette } from "../terminal/palette.ts";
@@ -87,6 +89,13 @@ export interface CommandContext {
   readonly inspect: (config: AgentConfig) => Promise<ClusterInspector>;
   /** `section` is where the configuration has the forge's keys, for messages. */
   readonly openForge: (config: PullRequestConfig, section: string) => ForgePort;
+  /** Opens the status files that the agents write to a stack's repository. */
+  readonly openStatusReader: (config: AgentConfig, stack: StackConfig) => StatusReaderPort;
+  /** Serves the page of the fleet on loopback. @throws {ListenError} */
+  readonly serveFleet: (
+    port: number,
+    read: () => Promise<FleetDocument>,
+  ) => Promise<{ readonly port: number; close(): Promise<void> }>;
   readonly locateSource: SourceLocator;
   /** @throws {SourceError} when the stack's credentials may not push. */
   readonly checkPush: (config: AgentConfig, stack: StackConfig) => Promise<void>;

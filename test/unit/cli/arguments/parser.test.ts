@@ -18,7 +18,7 @@ function formatParsed(parsed: Parsed<Command>): string {
 
 const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
-  "run, sync, plan, graph, status, wait, history, drift, blame, consumers, adopt, validate, suspend, resume, rollback, hotfix, release, disown, cluster, demo, init, check, install, version, completion";
+  "run, sync, plan, graph, status, wait, fleet, history, drift, blame, consumers, adopt, validate, suspend, resume, rollback, hotfix, release, disown, cluster, demo, init, check, install, version, completion";
 
 describe("a valid command line", () => {
   test.each([
@@ -254,8 +254,8 @@ Syncs a Kubernetes cluster with a Git repository, in dependency order.
 Options:
   --version                   print the version
   --config <file>             path to the configuration file (default: "agent.config.yaml")
-  -o, --output <format>       text or json; markdown for plan; mermaid for graph; helm-values for
-                              install (default: "text")
+  -o, --output <format>       text or json; markdown for plan and fleet; mermaid for graph;
+                              helm-values for install (default: "text")
   --stack <name>              limit the command to this stack
   -n, --namespace <name>      the namespace of an object or source, or of the stacks to select
   --context <name>            the kubeconfig context to use
@@ -270,6 +270,7 @@ Commands:
   graph [stack]               show the dependency graph by tier, as text, Mermaid or JSON
   status [stack]              show the state of each stack
   wait [options] [stack]      wait until a commit or a descendant of it is rolled out
+  fleet [options] <url>       show what each cluster runs, from the reports in a repository
   history [options] [stack]   list the rollouts of each stack, and its last good commit
   drift [stack]               explain each difference between the cluster and Git, without writing
                               anything
@@ -318,8 +319,8 @@ Options:
 Global Options:
   --version                 print the version
   --config <file>           path to the configuration file (default: "agent.config.yaml")
-  -o, --output <format>     text or json; markdown for plan; mermaid for graph; helm-values for
-                            install (default: "text")
+  -o, --output <format>     text or json; markdown for plan and fleet; mermaid for graph;
+                            helm-values for install (default: "text")
   --stack <name>            limit the command to this stack
   -n, --namespace <name>    the namespace of an object or source, or of the stacks to select
   --context <name>          the kubeconfig context to use

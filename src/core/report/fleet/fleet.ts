@@ -1,0 +1,148 @@
+import { matchesGlob } from "../../model/base/glob.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { compareText, durationText } from "../../model/base/text.ts";
+import { parseTime } from "../../model/base/time.ts";
+import { webUrl } from "../messages/forge-urls.ts";
+import { STACK_GROUPS } from "../verdict/effects.ts";
+import { type BranchReport, isStale, type ReportedStack, type StatusFile } from "./status-file.ts";
+
+/** The most urgent first. `unknown` stands for a report that is missing, stale or unreadable. */
+export const FLEET_STATES = ["unknown", ...STACK_GROUPS] as const;
+export type FleetState = (typeof FLEET_STATES)[number];
+
+/** An empty list selects everything. Clusters and the stack may be patterns. */
+export interface FleetFilter {
+  readonly clusters: readonly string[];
+  readonly labels: readonly (readonly [key: string, value: string])[];
+  readonly stack: string | undefined;
+}
+
+export interface FleetStack extends Omit<ReportedStack, "verdict"> {
+  readonly verdict: FleetState;
+}
+
+export interface FleetCluster {
+  readonly name: string;
+  readonly labels: StatusFile["labels"];
+  /** The most urgent state of its reports and selected stacks. */
+  readonly state: FleetState;
+  /** Why the state of some of its stacks is unknown. */
+  readonly problems: readonly string[];
+  readonly stacks: readonly FleetStack[];
+  /** Only with `--wait`. */
+  readonly runsCommit?: boolean;
+}
+
+/** The output of `lockstep fleet`. Clusters with problems come first. */
+export interface FleetDocument {
+  readonly clusters: readonly FleetCluster[];
+}
+
+/** The reports of each selected cluster. A cluster that the filter names exactly may have none. */
+function selectClusters(
+  reports: readonly BranchReport[],
+  { clusters, labels }: FleetFilter,
+): ReadonlyMap<string, readonly BranchReport[]> {
+  const named = clusters.filter((each) => !/[*?[{]/.test(each)).map((name) => [name, []] as const);
+  const found = [...groupBy(reports, ({ cluster }) => cluster)];
+  const selected = [...new Map<string, readonly BranchReport[]>([...named, ...found])].filter(
+    ([name, own]) => {
+      // A cluster whose labels cannot be read stays, so that a filter cannot hide its failure.
+      const known = labelsOf(own);
+      return (
+        (clusters.length === 0 || clusters.some((pattern) => matchesGlob(pattern, name))) &&
+        (known === undefined || labels.every(([key, value]) => known[key] === value))
+      );
+    },
+  );
+  return new Map(selected);
+}
+
+function labelsOf(reports: readonly BranchReport[]): StatusFile["labels"] | undefined {
+  return reports.find((each) => each.kind === "valid")?.file.labels;
+}
+
+/** The stacks that match the pattern, and their descendants. */
+function selectStacks({ stacks }: StatusFile, pattern?: string): readonly ReportedStack[] {
+  if (pattern === undefined) return stacks;
+  const names = new Set(
+    stacks.map(({ name }) => name).filter((each) => matchesGlob(pattern, each)),
+  );
+  // The loop also visits the names that it adds.
+  for (const name of names) {
+    for (const each of stacks) if (each.parent === name) names.add(each.name);
+  }
+  return stacks.filter(({ name }) => names.has(name));
+}
+
+/** Leaves out the clusters that are known to have no selected stack. */
+export function describeFleet(
+  reports: readonly BranchReport[],
+  filter: FleetFilter,
+  nowMs: number,
+): FleetDocument {
+  const clusters = [...selectClusters(reports, filter)].map(([name, own]): FleetCluster => {
+    const problems =
+      own.length === 0 ? ["it has no report"] : own.flatMap((each) => problemOf(each, nowMs) ?? []);
+    const stacks = own.flatMap((each) =>
+      each.kind === "valid" ? describeStacks(each.file, filter, nowMs) : [],
+    );
+    const state = problems.length > 0 ? "unknown" : worstOf(stacks.map(({ verdict }) => verdict));
+    return { name, labels: labelsOf(own) ?? {}, state, problems, stacks };
+  });
+  return {
+    clusters: clusters
+      .filter(({ problems, stacks }) => problems.length + stacks.length > 0)
+      .toSorted((a, b) => compareStates(a.state, b.state) || compareText(a.name, b.name)),
+  };
+}
+
+function problemOf(report: BranchReport, nowMs: number): string | undefined {
+  const subject = `the report of ${report.stack}`;
+  if (report.kind !== "valid") return `${subject} ${report.message}`;
+  if (!isStale(report.file, nowMs)) return undefined;
+  const age = durationText(nowMs - (parseTime(report.file.writtenAt) ?? 0));
+  return `${subject} is stale: it was written ${age} ago`;
+}
+
+function describeStacks(
+  file: StatusFile,
+  filter: FleetFilter,
+  nowMs: number,
+): readonly FleetStack[] {
+  const isUnknown = isStale(file, nowMs);
+  return selectStacks(file, filter.stack).map(({ commitUrl = "", ...stack }) => {
+    const url = webUrl(commitUrl);
+    return { ...stack, ...(url && { commitUrl: url }), ...(isUnknown && { verdict: "unknown" }) };
+  });
+}
+
+export function compareStates(a: FleetState, b: FleetState): number {
+  return FLEET_STATES.indexOf(a) - FLEET_STATES.indexOf(b);
+}
+
+export function worstOf(states: readonly FleetState[]): FleetState {
+  return FLEET_STATES.find((each) => states.includes(each)) ?? "in-sync";
+}
+
+/**
+ * Whether the selected stacks of a report are healthy on a commit or a descendant of it. A child
+ * stays at the last commit that touched it, so its top-level stack may vouch for it.
+ *
+ * @param includes Whether a commit is the wanted one, or descends from it.
+ */
+export async function runsCommit(
+  file: StatusFile,
+  wanted: { readonly commit: string; readonly stack: string | undefined },
+  includes: (commit: string) => Promise<boolean>,
+): Promise<boolean> {
+  const stacks = selectStacks(file, wanted.stack);
+  if (stacks.length === 0) return true;
+  const isUndone = file.commits.some((each) => each.commit === wanted.commit && each.skipped);
+  if (isUndone || stacks.some(({ unhealthy }) => unhealthy)) return false;
+  const active = file.commits.find(({ commit }) => commit === file.stacks[0]?.commit);
+  if (active?.healthy !== undefined) return includes(active.commit);
+  if (wanted.stack === undefined) return false;
+  for (const { commit } of stacks) if (!(await includes(commit))) return false;
+  return true;
+}

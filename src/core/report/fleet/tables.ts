@@ -1,0 +1,183 @@
+import { groupBy } from "../../model/base/group-by.ts";
+import { compareText, countText, shortCommit, truncate } from "../../model/base/text.ts";
+import { markdownCode, markdownRow } from "../messages/markdown.ts";
+import { GROUP_NAMES } from "../messages/overview.ts";
+import {
+  compareStates,
+  FLEET_STATES,
+  type FleetCluster,
+  type FleetDocument,
+  type FleetStack,
+  type FleetState,
+  worstOf,
+} from "./fleet.ts";
+
+/** With more clusters, a column for each would be too wide, so those that agree share a row. */
+const COLUMNS_MAX = 6;
+const NAMES_MAX = 5;
+const VERSIONS_MAX = 3;
+const VERSION_LENGTH_MAX = 40;
+
+const STATE_NAMES: Readonly<Record<FleetState, string>> = { ...GROUP_NAMES, unknown: "unknown" };
+
+/** Its text is untrusted. */
+export interface FleetCell {
+  readonly text: string;
+  readonly state?: FleetState;
+  readonly url?: string | undefined;
+}
+
+/** What the terminal, Markdown and the page show. */
+export interface FleetTable {
+  readonly title: string;
+  readonly columns: readonly string[];
+  readonly rows: readonly (readonly FleetCell[])[];
+}
+
+interface Placement {
+  readonly cluster: string;
+  readonly stack: FleetStack;
+}
+
+/** The problems, if there are any, and then the applications. */
+export function tabulateFleet({ clusters }: FleetDocument): readonly FleetTable[] {
+  // A stale cluster is one problem, and not one for each of its stacks.
+  const placements = clusters.flatMap(({ name, stacks }) =>
+    stacks.flatMap((stack) => (stack.verdict === "unknown" ? [] : { cluster: name, stack })),
+  );
+  const applications = [...groupBy(placements, ({ stack }) => stack.name)]
+    .map(([name, places]) => ({ name, places, state: worstOf(places.map(stateOf)) }))
+    .toSorted((a, b) => compareStates(a.state, b.state) || compareText(a.name, b.name));
+  const problems = {
+    title: "Problems",
+    columns: ["Application", "State", "Clusters", "Cause"],
+    rows: [
+      ...listClusterProblems(clusters),
+      ...applications.flatMap(({ name, places }) => listStackProblems(name, places)),
+    ],
+  };
+  const isMatrix = clusters.length <= COLUMNS_MAX;
+  const versions = {
+    title: "Applications",
+    columns: [
+      "Application",
+      ...(isMatrix ? clusters.map(({ name }) => name) : ["Runs", "Clusters"]),
+    ],
+    rows: applications.flatMap(({ name, places }) =>
+      isMatrix
+        ? [[{ text: name }, ...clusters.map((each) => cellOfCluster(each, places))]]
+        : listVariants(name, places),
+    ),
+  };
+  return [problems, versions].filter(({ rows }) => rows.length > 0);
+}
+
+function stateOf({ stack }: Placement): FleetState {
+  return stack.verdict;
+}
+
+function listClusterProblems(clusters: readonly FleetCluster[]): FleetTable["rows"] {
+  const all = clusters.flatMap(({ name, problems }) =>
+    problems.map((problem) => ({ cluster: name, problem })),
+  );
+  return [...groupBy(all, ({ problem }) => problem)].map(([problem, places]) => [
+    { text: "(all)" },
+    { text: STATE_NAMES.unknown, state: "unknown" },
+    listClusters(places),
+    { text: problem },
+  ]);
+}
+
+function listStackProblems(name: string, places: readonly Placement[]): FleetTable["rows"] {
+  const affected = places
+    .filter((each) => stateOf(each) !== "in-sync")
+    .toSorted((a, b) => compareStates(stateOf(a), stateOf(b)));
+  const groups = groupBy(affected, ({ stack }) => `${stack.verdict} ${stack.cause}`);
+  return [...groups.values()].map((group) => {
+    const state = worstOf(group.map(stateOf));
+    const cause = { text: group[0]?.stack.cause ?? "" };
+    return [{ text: name }, { text: STATE_NAMES[state], state }, listClusters(group), cause];
+  });
+}
+
+function cellOfCluster({ name, problems }: FleetCluster, places: readonly Placement[]): FleetCell {
+  const place = places.find(({ cluster }) => cluster === name);
+  if (place !== undefined) return cellOf(place.stack);
+  return problems.length > 0 ? { text: STATE_NAMES.unknown, state: "unknown" } : { text: "–" };
+}
+
+/** One row for each different cell: the most urgent first, and then the most common. */
+function listVariants(name: string, places: readonly Placement[]): FleetTable["rows"] {
+  const cells = places.map(({ cluster, stack }) => ({ cluster, cell: cellOf(stack) }));
+  return [...groupBy(cells, ({ cell }) => cell.text).values()]
+    .flatMap((group) => (group[0] === undefined ? [] : [{ cell: group[0].cell, group }]))
+    .toSorted(
+      (a, b) => compareStates(a.cell.state, b.cell.state) || b.group.length - a.group.length,
+    )
+    .map(({ cell, group }) => [{ text: name }, cell, listClusters(group)]);
+}
+
+/** `1.3.0 → 1.4.0 (failing)`. A stack without versions shows its commit. */
+function cellOf({
+  commit,
+  commitUrl,
+  drifted,
+  verdict,
+  versions,
+}: FleetStack): Required<FleetCell> {
+  const changes = versions.map(({ running, wanted }) => {
+    const isWanted = wanted === null || (running.length === 1 && running[0] === wanted);
+    const text = truncate(running.join("+"), VERSION_LENGTH_MAX) || "none";
+    return {
+      isWanted,
+      text: isWanted ? text : `${text} → ${truncate(wanted, VERSION_LENGTH_MAX)}`,
+    };
+  });
+  const pendingFirst = changes.toSorted((a, b) => Number(a.isWanted) - Number(b.isWanted));
+  const runs = listSome([...new Set(pendingFirst.map(({ text }) => text))], VERSIONS_MAX);
+  const notes = [
+    ...(verdict === "in-sync" ? [] : [STATE_NAMES[verdict]]),
+    ...(drifted > 0 ? [`${drifted} drifted`] : []),
+  ];
+  const suffix = notes.length === 0 ? "" : ` (${notes.join(", ")})`;
+  return { text: (runs || shortCommit(commit) || "none") + suffix, state: verdict, url: commitUrl };
+}
+
+function listClusters(places: readonly Pick<Placement, "cluster">[]): FleetCell {
+  return {
+    text: listSome(
+      places.map(({ cluster }) => cluster),
+      NAMES_MAX,
+    ),
+  };
+}
+
+function listSome(items: readonly string[], countMax: number): string {
+  const shown = items.slice(0, countMax).join(", ");
+  return items.length > countMax ? `${shown} and ${items.length - countMax} more` : shown;
+}
+
+/** `3 clusters: 1 failing, 2 in sync`. */
+export function summarizeFleet({ clusters }: FleetDocument): string {
+  if (clusters.length === 0) {
+    return "No report matches. An agent writes one with reports.status: true, on a branch under lockstep/.";
+  }
+  const byState = groupBy(clusters, ({ state }) => state);
+  const counts = FLEET_STATES.flatMap((state) => {
+    const count = byState.get(state)?.length;
+    return count === undefined ? [] : [`${count} ${STATE_NAMES[state]}`];
+  });
+  return `${countText(clusters.length, "cluster")}: ${counts.join(", ")}`;
+}
+
+export function renderFleetMarkdown(document: FleetDocument): string {
+  const tables = tabulateFleet(document).map(({ title, columns, rows }) => {
+    const cells = [
+      columns.map(markdownCode),
+      columns.map(() => "---"),
+      ...rows.map((row) => row.map(({ text }) => markdownCode(text))),
+    ];
+    return `## ${title}\n\n${cells.map(markdownRow).join("\n")}\n\n`;
+  });
+  return `${tables.join("")}${summarizeFleet(document)}\n`;
+}

@@ -1,0 +1,115 @@
+import { expect, test } from "vitest";
+import { describeFleet, runsCommit } from "../../../../../src/core/report/fleet/fleet.ts";
+import { renderFleetMarkdown, tabulateFleet } from "../../../../../src/core/report/fleet/tables.ts";
+import { statusFile } from "../../../../support/git/status-branches.ts";
+
+const [OLD, NEW] = ["a", "b"].map((digit) => digit.repeat(40));
+const BROKEN = {
+  verdict: "failing",
+  unhealthy: true,
+  cause: "ImagePullBackOff",
+  versions: [{ id: "Deployment.apps/web/web", running: ["1.3.0"], wanted: "1.4.0" }],
+};
+const MALFORMED = {
+  branch: "",
+  cluster: "south",
+  stack: "apps",
+  kind: "malformed",
+  message: "is not valid JSON",
+};
+
+function fleetOf(files, filter = {}, others = []) {
+  const reports = files.map((file) => ({ ...file, branch: "", kind: "valid", file }));
+  return describeFleet(
+    [...reports, ...others],
+    { clusters: [], labels: [], ...filter },
+    Date.now(),
+  );
+}
+
+function textsOf(document) {
+  return tabulateFleet(document).map(({ columns, rows }) => [
+    columns.join(" | "),
+    ...rows.map((row) => row.map(({ text }) => text).join(" | ")),
+  ]);
+}
+
+test("problems come first, and a bad report affects only its cluster's column", () => {
+  const files = [statusFile("east", NEW), statusFile("west", NEW, {}, [BROKEN])];
+  expect(textsOf(fleetOf(files, {}, [MALFORMED]))).toEqual([
+    [
+      "Application | State | Clusters | Cause",
+      "(all) | unknown | south | the report of apps is not valid JSON",
+      "web | failing | west | ImagePullBackOff",
+    ],
+    [
+      "Application | south | west | east",
+      "web | unknown | 1.3.0 → 1.4.0 (failing) | 1.4.0",
+      "apps | unknown | bbbbbbb | bbbbbbb",
+    ],
+  ]);
+});
+
+test("a stale report is never in sync", () => {
+  const writtenAt = new Date(Date.now() - 3 * 3_600_000).toISOString();
+  const [cluster] = fleetOf([statusFile("east", NEW, { writtenAt })]).clusters;
+  expect(cluster).toMatchObject({ state: "unknown", problems: [expect.stringContaining("stale")] });
+  expect(cluster.stacks.map(({ verdict }) => verdict)).toEqual(["unknown", "unknown"]);
+});
+
+test("of many clusters, those that agree share a row", () => {
+  const files = Array.from({ length: 9 }, (_, index) =>
+    statusFile(`c${index}`, NEW, {}, [index === 4 ? BROKEN : {}]),
+  );
+  expect(textsOf(fleetOf(files, { stack: "web" }))[1]).toEqual([
+    "Application | Runs | Clusters",
+    "web | 1.3.0 → 1.4.0 (failing) | c4",
+    "web | 1.4.0 | c0, c1, c2, c3, c5 and 3 more",
+  ]);
+});
+
+test.each([
+  [{ clusters: ["w*"] }, ["west"]],
+  [{ clusters: ["east", "missing"] }, ["missing", "east"]],
+  [{ labels: [["tier", "prod"]] }, ["south", "west"]],
+  [{ stack: "db" }, ["south"]],
+])("the filter %j selects %j, and hides no cluster that may match", (filter, names) => {
+  const files = [statusFile("east", NEW), statusFile("west", NEW, { labels: { tier: "prod" } })];
+  expect(fleetOf(files, filter, [MALFORMED]).clusters.map(({ name }) => name)).toEqual(names);
+});
+
+test("a report's text stays text in Markdown, and only a web address becomes a link", () => {
+  const child = { ...BROKEN, cause: "a | b`\n# @all", commitUrl: "javascript:alert(1)" };
+  const document = fleetOf([statusFile("east", NEW, {}, [child])]);
+  expect(renderFleetMarkdown(document)).toContain(String.raw`a \u007c b\u0060`);
+  expect(renderFleetMarkdown(document)).not.toContain("\n# @all");
+  expect(document.clusters[0].stacks[1]).not.toHaveProperty("commitUrl");
+});
+
+const UNPROVEN = { commits: [{ commit: NEW, fetchedAt: "2026-01-01T00:00:00Z" }] };
+
+test.each([
+  ["a healthy cluster", statusFile("a", NEW, {}, [{ commit: OLD }]), undefined, true],
+  ["an earlier commit", statusFile("a", OLD), undefined, false],
+  ["an unhealthy child", statusFile("a", NEW, {}, [BROKEN]), undefined, false],
+  ["stacks that were not yet healthy together", statusFile("a", NEW, UNPROVEN), undefined, false],
+  ["one stack that has the commit", statusFile("a", NEW, UNPROVEN), "web", true],
+  [
+    "one stack that may not have seen it",
+    statusFile("a", NEW, UNPROVEN, [{ commit: OLD }]),
+    "web",
+    false,
+  ],
+])("%s runs the commit: %#", async (_, file, stack, expected) => {
+  expect(await runsCommit(file, { commit: NEW, stack }, async (each) => each === NEW)).toBe(
+    expected,
+  );
+});
+
+test("a commit that was reverted does not run, though a descendant does", async () => {
+  const file = statusFile("a", NEW);
+  const commits = [...file.commits, { ...file.commits[0], commit: OLD, skipped: "reverted" }];
+  const wanted = { commit: OLD, stack: undefined };
+  expect(await runsCommit(file, wanted, async () => true)).toBe(true);
+  expect(await runsCommit({ ...file, commits }, wanted, async () => true)).toBe(false);
+});
