@@ -373,6 +373,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       proposals: stack.parent === undefined ? openProposals(config, stack) : undefined,
       pullRequests: openPullRequests(request),
       promotion: stack.promote && openPromotion(stack.source, options),
+      statusReader: stack.promote && openStatusReader(stack.source, options),
       external: createExternalClient({ findServer, recordCredentials }),
       clock,
       log: preview.adHoc === "working-tree" ? withoutLostCommitWarnings(log) : log,

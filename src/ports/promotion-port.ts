@@ -2,6 +2,8 @@
 export interface PromotionPort {
   /** Whether the branch contains the commit, or `undefined` if the branch does not exist. */
   contains(branch: string, commit: string): Promise<boolean | undefined>;
+  /** The commit and those of its recent ancestors that the branch lacks. */
+  listNewCommits(branch: string, commit: string): Promise<ReadonlySet<string>>;
   /**
    * Creates the branch or fast-forwards it to a commit that the repository has. It never removes a
    * commit from the branch.

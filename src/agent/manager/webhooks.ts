@@ -1,4 +1,6 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
 import { repositoryKey } from "../../core/config/values/git.ts";
+import { selectReportBranches } from "../../core/report/fleet/status-file.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { Timer, throttle } from "../runtime/timers.ts";
 
@@ -20,6 +22,7 @@ export class WebhookRouter {
   onAccepted: (() => void) | undefined;
   readonly #routes = new Set<{
     readonly repository: string | undefined;
+    readonly config: StackConfig;
     readonly refreshPreviews: () => void;
     readonly triggers: readonly (() => void)[];
   }>();
@@ -37,6 +40,7 @@ export class WebhookRouter {
     const timers = [new Timer(setup.ports.clock), new Timer(setup.ports.clock)] as const;
     const route = {
       repository: repositoryKey(setup.config.source.url),
+      config: setup.config,
       refreshPreviews,
       triggers: [
         refreshPreviews,
@@ -60,17 +64,29 @@ export class WebhookRouter {
   }
 
   /**
-   * Triggers the stacks of these repositories, or all stacks if `repositories` has no valid URL.
-   * @returns the number of stacks triggered.
+   * Triggers the stacks of these repositories, or all stacks if `repositories` has no valid URL. A push
+   * to a report branch triggers none: every cluster would fetch for each report of every other.
+   * @returns the number of stacks that use the repositories.
    */
-  trigger(repositories: readonly string[]): number {
+  trigger(repositories: readonly string[], ref = ""): number {
     const repositoryKeys = new Set(repositories.map(repositoryKey));
     repositoryKeys.delete(undefined);
     const routes = [...this.#routes].filter(
       ({ repository }) => repositoryKeys.size === 0 || repositoryKeys.has(repository),
     );
+    const configs = routes.map(({ config }) => config);
+    if (isReportRef(ref, configs)) return routes.length;
     for (const trigger of routes.flatMap(({ triggers }) => triggers)) trigger();
     if (routes.length > 0) this.onAccepted?.();
     return routes.length;
   }
+}
+
+/** Whether it is the report branch of one of the stacks, or has the default name of another cluster's. */
+function isReportRef(ref: string, stacks: readonly StackConfig[]): boolean {
+  const branch = /^refs\/heads\/(.+)/.exec(ref)?.[1];
+  if (branch === undefined) return false;
+  if (stacks.some(({ source }) => [source.branch, source.revision].includes(branch))) return false;
+  const hasDefaultName = selectReportBranches([branch]).length > 0 && !branch.endsWith("-adopt");
+  return hasDefaultName || stacks.some(({ reports }) => reports.branch === branch);
 }

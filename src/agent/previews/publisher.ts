@@ -1,8 +1,10 @@
+import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { AgentError, ForgeError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { renderReview } from "../../core/report/diff/markdown.ts";
 import { reviewPlan, summarizeReview } from "../../core/report/diff/review.ts";
+import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
 import { renderStackReviews } from "../../core/report/previews/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
@@ -14,6 +16,7 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
+import { findClosedWindow } from "../source/window-hold.ts";
 import { MARKER_PREFIX, type Marker, parseMarker, renderMarker } from "./marker.ts";
 import { FamilyPreview, type FamilyResult } from "./planning/family-preview.ts";
 import type { PreviewedStack } from "./planning/planner.ts";
@@ -73,6 +76,7 @@ export class PreviewPublisher {
   readonly #lastPreviews = new Map<number, PreviewRecord>();
   /** The context of the commit status. It also identifies the comment. */
   readonly #statusContext: string;
+  readonly #calendar = new WindowCalendar();
   #stateAfterLastPass = "";
   #isRoundRequested = false;
   #isRepostDue = false;
@@ -206,6 +210,14 @@ export class PreviewPublisher {
     }
   }
 
+  /** Empty while a merge would roll out at once. */
+  get #windowNote(): string {
+    const { closedWindow } = findClosedWindow(this.#stack.setup, this.#calendar);
+    return closedWindow
+      ? `\n**If this is merged now, ${explainClosedWindow(closedWindow)}.**\n`
+      : "";
+  }
+
   get #hasDescendantBehindTip(): boolean {
     return hasDescendantBehindTip(this.#stack.setup.config, this.#ports.localStacks);
   }
@@ -223,7 +235,7 @@ export class PreviewPublisher {
     const { elector, errors, source, status, hasFinished } = this.#stack;
     const { tip } = source;
     const hasHeldObjects = status.objects.some(({ action }) => action === "hold");
-    const stackState = `${hasHeldObjects} ${status.suspended !== undefined} ${status.chart?.version}`;
+    const stackState = `${hasHeldObjects} ${status.suspended !== undefined} ${status.chart?.version}${this.#windowNote}`;
     const duePulls = this.#findDuePulls(pulls, `${tip} ${stackState}`, hasFinished);
     if (duePulls.length === 0) return;
     // A pull request may be based on a commit that the stack has not fetched yet.
@@ -377,7 +389,7 @@ export class PreviewPublisher {
     const marker = { ...markerFields, watchedStatus };
     const title = `Lockstep preview: ${markdownCode(config.name)} on ${markdownCode(clusterName)}`;
     const text = stacks ? renderStackReviews(title, review, stacks) : renderReview(title, review);
-    const body = `${renderMarker(this.#statusContext, marker)}\n${text}\n<sub>Commit ${shortCommit(pull.headCommit)}, as if merged. Nothing was applied.</sub>`;
+    const body = `${renderMarker(this.#statusContext, marker)}\n${text}${this.#windowNote}\n<sub>Commit ${shortCommit(pull.headCommit)}, as if merged. Nothing was applied.</sub>`;
     try {
       await this.#writeComment(pull.number, comment, mask.apply(body));
     } finally {

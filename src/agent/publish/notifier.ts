@@ -30,6 +30,7 @@ const EVENTS_WITH_SUBJECT: readonly Notification["event"][] = [
   "recovered",
   "rollback",
   "promotion-proposed",
+  "promoted",
 ];
 
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "queue"> {
@@ -155,6 +156,13 @@ export class Notifier {
     this.#mayHaveUnstoredOutage ||= changes.length > 0;
     this.#send(changes);
     if (hasClusterError) this.#storeInBackground();
+  }
+
+  /** Reports an action of the leader, which no later status shows. */
+  announce(change: Change): void {
+    if (!this.#hasReceivers) return;
+    this.#send([change]);
+    this.#storeInBackground();
   }
 
   /** Sends what is pending, waits briefly for the receivers, and stores the result. */

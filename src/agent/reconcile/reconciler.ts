@@ -15,7 +15,7 @@ import { HelmRecorder } from "../helm-records/recorder.ts";
 import { HotfixTracker } from "../hotfixes/tracker.ts";
 import { CommitStatusPublisher } from "../publish/commit-statuses.ts";
 import { Notifier } from "../publish/notifier.ts";
-import { Promoter } from "../publish/promoter.ts";
+import { Promoter } from "../publish/promotion/promoter.ts";
 import { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import { ReportPublisher } from "../publish/reports.ts";
 import { StackErrors } from "../runtime/errors.ts";
@@ -144,14 +144,14 @@ export class Reconciler {
     this.rollouts = new RolloutRecorder(deps);
     const { executor, hotfixes, planning, rollouts } = this;
 
-    this.promoter = new Promoter(deps);
     this.reports = new ReportPublisher({ ...deps, rollouts });
     this.pullRequests = new PullRequestPublisher(deps, this.reports);
     this.commitStatuses = new CommitStatusPublisher({ ...deps, rollouts });
     this.failures = new FailureResponder(this, registry);
-    const { commitStatuses, promoter, pullRequests, reports } = this;
-    this.notifier = new Notifier({ ...deps, rollouts, pullRequests, failures: this.failures });
-    const publishers = { commitStatuses, notifier: this.notifier, promoter, pullRequests, reports };
+    const { commitStatuses, pullRequests, reports } = this;
+    const notifier = new Notifier({ ...deps, rollouts, pullRequests, failures: this.failures });
+    [this.notifier, this.promoter] = [notifier, new Promoter({ ...deps, notifier })];
+    const publishers = { commitStatuses, notifier, promoter: this.promoter, pullRequests, reports };
     this.recorder = new Recorder({ ...deps, ...publishers, executor, planning, rollouts });
     this.#manualSync = new ManualSync({ ...deps, recorder: this.recorder });
     this.#helmRecords = new HelmRecorder(deps);
@@ -286,7 +286,6 @@ export class Reconciler {
       durationMs,
     });
     if (options.isPreview !== true) this.notifier.onPassEnded();
-    this.promoter.onPassEnded();
     this.#registry.onPassEnded(stack, waits);
     this.#registry.children.onStatus(this.setup.config);
     return { ...result, status, startedAtMs, durationMs };

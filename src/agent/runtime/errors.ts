@@ -15,6 +15,7 @@ const SERVICE_BY_ORIGIN = {
   cluster: "cluster",
   reports: "reports",
   history: "reports",
+  statusFile: "reports",
   forge: "forge",
   branchPullRequest: "forge",
   chart: "chart",

@@ -39,6 +39,7 @@ import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import type { StatusReaderPort } from "../../ports/status-reader-port.ts";
 import { ScopedCluster } from "./access/scoped-cluster.ts";
 import { ConfiguredStacks } from "./configured-stacks.ts";
 import { LazyHealthRules } from "./health-rules.ts";
@@ -65,6 +66,8 @@ export interface StackPorts {
   /** Opens the pull requests of reverts and hot-fixes. Absent if the top-level stack has no forge. */
   readonly pullRequests?: PullRequestPorts | undefined;
   readonly promotion?: PromotionPort | undefined;
+  /** Reads the reports of `promote.clusters`. */
+  readonly statusReader?: StatusReaderPort | undefined;
   readonly receivers?: readonly NotificationPort[];
 }
 
@@ -72,7 +75,7 @@ export interface StackPorts {
 export async function closePorts(ports: StackPorts): Promise<void> {
   const { proposals, receivers = [] } = ports;
   const branches = [ports.reportBranch, proposals?.branch, ports.pullRequests, ports.promotion];
-  const resources = [ports.source, proposals?.forge, ...branches, ...receivers];
+  const resources = [ports.source, proposals?.forge, ports.statusReader, ...branches, ...receivers];
   await Promise.all(resources.map(async (each) => each?.close()));
 }
 
@@ -96,6 +99,7 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly config: StackConfig;
   readonly rules: StackRules & { readonly health: LazyHealthRules };
   readonly clusterName: string;
+  readonly clusterLabels: Readonly<Record<string, string>>;
   /** Where users open the status page. */
   readonly pageUrl: string;
   /** The address of a stack's page, if `agent.pageUrl` is set. */
@@ -236,6 +240,7 @@ export function createSetup(
       proposalMs: stack.reports.proposalMs,
     },
     clusterName: config.cluster.name,
+    clusterLabels: config.cluster.labels ?? {},
     pageUrl: config.agent.pageUrl ?? urlOfListener(config.agent.page),
     linkTo: (name) => config.agent.pageUrl && `${config.agent.pageUrl}/stacks/${name}`,
     agentNamespace: config.agent.namespace,

@@ -24,7 +24,7 @@ import { SecretCollector } from "./secrets.ts";
 export interface RegisteredStack extends RunningStack {
   readonly setup: StackSetup;
   readonly source: RunningStack["source"] &
-    Pick<SourceTracker, "problems" | "inputs" | "chart" | "desired" | "privateValues">;
+    Pick<SourceTracker, "problems" | "inputs" | "loader" | "chart" | "desired" | "privateValues">;
   readonly cache: RunningStack["cache"] &
     Pick<ClusterCache, "crossStackReferrerKeys" | "version" | "watches">;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
@@ -80,6 +80,8 @@ export class StackRegistry {
     },
     (name) => this.#stacks.get(name)?.queue.requestPass(),
   );
+  /** Each is called with the name of a stack whose pass has ended. */
+  readonly passListeners = new Set<(name: string) => void>();
   readonly agentActivities = new Map<ToolName, AgentActivity>();
   readonly children = new ChildStacks(
     (name) => this.get(name),
@@ -206,6 +208,7 @@ export class StackRegistry {
     this.objects.invalidate(name);
     const stack = this.#stacks.get(name);
     stack?.pullRequests.exchange.onPassEnded();
+    for (const listener of this.passListeners) listener(name);
     if (stack?.cache.crossStackReferrerKeys.size === 0) this.#referringStacks.delete(name);
     if (stack !== undefined) this.#requeueNamespaceHeirs(stack);
     const waiters = this.#waiters.get(name);

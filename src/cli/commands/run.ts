@@ -73,7 +73,7 @@ async function runAgent(
     findStuck: () => manager.stuckLoops,
     readHealth: () => manager.health,
     isReady: () => manager.isReady,
-    triggerFetch: (repositories) => manager.webhooks.trigger(repositories),
+    triggerFetch: (repositories, ref) => manager.webhooks.trigger(repositories, ref),
   });
   function applyConfig(): void {
     const { config: newConfig, stacks } = watcher.current;

@@ -174,7 +174,7 @@ interface ServerCallbacks {
    * Makes the stacks of these repositories fetch, or all stacks if none of the names is a URL.
    * @returns the number of stacks.
    */
-  readonly triggerFetch: (repositories: readonly string[]) => number;
+  readonly triggerFetch: (repositories: readonly string[], ref?: string) => number;
 }
 
 /** The terminal or pipe that progress goes to. */

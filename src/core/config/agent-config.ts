@@ -322,6 +322,14 @@ export interface PromoteConfig {
    * `branch`.
    */
   readonly head: string | undefined;
+  readonly clusters: readonly WaveCluster[];
+}
+
+/** An entry of `promote.clusters`. */
+export interface WaveCluster {
+  readonly name: string;
+  readonly keysFile?: string | undefined;
+  readonly branches?: readonly string[] | undefined;
 }
 
 /** The `reports` section. In `branch`, `{cluster}` and `{stack}` are already filled in. */

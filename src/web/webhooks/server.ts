@@ -4,7 +4,7 @@ import type { ListenAddress } from "../../core/config/agent-config.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { escapeInvisibleCharacters } from "../../core/model/base/text.ts";
-import { isJsonObject, parseJson } from "../../core/model/object/json.ts";
+import { isJsonObject, type Json, parseJson, textAt } from "../../core/model/object/json.ts";
 import type { LogFields, LogPort } from "../../ports/log-port.ts";
 import type { WebhookMetrics, WebhookOutcome } from "../../ports/metrics-port.ts";
 import { type RunningServer, startListener } from "../http/listener.ts";
@@ -21,9 +21,10 @@ export interface WebhookOptions {
   /**
    * Triggers a fetch in the stacks that use these repositories, or in all stacks if no URL is
    * given.
+   * @param ref The ref that was pushed, if the payload names one.
    * @returns The number of stacks.
    */
-  readonly triggerFetch: (repositories: readonly string[]) => number;
+  readonly triggerFetch: (repositories: readonly string[], ref?: string) => number;
   readonly metrics: WebhookMetrics;
   readonly log: LogPort;
   /** Returns the time in epoch milliseconds. */
@@ -132,7 +133,7 @@ async function handleWebhook(
   });
   if (typeof body === "string") return { outcome: body };
   if (!hasValidSignature(signatures, { secret, hmac: hmac.digest() })) return { outcome: "forged" };
-  return triggerStacks(findNamedRepositories(body.toString("utf8"), contentType), options);
+  return triggerStacks(body.toString("utf8"), contentType, options);
 }
 
 async function readSecretOrFailure({
@@ -146,8 +147,10 @@ async function readSecretOrFailure({
   }
 }
 
-function triggerStacks(repositories: readonly string[], options: WebhookOptions): WebhookResult {
-  if (options.triggerFetch(repositories) > 0) return { outcome: "rung" };
+function triggerStacks(body: string, contentType: string, options: WebhookOptions): WebhookResult {
+  const repositories = findNamedRepositories(body, contentType);
+  const ref = textAt(parsePayload(body, contentType), "ref");
+  if (options.triggerFetch(repositories, ref) > 0) return { outcome: "rung" };
   const [repository = ""] = repositories;
   const maskedRepository = escapeInvisibleCharacters(maskCredentials(repository)).slice(
     0,
@@ -239,14 +242,16 @@ const URL_KEYS = [
  * are none, or the body does not parse.
  */
 export function findNamedRepositories(body: string, contentType: string): readonly string[] {
-  const payload = parseJson(
-    isForm(contentType) ? (new URLSearchParams(body).get("payload") ?? "") : body,
-  );
+  const payload = parsePayload(body, contentType);
   if (!isJsonObject(payload)) return [];
   return REPOSITORY_SECTIONS.flatMap((name) => {
     const section = payload[name];
     return isJsonObject(section) ? URL_KEYS.map((key) => section[key]) : [];
   }).filter((url) => typeof url === "string");
+}
+
+function parsePayload(body: string, contentType: string): Json | undefined {
+  return parseJson(isForm(contentType) ? (new URLSearchParams(body).get("payload") ?? "") : body);
 }
 
 /** Whether the content type is one that forges use for webhooks: JSON or a form. */

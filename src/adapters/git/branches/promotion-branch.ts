@@ -31,6 +31,15 @@ export function openPromotion(config: SourceConfig, options: RepositoryOptions):
       const { relation } = await compare(branch, commit);
       return relation && (relation === "same" || relation === "descendant");
     },
+    async listNewCommits(branch, commit) {
+      const { tip } = await compare(branch, commit);
+      if (tip === undefined) await clone.deepen();
+      return repository.read(commit, async (reader) => {
+        const added = await reader.listAncestors(commit);
+        for (const each of await reader.listAncestors(tip)) added.delete(each);
+        return added;
+      });
+    },
     async fastForward(branch, commit, mayPush) {
       const { tip, relation } = await compare(branch, commit);
       if (relation === "same" || relation === "descendant") return true;

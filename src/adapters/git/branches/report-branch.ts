@@ -3,8 +3,9 @@ import { join } from "node:path";
 import pLimit from "p-limit";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { SIGNATURE_SUFFIX, STATUS_FOLDER } from "../../../core/report/fleet/status-file.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
-import type { ReportBranchPort } from "../../../ports/report-branch-port.ts";
+import type { ReportBranchChange, ReportBranchPort } from "../../../ports/report-branch-port.ts";
 import { errorCode } from "../../files/errors.ts";
 import { findGitdir } from "../local/gitdir.ts";
 import { readRef, readTextOrEmpty, updateRef } from "../local/ref-files.ts";
@@ -67,7 +68,8 @@ export function openReportBranch(
         tip === undefined ? new Map() : readFilesAt(store, tip, paths),
       ),
     // Retries a commit that lost a race, with exponential backoff and jitter.
-    async commit(change) {
+    async commit({ files, message }) {
+      const change = { files: await withSignatures(files, reports.sign), message };
       for (let tries = 1; ; tries += 1) {
         const result = await target.withTip(async (store, parent) => {
           const request = { ...reports, store, parent, change, atMs: clock.now() };
@@ -84,6 +86,22 @@ export function openReportBranch(
     },
     close: async () => target.close(),
   };
+}
+
+/**
+ * A status file gets a signature of its own. That of the tip would not do: the agent signs its next
+ * drift report on top of whatever someone else has pushed.
+ */
+async function withSignatures(
+  files: ReportBranchChange["files"],
+  sign: Authorship["sign"],
+): Promise<ReportBranchChange["files"]> {
+  const signed = new Map(files);
+  for (const [path, text] of files) {
+    if (text === null || !path.startsWith(`${STATUS_FOLDER}/`) || !path.endsWith(".json")) continue;
+    signed.set(path + SIGNATURE_SUFFIX, (await sign?.(text)) ?? null);
+  }
+  return signed;
 }
 
 /**

@@ -97,7 +97,7 @@ export function openStatusReader(
       const refs = all.filter((each) => selected.has(branchOf(each)));
       const moved = refs.filter(({ ref, oid }) => cache.get(ref)?.oid !== oid);
       for (let start = 0; start < moved.length; start += BATCH_MAX) {
-        await load(moved.slice(start, start + BATCH_MAX), keysFiles !== undefined);
+        await load(moved.slice(start, start + BATCH_MAX), (keysFiles?.size ?? 0) > 0);
       }
       const reports: BranchReport[] = [];
       for (const file of refs.flatMap(({ ref }) => cache.get(ref)?.files ?? [])) {

@@ -13,6 +13,7 @@ import { TreeReader } from "./tree-reader.ts";
  * commit; parsed files are cached elsewhere.
  */
 const CACHED_BYTES_MAX = 16 * 1024 * 1024;
+const ANCESTORS_MAX = 10_000;
 
 /**
  * Reads commits, trees and blobs of one object store. Throws `DamagedStoreError` for a missing
@@ -94,6 +95,16 @@ export class CommitReader {
     const bytes = new Uint8Array(stored);
     this.#blobs.set(blobId, bytes);
     return bytes;
+  }
+
+  /** The commit and its nearest ancestors, as far as the store has them. */
+  async listAncestors(commit: string | undefined): Promise<Set<string>> {
+    const found = new Set(commit === undefined ? [] : [commit]);
+    for (const id of found) {
+      if (found.size > ANCESTORS_MAX) break;
+      for (const parent of (await this.findCommit(id))?.parents ?? []) found.add(parent);
+    }
+    return found;
   }
 
   async relate(commit: string, other: string): Promise<CommitRelation> {

@@ -48,6 +48,7 @@ export function* findBranchConflicts(own: StackBranches, all: readonly StackBran
   const inRepository = all.filter(({ repository }) => repository === own.repository);
   const promotionConflict = findPromotionConflict(own, inRepository);
   if (promotionConflict !== undefined) yield promotionConflict;
+  yield* findWaveConflicts(own.stack);
   // Drift reports that were pushed to a source branch would be synced to the cluster.
   const synced = inRepository.find((each) => refsCollide(own.reportBranch, each.sourceBranch));
   if (synced === undefined) return;
@@ -109,8 +110,24 @@ function findPromotionConflict(
   if (promotionSettingsKey(first) === promotionSettingsKey(own)) return undefined;
   return promote.conflict(
     `has the same branch as stacks[${first.index}].promote, but other settings`,
-    "the same source ref, after and pullRequest, because they are promoted together",
+    "the same source ref, after, pullRequest and clusters, because they are promoted together",
   );
+}
+
+/** A key that two clusters share lets one report for the other. */
+function* findWaveConflicts(stack: RawValue): Conflicts {
+  const names = new Set<unknown>();
+  const keysFiles = new Set([stack.text("source", "verify", "keysFile")]);
+  for (const entry of stack.at("promote", "clusters").items) {
+    const [name = entry.value, keysFile] = [entry.text("name"), entry.text("keysFile")];
+    if (names.has(name)) yield entry.conflict("is listed twice", "each cluster once");
+    if (keysFile !== undefined && keysFiles.has(keysFile)) {
+      const what = "is also the file of another cluster, or of source.verify";
+      yield entry.at("keysFile").conflict(what, "keys that only this cluster has");
+    }
+    names.add(name);
+    keysFiles.add(keysFile);
+  }
 }
 
 function promotionSettingsKey({ stack, sourceBranch }: StackBranches): string {
@@ -119,5 +136,6 @@ function promotionSettingsKey({ stack, sourceBranch }: StackBranches): string {
     ...NON_BRANCH_REF_KEYS.map((key) => stack.at("source", key).value),
     stack.at("promote", "after").value,
     stack.at("promote", "pullRequest").value ?? false,
+    stack.at("promote", "clusters").value ?? [],
   ]);
 }

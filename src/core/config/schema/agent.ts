@@ -28,7 +28,7 @@ export const clusterConfig = section({
   labels: z
     .record(z.string(), z.string())
     .optional()
-    .describe("Labels that the cluster generator of an ApplicationSet selects by, and passes on."),
+    .describe("Labels for `fleet`, and for the cluster generator of an ApplicationSet."),
   annotations: z
     .record(z.string(), z.string())
     .optional()

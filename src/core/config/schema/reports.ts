@@ -66,6 +66,10 @@ export const reportsConfig = section({
     .default([])
     .describe("More field manager patterns that count as people."),
   history: z.boolean().optional().describe("If `true`, the branch gets every rollout."),
+  status: z
+    .boolean()
+    .optional()
+    .describe("If `true`, the branch gets a status file, for `fleet` and `promote.clusters`."),
   values: z
     .boolean()
     .default(true)

@@ -309,6 +309,16 @@ const secrets = section({
     .default([]),
 });
 
+const waveCluster = section({
+  name: dnsLabel.describe("Its `cluster.name`."),
+  keysFile: text(STRING_CHECKS.plain).optional().describe("SSH public keys, one of which must sign its reports."),
+  branches: z
+    .array(text(checkBranch))
+    .min(1)
+    .optional()
+    .describe("Its report branches. If unset, `lockstep/<name>/*`."),
+});
+
 const promote = section({
   branch: text(checkBranch).describe("Branch that healthy commits are promoted to."),
   after: text(checkDuration("0s", "168h"))
@@ -318,6 +328,10 @@ const promote = section({
     .boolean()
     .default(false)
     .describe("Open a pull request instead of pushing. Needs `reports.pullRequest`."),
+  clusters: z
+    .array(z.union([dnsLabel, waveCluster]))
+    .optional()
+    .describe("Other clusters that must report the commit healthy for `after`: names or mappings."),
 });
 
 const stack = section({

@@ -16,7 +16,7 @@ import { parsePath } from "../ownership/fields/path.ts";
  * fields are still recognized by path.
  */
 const VARIABLE_LENGTH_MIN = 4;
-const HIDDEN = "(hidden)";
+export const HIDDEN = "(hidden)";
 
 /** Recognizes decrypted, substituted and generated values, which must stay out of Git. */
 export class PrivateValues {
@@ -81,16 +81,16 @@ export class PrivateValues {
     if (this.#variableValues.length === 0) return status;
     const hidden =
       this.#maskedStatusCache.get(status) ??
-      mapBlockers(status, (text) => this.#hideVariables(text));
+      mapBlockers(status, (text) => this.hideVariables(text));
     this.#maskedStatusCache.set(status, hidden);
     return hidden;
   }
 
   hideInRollout(record: RolloutRecord): RolloutRecord {
-    return hideInRollout(record, (text) => this.#hideVariables(text));
+    return hideInRollout(record, (text) => this.hideVariables(text));
   }
 
-  #hideVariables(text: string): string {
+  hideVariables(text: string): string {
     return this.#variableValues.reduce((masked, value) => masked.replaceAll(value, HIDDEN), text);
   }
 }

@@ -18,6 +18,7 @@ export const NOTIFICATION_EVENTS = [
   "action",
   "held",
   "promotion-proposed",
+  "promoted",
 ] as const;
 
 export type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number];

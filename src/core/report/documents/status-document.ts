@@ -389,6 +389,8 @@ const promotion = z.object({
   dueAt: z.string().exactOptional(),
   /** The pull request, with `proposed`. */
   url: z.string().exactOptional(),
+  /** The branches of `promote.clusters` that have had a report. One that vanishes holds the wave. */
+  reportBranches: z.array(z.string()).exactOptional(),
 });
 export type PromotionStatus = ReadonlyOutput<typeof promotion>;
 

@@ -1,6 +1,4 @@
 import { z } from "zod";
-import { groupBy } from "../../model/base/group-by.ts";
-import { compareUtf16 } from "../../model/base/text.ts";
 import { parseTime } from "../../model/base/time.ts";
 import { parseJson, valueAt } from "../../model/object/json.ts";
 import type { ReadonlyOutput } from "../documents/schema-types.ts";
@@ -148,17 +146,7 @@ export function selectReportBranches(branches: readonly string[]): readonly stri
   const all = new Set(branches);
   return branches.filter(
     (each) =>
-      /^lockstep\/[^/]+(?:\/[^.]+)?$/.test(each) &&
+      /^lockstep\/[^/]+\/[^.]+$/.test(each) &&
       !(each.endsWith("-adopt") && all.has(each.slice(0, -"-adopt".length))),
   );
-}
-
-/** A cluster has one report for each top-level stack. Both are sorted by name. */
-export function groupByCluster(
-  reports: readonly BranchReport[],
-): ReadonlyMap<string, readonly BranchReport[]> {
-  const sorted = reports.toSorted(
-    (a, b) => compareUtf16(a.cluster, b.cluster) || compareUtf16(a.stack, b.stack),
-  );
-  return groupBy(sorted, ({ cluster }) => cluster);
 }

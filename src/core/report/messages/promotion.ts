@@ -1,6 +1,19 @@
 import { durationText, shortCommit } from "../../model/base/text.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+import type { Change } from "../documents/notification.ts";
 import type { PromotionStatus } from "../documents/status-document.ts";
 import { markdownCode } from "./markdown.ts";
+import { describeVersionChange } from "./rollouts.ts";
+
+/** The number of stacks in a pull request's title, and of lines in its body. */
+const TITLE_STACKS_MAX = 3;
+const CHANGES_MAX = 100;
+
+/** A stack that a promotion changes. */
+export interface PromotedStack {
+  readonly name: string;
+  readonly versions: RolloutRecord["versions"];
+}
 
 export function explainPromotion({
   branch,
@@ -27,17 +40,57 @@ export function explainPromotion({
 export function describePromotionRequest(facts: {
   readonly commit: string;
   readonly cluster: string;
+  readonly otherClusters: readonly string[];
   readonly stacks: readonly string[];
+  readonly changes: readonly PromotedStack[];
   readonly afterMs: number;
 }): { readonly title: string; readonly body: string } {
-  const { commit, cluster, stacks, afterMs } = facts;
+  const { commit, cluster, otherClusters, stacks, changes, afterMs } = facts;
+  const clustersText = `${otherClusters.length === 0 ? "cluster" : "clusters"} ${[cluster, ...otherClusters].map(markdownCode).join(", ")}`;
+  const names = changes.slice(0, TITLE_STACKS_MAX).map(({ name }) => name);
+  const moreText =
+    changes.length > names.length ? ` and ${changes.length - names.length} more` : "";
+  const lines = listChanges(changes, markdownCode).map((each) => `- ${each}`);
+  if (lines.length > CHANGES_MAX) {
+    lines.splice(CHANGES_MAX, Infinity, `- and ${lines.length - CHANGES_MAX} more`);
+  }
   const healthyText = afterMs === 0 ? "" : ` and stayed healthy for ${durationText(afterMs)}`;
   return {
-    title: `Promote ${shortCommit(commit)} from ${cluster}`,
+    title: `Promote ${shortCommit(commit)} from ${cluster}${names.length === 0 ? "" : `: ${names.join(", ")}${moreText}`}`,
     body: [
-      `Commit ${commit} rolled out on cluster ${markdownCode(cluster)}${healthyText}.`,
+      `Commit ${commit} rolled out on ${clustersText}${healthyText}.`,
+      ...(lines.length === 0 ? [] : [lines.join("\n")]),
       `Stacks: ${stacks.map(markdownCode).join(", ")}`,
       "Merge this pull request with a merge commit or a fast-forward, or close it to skip this commit. While it is open, Lockstep adds later commits once they have passed the same check.",
     ].join("\n\n"),
   };
+}
+
+/** The notification of a push to the target branch or, with `url`, of a pull request for it. */
+export function describePromotionEvent(facts: {
+  readonly branch: string;
+  readonly commit: string;
+  readonly changes: readonly PromotedStack[];
+  readonly url?: string;
+}): Change {
+  const { branch, commit, changes, url } = facts;
+  const subject = `commit ${shortCommit(commit)} to branch ${branch}`;
+  const fields = { commit, details: listChanges(changes, (text) => text) };
+  if (url === undefined) return { event: "promoted", summary: `promoted ${subject}`, ...fields };
+  const summary = `a pull request promotes ${subject}`;
+  return { event: "promotion-proposed", summary, ...fields, url, next: "merge it" };
+}
+
+/** A line for each version that moves, and for each stack that changes without one. */
+function listChanges(
+  changes: readonly PromotedStack[],
+  quote: (text: string) => string,
+): readonly string[] {
+  return changes.flatMap(({ name, versions }) =>
+    versions.length === 0
+      ? `${quote(name)}: changed`
+      : versions.map(
+          (each) => `${quote(name)}: ${quote(each.id)} ${quote(describeVersionChange(each))}`,
+        ),
+  );
 }

@@ -1,3 +1,5 @@
+import type { StatusLocation } from "../fleet/status-file.ts";
+
 const TRAILER = /^Lockstep-Report: .*$/gm;
 
 /** Merges the commit messages of several stacks into one: their subjects, then their trailers. */
@@ -17,4 +19,8 @@ export function removedReportMessage(location: {
 }): string {
   const { cluster, stack } = location;
   return `Remove the report of ${stack} on ${cluster}\n\nThe stack was removed.\n\nLockstep-Report: ${cluster}/${stack}\n`;
+}
+
+export function statusFileMessage({ cluster, stack }: StatusLocation): string {
+  return `Record the status of ${stack} on ${cluster}\n\nLockstep-Report: ${cluster}/${stack}\n`;
 }

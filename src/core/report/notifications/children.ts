@@ -20,6 +20,7 @@ const SUMMARIES: Readonly<Record<Notification["event"], string>> = {
   "revert-proposed": "have failed, and a pull request reverts them",
   held: "wait for a deployment window",
   "promotion-proposed": "have a pull request for a promotion",
+  promoted: "were promoted",
 };
 
 /**

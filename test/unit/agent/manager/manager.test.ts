@@ -341,6 +341,7 @@ describe("a stack that keeps running", () => {
     const pushed: string[] = [];
     fake.hooks.promotion = {
       contains: async () => false,
+      listNewCommits: async () => new Set<string>(),
       async fastForward(_branch, commit) {
         pushed.push(commit);
         return true;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { isOutdatedHold } from "../../../../src/agent/publish/promoter.ts";
-import { stackStatus } from "../../../support/documents/status-builder.ts";
+import { isOutdatedHold } from "../../../../../src/core/report/promotion/obstacles.ts";
+import { stackStatus } from "../../../../support/documents/status-builder.ts";
 
 test.each([
   ["stack shop has not finished pruning", "complete", true],

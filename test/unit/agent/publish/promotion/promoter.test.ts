@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
-import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
-import { fakeLease } from "../../../support/agent/fake-lease.ts";
-import { FakeSource } from "../../../support/agent/fake-source.ts";
-import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
+import { StackRegistry } from "../../../../../src/agent/stacks/registry.ts";
+import { ClusterError, SourceError } from "../../../../../src/core/model/base/errors.ts";
+import { fakeLease } from "../../../../support/agent/fake-lease.ts";
+import { FakeSource } from "../../../../support/agent/fake-source.ts";
+import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../../support/agent/run-fake-stack.ts";
 
 function openPromotingStack({
   config = [],
@@ -13,6 +13,7 @@ function openPromotingStack({
   const promotedCommits: string[] = [];
   const promotion = {
     contains: async () => false,
+    listNewCommits: async () => new Set<string>(),
     fastForward: async (_branch: string, commit: string, mayPush: () => boolean) =>
       mayPush() && promotedCommits.push(commit) > 0,
     close: async () => undefined,
@@ -44,13 +45,13 @@ test("a commit is promoted once it has been healthy for promote.after, and not a
   expect([next.promotedCommits, next.reconciler.status.promotion?.state]).toEqual([[], "promoted"]);
 });
 
-test.each(["a new commit", "a missing object", "a restart"])(
+test.each(["a change", "a missing object", "a restart"])(
   "%s restarts the wait for promotion",
   async (event) => {
     let fake = openPromotingStack();
     const running = runFakeStack(fake);
     await fake.clock.advance(50_100);
-    if (event === "a new commit") fake.source.commit({ "b.yaml": configMapText("a", "1") });
+    if (event === "a change") fake.source.commit({ "a.yaml": configMapText("a", "2") });
     if (event === "a missing object") fake.cluster.remove("ConfigMap/shop/a");
     if (event === "a restart") {
       await running.stop();

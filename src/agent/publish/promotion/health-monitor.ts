@@ -1,0 +1,160 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { AgentError } from "../../../core/model/base/errors.ts";
+import { haveSameItems, memoize } from "../../../core/model/base/memoize.ts";
+import { followSameRef } from "../../../core/plan/stacks/stack-set.ts";
+import { HealthLog, type StackSample } from "../../../core/report/promotion/health-log.ts";
+import { assessPromotionHealth, findLag } from "../../../core/report/promotion/obstacles.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { emptyStatus } from "../../../core/report/status/empty-status.ts";
+import { pause } from "../../runtime/timers.ts";
+import type { Checkout } from "../../source/checkout.ts";
+import { digestDeclarations } from "../../source/revision-content.ts";
+import type { OtherStacks } from "../../stacks/other-stacks.ts";
+import type { RegisteredStack, StackRegistry } from "../../stacks/registry.ts";
+import type { LeaderElector } from "../../state/leader-elector.ts";
+import type { PublisherContext } from "../context.ts";
+
+export const SAMPLE_INTERVAL_MS = 1_000;
+/** For a stack that does not run in this process, because reading its status takes requests. */
+const READ_INTERVAL_MS = 5_000;
+
+export interface MonitorDeps extends Pick<PublisherContext, "setup"> {
+  readonly elector: Pick<LeaderElector, "isLeader" | "term">;
+  readonly registry: Pick<StackRegistry, "get" | "isInTransition" | "passListeners">;
+  readonly otherStacks: Pick<OtherStacks, "readStatus">;
+}
+
+/** The stacks at one moment. */
+export interface FamilyHealth {
+  readonly commit: string;
+  /** Why not all stacks are healthy on the active commit. */
+  readonly obstacle: string | undefined;
+  /** Why no commit may be promoted. */
+  readonly hold: string | undefined;
+}
+
+/** Samples a top-level stack and the stacks that count with it. Only time that this leader observes counts. */
+export class HealthMonitor {
+  readonly #deps: MonitorDeps;
+  readonly #listStacks: () => readonly StackConfig[];
+  readonly #assess = memoize(assessPromotionHealth);
+  readonly #readStatuses = new Map<string, StackStatus>();
+  readonly #listValues = memoize((objects: StackStatus["objects"], tip: Checkout | undefined) => {
+    const { digest } = this.#deps.setup.ports;
+    const values = new Map<string, string>();
+    for (const { id, version } of objects) if (version.declared) values.set(id, version.declared);
+    if (tip?.declarations)
+      values.set("children", digestDeclarations(tip.declarations, digest) ?? "");
+    return values;
+  });
+  #log = new HealthLog();
+  /** The leadership term and the top-level stacks that the log is valid for. */
+  #scope: readonly unknown[] = [];
+  #names: ReadonlySet<string> = new Set();
+
+  /** @param listStacks Each parent comes before its children. */
+  constructor(deps: MonitorDeps, listStacks: () => readonly StackConfig[]) {
+    this.#deps = deps;
+    this.#listStacks = listStacks;
+  }
+
+  get log(): HealthLog {
+    return this.#log;
+  }
+
+  /** Samples until aborted. It waits for no push, so that an outage of Git ends no healthy period. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { registry, setup } = this.#deps;
+    const { clock } = setup.ports;
+    const onPassEnded = (name: string): void => {
+      if (name === setup.config.name) this.sample();
+      else if (this.#names.has(name)) this.#log.recordStack(this.#sampleStack(name), clock.now());
+    };
+    registry.passListeners.add(onPassEnded);
+    try {
+      while (!signal.aborted) {
+        await this.#readOtherStacks();
+        this.sample();
+        const intervalMs = this.#readStatuses.size > 0 ? READ_INTERVAL_MS : SAMPLE_INTERVAL_MS;
+        await pause(clock, intervalMs, signal);
+      }
+    } finally {
+      registry.passListeners.delete(onPassEnded);
+    }
+  }
+
+  /** Adds a sample to the log. @returns `undefined` on a standby, or if there are no stacks. */
+  sample(): FamilyHealth | undefined {
+    const { elector, setup } = this.#deps;
+    const stacks = elector.isLeader ? this.#listStacks() : [];
+    const topLevel = stacks.filter(({ parent }) => parent === undefined);
+    const scope = [elector.term, ...topLevel];
+    if (!haveSameItems(scope, this.#scope)) [this.#scope, this.#log] = [scope, new HealthLog()];
+    this.#names = new Set(stacks.map(({ name }) => name));
+    if (stacks.length === 0) return undefined;
+    const { revision: commit, tip } = this.#statusOf(setup.config.name);
+    // The deepest child comes first, because it is also what holds up its ancestors.
+    const children = stacks.filter(({ parent }) => parent !== undefined).toReversed();
+    const checks = [...children, ...topLevel].map((stack) => {
+      const status = this.#statusOf(stack.name);
+      const health = this.#assess(status);
+      const lag = findLag(status, followSameRef(stack, setup.config) ? commit : undefined);
+      return { ...health, obstacle: lag ?? health.fault };
+    });
+    const hold = checks.find((each) => each.hold)?.hold;
+    const obstacle = hold ?? checks.find((each) => each.obstacle)?.obstacle;
+    const isHealthy = obstacle === undefined && checks.every(({ state }) => state === "healthy");
+    const samples = stacks.map(({ name }) => this.#sampleStack(name));
+    this.#log.record({ tip, commit, isHealthy, stacks: samples }, setup.ports.clock.now());
+    return { commit, obstacle, hold };
+  }
+
+  /** Whether a stack's own objects are healthy. */
+  isHealthy({ ownStatus }: RegisteredStack): boolean {
+    return this.#assess(ownStatus).state === "healthy";
+  }
+
+  #statusOf(name: string): StackStatus {
+    const local = this.#deps.registry.get(name);
+    return local?.status ?? this.#readStatuses.get(name) ?? emptyStatus(name);
+  }
+
+  #sampleStack(name: string): StackSample {
+    const local = this.#deps.registry.get(name);
+    const status = local?.ownStatus ?? this.#statusOf(name);
+    const { desired, loader, tip = status.tip, tipRevision } = local?.source ?? {};
+    const isAssessed = local === undefined || desired?.revision === status.revision;
+    return {
+      name,
+      // Without the objects, every commit counts as a change.
+      content: (desired && loader?.digestContent(desired)) ?? status.revision,
+      state: isAssessed ? this.#assess(status).state : "unknown",
+      isRolledBack: status.rollback !== undefined,
+      isDeciding: tip !== status.tip,
+      wantedContent: tipRevision && loader?.digestContent(tipRevision.desired),
+      wantedValues: this.#listValues(status.objects, tipRevision),
+      listEarlierContents: () =>
+        local?.rollouts.records.flatMap((each) => each.content ?? []) ?? [],
+    };
+  }
+
+  async #readOtherStacks(): Promise<void> {
+    const { elector, otherStacks, registry } = this.#deps;
+    const others = (elector.isLeader ? this.#listStacks() : []).filter(
+      ({ name }) => registry.get(name) === undefined && !registry.isInTransition(name),
+    );
+    const statuses = await Promise.all(
+      others.map(async (stack) => {
+        try {
+          return (await otherStacks.readStatus(stack)).status;
+        } catch (error) {
+          if (!(error instanceof AgentError)) throw error;
+          this.#deps.setup.ports.log.debug(error.message, { stack: stack.name });
+          return emptyStatus(stack.name);
+        }
+      }),
+    );
+    this.#readStatuses.clear();
+    for (const status of statuses) this.#readStatuses.set(status.name, status);
+  }
+}

@@ -1,0 +1,279 @@
+import { dequal } from "dequal";
+import type { PromoteConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
+import { hideInRollout } from "../../../core/drift/proposals/private-values.ts";
+import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
+import { memoize } from "../../../core/model/base/memoize.ts";
+import { formatTime } from "../../../core/model/base/time.ts";
+import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
+import { listPromotedStacks } from "../../../core/report/promotion/changes.ts";
+import {
+  decidePromotion,
+  type PromotionDecision,
+  type WaveReport,
+} from "../../../core/report/promotion/decision.ts";
+import type { PromotionStatus } from "../../../core/report/documents/status-document.ts";
+import {
+  describePromotionEvent,
+  describePromotionRequest,
+  explainPromotion,
+  type PromotedStack,
+} from "../../../core/report/messages/promotion.ts";
+import type { ForgePort } from "../../../ports/forge-port.ts";
+import type { PromotionPort } from "../../../ports/promotion-port.ts";
+import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
+import { pause } from "../../runtime/timers.ts";
+import type { PublisherContext } from "../context.ts";
+import type { Notifier } from "../notifier.ts";
+import { HealthMonitor, type MonitorDeps, SAMPLE_INTERVAL_MS } from "./health-monitor.ts";
+import { createHider, StatusPublisher } from "./status-publisher.ts";
+import { WaveReports } from "./wave-reports.ts";
+
+const BACKOFF: Backoff = { firstMs: 60_000 };
+
+interface Deps extends MonitorDeps, Pick<PublisherContext, "errors" | "queue"> {
+  readonly notifier: Pick<Notifier, "announce">;
+}
+
+type Outcome = Omit<PromotionStatus, "branch" | "commit" | "reportBranches">;
+
+interface Target extends PromoteConfig {
+  readonly git: PromotionPort;
+}
+
+/** Moves `promote.branch` to the commit that `decidePromotion` chooses. */
+export class Promoter {
+  readonly #deps: Deps;
+  readonly #target: Target | undefined;
+  readonly #findRequired = memoize(findRequiredStacks);
+  #status: PromotionStatus | undefined;
+  /** The last commit that was promoted or proposed. */
+  #done: PromotionStatus | undefined;
+  /** The candidates that a force-push has removed from the source. */
+  readonly #lostCommits = new Set<string>();
+  #wave: WaveReports | undefined;
+  #retryAtMs = 0;
+
+  constructor(deps: Deps) {
+    const { config, ports } = deps.setup;
+    this.#deps = deps;
+    this.#target = ports.promotion && config.promote && { ...config.promote, git: ports.promotion };
+  }
+
+  get status(): PromotionStatus | undefined {
+    return this.#status;
+  }
+
+  /**
+   * Restores a finished promotion, so that a restart does not promote the commit again after a user has
+   * reset the target branch. It also restores which report branches a wave has seen.
+   */
+  restore(storedStatus: PromotionStatus | undefined): void {
+    const target = this.#target;
+    if (target === undefined) return;
+    const stored = storedStatus?.branch === target.branch ? storedStatus : undefined;
+    this.#done = isDone(stored) ? stored : undefined;
+    this.#wave = new WaveReports(target.clusters, this.#deps.setup.ports);
+    this.#wave.knownBranches = stored?.reportBranches ?? [];
+    this.#status = stored?.reportBranches === undefined ? this.#done : stored;
+  }
+
+  /** Also keeps the status file, in which the promoters of other clusters read this one's health. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { parent, reports } = this.#deps.setup.config;
+    const writesStatus = reports.status === true && parent === undefined;
+    await Promise.all([
+      writesStatus && new StatusPublisher(this.#deps).run(signal),
+      this.#runPromotion(signal),
+    ]);
+  }
+
+  async #runPromotion(signal: AbortSignal): Promise<void> {
+    const target = this.#target;
+    if (target === undefined) return;
+    const monitor = new HealthMonitor(this.#deps, () => this.#requiredStacks);
+    await Promise.all([monitor.run(signal), this.#promoteUntil(signal, target, monitor)]);
+  }
+
+  get #requiredStacks(): readonly StackConfig[] {
+    const { config, stacks } = this.#deps.setup;
+    return this.#findRequired(stacks.current, config);
+  }
+
+  async #promoteUntil(signal: AbortSignal, target: Target, monitor: HealthMonitor): Promise<void> {
+    const { elector, setup } = this.#deps;
+    while (!signal.aborted) {
+      if (this.#requiredStacks.length === 0) this.#setStatus(undefined);
+      else if (elector.isLeader && this.#wave !== undefined) {
+        await this.#promoteIfDue(target, monitor, this.#wave);
+      }
+      await pause(setup.ports.clock, SAMPLE_INTERVAL_MS, signal);
+    }
+  }
+
+  async #promoteIfDue(target: Target, monitor: HealthMonitor, wave: WaveReports): Promise<void> {
+    const { clock } = this.#deps.setup.ports;
+    let reports: readonly WaveReport[] = [];
+    const decide = (only?: string): PromotionDecision | undefined => {
+      const health = monitor.sample();
+      const candidates = monitor.log.candidates.filter(
+        ({ commit }) =>
+          commit === (only ?? commit) &&
+          commit !== this.#done?.commit &&
+          (commit === health?.commit || !this.#lostCommits.has(commit)),
+      );
+      const facts = { candidates, reports, afterMs: target.afterMs, nowMs: clock.now() };
+      const decided = health && decidePromotion({ ...health, ...facts });
+      return decided?.state === "due" && monitor.log.isDeciding ? undefined : decided;
+    };
+    let decision = decide();
+    // The other clusters are read only for a commit that this one would promote.
+    if (decision?.state === "due" && target.clusters.length > 0) {
+      reports = await wave.read();
+      decision = decide();
+    }
+    if (decision === undefined) {
+      // The source may have been reset to the promoted commit, while a later one was waiting.
+      if (this.#done && monitor.sample()?.commit === this.#done.commit) this.#setStatus(this.#done);
+      return;
+    }
+    const { commit } = decision;
+    const outcome =
+      decision.state === "due"
+        ? await this.#tryToPromote(target, commit, () => decide(commit)?.state === "due")
+        : describeWait(decision);
+    if (outcome === undefined) return;
+    const { knownBranches: reportBranches } = wave;
+    const known = reportBranches.length > 0 && { reportBranches };
+    const status = { branch: target.branch, commit, ...outcome, ...known };
+    if (isDone(status)) {
+      this.#done = status;
+      this.#lostCommits.clear();
+      monitor.log.forgetBefore(commit);
+    }
+    this.#setStatus(status);
+  }
+
+  /** @returns `undefined` if there is nothing new to report. */
+  async #tryToPromote(
+    target: Target,
+    commit: string,
+    mayPush: () => boolean,
+  ): Promise<Outcome | undefined> {
+    const { registry, setup } = this.#deps;
+    const { clock, source } = setup.ports;
+    if (clock.now() < this.#retryAtMs && this.#status?.commit === commit) return undefined;
+    try {
+      const { revision = commit } = registry.get(setup.config.name)?.status ?? {};
+      if (commit === revision || (await source.relate(commit, revision)) === "ancestor") {
+        return await this.#promote(target, commit, mayPush);
+      }
+      this.#lostCommits.add(commit);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof AgentError)) throw error;
+      this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: clock.now(), error });
+      return { state: "failed", reason: error.message };
+    }
+  }
+
+  async #promote(
+    target: Target,
+    commit: string,
+    mayPush: () => boolean,
+  ): Promise<Outcome | undefined> {
+    const { branch, git, head } = target;
+    const { notifier, setup } = this.#deps;
+    const isMerged = await git.contains(branch, commit);
+    if (isMerged === true) return { state: "promoted" };
+    if (isMerged === undefined && head !== undefined) {
+      throw new SourceError("not-found", `the branch ${branch} does not exist; create it`);
+    }
+    const changes = this.#listChanges(await git.listNewCommits(branch, commit));
+    // A pull request has its own `head` branch: one from the source branch would also get later,
+    // untested commits.
+    if (!(await git.fastForward(head ?? branch, commit, mayPush))) return undefined;
+    if (head === undefined) {
+      notifier.announce(describePromotionEvent({ branch, commit, changes }));
+      return { state: "promoted" };
+    }
+    const forge = setup.ports.proposals?.forge;
+    const url = forge && (await this.#propose(forge, { ...target, head }, { commit, changes }));
+    return url === undefined ? undefined : { state: "proposed", url };
+  }
+
+  #listChanges(commits: ReadonlySet<string>): readonly PromotedStack[] {
+    const stacks = this.#requiredStacks.flatMap((config) => {
+      const stack = this.#deps.registry.get(config.name);
+      if (stack === undefined) return [];
+      const hide = createHider(stack);
+      const rollouts = stack.rollouts.records.map((each) => hideInRollout(each, hide));
+      return { name: config.name, isParent: declaresChildren(config), rollouts };
+    });
+    return listPromotedStacks(stacks, commits);
+  }
+
+  /** Opens or updates the promotion's pull request. @returns its URL. */
+  async #propose(
+    forge: ForgePort,
+    { head, branch: base, afterMs, clusters }: Target & { readonly head: string },
+    promotion: { readonly commit: string; readonly changes: readonly PromotedStack[] },
+  ): Promise<string> {
+    const { notifier, setup } = this.#deps;
+    const { clusterName: cluster, mask } = setup;
+    const { title, body } = describePromotionRequest({
+      ...mask.apply(promotion),
+      cluster,
+      otherClusters: clusters.map(({ name }) => name).filter((name) => name !== cluster),
+      stacks: this.#requiredStacks.flatMap(({ name, parent }) => (parent ? [] : name)),
+      afterMs,
+    });
+    const content = { title: mask.apply(title), body: mask.apply(body) };
+    const existing = await forge.findPullRequest({ head, base });
+    // Do not propose a commit twice, even if its pull request was closed.
+    if (existing?.body.includes(promotion.commit) === true) return existing.url;
+    const isOpen = existing?.state === "open";
+    if (isOpen) await forge.updatePullRequest(existing.number, content);
+    const { url } = isOpen ? existing : await forge.createPullRequest({ head, base, ...content });
+    notifier.announce(describePromotionEvent({ ...promotion, branch: base, url }));
+    return url;
+  }
+
+  #setStatus(status: PromotionStatus | undefined): void {
+    if (dequal(status, this.#status)) return;
+    const { queue, setup } = this.#deps;
+    this.#status = status;
+    if (status !== undefined && status.state !== "held") {
+      const level = status.state === "failed" ? "warn" : "info";
+      setup.ports.log[level](explainPromotion(status), {
+        stack: setup.config.name,
+        commit: status.commit,
+      });
+    }
+    queue.requestPass();
+  }
+}
+
+/**
+ * The stacks that are promoted together, with their children and what all of them depend on. Only
+ * the first of them promotes, so the result is empty for the others.
+ */
+function findRequiredStacks(stacks: StackSet, config: StackConfig): readonly StackConfig[] {
+  const promoted = stacks.findPromotedTogether(config);
+  if (promoted[0]?.name !== config.name) return [];
+  const names = new Set(promoted.map(({ name }) => name));
+  const children = stacks.all.filter(
+    (each) => each.parent !== undefined && names.has(rootNameOf(each)),
+  );
+  return stacks.withDependencies([...promoted, ...children]);
+}
+
+function describeWait(decision: Exclude<PromotionDecision, { state: "due" }>): Outcome {
+  return decision.state === "held"
+    ? { state: "held", reason: decision.reason }
+    : { state: "waiting", dueAt: formatTime(decision.dueAtMs) };
+}
+
+function isDone(status: PromotionStatus | undefined): boolean {
+  return status?.state === "promoted" || status?.state === "proposed";
+}

@@ -1,0 +1,145 @@
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { rootNameOf } from "../../../core/config/children/tree.ts";
+import { HIDDEN } from "../../../core/drift/proposals/private-values.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { memoize } from "../../../core/model/base/memoize.ts";
+import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { toReportedCommit, toReportedStack } from "../../../core/report/promotion/status-entries.ts";
+import {
+  nextIntervalMs,
+  type ReportedStack,
+  renderStatusFile,
+  STATUS_FILE_VERSION,
+  type StatusFile,
+  statusFilePath,
+} from "../../../core/report/fleet/status-file.ts";
+import { commitUrl, linksOf } from "../../../core/report/messages/forge-urls.ts";
+import { statusFileMessage } from "../../../core/report/messages/report-commits.ts";
+import { pause } from "../../runtime/timers.ts";
+import type { RegisteredStack } from "../../stacks/registry.ts";
+import type { PublisherContext } from "../context.ts";
+import {
+  type FamilyHealth,
+  HealthMonitor,
+  type MonitorDeps,
+  SAMPLE_INTERVAL_MS,
+} from "./health-monitor.ts";
+
+const RETRY_MS = 10_000;
+/** How long a new leader waits for its stacks to settle, so that a restart does not report them as unknown. */
+const START_WAIT_MS = 30_000;
+
+type Deps = MonitorDeps & Pick<PublisherContext, "errors" | "queue">;
+
+/** Hides what must stay out of Git in a version or a message of the stack. */
+export function createHider({ setup, source }: RegisteredStack): (text: string) => string {
+  return (text) =>
+    setup.config.reports.values
+      ? source.privateValues.hideVariables(source.inputs.secrets.mask(text))
+      : HIDDEN;
+}
+
+/** Keeps the status file of a top-level stack and its descendants on the report branch. */
+export class StatusPublisher {
+  readonly #deps: Deps;
+  readonly #monitor: HealthMonitor;
+  readonly #findFamily = memoize(({ all }: StackSet) =>
+    all.filter((each) => rootNameOf(each) === this.#deps.setup.config.name),
+  );
+  readonly #describe = memoize((status: StackStatus, stack: RegisteredStack) => {
+    const { config } = stack.setup;
+    return toReportedStack(status, {
+      mode: config.mode,
+      isHealthy: this.#monitor.isHealthy(stack),
+      commitUrl: commitUrl(linksOf(config, this.#deps.setup.config), status.revision),
+      hide: createHider(stack),
+    });
+  });
+  #written:
+    | { readonly key: string; readonly atMs: number; readonly intervalMs: number }
+    | undefined;
+  #startedAtMs = 0;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.#monitor = new HealthMonitor(deps, () => this.#family);
+  }
+
+  get #family(): readonly StackConfig[] {
+    return this.#findFamily(this.#deps.setup.stacks.current);
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    await Promise.all([this.#monitor.run(signal), this.#publishUntil(signal)]);
+  }
+
+  async #publishUntil(signal: AbortSignal): Promise<void> {
+    const { errors, queue, setup } = this.#deps;
+    const { clock } = setup.ports;
+    this.#startedAtMs = clock.now();
+    while (!signal.aborted) {
+      let waitMs = SAMPLE_INTERVAL_MS;
+      try {
+        await this.#publishIfDue();
+      } catch (error) {
+        if (!(error instanceof SourceError)) throw error;
+        const message = `the status file is not written: ${error.message}`;
+        if (errors.set("statusFile", { code: error.code, message })) queue.requestPass();
+        waitMs = RETRY_MS;
+      }
+      await pause(clock, waitMs, signal);
+    }
+  }
+
+  async #publishIfDue(): Promise<void> {
+    const { elector, errors, queue, setup } = this.#deps;
+    const { everyMs } = setup.config.reports;
+    const nowMs = setup.ports.clock.now();
+    if (!elector.isLeader) [this.#written, this.#startedAtMs] = [undefined, nowMs];
+    const written = this.#written;
+    const sinceMs = nowMs - (written?.atMs ?? -Infinity);
+    // A negative time means that the clock was set back.
+    const health = sinceMs >= 0 && sinceMs < everyMs ? undefined : this.#monitor.sample();
+    if (health === undefined || (written === undefined && this.#isStarting(health, nowMs))) return;
+    const stacks = this.#family.map((each) => this.#describeStack(each));
+    const key = JSON.stringify([this.#monitor.log.version, health.hold, stacks]);
+    const isIdle = written?.key === key && sinceMs >= 0;
+    if (isIdle && sinceMs < written.intervalMs && !errors.has("statusFile")) return;
+    const intervalMs = isIdle ? nextIntervalMs(written.intervalMs) : everyMs;
+    await this.#commit({
+      version: STATUS_FILE_VERSION,
+      cluster: setup.clusterName,
+      labels: setup.clusterLabels,
+      stack: setup.config.name,
+      writtenAt: new Date(setup.ports.clock.now()).toISOString(),
+      nextWriteSeconds: intervalMs / 1_000,
+      ...(health.hold !== undefined && { hold: health.hold }),
+      stacks,
+      commits: this.#monitor.log.candidates.map(toReportedCommit),
+    });
+    this.#written = { key, atMs: nowMs, intervalMs };
+    if (errors.clear("statusFile")) queue.requestPass();
+  }
+
+  #isStarting({ obstacle }: FamilyHealth, nowMs: number): boolean {
+    const { log } = this.#monitor;
+    const isSettled = obstacle === undefined && log.candidates.some(({ periods }) => periods);
+    const waitMs = Math.min(START_WAIT_MS, this.#deps.setup.config.reports.everyMs);
+    return !isSettled && nowMs - this.#startedAtMs < waitMs;
+  }
+
+  #describeStack({ name, parent }: StackConfig): ReportedStack {
+    const stack = this.#deps.registry.get(name);
+    if (stack !== undefined) return this.#describe(stack.status, stack);
+    const state = { verdict: "progressing", cause: "it has not started", unhealthy: true } as const;
+    const parentField = parent && { parent: parent.name };
+    return { name, ...parentField, commit: "", ...state, versions: [], drifted: 0 };
+  }
+
+  async #commit(file: StatusFile): Promise<void> {
+    const { mask, ports } = this.#deps.setup;
+    const files = new Map([[statusFilePath(file), renderStatusFile(mask.apply(file))]]);
+    await ports.reportBranch.commit(mask.apply({ files, message: statusFileMessage(file) }));
+  }
+}

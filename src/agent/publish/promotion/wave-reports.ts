@@ -1,0 +1,109 @@
+import type { WaveCluster } from "../../../core/config/agent-config.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
+import { estimateWriteTime, type WaveReport } from "../../../core/report/promotion/decision.ts";
+import {
+  type BranchReport,
+  clusterOfBranch,
+  selectReportBranches,
+} from "../../../core/report/fleet/status-file.ts";
+import type { StackPorts } from "../../runtime/setup.ts";
+
+const READ_INTERVAL_MS = 5_000;
+const MISSING = { kind: "missing", message: "is missing; set reports.status there" } as const;
+const VANISHED = {
+  kind: "missing",
+  message: "has vanished; if its stack was removed, list the other branches in promote.clusters",
+} as const;
+
+/** The reports of `promote.clusters`. */
+export class WaveReports {
+  readonly #clusters: readonly WaveCluster[];
+  readonly #ports: Pick<StackPorts, "clock" | "statusReader">;
+  #reports: readonly WaveReport[] = [];
+  /** The last reports that Git gave, by cluster, stack and branch. */
+  #previous = new Map<string, Parameters<typeof estimateWriteTime>[2]>();
+  #readAtMs = -Infinity;
+  /** The branches `lockstep/<name>/*` that have had a report. The stack's status stores them. */
+  knownBranches: readonly string[] = [];
+
+  constructor(clusters: readonly WaveCluster[], ports: Pick<StackPorts, "clock" | "statusReader">) {
+    this.#clusters = clusters;
+    this.#ports = ports;
+  }
+
+  /** Every cluster has at least one result. A failed read is a result too. */
+  async read(): Promise<readonly WaveReport[]> {
+    const { clock, statusReader } = this.#ports;
+    const clusters = this.#clusters;
+    const startedAtMs = clock.now();
+    if (clusters.length === 0 || startedAtMs - this.#readAtMs < READ_INTERVAL_MS)
+      return this.#reports;
+    try {
+      const found = await statusReader?.read({
+        prefix: clusters.some(({ branches }) => branches) ? "" : "lockstep/",
+        select: (all) => clusters.flatMap((each) => selectBranches(each, all)),
+        keysFiles: new Map(
+          clusters.flatMap(({ keysFile, name }) => (keysFile ? [[name, keysFile]] : [])),
+        ),
+      });
+      this.#reports = this.#match(found ?? [], startedAtMs);
+    } catch (error) {
+      if (!(error instanceof SourceError)) throw error;
+      const content = { kind: "unreadable", message: `cannot be read: ${error.message}` } as const;
+      this.#reports = clusters.map((each) => ({
+        cluster: each.name,
+        branch: patternOf(each),
+        content,
+      }));
+    }
+    this.#readAtMs = clock.now();
+    return this.#reports;
+  }
+
+  #match(found: readonly BranchReport[], readAtMs: number): readonly WaveReport[] {
+    const nowMs = this.#ports.clock.now();
+    const previous = this.#previous;
+    this.#previous = new Map();
+    const known = new Set<string>();
+    const reports = this.#clusters.flatMap((settings) => {
+      const { name: cluster, branches } = settings;
+      // A cluster's file counts only on that cluster's branches.
+      const own = found.filter(
+        (each) => each.cluster === cluster && selectBranches(settings, [each.branch]).length > 0,
+      );
+      const present = own.map((content): WaveReport => {
+        const { branch, stack } = content;
+        const key = `${cluster} ${stack} ${branch}`;
+        const writtenAtMs =
+          content.kind === "valid"
+            ? estimateWriteTime(content.file, nowMs, previous.get(key))
+            : undefined;
+        const report = { cluster, branch, content, writtenAtMs };
+        this.#previous.set(key, { report, readAtMs });
+        return report;
+      });
+      const expected = branches ?? selectBranches(settings, this.knownBranches);
+      const absent = expected
+        .filter((branch) => own.every((each) => each.branch !== branch))
+        .map((branch) => ({ cluster, branch, content: branches ? MISSING : VANISHED }));
+      const all = [...present, ...absent];
+      if (branches === undefined) for (const { branch } of all) known.add(branch);
+      return all.length > 0 ? all : [{ cluster, branch: patternOf(settings), content: MISSING }];
+    });
+    this.knownBranches = [...known].toSorted();
+    return reports;
+  }
+}
+
+function selectBranches(
+  { branches, name }: WaveCluster,
+  all: readonly string[],
+): readonly string[] {
+  return branches === undefined
+    ? selectReportBranches(all).filter((each) => clusterOfBranch(each) === name)
+    : all.filter((each) => branches.includes(each));
+}
+
+function patternOf({ branches, name }: WaveCluster): string {
+  return branches?.join(", ") ?? `lockstep/${name}/*`;
+}

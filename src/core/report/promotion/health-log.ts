@@ -1,0 +1,258 @@
+import type { ReportedCommit } from "../fleet/status-file.ts";
+import type { PromotionHealth } from "./obstacles.ts";
+
+/** If a stack's health is unknown for longer, its healthy period starts again. */
+const UNKNOWN_MS_MAX = 30_000;
+const CANDIDATES_MAX = 64;
+/** How many earlier values of a stack are remembered, to recognize a revert. */
+const VALUES_MAX = 50;
+const CONTENT = "content";
+
+/** One stack at one moment. */
+export interface StackSample {
+  readonly name: string;
+  /** Identifies what the stack's own objects are rendered to. It is the same for all commits that do not change them. */
+  readonly content: string;
+  readonly state: PromotionHealth["state"];
+  readonly isRolledBack: boolean;
+  /** Whether it may not have seen what the newest commit changes. */
+  readonly isDeciding: boolean;
+  /** The content at the newest commit, even if a window or a rollback holds that. */
+  readonly wantedContent: string | undefined;
+  /** More values from Git whose return to an earlier one is a revert, such as the version of each object. */
+  readonly wantedValues: ReadonlyMap<string, string>;
+  /** The contents of its earlier rollouts, newest first. They are read once. */
+  readonly listEarlierContents: () => readonly string[];
+}
+
+export interface FamilySample {
+  /** The newest commit that was fetched and verified, and the one that is active. Either may be empty. */
+  readonly tip: string;
+  readonly commit: string;
+  /** Whether all stacks run the active commit and are healthy. */
+  readonly isHealthy: boolean;
+  readonly stacks: readonly StackSample[];
+}
+
+export interface HealthyPeriod {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** A tip that was fetched. */
+export interface PromotionCandidate {
+  readonly commit: string;
+  readonly fetchedAtMs: number;
+  readonly skipped: ReportedCommit["skipped"];
+  /**
+   * The shortest healthy period among the stacks that still run this commit's content, and among
+   * those that have moved on. `undefined` if the commit was never healthy, or its content fails.
+   */
+  readonly periods:
+    | { readonly running?: HealthyPeriod | undefined; readonly ended?: HealthyPeriod | undefined }
+    | undefined;
+}
+
+/** The latest unbroken period in which a stack ran one content healthy. */
+interface ContentRun {
+  period: { fromMs: number; toMs: number } | undefined;
+  isRunning: boolean;
+}
+
+interface StackLog {
+  readonly runs: Map<string, ContentRun>;
+  current: ContentRun | undefined;
+  /** By key: the values in order, each with the number of the first tip that had it. */
+  readonly values: Map<string, { readonly value: string; readonly tipNumber: number }[]>;
+  wantedValues: StackSample["wantedValues"] | undefined;
+  decidedAtMs: number;
+}
+
+interface TipEntry extends Pick<PromotionCandidate, "commit" | "fetchedAtMs"> {
+  readonly number: number;
+  skipped?: ReportedCommit["skipped"];
+  /** Set once all stacks were healthy together on the commit. */
+  runs?: readonly ContentRun[];
+}
+
+/**
+ * Remembers the recent tips, and how long each stack has run their content healthy. Only observed
+ * time counts: a period ends at its last healthy sample.
+ */
+export class HealthLog {
+  /** Changes with everything but the end of a running period. */
+  #version = 0;
+  /** Newest first. */
+  #entries: TipEntry[] = [];
+  #tipNumber = 0;
+  #tip = "";
+  #isDeciding = false;
+  readonly #stacks = new Map<string, StackLog>();
+
+  get version(): number {
+    return this.#version;
+  }
+
+  /** Whether a stack may be about to show a revert or a failure. It lasts a limited time. */
+  get isDeciding(): boolean {
+    return this.#isDeciding;
+  }
+
+  /** Newest first. */
+  get candidates(): readonly PromotionCandidate[] {
+    return this.#entries.map(({ commit, fetchedAtMs, runs, skipped }) => ({
+      commit,
+      fetchedAtMs,
+      skipped,
+      periods: runs && findShortestPeriods(runs),
+    }));
+  }
+
+  record({ commit, isHealthy, stacks, tip }: FamilySample, nowMs: number): void {
+    this.#recordTip({ commit, tip: tip || this.#tip || commit }, nowMs);
+    const names = new Set(stacks.map(({ name }) => name));
+    for (const [name, { current }] of this.#stacks) {
+      if (names.has(name)) continue;
+      if (current !== undefined) current.isRunning = false;
+      this.#stacks.delete(name);
+    }
+    const logs = stacks.map((each) => this.recordStack(each, nowMs));
+    this.#isDeciding = logs.some(
+      ({ decidedAtMs }) => decidedAtMs < nowMs && nowMs - decidedAtMs <= UNKNOWN_MS_MAX,
+    );
+    const entry = this.#entries.find((each) => each.commit === commit);
+    if (entry === undefined || !isHealthy || this.#isDeciding) return;
+    if (entry.runs === undefined) this.#version += 1;
+    entry.runs = logs.flatMap(({ current }) => current ?? []);
+    // The tip runs again, because a user has ended its rollback.
+    if (commit === this.#tip) entry.skipped = undefined;
+  }
+
+  /** Records one stack between two samples of all, so that a short failure is not missed. */
+  recordStack(sample: StackSample, nowMs: number): Readonly<StackLog> {
+    const log = this.#stacks.get(sample.name) ?? this.#addStack(sample, nowMs);
+    if (!sample.isDeciding && sample.state !== "unknown") log.decidedAtMs = nowMs;
+    this.#recordHealth(log, sample, nowMs);
+    if (sample.wantedContent !== undefined) this.#recordValue(log, CONTENT, sample.wantedContent);
+    if (sample.wantedValues !== log.wantedValues) {
+      for (const [key, value] of sample.wantedValues) this.#recordValue(log, key, value);
+      log.wantedValues = sample.wantedValues;
+    }
+    if (sample.isRolledBack) {
+      const contents = log.values.get(CONTENT) ?? [];
+      const next = contents[contents.findLastIndex(({ value }) => value === sample.content) + 1];
+      if (next !== undefined) this.#skip(next.tipNumber, this.#tipNumber, "rolled-back");
+    }
+    return log;
+  }
+
+  /** Forgets the tips before this one, because a promotion has passed them. */
+  forgetBefore(commit: string): void {
+    const index = this.#entries.findIndex((each) => each.commit === commit);
+    if (index !== -1) this.#entries.length = index + 1;
+  }
+
+  #recordTip({ commit, tip }: Pick<FamilySample, "commit" | "tip">, nowMs: number): void {
+    const isActiveNew = commit !== "" && this.#entries.length === 0;
+    if (tip === this.#tip) return;
+    this.#tip = tip;
+    for (const each of new Set(isActiveNew ? [commit, tip] : [tip])) {
+      this.#tipNumber += 1;
+      const entry = { commit: each, fetchedAtMs: nowMs, number: this.#tipNumber };
+      this.#entries = [entry, ...this.#entries.filter((other) => other.commit !== each)];
+    }
+    this.#version += 1;
+    if (this.#entries.length <= CANDIDATES_MAX) return;
+    // Dropping the oldest would starve a long `after` in a busy repository, so old tips are thinned
+    // out. The commit's id decides, so that all clusters tend to keep the same ones.
+    const scores = this.#entries.map((each) => {
+      const isUseless = each.skipped !== undefined || each.runs === undefined;
+      const score = (isUseless ? 2 : fractionOf(each.commit)) * (this.#tipNumber - each.number);
+      return each.commit === commit ? 0 : score;
+    });
+    this.#entries.splice(scores.indexOf(Math.max(...scores)), 1);
+  }
+
+  #addStack({ listEarlierContents, name }: StackSample, nowMs: number): StackLog {
+    const contents = listEarlierContents().map((value) => ({ value, tipNumber: 0 }));
+    const log: StackLog = {
+      runs: new Map(),
+      current: undefined,
+      values: new Map([[CONTENT, contents.toReversed()]]),
+      wantedValues: undefined,
+      decidedAtMs: nowMs - 1,
+    };
+    this.#stacks.set(name, log);
+    return log;
+  }
+
+  #recordHealth(log: StackLog, { content, state }: StackSample, nowMs: number): void {
+    const { current, runs } = log;
+    if (current?.period !== undefined && nowMs - current.period.toMs > UNKNOWN_MS_MAX) {
+      this.#setPeriod(current, undefined);
+    }
+    if (state === "unknown") return;
+    const run = runs.get(content) ?? { period: undefined, isRunning: true };
+    if (run !== current) {
+      if (current !== undefined) current.isRunning = false;
+      [log.current, run.isRunning, run.period] = [run, true, undefined];
+      runs.set(content, run);
+      const [oldest = ""] = runs.keys();
+      if (runs.size > VALUES_MAX) runs.delete(oldest);
+      this.#version += 1;
+    }
+    if (state === "unhealthy") this.#setPeriod(run, undefined);
+    else if (run.period === undefined) this.#setPeriod(run, { fromMs: nowMs, toMs: nowMs });
+    else run.period.toMs = nowMs;
+  }
+
+  #setPeriod(run: ContentRun, period: ContentRun["period"]): void {
+    if (run.period !== period) this.#version += 1;
+    run.period = period;
+  }
+
+  /** A return to an earlier value reverts the tips that had any of the values in between. */
+  #recordValue({ values }: StackLog, key: string, value: string): void {
+    const earlier = values.get(key) ?? [];
+    if (earlier.at(-1)?.value === value) return;
+    const index = earlier.findLastIndex((each) => each.value === value);
+    const next = index === -1 ? undefined : earlier[index + 1];
+    if (next !== undefined) this.#skip(next.tipNumber, this.#tipNumber - 1, "reverted");
+    values.set(key, [...earlier.slice(-VALUES_MAX), { value, tipNumber: this.#tipNumber }]);
+  }
+
+  #skip(first: number, last: number, why: NonNullable<ReportedCommit["skipped"]>): void {
+    for (const entry of this.#entries) {
+      if (entry.number < first || entry.number > last || entry.skipped !== undefined) continue;
+      entry.skipped = why;
+      this.#version += 1;
+    }
+  }
+}
+
+function findShortestPeriods(runs: readonly ContentRun[]): PromotionCandidate["periods"] {
+  let running: HealthyPeriod | undefined;
+  let ended: HealthyPeriod | undefined;
+  for (const { isRunning, period } of runs) {
+    if (period === undefined) return undefined;
+    if (isRunning) running = shorterPeriod(running, period);
+    else ended = shorterPeriod(ended, period);
+  }
+  return { running: running && { ...running }, ended: ended && { ...ended } };
+}
+
+export function shorterPeriod(
+  a: HealthyPeriod | undefined,
+  b: HealthyPeriod | undefined,
+): HealthyPeriod | undefined {
+  return a === undefined || (b !== undefined && lengthMsOf(b) < lengthMsOf(a)) ? b : a;
+}
+
+export function lengthMsOf({ fromMs, toMs }: HealthyPeriod): number {
+  return toMs - fromMs;
+}
+
+/** A number above 0 and up to 1, spread evenly over commit ids. */
+function fractionOf(commit: string): number {
+  return ((Number.parseInt(commit.slice(-4), 16) || 0) + 1) / 0x10000;
+}

@@ -1,0 +1,70 @@
+import { rolloutOf } from "../../plan/stacks/rollout.ts";
+import type { PromotionStatus, StackStatus } from "../documents/status-document.ts";
+import { isStackOff, withoutReady } from "../documents/status-predicates.ts";
+import { assess, withVerdict } from "../verdict/assessment.ts";
+import type { Effects } from "../verdict/effects.ts";
+
+export interface PromotionHealth {
+  readonly state: "healthy" | "unhealthy" | "unknown";
+  /** A suspension, rollback, hot-fix or skipped object, which holds every commit. */
+  readonly hold: string | undefined;
+  /** What keeps the active commit from counting as healthy, apart from a hold. */
+  readonly fault: string | undefined;
+}
+
+const FAULTS: Readonly<Record<Effects["promotion"], string | undefined>> = {
+  declaration: "rejects a declaration",
+  incomplete: "is not rolled out and healthy",
+  pruning: "has not finished pruning",
+  rollback: undefined,
+  hotfix: undefined,
+  none: undefined,
+};
+
+export function assessPromotionHealth(status: StackStatus): PromotionHealth {
+  const { name } = status;
+  const hold = findHold(status);
+  const fault = FAULTS[assess(withVerdict(status, false)).promotion];
+  const known = fault === undefined ? "healthy" : "unhealthy";
+  return {
+    state: hold === undefined ? (rolloutOf(status) ? known : "unknown") : "unhealthy",
+    hold: hold && `stack ${name} ${hold}`,
+    fault: fault && `stack ${name} ${fault}`,
+  };
+}
+
+function findHold(status: StackStatus): string | undefined {
+  const { hotfixes = [], objects, rollback, suspended } = status;
+  if (suspended !== undefined) return "is suspended";
+  if (rollback !== undefined) return "is rolled back";
+  if (hotfixes.length > 0) return "has a live hot-fix";
+  // Skipped objects count as in sync, but the commit was not tested on them.
+  const isSkipped =
+    isStackOff(status) || withoutReady(objects).some(({ skip }) => skip !== undefined);
+  return isSkipped ? "has skipped objects" : undefined;
+}
+
+/**
+ * Why a stack does not run what the commit has for it. A child stays at the last commit that touched it.
+ * @param commit `undefined` for a stack that follows another ref.
+ */
+export function findLag(
+  { name, parent, revision, tip }: StackStatus,
+  commit: string | undefined,
+): string | undefined {
+  if (parent !== undefined) {
+    const isBehind = revision === "" || revision !== tip;
+    return isBehind ? `stack ${name} has not applied its newest commit` : undefined;
+  }
+  return revision === (commit ?? revision) ? undefined : `stack ${name} is at another commit`;
+}
+
+/** Whether the promotion's status says that it waits for a rollout or prune that has finished. */
+export function isOutdatedHold({ state, reason }: PromotionStatus, status: StackStatus): boolean {
+  return (
+    state === "held" &&
+    status.rollout === "complete" &&
+    [FAULTS.incomplete, FAULTS.pruning].some((each) => reason === `stack ${status.name} ${each}`) &&
+    assessPromotionHealth(status).fault !== reason
+  );
+}

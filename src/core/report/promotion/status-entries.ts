@@ -1,0 +1,63 @@
+import { hideValues } from "../../drift/proposals/private-values.ts";
+import { type PromotionCandidate, shorterPeriod } from "./health-log.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+import { isOpenDrift } from "../documents/status-predicates.ts";
+import { describeStack } from "../messages/overview.ts";
+import type { ReportedCommit, ReportedStack } from "../fleet/status-file.ts";
+
+const VERSIONS_MAX = 500;
+
+/**
+ * A stack's line in the status file. It has no value of a drifted field.
+ * @param hide Hides the values that must stay out of Git.
+ */
+export function toReportedStack(
+  status: StackStatus,
+  facts: {
+    readonly mode: NonNullable<Parameters<typeof describeStack>[0]["mode"]>;
+    readonly isHealthy: boolean;
+    readonly commitUrl: string | undefined;
+    readonly hide: (text: string) => string;
+  },
+): ReportedStack {
+  const { name, objects, parent, revision } = status;
+  const { commitUrl, hide, isHealthy, mode } = facts;
+  const drift = status.drift.filter(isOpenDrift).map((each) => hideValues(each));
+  const { cause, group, state } = describeStack({ status: { ...status, drift }, mode });
+  const versions = objects
+    .filter(({ version }) => version.declared !== null || version.running.length > 0)
+    .slice(0, VERSIONS_MAX)
+    .map(({ id, version: { declared, running } }) => {
+      const wanted = declared && hide(declared);
+      // A private version may replace one that came from an earlier value of the same variable.
+      const isPrivate = wanted !== declared;
+      return { id, running: running.map((each) => (isPrivate ? `${wanted}` : hide(each))), wanted };
+    });
+  return {
+    name,
+    ...(parent !== undefined && { parent }),
+    commit: revision,
+    ...(commitUrl !== undefined && { commitUrl }),
+    verdict: group,
+    ...(group !== "in-sync" && { cause: hide(cause || state) }),
+    ...(!isHealthy && { unhealthy: true }),
+    versions,
+    drifted: new Set(drift.map(({ id }) => id)).size,
+  };
+}
+
+export function toReportedCommit(candidate: PromotionCandidate): ReportedCommit {
+  const { commit, fetchedAtMs, periods, skipped } = candidate;
+  const period = shorterPeriod(periods?.running, periods?.ended);
+  return {
+    commit,
+    fetchedAt: new Date(fetchedAtMs).toISOString(),
+    ...(period && {
+      healthy: {
+        from: new Date(period.fromMs).toISOString(),
+        to: new Date(period.toMs).toISOString(),
+      },
+    }),
+    ...(skipped && { skipped }),
+  };
+}
