@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { FAMILY, ONE_STACK, runSeeds, seedRangesOfShard } from "./seeds.ts";
+import { FAMILY, ONE_STACK, runSeeds, seedRangesOfShard, WAVE } from "./seeds.ts";
 
 describe("no write raises a dependent's version above its target's, and every stack gets in sync once Git satisfies its gates", () => {
   test.each(seedRangesOfShard(ONE_STACK, 0))(
@@ -23,4 +23,14 @@ describe("a family obeys windows, rollbacks, suspensions and gates, through rena
 
 test("a child that was stopped in its parent's rollback does not keep its stored in-sync status through a slow start", async () => {
   expect(await runSeeds(FAMILY, { from: 7968, to: 7969 })).toEqual([]);
+});
+
+describe("a wave promotes only what ran healthy in both clusters, and in the end promotes a healthy commit", () => {
+  test.each(seedRangesOfShard(WAVE, 0))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(WAVE, range)).toEqual([]);
+    },
+  );
 });

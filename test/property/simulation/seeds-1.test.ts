@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { FAMILY, ONE_STACK, runSeeds, seedRangesOfShard } from "./seeds.ts";
+import { FAMILY, ONE_STACK, runSeeds, seedRangesOfShard, WAVE } from "./seeds.ts";
 
 describe("no write raises a dependent's version above its target's, and every stack gets in sync once Git satisfies its gates", () => {
   test.each(seedRangesOfShard(ONE_STACK, 1))(
@@ -17,6 +17,16 @@ describe("a family obeys windows, rollbacks, suspensions and gates, through rena
     { timeout: 300_000 },
     async (range) => {
       expect(await runSeeds(FAMILY, range)).toEqual([]);
+    },
+  );
+});
+
+describe("a wave promotes only what ran healthy in both clusters, and in the end promotes a healthy commit", () => {
+  test.each(seedRangesOfShard(WAVE, 1))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(WAVE, range)).toEqual([]);
     },
   );
 });

@@ -1,6 +1,7 @@
 import { suiteSize } from "../../support/runner/soak.ts";
 import { FamilyScenario } from "./family/scenario.ts";
 import { Scenario } from "./scenario.ts";
+import { playWave } from "./wave.ts";
 
 /** The laws that a scenario has broken, and its steps. */
 interface ScenarioReport {
@@ -23,6 +24,11 @@ export const ONE_STACK: Simulation = {
 export const FAMILY: Simulation = {
   seedCount: suiteSize({ sample: 8, soak: 2000 }),
   play: async (seed) => new FamilyScenario(seed).run(),
+};
+
+export const WAVE: Simulation = {
+  seedCount: suiteSize({ sample: 4, soak: 400 }),
+  play: playWave,
 };
 
 /** Seeds from `from` up to, but excluding, `to`. */

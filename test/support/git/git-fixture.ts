@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openProposalBranch } from "../../../src/adapters/git/branches/proposal-branch.ts";
 import { openReportBranch } from "../../../src/adapters/git/branches/report-branch.ts";
+import { openStatusReader } from "../../../src/adapters/git/branches/status-reader.ts";
 import { type GitLimits } from "../../../src/adapters/git/remote/limits.ts";
 import { openSource } from "../../../src/adapters/git/source.ts";
 import type { SourcePool } from "../../../src/adapters/git/source-pool.ts";
@@ -12,6 +13,7 @@ import type { ProposalBranchPort } from "../../../src/ports/proposal-branch-port
 import type { ReportBranchPort } from "../../../src/ports/report-branch-port.ts";
 import type { SecretReader } from "../../../src/ports/secret-reader.ts";
 import type { SourcePort } from "../../../src/ports/source-port.ts";
+import type { StatusReaderPort } from "../../../src/ports/status-reader-port.ts";
 import { SYSTEM_CLOCK } from "../time/system-ports.ts";
 import { makeRepository } from "./git-repository.ts";
 import { type GitServer, startGitServer } from "./git-server.ts";
@@ -45,6 +47,7 @@ export interface GitFixture {
   openSource(url: string, options?: OpenOptions): SourcePort;
   openReportBranch(url: string, options?: OpenOptions): ReportBranchPort;
   openProposalBranch(url: string, options?: OpenOptions): ProposalBranchPort;
+  openStatusReader(url: string, options?: OpenOptions): StatusReaderPort;
   close(): Promise<void>;
 }
 
@@ -122,6 +125,11 @@ export function makeFixture(hosting: {
   return {
     name,
     root,
+    openStatusReader(url, options = {}) {
+      const reader = openStatusReader(config(url, options), connectionOptions(options));
+      openedAdapters.push(reader);
+      return reader;
+    },
     async makeRepository() {
       counts.repositories += 1;
       const repository = `shop-${counts.repositories}.git`;

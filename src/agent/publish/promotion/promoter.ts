@@ -6,12 +6,6 @@ import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import { formatTime } from "../../../core/model/base/time.ts";
 import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
-import { listPromotedStacks } from "../../../core/report/promotion/changes.ts";
-import {
-  decidePromotion,
-  type PromotionDecision,
-  type WaveReport,
-} from "../../../core/report/promotion/decision.ts";
 import type { PromotionStatus } from "../../../core/report/documents/status-document.ts";
 import {
   describePromotionEvent,
@@ -19,12 +13,19 @@ import {
   explainPromotion,
   type PromotedStack,
 } from "../../../core/report/messages/promotion.ts";
+import { listPromotedStacks } from "../../../core/report/promotion/changes.ts";
+import {
+  decidePromotion,
+  type PromotionDecision,
+  type WaveReport,
+} from "../../../core/report/promotion/decision.ts";
 import type { ForgePort } from "../../../ports/forge-port.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { PublisherContext } from "../context.ts";
 import type { Notifier } from "../notifier.ts";
+import { pageLink } from "../pull-request-content.ts";
 import { HealthMonitor, type MonitorDeps, SAMPLE_INTERVAL_MS } from "./health-monitor.ts";
 import { createHider, StatusPublisher } from "./status-publisher.ts";
 import { WaveReports } from "./wave-reports.ts";
@@ -220,7 +221,7 @@ export class Promoter {
     promotion: { readonly commit: string; readonly changes: readonly PromotedStack[] },
   ): Promise<string> {
     const { notifier, setup } = this.#deps;
-    const { clusterName: cluster, mask } = setup;
+    const { clusterName: cluster, config, linkTo, mask } = setup;
     const { title, body } = describePromotionRequest({
       ...mask.apply(promotion),
       cluster,
@@ -228,7 +229,8 @@ export class Promoter {
       stacks: this.#requiredStacks.flatMap(({ name, parent }) => (parent ? [] : name)),
       afterMs,
     });
-    const content = { title: mask.apply(title), body: mask.apply(body) };
+    const link = pageLink(linkTo(config.name));
+    const content = { title: mask.apply(title), body: mask.apply(body + link) };
     const existing = await forge.findPullRequest({ head, base });
     // Do not propose a commit twice, even if its pull request was closed.
     if (existing?.body.includes(promotion.commit) === true) return existing.url;

@@ -5,7 +5,6 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import { toReportedCommit, toReportedStack } from "../../../core/report/promotion/status-entries.ts";
 import {
   nextIntervalMs,
   type ReportedStack,
@@ -16,6 +15,10 @@ import {
 } from "../../../core/report/fleet/status-file.ts";
 import { commitUrl, linksOf } from "../../../core/report/messages/forge-urls.ts";
 import { statusFileMessage } from "../../../core/report/messages/report-commits.ts";
+import {
+  toReportedCommit,
+  toReportedStack,
+} from "../../../core/report/promotion/status-entries.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";
 import type { PublisherContext } from "../context.ts";

@@ -1,11 +1,11 @@
 import type { WaveCluster } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import { estimateWriteTime, type WaveReport } from "../../../core/report/promotion/decision.ts";
 import {
   type BranchReport,
   clusterOfBranch,
   selectReportBranches,
 } from "../../../core/report/fleet/status-file.ts";
+import { estimateWriteTime, type WaveReport } from "../../../core/report/promotion/decision.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 
 const READ_INTERVAL_MS = 5_000;

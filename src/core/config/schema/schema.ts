@@ -311,7 +311,9 @@ const secrets = section({
 
 const waveCluster = section({
   name: dnsLabel.describe("Its `cluster.name`."),
-  keysFile: text(STRING_CHECKS.plain).optional().describe("SSH public keys, one of which must sign its reports."),
+  keysFile: text(STRING_CHECKS.plain)
+    .optional()
+    .describe("SSH public keys, one of which must sign its reports."),
   branches: z
     .array(text(checkBranch))
     .min(1)

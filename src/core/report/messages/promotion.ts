@@ -1,6 +1,6 @@
 import { durationText, shortCommit } from "../../model/base/text.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { Change } from "../documents/notification.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { PromotionStatus } from "../documents/status-document.ts";
 import { markdownCode } from "./markdown.ts";
 import { describeVersionChange } from "./rollouts.ts";

@@ -1,9 +1,9 @@
 import { hideValues } from "../../drift/proposals/private-values.ts";
-import { type PromotionCandidate, shorterPeriod } from "./health-log.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isOpenDrift } from "../documents/status-predicates.ts";
-import { describeStack } from "../messages/overview.ts";
 import type { ReportedCommit, ReportedStack } from "../fleet/status-file.ts";
+import { describeStack } from "../messages/overview.ts";
+import { type PromotionCandidate, shorterPeriod } from "./health-log.ts";
 
 const VERSIONS_MAX = 500;
 

@@ -41,6 +41,18 @@ describe("a webhook", () => {
     expect(source.requests).toEqual(count === 0 ? [] : ["tip"]);
   });
 
+  test.each([
+    ["lockstep/west/apps", []],
+    ["reports", []],
+    ["lockstep/west/apps.promote", ["tip"]],
+    ["main", ["tip"]],
+  ])("for a push to %s causes the requests %j", async (branch, requests) => {
+    const { router, source } = await openRouted(["reports: { branch: reports }"]);
+    expect(router.trigger([REPOSITORY_URL], `refs/heads/${branch}`)).toBe(1);
+    await settle();
+    expect(source.requests).toEqual(requests);
+  });
+
   test("does not trigger a stack that was removed", async () => {
     const { reconciler } = openFakeStack();
     const router = new WebhookRouter();

@@ -84,6 +84,18 @@ async function openPreviewFixture(stackOptions: Parameters<typeof openFakeStack>
   };
 }
 
+test("a preview says that the deployment window is closed, until it opens", async () => {
+  const config = ['windows: [{ kind: deny, schedule: "0 14 * * *", duration: 1h }]'];
+  const shop = await openPreviewFixture({ config });
+  shop.openPullRequest({ "a.yaml": configMapText("a", "new") });
+  await shop.fake.clock.advance(15 * 60_000);
+  await shop.publish();
+  expect(shop.comments.get(1)).toContain("no rollout may begin until the deployment window opens");
+  await shop.fake.clock.advance(3_600_000);
+  await shop.publish();
+  expect(shop.comments.get(1)).not.toContain("deployment window");
+});
+
 test("50 unchanged pull requests are not rendered again, even after a restart or an unrelated commit", async () => {
   const shop = await openPreviewFixture();
   for (let index = 0; index < 25; index += 1) {

@@ -1,0 +1,87 @@
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { openCommitSigner } from "../../../src/adapters/git/signing/commit-signer.ts";
+import {
+  renderStatusFile,
+  selectReportBranches,
+  statusFilePath,
+} from "../../../src/core/report/fleet/status-file.ts";
+import { makeFolderFixture, makeServedFixture } from "../../support/git/git-fixture.ts";
+import { commitFiles, git } from "../../support/git/git-repository.ts";
+import { makeSshKey } from "../../support/git/ssh-key.ts";
+
+const ALL = { prefix: "lockstep/", select: selectReportBranches };
+
+function statusText(cluster: string): string {
+  return renderStatusFile({
+    version: 1,
+    cluster,
+    labels: {},
+    stack: "apps",
+    writtenAt: "2026-01-01T00:00:00Z",
+    nextWriteSeconds: 60,
+    stacks: [{ name: "apps", commit: "", verdict: "in-sync", versions: [], drifted: 0 }],
+    commits: [],
+  });
+}
+
+async function writeReport(folder: string, cluster: string, text: string, signature?: string) {
+  const path = statusFilePath({ cluster, stack: "apps" });
+  const files = { [path]: text, [`${path}.sig`]: signature ?? null };
+  await commitFiles(folder, { branch: `lockstep/${cluster}/apps`, files });
+}
+
+describe.each([
+  { location: "a folder", createFixture: makeFolderFixture, hasFilters: false },
+  { location: "https", createFixture: makeServedFixture, hasFilters: false },
+  { location: "https with filters", createFixture: makeServedFixture, hasFilters: true },
+])("status files in $location", ({ createFixture, hasFilters }) => {
+  test("a bad file affects only its cluster, and a repaired one is read again", async () => {
+    const fixture = await createFixture();
+    onTestFinished(async () => fixture.close());
+    const { folder, url } = await fixture.makeRepository();
+    await git(folder, ["config", "uploadpack.allowFilter", String(hasFilters)]);
+    const texts = {
+      a: statusText("a"),
+      b: "{",
+      c: " ".repeat(5_000_000),
+      d: '{"version":2}',
+      e: statusText("a"),
+      f: statusText("f").replace("in-sync", "fine"),
+    };
+    for (const [cluster, text] of Object.entries(texts)) await writeReport(folder, cluster, text);
+    const reader = fixture.openStatusReader(url);
+    const readKinds = async () =>
+      (await reader.read(ALL)).map(({ cluster, kind }) => `${cluster} ${kind}`).toSorted();
+    expect((await readKinds()).join(", ")).toBe(
+      "a valid, b malformed, c oversized, d newer, e malformed, f malformed",
+    );
+    await writeReport(folder, "b", statusText("b"));
+    expect(await readKinds()).toContain("b valid");
+  });
+});
+
+test("with keys, a report counts only if its cluster's key has signed that text, and may not sign commits", async () => {
+  const fixture = await makeFolderFixture();
+  onTestFinished(async () => fixture.close());
+  const { folder, url } = await fixture.makeRepository();
+  async function makeKey(name: string) {
+    await mkdir(join(fixture.root, name));
+    const { path } = await makeSshKey(join(fixture.root, name), ["-t", "ed25519"]);
+    return { file: `${path}.pub`, sign: openCommitSigner(path) };
+  }
+  const [own, other] = [await makeKey("own"), await makeKey("other")];
+  const reader = fixture.openStatusReader(url, { config: { verify: { keysFile: other.file } } });
+  const text = statusText("west");
+  async function check(content: string, signature?: string, keysFile = own.file) {
+    await writeReport(folder, "west", content, signature);
+    const [report] = await reader.read({ ...ALL, keysFiles: new Map([["west", keysFile]]) });
+    return report?.kind === "valid" ? "valid" : report?.message;
+  }
+  expect(await check(text, await own.sign(text))).toBe("valid");
+  expect(await check(text)).toBe("is not signed");
+  expect(await check(`${text} `, await own.sign(text))).toContain("does not match");
+  expect(await check(text, await other.sign(text))).toContain("not signed by a valid key");
+  expect(await check(text, await other.sign(text), other.file)).toContain("a key of source.verify");
+});

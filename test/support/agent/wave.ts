@@ -1,0 +1,119 @@
+import { SourceError } from "../../../src/core/model/base/errors.ts";
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import type { Notification } from "../../../src/core/report/documents/notification.ts";
+import {
+  type BranchReport,
+  parseStatusFile,
+  statusFilePath,
+} from "../../../src/core/report/fleet/status-file.ts";
+import { runParent } from "./child-stacks.ts";
+import { FakeForge } from "./fake-forge.ts";
+import { runFakeManager } from "./fake-manager.ts";
+import { FakeReportBranch } from "./fake-report-branch.ts";
+import { withStatus } from "./server-side-apply.ts";
+import { rollOut, workload } from "./workload-parent.ts";
+
+export const WAVE_APPS = ["web", "mail"] as const;
+const LOCATION = { cluster: "demo", stack: "prod" };
+export const STATUS_PATH = statusFilePath(LOCATION);
+
+/** The file of an application at a version. One that ends in 9 never gets ready. */
+export function release(app: string, version: string): Record<string, string> {
+  return { [`apps/${app}/app.yaml`]: workload(app, version) };
+}
+
+/**
+ * Runs an agent with the parent `prod` and the children of `WAVE_APPS`, on a clock of its own. Its
+ * cluster is named `demo`.
+ * @param options.reportsOf The report branch that `promote.clusters` reads.
+ */
+export async function runWaveAgent(
+  settings: JsonObject,
+  options: { readonly clockOffsetMs?: number; readonly reportsOf?: FakeReportBranch } = {},
+) {
+  const manager = runFakeManager();
+  const { clock, cluster, hooks } = manager;
+  await clock.advance(options.clockOffsetMs ?? 0);
+  const source = manager.repository("prod");
+  source.relation = "ancestor";
+  const reportBranch = new FakeReportBranch();
+  const forge = new FakeForge(source);
+  const history: string[] = [];
+  const promoted: string[] = [];
+  const notifications: Notification[] = [];
+  /** The applications whose pods are not ready. */
+  const crashing = new Set<string>();
+  hooks.promotion = {
+    contains: async () => false,
+    listNewCommits: async (_, commit) =>
+      new Set(
+        history.slice(history.indexOf(promoted.at(-1) ?? "") + 1, history.indexOf(commit) + 1),
+      ),
+    async fastForward(_, commit, mayPush) {
+      if (source.error !== undefined) throw source.error;
+      return mayPush() && promoted.push(commit) > 0;
+    },
+    close: async () => undefined,
+  };
+  const send = async (each: Notification) => notifications.push(each) > 0;
+  hooks.portsOf = ({ parent }) => ({
+    reportBranch,
+    ...(parent === undefined && { proposals: { forge, branch: forge } }),
+    receivers: [{ send, close: async () => undefined }],
+    statusReader: {
+      read: async () => readReports(options.reportsOf),
+      close: async () => undefined,
+    },
+  });
+  const files = Object.assign({}, ...WAVE_APPS.map((app) => release(app, "1.0.0")));
+  const agent = await runParent(
+    files,
+    { gates: { progressDeadline: "20s" }, ...settings },
+    manager,
+  );
+  history.push(agent.firstCommit);
+  return {
+    ...agent,
+    source,
+    reportBranch,
+    forge,
+    promoted,
+    notifications,
+    crashing,
+    promotion: () => agent.statusOf("prod")?.promotion,
+    commit(changes: Parameters<typeof agent.commit>[0]): string {
+      history.push(agent.commit(changes, `change ${history.length}`));
+      return source.tip;
+    },
+    setGitDown(isDown: boolean): void {
+      source.error = isDown ? new SourceError("unreachable", "Git is down") : undefined;
+      reportBranch.error = source.error;
+    },
+    /** Acts as the StatefulSet controller, and lets time pass. */
+    async step(byMs = 1_000): Promise<void> {
+      for (const live of [...cluster.objects.values()]) {
+        if (live["kind"] !== "StatefulSet") continue;
+        const text = JSON.stringify(live);
+        if (![...crashing].some((app) => text.includes(`example/${app}:`))) rollOut(cluster, live);
+        else if (text.includes('"readyReplicas":1')) cluster.put(withStatus(live, { replicas: 1 }));
+      }
+      await clock.advance(byMs);
+    },
+  };
+}
+
+export type WaveAgent = Awaited<ReturnType<typeof runWaveAgent>>;
+
+export function readReports(branch: FakeReportBranch | undefined): readonly BranchReport[] {
+  if (branch?.error !== undefined) throw branch.error;
+  const text = branch?.files.get(STATUS_PATH);
+  if (text === undefined) return [];
+  const parsed = parseStatusFile(Buffer.from(text), LOCATION);
+  return [{ branch: "lockstep/demo/prod", ...LOCATION, ...parsed }];
+}
+
+export async function runSeconds(seconds: number, ...agents: readonly WaveAgent[]): Promise<void> {
+  for (let second = 0; second < seconds; second += 1) {
+    for (const agent of agents) await agent.step();
+  }
+}

@@ -1,0 +1,164 @@
+import { describe, expect, test } from "vitest";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import {
+  readReports,
+  release,
+  runSeconds,
+  runWaveAgent,
+  STATUS_PATH,
+} from "../../../../support/agent/wave.ts";
+
+const PROMOTE = { branch: "production", after: "20s" };
+const REPORTS = { status: true, every: "2s" };
+
+/** An agent that has promoted its first commit. */
+async function runPromoted(settings: JsonObject = {}) {
+  const agent = await runWaveAgent({ promote: PROMOTE, ...settings });
+  await runSeconds(25, agent);
+  expect(agent.promoted).toEqual([agent.firstCommit]);
+  return agent;
+}
+
+describe("in a busy repository", () => {
+  test.each([
+    ["a README", (count: number) => ({ "README.md": String(count) })],
+    ["another child", (count: number) => release("mail", `1.${count}.0`)],
+    ["another child, which breaks,", (count: number) => release("mail", `1.${count}.9`)],
+  ])("commits to %s do not delay a release, whose event names its version", async (_, change) => {
+    const agent = await runPromoted();
+    const commit = agent.commit(release("web", "1.1.0"));
+    for (const count of [1, 2, 3]) {
+      await runSeconds(6, agent);
+      expect(agent.promoted).toHaveLength(1);
+      agent.commit(change(count));
+    }
+    await runSeconds(6, agent);
+    expect(agent.promoted).toEqual([agent.firstCommit, commit]);
+    expect(agent.notifications.findLast(({ event }) => event === "promoted")).toMatchObject({
+      commit,
+      details: ["web: StatefulSet.apps/web/web 1.0.0 → 1.1.0"],
+    });
+  });
+
+  test("a failure restarts the time of content that had qualified", async () => {
+    const agent = await runPromoted();
+    const commit = agent.commit(release("web", "1.1.0"));
+    await runSeconds(15, agent);
+    agent.crashing.add("mail");
+    await agent.step(100);
+    agent.crashing.clear();
+    await runSeconds(19, agent);
+    expect(agent.promoted).toHaveLength(1);
+    await runSeconds(4, agent);
+    expect(agent.promoted.at(-1)).toBe(commit);
+  });
+
+  test("a commit that a force-push has removed is skipped", async () => {
+    const agent = await runPromoted();
+    agent.commit(release("web", "1.1.0"));
+    await runSeconds(10, agent);
+    const amended = agent.commit({ "README.md": "amended" });
+    agent.source.relation = "diverged";
+    await runSeconds(25, agent);
+    expect(agent.promoted).toEqual([agent.firstCommit, amended]);
+  });
+
+  test("a pull request names the stacks and versions that move", async () => {
+    const agent = await runPromoted({
+      promote: { ...PROMOTE, pullRequest: true },
+      reports: { pullRequest: { forge: "gitea", tokenFile: "/token" } },
+    });
+    agent.commit(release("web", "1.1.0"));
+    await runSeconds(25, agent);
+    expect(agent.forge.pulls.at(-1)).toMatchObject({
+      title: expect.stringMatching(/^Promote \w{7} from demo: web$/),
+      body: expect.stringContaining("- `web`: `StatefulSet.apps/web/web` `1.0.0 → 1.1.0`"),
+    });
+    const events = agent.notifications.filter(({ event }) => event.startsWith("promot"));
+    expect(events.map(({ event }) => event)).toEqual(["promotion-proposed", "promotion-proposed"]);
+  });
+});
+
+async function runWave() {
+  const north = await runWaveAgent({ reports: REPORTS }, { clockOffsetMs: 3_600_000 });
+  const promote = { ...PROMOTE, clusters: ["demo"] };
+  const west = await runWaveAgent({ promote }, { reportsOf: north.reportBranch });
+  const run = async (seconds: number) => runSeconds(seconds, west, north);
+  await run(45);
+  expect(west.promoted).toEqual([west.firstCommit]);
+  north.commit(release("web", "1.1.0"));
+  return { north, west, run, commit: west.commit(release("web", "1.1.0")) };
+}
+
+describe("a wave", () => {
+  test("is held by a failing cluster, and goes on by itself", async () => {
+    const { north, west, run, commit } = await runWave();
+    north.crashing.add("web");
+    await run(40);
+    expect(west.promotion()?.reason).toMatch(/^in cluster demo, stack web is failing: /);
+    north.crashing.clear();
+    await run(45);
+    expect(west.promoted.at(-1)).toBe(commit);
+  });
+
+  test("counts no time after a report was written, and calls it stale by its own clock", async () => {
+    const { north, west, run } = await runWave();
+    await run(8);
+    await north.uninstall();
+    await run(18);
+    expect(west.promotion()?.reason).toContain("has not yet reported it healthy for 20s");
+    await run(40);
+    expect([west.promoted.length, west.promotion()?.reason]).toEqual([
+      1,
+      expect.stringContaining("is stale"),
+    ]);
+  });
+
+  test("remembers a branch that has vanished, across a restart", async () => {
+    const { north, west, run } = await runWave();
+    await north.uninstall();
+    north.reportBranch.files.clear();
+    await west.restart();
+    await run(25);
+    expect(west.promotion()?.reason).toContain("on lockstep/demo/prod has vanished");
+  });
+});
+
+describe("the status file", () => {
+  test("has the running and the wanted version of a stalled child", async () => {
+    const agent = await runWaveAgent({ reports: REPORTS });
+    await runSeconds(5, agent);
+    const commit = agent.commit(release("web", "1.1.9"));
+    await runSeconds(30, agent);
+    const [report] = readReports(agent.reportBranch);
+    const file = report?.kind === "valid" ? report.file : undefined;
+    expect(file?.stacks.find(({ name }) => name === "web")).toMatchObject({
+      commit,
+      verdict: "failing",
+      versions: [{ id: "StatefulSet.apps/web/web", wanted: "1.1.9" }],
+    });
+    expect(file?.commits.map((each) => "healthy" in each)).toEqual([false, true]);
+  });
+
+  test("hides the value of a variable", async () => {
+    const substitute = { vars: { TAG: "7.7.7-private" } };
+    const agent = await runWaveAgent({ reports: REPORTS, substitute });
+    agent.commit({ "clusters/prod/app.yaml": release("db", "${TAG}")["apps/db/app.yaml"] ?? "" });
+    await runSeconds(10, agent);
+    const text = agent.reportBranch.files.get(STATUS_PATH);
+    expect(text).toContain('"running":["(hidden)"],"wanted":"(hidden)"');
+    expect(text).not.toContain("7.7.7");
+  });
+
+  test("is pushed at doubling intervals by an idle agent, and then once an hour", async () => {
+    const agent = await runWaveAgent({ reports: { status: true, every: "15m" } });
+    await runSeconds(5, agent);
+    const minutes: number[] = [];
+    for (let minute = 0; minute < 170; minute += 5) {
+      const count = agent.reportBranch.commits.length;
+      await agent.clock.advance(300_000);
+      if (agent.reportBranch.commits.length > count) minutes.push(minute + 5);
+    }
+    expect(minutes).toEqual([15, 45, 105, 165]);
+  }, 60_000);
+});

@@ -1,0 +1,111 @@
+import { createHash } from "node:crypto";
+import { expect, test } from "vitest";
+import { decidePromotion } from "../../../../../src/core/report/promotion/decision.ts";
+import { HealthLog } from "../../../../../src/core/report/promotion/health-log.ts";
+
+interface Step {
+  readonly tip: string;
+  readonly content: string;
+  /** The active commit and the tip's content, if a rollback or window holds the tip. */
+  readonly commit?: string;
+  readonly wanted?: string;
+  readonly version?: string;
+  readonly isRolledBack?: boolean;
+}
+
+/** Each step lasts 20 seconds, in which one stack is healthy. */
+function play(steps: readonly Step[], earlierContents: readonly string[] = []): HealthLog {
+  const log = new HealthLog();
+  for (const [index, step] of steps.entries()) {
+    const {
+      tip,
+      content,
+      commit = tip,
+      wanted = content,
+      version = "1",
+      isRolledBack = false,
+    } = step;
+    const stack = {
+      name: "web",
+      content,
+      state: isRolledBack ? "unhealthy" : "healthy",
+      isRolledBack,
+      isDeciding: false,
+      wantedContent: wanted,
+      wantedValues: new Map([["Deployment", version]]),
+      listEarlierContents: () => earlierContents,
+    } as const;
+    for (const offsetMs of [0, 19_000]) {
+      log.record(
+        { tip, commit, isHealthy: !isRolledBack, stacks: [stack] },
+        index * 20_000 + offsetMs,
+      );
+    }
+  }
+  return log;
+}
+
+const [FIRST, SECOND] = [
+  { tip: "c1", content: "a" },
+  { tip: "c2", content: "b", version: "2" },
+];
+const ROLLBACK = {
+  ...FIRST,
+  tip: "c2",
+  commit: "c1",
+  wanted: "b",
+  version: "2",
+  isRolledBack: true,
+};
+
+test.each<[string, readonly Step[], readonly string[]]>([
+  ["a further change", [{ tip: "c3", content: "c", version: "3" }], []],
+  [
+    "a revert",
+    [
+      { ...SECOND, tip: "c3" },
+      { ...FIRST, tip: "c4" },
+    ],
+    ["c3 reverted", "c2 reverted"],
+  ],
+  ["a return to the version alone", [{ tip: "c3", content: "c" }], ["c2 reverted"]],
+  [
+    "a revert that a window holds",
+    [{ ...SECOND, tip: "c3", commit: "c2", wanted: "a" }],
+    ["c2 reverted"],
+  ],
+  [
+    "a rollback and a fix",
+    [ROLLBACK, { tip: "c3", content: "c", version: "3" }],
+    ["c2 rolled-back"],
+  ],
+  ["a rollback that is resumed", [ROLLBACK, SECOND], []],
+])("after %s, the skipped commits are as expected", (_, steps, expected) => {
+  const { candidates } = play([FIRST, SECOND, ...steps]);
+  expect(
+    candidates.flatMap(({ commit, skipped }) => (skipped ? `${commit} ${skipped}` : [])),
+  ).toEqual(expected);
+});
+
+test("a revert to what ran before a restart is recognized from the rollout history", () => {
+  const { candidates } = play([SECOND, { tip: "c3", content: "a" }], ["b", "a"]);
+  expect(candidates.map(({ skipped }) => skipped)).toEqual([undefined, "reverted"]);
+});
+
+test("with far more commits within `after` than the log holds, a recent enough one is due", () => {
+  const tips = Array.from({ length: 3_000 }, (_, index) =>
+    createHash("sha1").update(String(index)).digest("hex"),
+  );
+  const { candidates } = play(tips.map((tip) => ({ tip, content: "a" })));
+  const facts = { commit: "", hold: undefined, obstacle: undefined, reports: [] };
+  const decision = decidePromotion({
+    ...facts,
+    candidates,
+    afterMs: 20_000_000,
+    nowMs: 60_000_000,
+  });
+  expect([candidates.length, decision?.state]).toEqual([64, "due"]);
+  expect(tips.indexOf(decision?.commit ?? "")).toSatisfy(
+    (index) => index > 1_500 && index <= 2_000,
+  );
+});
