@@ -85,7 +85,7 @@ async function openPreviewFixture(stackOptions: Parameters<typeof openFakeStack>
 }
 
 test("a preview says that the deployment window is closed, until it opens", async () => {
-  const config = ['windows: [{ kind: deny, schedule: "0 14 * * *", duration: 1h }]'];
+  const config = ['windows: [{ kind: deny, schedule: "30 0 * * *", duration: 1h }]'];
   const shop = await openPreviewFixture({ config });
   shop.openPullRequest({ "a.yaml": configMapText("a", "new") });
   await shop.fake.clock.advance(15 * 60_000);

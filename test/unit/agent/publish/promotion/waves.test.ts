@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { nextIntervalMs } from "../../../../../src/core/report/fleet/status-file.ts";
 import {
   readReports,
   release,
@@ -150,15 +151,19 @@ describe("the status file", () => {
     expect(text).not.toContain("7.7.7");
   });
 
-  test("is pushed at doubling intervals by an idle agent, and then once an hour", async () => {
-    const agent = await runWaveAgent({ reports: { status: true, every: "15m" } });
-    await runSeconds(5, agent);
-    const minutes: number[] = [];
-    for (let minute = 0; minute < 170; minute += 5) {
-      const count = agent.reportBranch.commits.length;
-      await agent.clock.advance(300_000);
-      if (agent.reportBranch.commits.length > count) minutes.push(minute + 5);
+  test("is pushed at doubling intervals by an idle agent, up to an hour", async () => {
+    const agent = await runWaveAgent({ reports: REPORTS });
+    await runSeconds(4, agent);
+    const intervals: number[] = [];
+    for (let second = 0, count = agent.reportBranch.commits.length; second < 70; second += 1) {
+      await agent.step();
+      if (agent.reportBranch.commits.length === count) continue;
+      count = agent.reportBranch.commits.length;
+      const [report] = readReports(agent.reportBranch);
+      if (report?.kind === "valid") intervals.push(report.file.nextWriteSeconds);
     }
-    expect(minutes).toEqual([15, 45, 105, 165]);
-  }, 60_000);
+    expect(intervals).toEqual([8, 16, 32, 64]);
+    const minutes = [40, 60, 120].map((each) => nextIntervalMs(each * 60_000) / 60_000);
+    expect(minutes).toEqual([60, 60, 120]);
+  });
 });
