@@ -52,8 +52,9 @@ describe.each([
     };
     for (const [cluster, text] of Object.entries(texts)) await writeReport(folder, cluster, text);
     const reader = fixture.openStatusReader(url);
-    const readKinds = async () =>
-      (await reader.read(ALL)).map(({ cluster, kind }) => `${cluster} ${kind}`).toSorted();
+    async function readKinds(): Promise<readonly string[]> {
+      return (await reader.read(ALL)).map(({ cluster, kind }) => `${cluster} ${kind}`).toSorted();
+    }
     expect((await readKinds()).join(", ")).toBe(
       "a valid, b malformed, c oversized, d newer, e malformed, f malformed",
     );

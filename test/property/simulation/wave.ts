@@ -84,8 +84,9 @@ class WaveScenario {
   #revert(): void {
     const [before, last] = [this.#commits.at(-2), this.#commits.at(-1)];
     if (before === undefined || last === undefined) return;
-    if (WAVE_APPS.some((app) => before.versions[app] !== last.versions[app]))
+    if (WAVE_APPS.some((app) => before.versions[app] !== last.versions[app])) {
       last.isReverted = true;
+    }
     this.#commit(before.versions);
   }
 
@@ -145,15 +146,18 @@ class WaveScenario {
           ),
         ),
       ];
-      for (const fault of faults)
+      for (const fault of faults) {
         if (fault) this.violations.push(`commit ${index} is promoted ${fault}`);
+      }
     }
   }
 }
 
 export async function playWave(seed: number): Promise<Pick<WaveScenario, "violations" | "trace">> {
   const random = seededRandom(seed);
-  const offset = (): number => random.pick([0, 90_000, DAY_MS]) + random.int(1_000);
+  function offset(): number {
+    return random.pick([0, 90_000, DAY_MS]) + random.int(1_000);
+  }
   const reports = { status: true, every: random.pick(["2s", "10s"]) };
   const other = await runWaveAgent({ reports }, { clockOffsetMs: offset() });
   const promote = { branch: "production", after: `${AFTER_SECONDS}s`, clusters: ["demo"] };

@@ -55,7 +55,9 @@ export async function runWaveAgent(
     },
     close: async () => undefined,
   };
-  const send = async (each: Notification) => notifications.push(each) > 0;
+  async function send(each: Notification): Promise<boolean> {
+    return notifications.push(each) > 0;
+  }
   hooks.portsOf = ({ parent }) => ({
     reportBranch,
     ...(parent === undefined && { proposals: { forge, branch: forge } }),
@@ -91,8 +93,9 @@ export async function runWaveAgent(
     },
     /** Acts as the StatefulSet controller, and lets time pass. */
     async step(byMs = 1_000): Promise<void> {
-      for (const live of [...cluster.objects.values()]) {
-        if (live["kind"] !== "StatefulSet") continue;
+      for (const live of [...cluster.objects.values()].filter(
+        ({ kind }) => kind === "StatefulSet",
+      )) {
         const text = JSON.stringify(live);
         if (![...crashing].some((app) => text.includes(`example/${app}:`))) rollOut(cluster, live);
         else if (text.includes('"readyReplicas":1')) cluster.put(withStatus(live, { replicas: 1 }));

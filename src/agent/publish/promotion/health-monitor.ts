@@ -43,8 +43,9 @@ export class HealthMonitor {
     const { digest } = this.#deps.setup.ports;
     const values = new Map<string, string>();
     for (const { id, version } of objects) if (version.declared) values.set(id, version.declared);
-    if (tip?.declarations)
+    if (tip?.declarations) {
       values.set("children", digestDeclarations(tip.declarations, digest) ?? "");
+    }
     return values;
   });
   #log = new HealthLog();

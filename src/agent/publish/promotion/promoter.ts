@@ -113,25 +113,12 @@ export class Promoter {
   }
 
   async #promoteIfDue(target: Target, monitor: HealthMonitor, wave: WaveReports): Promise<void> {
-    const { clock } = this.#deps.setup.ports;
     let reports: readonly WaveReport[] = [];
-    const decide = (only?: string): PromotionDecision | undefined => {
-      const health = monitor.sample();
-      const candidates = monitor.log.candidates.filter(
-        ({ commit }) =>
-          commit === (only ?? commit) &&
-          commit !== this.#done?.commit &&
-          (commit === health?.commit || !this.#lostCommits.has(commit)),
-      );
-      const facts = { candidates, reports, afterMs: target.afterMs, nowMs: clock.now() };
-      const decided = health && decidePromotion({ ...health, ...facts });
-      return decided?.state === "due" && monitor.log.isDeciding ? undefined : decided;
-    };
-    let decision = decide();
+    let decision = this.#decide(target, monitor, { reports });
     // The other clusters are read only for a commit that this one would promote.
     if (decision?.state === "due" && target.clusters.length > 0) {
       reports = await wave.read();
-      decision = decide();
+      decision = this.#decide(target, monitor, { reports });
     }
     if (decision === undefined) {
       // The source may have been reset to the promoted commit, while a later one was waiting.
@@ -139,9 +126,11 @@ export class Promoter {
       return;
     }
     const { commit } = decision;
+    const mayPush = (): boolean =>
+      this.#decide(target, monitor, { reports, only: commit })?.state === "due";
     const outcome =
       decision.state === "due"
-        ? await this.#tryToPromote(target, commit, () => decide(commit)?.state === "due")
+        ? await this.#tryToPromote(target, commit, mayPush)
         : describeWait(decision);
     if (outcome === undefined) return;
     const { knownBranches: reportBranches } = wave;
@@ -153,6 +142,24 @@ export class Promoter {
       monitor.log.forgetBefore(commit);
     }
     this.#setStatus(status);
+  }
+
+  /** Decides on a fresh sample. With `only`, no other candidate is considered. */
+  #decide(
+    { afterMs }: Target,
+    monitor: HealthMonitor,
+    { only, reports }: { readonly only?: string; readonly reports: readonly WaveReport[] },
+  ): PromotionDecision | undefined {
+    const health = monitor.sample();
+    const candidates = monitor.log.candidates.filter(
+      ({ commit }) =>
+        commit === (only ?? commit) &&
+        commit !== this.#done?.commit &&
+        (commit === health?.commit || !this.#lostCommits.has(commit)),
+    );
+    const nowMs = this.#deps.setup.ports.clock.now();
+    const decision = health && decidePromotion({ ...health, candidates, reports, afterMs, nowMs });
+    return decision?.state === "due" && monitor.log.isDeciding ? undefined : decision;
   }
 
   /** @returns `undefined` if there is nothing new to report. */

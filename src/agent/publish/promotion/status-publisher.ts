@@ -101,13 +101,13 @@ export class StatusPublisher {
     const nowMs = setup.ports.clock.now();
     if (!elector.isLeader) [this.#written, this.#startedAtMs] = [undefined, nowMs];
     const written = this.#written;
-    const sinceMs = nowMs - (written?.atMs ?? -Infinity);
-    // A negative time means that the clock was set back.
-    const health = sinceMs >= 0 && sinceMs < everyMs ? undefined : this.#monitor.sample();
+    // The clock may have been set back.
+    const sinceMs = Math.abs(nowMs - (written?.atMs ?? -Infinity));
+    const health = sinceMs < everyMs ? undefined : this.#monitor.sample();
     if (health === undefined || (written === undefined && this.#isStarting(health, nowMs))) return;
     const stacks = this.#family.map((each) => this.#describeStack(each));
     const key = JSON.stringify([this.#monitor.log.version, health.hold, stacks]);
-    const isIdle = written?.key === key && sinceMs >= 0;
+    const isIdle = written?.key === key;
     if (isIdle && sinceMs < written.intervalMs && !errors.has("statusFile")) return;
     const intervalMs = isIdle ? nextIntervalMs(written.intervalMs) : everyMs;
     await this.#commit({
@@ -143,6 +143,8 @@ export class StatusPublisher {
   async #commit(file: StatusFile): Promise<void> {
     const { mask, ports } = this.#deps.setup;
     const files = new Map([[statusFilePath(file), renderStatusFile(mask.apply(file))]]);
-    await ports.reportBranch.commit(mask.apply({ files, message: statusFileMessage(file) }));
+    await ports.reportBranch.commit(
+      mask.apply({ files, message: statusFileMessage(file.cluster, file.stack) }),
+    );
   }
 }

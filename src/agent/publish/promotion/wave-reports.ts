@@ -36,8 +36,9 @@ export class WaveReports {
     const { clock, statusReader } = this.#ports;
     const clusters = this.#clusters;
     const startedAtMs = clock.now();
-    if (clusters.length === 0 || startedAtMs - this.#readAtMs < READ_INTERVAL_MS)
+    if (clusters.length === 0 || startedAtMs - this.#readAtMs < READ_INTERVAL_MS) {
       return this.#reports;
+    }
     try {
       const found = await statusReader?.read({
         prefix: clusters.some(({ branches }) => branches) ? "" : "lockstep/",

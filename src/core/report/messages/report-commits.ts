@@ -1,5 +1,3 @@
-import type { StatusLocation } from "../fleet/status-file.ts";
-
 const TRAILER = /^Lockstep-Report: .*$/gm;
 
 /** Merges the commit messages of several stacks into one: their subjects, then their trailers. */
@@ -21,6 +19,6 @@ export function removedReportMessage(location: {
   return `Remove the report of ${stack} on ${cluster}\n\nThe stack was removed.\n\nLockstep-Report: ${cluster}/${stack}\n`;
 }
 
-export function statusFileMessage({ cluster, stack }: StatusLocation): string {
+export function statusFileMessage(cluster: string, stack: string): string {
   return `Record the status of ${stack} on ${cluster}\n\nLockstep-Report: ${cluster}/${stack}\n`;
 }

@@ -25,9 +25,9 @@ export function assessPromotionHealth(status: StackStatus): PromotionHealth {
   const { name } = status;
   const hold = findHold(status);
   const fault = FAULTS[assess(withVerdict(status, false)).promotion];
-  const known = fault === undefined ? "healthy" : "unhealthy";
+  const known = (hold ?? fault) === undefined ? "healthy" : "unhealthy";
   return {
-    state: hold === undefined ? (rolloutOf(status) ? known : "unknown") : "unhealthy",
+    state: (hold ?? rolloutOf(status)) === undefined ? "unknown" : known,
     hold: hold && `stack ${name} ${hold}`,
     fault: fault && `stack ${name} ${fault}`,
   };

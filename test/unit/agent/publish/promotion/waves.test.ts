@@ -84,7 +84,9 @@ async function runWave() {
   const north = await runWaveAgent({ reports: REPORTS }, { clockOffsetMs: 3_600_000 });
   const promote = { ...PROMOTE, clusters: ["demo"] };
   const west = await runWaveAgent({ promote }, { reportsOf: north.reportBranch });
-  const run = async (seconds: number) => runSeconds(seconds, west, north);
+  async function run(seconds: number): Promise<void> {
+    await runSeconds(seconds, west, north);
+  }
   await run(45);
   expect(west.promoted).toEqual([west.firstCommit]);
   north.commit(release("web", "1.1.0"));
