@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { isStale, parseStatusFile } from "../../../src/core/report/fleet/status-file.ts";
 

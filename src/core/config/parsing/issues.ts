@@ -87,6 +87,7 @@ function describeExpectedValue(issue: z.core.$ZodIssue): string {
       (isJsonObject(issue.params) ? textAt(issue.params, "expected") : undefined) ?? "another value"
     );
   }
+  if (issue.code === "invalid_union") return decodeIssueData(issue.message) ?? "another value";
   if (issue.code === "invalid_type") {
     return (
       decodeIssueData(issue.message) ?? TYPE_NAMES.get(issue.expected) ?? "a value of another type"

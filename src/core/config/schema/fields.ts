@@ -59,7 +59,7 @@ const ISSUE_DATA_PREFIX = "lockstep:";
  * Encodes data for `describeIssue` as a message, which is all that zod lets us set on its built-in
  * issues.
  */
-function encodeIssueData(data: string): string {
+export function encodeIssueData(data: string): string {
   return `${ISSUE_DATA_PREFIX}${data}`;
 }
 

@@ -17,6 +17,7 @@ import { namespaceMetadataConfig, projectConfig } from "./argocd.ts";
 import { childrenConfig } from "./children.ts";
 import {
   dnsLabel,
+  encodeIssueData,
   kindName,
   optionalFlag,
   optionalString,
@@ -309,6 +310,8 @@ const secrets = section({
     .default([]),
 });
 
+const WAVE_CLUSTER_FORMAT = "a lower-case cluster name, or { name, keysFile, branches: […] }";
+
 const waveCluster = section({
   name: dnsLabel.describe("Its `cluster.name`."),
   keysFile: text(STRING_CHECKS.plain)
@@ -331,7 +334,7 @@ const promote = section({
     .default(false)
     .describe("Open a pull request instead of pushing. Needs `reports.pullRequest`."),
   clusters: z
-    .array(z.union([dnsLabel, waveCluster]))
+    .array(z.union([dnsLabel, waveCluster], { error: () => encodeIssueData(WAVE_CLUSTER_FORMAT) }))
     .optional()
     .describe("Other clusters that must report the commit healthy for `after`: names or mappings."),
 });
